@@ -85,20 +85,23 @@ async function beginMove(steps: Steps, family: Family, bics: string[], options: 
   return govern(steps, later.hub, action, (hub) => banksAt(hub, names).every((bank) => homeOf(bank) === to));
 }
 
-/** Returns why the bank's accounts or payments keep it in its home. */
-async function checkBank({ reader }: Steps, home: ChainView, { bic }: Bank, rejectWaiting: boolean) {
+function readBank({ reader }: Steps, home: ChainView, bic: string) {
   const institution = indexAt(home, bic);
-  const read = await reader.ask(home.swarm, async (settlement) => {
+  return reader.ask(home.swarm, async (settlement) => {
     const { accounts } = await settlement.getAccounts({ institution }, callOptions);
     const { payments, nextPageToken } = await settlement.listPending({ institution }, callOptions);
     const waits = payments.some(({ sender, reason }) => sender === institution && reason !== receiptCode("held"));
     return { isOverdrawn: accounts.some(({ balance, held }) => balance < held), waits: waits || nextPageToken !== "" };
   });
+}
+
+/** Returns why the bank's accounts or payments keep it in its home. */
+async function checkBank(steps: Steps, home: ChainView, { bic }: Bank, rejectWaiting: boolean) {
+  const read = await readBank(steps, home, bic);
   if (read.kind === "failed") return [read.reason];
   const { isOverdrawn, waits } = read.answer;
   const obstacles: string[] = [];
-  if (isOverdrawn)
-    obstacles.push(`${bic} is overdrawn in ${home.name}, and would get its debit cap twice. Fund it first.`);
+  if (isOverdrawn) obstacles.push(`${bic} is overdrawn in ${home.name}, which would keep it. Fund it first.`);
   if (waits && !rejectWaiting)
     obstacles.push(`${bic} has waiting payments, which would end as bank-moved. Wait, or add --reject-waiting.`);
   return obstacles;
@@ -120,7 +123,7 @@ export async function finishMove(steps: Steps, family: Family, bics: string[], t
       if (link && old && link.peer.chainId !== old.chainId)
         return failed(exitCodes.refused, `The hub does not trust the chain of ${from}. Run swarm link renew first.`);
       const departure = (from === hubName ? hub.links : link)?.departures?.[indexAt(hub, bic)];
-      if (departure?.moves !== moves) return waiting(`${bic} to leave ${from}, which first ends its holds`);
+      if (departure?.moves !== moves) return awaitDeparture(steps, old, bic, from);
       heights.set(from, Math.max(departure.height, heights.get(from) ?? 0));
     }
     return { kind: "departed", names: moving.map(({ bic }) => bic), heights } as const;
@@ -139,6 +142,16 @@ export async function finishMove(steps: Steps, family: Family, bics: string[], t
   steps.output.error("Step 2 of 2. Verified checkpoints contain the departure.");
   const action = { kind: "set-home", bics: names, home: to } as const;
   return govern(steps, family.hub, action, (hub) => !banksAt(hub, names).some(isMoving));
+}
+
+/** Says what keeps a bank in the home that it is leaving. */
+async function awaitDeparture(steps: Steps, old: ChainView | undefined, bic: string, from: string) {
+  const read = old && (await readBank(steps, old, bic));
+  if (!read || read.kind === "failed" || !read.answer.isOverdrawn)
+    return waiting(`${bic} to leave ${from}, which first ends its holds`);
+  // The hub's funding follows a moving bank to its new home.
+  const remedy = from === hubName ? "Fund it" : "Set its debit cap to 0 with relimit, until the overdraft is paid";
+  return waiting(`${bic} to leave ${from}, where it is overdrawn. ${remedy}`);
 }
 
 async function checkStore({ cluster }: Steps, swarm: string): Promise<Outcome> {

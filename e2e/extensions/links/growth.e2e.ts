@@ -408,8 +408,8 @@ scenario("the exports of all chains add up to each bank's books, and to the mone
   expect(sumIn(rows)).toBe(banks.length * openingBalance);
 });
 
-// The last one, since it leaves a payment that waits.
-scenario("a bank with an overdraft or a waiting payment is not moved", async () => {
+// The last one, since the banks' books do not expect a waiting payment to end.
+scenario("a bank with an overdraft or a waiting payment is not moved, and takes no cap along", async () => {
   const { swarms, market } = await started();
   const account = async () => (await swarms.chain("hub").bank(stockholm).get("/accounts")).accounts[0];
   const date = utcDayOf(Date.now() + 2 * dayMs);
@@ -425,4 +425,13 @@ scenario("a bank with an overdraft or a waiting payment is not moved", async () 
   expect([code, (await entryAt("hub", stockholm))?.moves], stderr).toEqual([4, 0]);
   expect(stderr).toContain(`${stockholm} is overdrawn in p1`);
   expect(stderr).toContain(`${stockholm} has waiting payments`);
+
+  // As if it had overdrawn while governors were approving the first step.
+  await swarms.govern("hub", { kind: "set-home", bics: [stockholm], home: "p2", moving: true });
+  const move = [stockholm, "--to", "p2"];
+  const held = await swarms.hub.cli("link", "move", swarms.chain("hub").name, ...move, "--timeout", "10");
+  expect(held.stderr).toContain(`${stockholm} to leave p1, where it is overdrawn. Set its debit cap to 0`);
+  await swarms.govern("hub", { kind: "relimit", institution: stockholm, currency: "EUR", debitCap: "0.00" });
+  await link(0, "move", ...move, ...signed);
+  await eventually(async () => expect(await account()).toMatchObject({ balance: "-5.00", available: "0.00" }));
 });

@@ -14,7 +14,7 @@ import { accountRowOf, buildDirectory, type Directory, hashOf, ownerOf } from ".
 import { isMoving, nameOf, recentHomeOf } from "./homes.ts";
 import { judgePacket, type PacketVerdict, type Receiver, type TakenPacket } from "./judgement.ts";
 import { type Departures, encodeJson, type Link, type Outbox, withLink } from "./state.ts";
-import { coverDebitCaps, credit, SweepBook, sweep, takeBack } from "./sweeps.ts";
+import { coverDebitCaps, credit, findDebtors, SweepBook, sweep, takeBack } from "./sweeps.ts";
 import { sweepIntervalMs } from "./timing.ts";
 import { decodeTotals, encodeTotals } from "./totals.ts";
 
@@ -142,7 +142,7 @@ export class LinkExecution {
   }
 
   private sweep(state: LinkedState, header: Header, book: SweepBook): LinkedState {
-    const departures = findDepartures(state, this.table, header);
+    const departures = findDepartures(state, this.table, findDebtors(state.links, this.accounts), header);
     const { count } = this.accounts;
     const report = state.links.partition && { departures, accounts: { count, owners: this.owners(state, count) } };
     const all = sweep(book, this.accounts, state).map((link) => (report ? announce(link, report) : link));
@@ -168,7 +168,7 @@ function announce(link: Link, news: Partial<Outbox>): Link {
 }
 
 /** Lists a departure for as long as a restored hub may have to finish the move again. */
-function findDepartures(state: LinkedState, table: PendingTable, { height, time }: Header): Departures {
+function findDepartures(state: LinkedState, table: PendingTable, debtors: Set<number>, { height, time }: Header) {
   const departures: Departures = {};
   for (const [index, bank] of state.institutions.entries()) {
     if (bank.formerHomes?.at(-1)?.name !== nameOf(state)) continue;
@@ -176,7 +176,8 @@ function findDepartures(state: LinkedState, table: PendingTable, { height, time 
     if (table.sentBy(index, "holds") + table.sentBy(index, "waiting") > 0) continue;
     const moves = isMoving(bank) ? bank.moves! : bank.moves! - 1;
     const known = state.links.departures[index];
-    departures[index] = known?.moves === moves ? known : { moves, height };
+    if (known?.moves === moves) departures[index] = known;
+    else if (!debtors.has(index)) departures[index] = { moves, height };
   }
   return departures;
 }

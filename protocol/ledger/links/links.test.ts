@@ -449,6 +449,25 @@ describe("moves", () => {
     expect(linked.govern("hub", move("q"))).toBe("");
     expect(linked.balance("q", 0)).toBe(100);
   });
+
+  test.each([
+    ["p", { kind: "relimit", ...euro(0), debitCap: 0 }, "insufficient-funds"],
+    ["hub", { kind: "fund", ...euro(0), amount: 40, reference: newReference() }, "settled"],
+  ] as const)("an overdraft in %s keeps the move open, so that no cap is granted twice", (from, remedy, result) => {
+    const linked = twoPartitions([from, "q"]);
+    linked.govern("hub", { kind: "relimit", ...euro(0), debitCap: 50 });
+    linked.relayAll();
+    expect(pay(linked, from, 0, 1, 140)).toBe("settled");
+    linked.govern("hub", move("q", true));
+    linked.relayAll();
+    expect(linked.govern("hub", move("q"))).toMatch(/has not confirmed/);
+    expect(linked.govern("hub", remedy)).toBe("");
+    linked.relayAll();
+    expect(linked.govern("hub", move("q"))).toBe("");
+    linked.relayAll();
+    expect(pay(linked, "q", 0, 1, 50)).toBe(result);
+    expect(moneyOf(linked, 0)).toBeGreaterThanOrEqual(-50);
+  });
 });
 
 describe("moves and restores", () => {

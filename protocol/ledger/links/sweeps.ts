@@ -4,7 +4,7 @@ import { currencyByNumber } from "../accounts/currencies.ts";
 import type { Sweep } from "../chain-receipts.ts";
 import type { LinkedState } from "./adoption.ts";
 import { homeOf, nameOf } from "./homes.ts";
-import type { Link, Outbox } from "./state.ts";
+import type { Link, Links, Outbox } from "./state.ts";
 import { decodeTotals, encodeTotals, unwrapTotal } from "./totals.ts";
 
 /** Books one block's sweeps against the outside, like funding. */
@@ -107,6 +107,15 @@ export function sweep(book: SweepBook, accounts: Accounts, state: LinkedState): 
     }
     return { ...link, given, outbox: { ...link.outbox, totals: encodeTotals(totals) } };
   });
+}
+
+/** Returns the banks that would get a debit cap twice by moving: an overdraft stays here, and the new home grants the cap. */
+export function findDebtors({ caps }: Links, accounts: Accounts): Set<number> {
+  const { institution, balance, debitCap } = accounts.columns;
+  const debtors = new Set<number>();
+  for (let account = 0; account < accounts.count; account++)
+    if (balance[account]! < 0 && (caps?.[account] ?? debitCap[account]!) > 0) debtors.add(institution[account]!);
+  return debtors;
 }
 
 /** Raises a link's credit to its banks' debit caps. It never falls by itself: an overdraft outlasts a move or a lower cap. */

@@ -23,4 +23,10 @@ export const linkMutants: readonly Mutant[] = [
     edits: [{ file: `${folder}/execution.ts`, search: 'table.sentBy(index, "holds") + ', replace: "" }],
     test: { file, title: "a hold keeps the move open" },
   },
+  {
+    name: "links: a bank departs with an overdraft",
+    breaks: "a bank owes no more than its debit cap",
+    edits: [{ file: `${folder}/execution.ts`, search: "else if (!debtors.has(index))", replace: "else" }],
+    test: { file, title: "so that no cap is granted twice" },
+  },
 ];

@@ -92,9 +92,15 @@ export const attacks: Readonly<Record<string, Attack>> = {
   },
   "unauthorized certificates that occupy watch slots": async ({ validators, ca, certificates }) => {
     const answered = expectStep("watch calls answered", 64);
-    await Promise.all(
-      validators.map(({ rpc }) => holdConnections(64, () => openStatusWatch(rpc, ca, certificates.stranger, answered))),
-    );
+    const secured: Promise<unknown>[] = [];
+    const dial = (rpc: number) => {
+      const session = openStatusWatch(rpc, ca, certificates.stranger, answered);
+      secured.push(once(session, "connect").catch(() => {}));
+      return session;
+    };
+    await Promise.all(validators.map(({ rpc }) => holdConnections(64, () => dial(rpc))));
+    // No slot is occupied before that, and the attacker's half of these handshakes runs on the swarm's cores.
+    await Promise.all(secured);
   },
   ...grpcAttacks,
   // Runs last, because its payments keep settling after the uploads stop.

@@ -22,6 +22,7 @@ scenario("key approval: a rollout waits for the owner's offline signature", asyn
     return file;
   }
   const owner = save("owner.hex", ownerSeed);
+  const { logLevel } = swarm.view.swarm.spec.monitoring;
   await swarm.patchSpec(logVotes);
   await swarm.waitForStatus(
     "the rollout waits for the owner",
@@ -42,7 +43,8 @@ scenario("key approval: a rollout waits for the owner's offline signature", asyn
   await orderRollback(swarm);
   await swarm.waitForStatus("every seat is blue's again", isIdle, timeoutMs);
 
-  await swarm.patchSpec({ replicas: 5 });
+  // A swarm is stalled for as long as its spec asks for what was rolled back.
+  await swarm.patchSpec({ replicas: 5, monitoring: { logLevel } });
   await swarm.waitForStatus("a fifth seat, within F", ({ replicas }) => replicas === 5, timeoutMs);
   await waitUntilReconciled(swarm);
   expect((await swarm.cli("approve-keys", swarm.name, "--sign", owner)).stdout).toContain("granted");

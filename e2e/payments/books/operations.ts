@@ -112,10 +112,12 @@ export class Operations {
     const single = () => pay(writeTransfers([transfer], time, date), transfer);
     const unlessSuspended = (sender: string, document: string) =>
       sender === this.suspended ? single() : this.#send(sender, document);
-    const giveBack = () => {
+    const recall = () =>
+      this.#send(earlier.from, writeRecall(quoteOf(earlier), { from: earlier.from, to: earlier.to, time }));
+    const giveBack = (parts = pick([1, 2, 3])) => {
       const returnId = newId();
       this.books.get(earlier.to)!.returning(returnId, earlier.uetr);
-      const amount = euros(Math.ceil(earlier.cents / pick([1, 2, 3])));
+      const amount = euros(Math.ceil(earlier.cents / parts));
       const one = { ...quoteOf(earlier), returnId, amount, reason: pick(["AC04", "FOCR", "MS03"]) };
       return unlessSuspended(earlier.to, writeReturn(one, back));
     };
@@ -133,7 +135,9 @@ export class Operations {
       giveBack,
       giveBack,
       giveBack,
-      () => this.#send(earlier.from, writeRecall(quoteOf(earlier), { from: earlier.from, to: earlier.to, time })),
+      recall,
+      // By chance alone, a recall seldom meets a payment that has come back whole.
+      () => giveBack(1).then(recall),
       () => unlessSuspended(earlier.to, writeRecallAnswer(quoteOf(earlier), back)),
       () => this.#send(earlier.from, writeStatusRequest({ uetr: earlier.uetr })),
       () => (resent ? unlessSuspended(resent.from, resent.document) : single()),

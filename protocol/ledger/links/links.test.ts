@@ -449,7 +449,9 @@ describe("moves", () => {
     expect(linked.govern("hub", move("q"))).toBe("");
     expect(linked.balance("q", 0)).toBe(100);
   });
+});
 
+describe("moves and debit caps", () => {
   test.each([
     ["p", { kind: "relimit", ...euro(0), debitCap: 0 }, "insufficient-funds"],
     ["hub", { kind: "fund", ...euro(0), amount: 40, reference: newReference() }, "settled"],

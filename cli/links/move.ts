@@ -85,23 +85,21 @@ async function beginMove(steps: Steps, family: Family, bics: string[], options: 
   return govern(steps, later.hub, action, (hub) => banksAt(hub, names).every((bank) => homeOf(bank) === to));
 }
 
-function readBank({ reader }: Steps, home: ChainView, bic: string) {
+/** Returns why the bank's accounts or payments keep it in its home. */
+async function checkBank({ reader }: Steps, home: ChainView, { bic }: Bank, rejectWaiting: boolean) {
   const institution = indexAt(home, bic);
-  return reader.ask(home.swarm, async (settlement) => {
+  const read = await reader.ask(home.swarm, async (settlement) => {
     const { accounts } = await settlement.getAccounts({ institution }, callOptions);
     const { payments, nextPageToken } = await settlement.listPending({ institution }, callOptions);
     const waits = payments.some(({ sender, reason }) => sender === institution && reason !== receiptCode("held"));
-    return { isOverdrawn: accounts.some(({ balance, held }) => balance < held), waits: waits || nextPageToken !== "" };
+    // A hold can still settle after the move has begun.
+    const usesCap = accounts.some(({ balance, held }) => balance < held);
+    return { usesCap, waits: waits || nextPageToken !== "" };
   });
-}
-
-/** Returns why the bank's accounts or payments keep it in its home. */
-async function checkBank(steps: Steps, home: ChainView, { bic }: Bank, rejectWaiting: boolean) {
-  const read = await readBank(steps, home, bic);
   if (read.kind === "failed") return [read.reason];
-  const { isOverdrawn, waits } = read.answer;
+  const { usesCap, waits } = read.answer;
   const obstacles: string[] = [];
-  if (isOverdrawn) obstacles.push(`${bic} is overdrawn in ${home.name}, which would keep it. Fund it first.`);
+  if (usesCap) obstacles.push(`${bic} is overdrawn in ${home.name}, holds included. Fund it first.`);
   if (waits && !rejectWaiting)
     obstacles.push(`${bic} has waiting payments, which would end as bank-moved. Wait, or add --reject-waiting.`);
   return obstacles;
@@ -145,9 +143,13 @@ export async function finishMove(steps: Steps, family: Family, bics: string[], t
 }
 
 /** Says what keeps a bank in the home that it is leaving. */
-async function awaitDeparture(steps: Steps, old: ChainView | undefined, bic: string, from: string) {
-  const read = old && (await readBank(steps, old, bic));
-  if (!read || read.kind === "failed" || !read.answer.isOverdrawn)
+async function awaitDeparture({ reader }: Steps, old: ChainView | undefined, bic: string, from: string) {
+  const silent = waiting(`${bic} to leave ${from}, which does not answer`);
+  if (!old) return silent;
+  const institution = indexAt(old, bic);
+  const read = await reader.ask(old.swarm, (settlement) => settlement.getAccounts({ institution }, callOptions));
+  if (read.kind === "failed") return silent;
+  if (read.answer.accounts.every(({ balance }) => balance >= 0))
     return waiting(`${bic} to leave ${from}, which first ends its holds`);
   // The hub's funding follows a moving bank to its new home.
   const remedy = from === hubName ? "Fund it" : "Set its debit cap to 0 with relimit, until the overdraft is paid";

@@ -142,7 +142,7 @@ export class LinkExecution {
   }
 
   private sweep(state: LinkedState, header: Header, book: SweepBook): LinkedState {
-    const departures = findDepartures(state, this.table, findDebtors(state.links, this.accounts), header);
+    const departures = findDepartures(state, this.table, this.accounts, header);
     const { count } = this.accounts;
     const report = state.links.partition && { departures, accounts: { count, owners: this.owners(state, count) } };
     const all = sweep(book, this.accounts, state).map((link) => (report ? announce(link, report) : link));
@@ -168,16 +168,21 @@ function announce(link: Link, news: Partial<Outbox>): Link {
 }
 
 /** Lists a departure for as long as a restored hub may have to finish the move again. */
-function findDepartures(state: LinkedState, table: PendingTable, debtors: Set<number>, { height, time }: Header) {
+function findDepartures(state: LinkedState, table: PendingTable, accounts: Accounts, { height, time }: Header) {
   const departures: Departures = {};
+  let debtors: Set<number> | undefined;
   for (const [index, bank] of state.institutions.entries()) {
     if (bank.formerHomes?.at(-1)?.name !== nameOf(state)) continue;
     if (!isMoving(bank) && !recentHomeOf(bank, state.duplicateWindow, time)) continue;
     if (table.sentBy(index, "holds") + table.sentBy(index, "waiting") > 0) continue;
     const moves = isMoving(bank) ? bank.moves! : bank.moves! - 1;
     const known = state.links.departures[index];
-    if (known?.moves === moves) departures[index] = known;
-    else if (!debtors.has(index)) departures[index] = { moves, height };
+    if (known?.moves === moves) {
+      departures[index] = known;
+      continue;
+    }
+    debtors ??= findDebtors(state.links, accounts);
+    if (!debtors.has(index)) departures[index] = { moves, height };
   }
   return departures;
 }

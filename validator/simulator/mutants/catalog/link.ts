@@ -26,7 +26,7 @@ export const linkMutants: readonly Mutant[] = [
   {
     name: "links: a bank departs with an overdraft",
     breaks: "a bank owes no more than its debit cap",
-    edits: [{ file: `${folder}/execution.ts`, search: "else if (!debtors.has(index))", replace: "else" }],
+    edits: [{ file: `${folder}/execution.ts`, search: "if (!debtors.has(index)) ", replace: "" }],
     test: { file, title: "so that no cap is granted twice" },
   },
 ];

@@ -54,6 +54,23 @@ export async function holdConnections(
   }
 }
 
+/** Like `holdConnections`, and resolves once the first connections have ended their handshakes with this event. */
+export async function holdSecuredConnections(
+  count: number,
+  dial: () => Connection,
+  event: "secureConnect" | "connect",
+  delayMs?: number,
+): Promise<void> {
+  const handshakes: Promise<unknown>[] = [];
+  const dialWatched = () => {
+    const connection = dial();
+    if (handshakes.length < count) handshakes.push(once(connection, event).catch(() => {}));
+    return connection;
+  };
+  await holdConnections(count, dialWatched, delayMs);
+  await Promise.all(handshakes);
+}
+
 /** Returns the first message of a TLS client. A TLS socket takes over its TCP socket, which then emits no data. */
 export async function recordClientHello(): Promise<Buffer> {
   const [socket, server] = duplexPair();

@@ -17,6 +17,7 @@ import {
   buildAttackerFile,
   type Connection,
   holdConnections,
+  holdSecuredConnections,
   host,
   recordClientHello,
   rejectedFiles,
@@ -81,26 +82,17 @@ export const attacks: Readonly<Record<string, Attack>> = {
     const [answer] = (await once(startUpload(target).end(file), "response")) as [IncomingMessage];
     answer.resume();
     if (answer.statusCode !== 202) throw new Error(`the file whose report is to stay unread got ${answer.statusCode}`);
-    const secured: Promise<unknown>[] = [];
     const dial = () => {
       const socket = connectTls({ host, port: gateway.clients, ca, ...certificates.attacker });
-      secured.push(once(socket, "secureConnect").catch(() => {}));
       return pipelineRequests(socket, "/messages/UNREAD", 8);
     };
-    await holdConnections(2_048, dial, retryAfterMs);
-    await Promise.all(secured);
+    await holdSecuredConnections(2_048, dial, "secureConnect", retryAfterMs);
   },
   "unauthorized certificates that occupy watch slots": async ({ validators, ca, certificates }) => {
     const answered = expectStep("watch calls answered", 64);
-    const secured: Promise<unknown>[] = [];
-    const dial = (rpc: number) => {
-      const session = openStatusWatch(rpc, ca, certificates.stranger, answered);
-      secured.push(once(session, "connect").catch(() => {}));
-      return session;
-    };
-    await Promise.all(validators.map(({ rpc }) => holdConnections(64, () => dial(rpc))));
-    // No slot is occupied before that, and the attacker's half of these handshakes runs on the swarm's cores.
-    await Promise.all(secured);
+    const dial = (rpc: number) => openStatusWatch(rpc, ca, certificates.stranger, answered);
+    // No slot is occupied before the handshakes, and the attacker's half of them runs on the swarm's cores.
+    await Promise.all(validators.map(({ rpc }) => holdSecuredConnections(64, () => dial(rpc), "connect")));
   },
   ...grpcAttacks,
   // Runs last, because its payments keep settling after the uploads stop.

@@ -6,9 +6,10 @@
 import { usesAggregators } from "./aggregation/aggregators.ts";
 import { turnsBetween } from "./leader-election.ts";
 import { livenessWindowViews, tickMs } from "./parameters.ts";
-import { type Draft, roundOf, type State } from "./state.ts";
-import type { Certificate, SeatIndex, Verified, View, Vote } from "./types.ts";
+import { type Draft, type MemberActivity, roundOf, type State } from "./state.ts";
+import type { Certificate, EpochConfig, SeatIndex, Verified, View, Vote } from "./types.ts";
 import { view as toView } from "./types.ts";
+import { powerOf } from "./voting-power.ts";
 
 /** How long a verified signature vouches for its member's votes. Verifying each would cost a millisecond per vote. */
 const vouchMs = 2_000;
@@ -80,6 +81,28 @@ const isCurrentView = (state: State, view: View): boolean => view + silentViewsO
 const silentViewsOf = ({ config }: State): number =>
   config.parameters.silentViews + (usesAggregators(config) ? maxUnseenViews : 0);
 
+/** View 0 marks a member that was silent when the epoch began. */
+const hasMissedViews = (state: State, last: MemberActivity): boolean =>
+  last.view === 0 || !isCurrentView(state, last.view);
+
+/**
+ * Returns the previous epoch's silent members by the seats of the next, whose first turns would each cost a timeout.
+ * A member that misses more than F power has itself been cut off, and knows nothing of the others.
+ */
+export function carryOverSilence({ members }: EpochConfig, previous: State | undefined): State["activity"] {
+  if (!previous) return new Map();
+  const silent = new Map(
+    previous.activity.entries().filter(([seat, last]) => seat !== previous.self && hasMissedViews(previous, last)),
+  );
+  if (powerOf(previous.config, silent.keys()) > previous.totals.fault) return new Map();
+  return new Map(
+    silent.entries().flatMap(([before, last]) => {
+      const seat = members.findIndex(({ peerKey }) => peerKey === previous.config.members[before]?.peerKey);
+      return seat < 0 ? [] : [[seat as SeatIndex, { ...last, view: toView(0) }] as const];
+    }),
+  );
+}
+
 /** Records that the member signed something now, and the newest view that it signed for. */
 export function recordActivity(draft: Draft, from: SeatIndex, view: View): void {
   const { state, time } = draft;
@@ -116,7 +139,7 @@ export function isLeaderSilent(state: State, now: number, timeout: number): bool
   const { leader } = roundOf(state, state.view);
   const last = state.activity.get(leader);
   if (leader === state.self || last === undefined || now - last.at <= timeout) return false;
-  if (state.view - last.view > silentViewsOf(state)) return true;
+  if (hasMissedViews(state, last)) return true;
   for (let view = last.view + 1; view < state.view; view++)
     if (roundOf(state, toView(view)).leader === leader) return true;
   return false;

@@ -1,9 +1,10 @@
 /** After any number of views without a block, the next block comes within seconds of a quorum being connected again. */
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { recordRefusal, unorderedBatches } from "./batch-index.ts";
 import { withoutCarriers } from "./block-tree.ts";
 import { electLeader } from "./leader-election.ts";
 import { recover } from "./restart-recovery.ts";
+import { startEpoch } from "./state-machine-step.ts";
 import { asVerified, createCluster, hashOf } from "./testing/cluster.ts";
 import {
   block,
@@ -11,6 +12,9 @@ import {
   certificate,
   certified,
   config,
+  coverage,
+  createMember,
+  leaderOfFirst,
   others,
   propose,
   self,
@@ -48,6 +52,41 @@ test("a member that knows the parent asks only for later certificates", () => {
   one.feed({ kind: "views", certificates });
   const child = block(last + 1, { parent: parent.hash, parentView: view(5), height: height(2), time: 100_100 });
   expect(one.feed(propose(child))).toContainEqual(expect.objectContaining({ kind: "fetch-views", above: 6 }));
+});
+
+describe("the first leader of an epoch", () => {
+  const executed = { height: height(0), root: config.anchor.root, coverage };
+  const rest = others.filter((seat) => seat !== leaderOfFirst);
+
+  /** Returns the member before the next epoch starts, after ten views in which it heard only these. */
+  function afterHearing(heard: readonly SeatIndex[], next = config) {
+    const before = startMember();
+    for (let at = 1; at <= 10; at++) {
+      before.wait(1_000);
+      for (const seat of heard) before.feed(voteInput(seat, vote("nullify", at, seat, undefined)));
+      before.feed(certified("nullify", at, undefined));
+    }
+    const one = createMember(self, next, startEpoch(next, self, executed, before.state()));
+    one.wait(10_000);
+    return one;
+  }
+
+  test("is skipped at once if it was silent in the last one, also after an epoch of one view", () => {
+    const one = afterHearing(rest);
+    expect(casts(one.feed({ kind: "start" }))).toEqual(["nullify 1"]);
+    const later = createMember(self, config, startEpoch(config, self, executed, one.state()));
+    later.wait(10_000);
+    expect(casts(later.feed({ kind: "start" }))).toEqual(["nullify 1"]);
+  });
+
+  const members = config.members.map((one, seat) => (seat === leaderOfFirst ? { ...one, peerKey: "new" } : one));
+  test.each([
+    ["it voted in the last one", others, config],
+    ["its seat has new keys", rest, { ...config, members }],
+    ["this member heard too few to tell", rest.slice(1), config],
+  ])("is waited for if %s", (_, heard, next) => {
+    expect(casts(afterHearing(heard, next).feed({ kind: "start" }))).toEqual([]);
+  });
 });
 
 test("timeouts that grew during a member's absence reset when it returns, but not for a flapping member", () => {

@@ -23,7 +23,7 @@ import { carryOverClocks, noStall, recordClockSample } from "./clock-skew.ts";
 import { dropGovernance, poolGovernance } from "./governance/selection.ts";
 import { discountRest, onWake } from "./idling.ts";
 import { ImmutableBoundedMap } from "./immutable-bounded-map.ts";
-import { recordActivity } from "./member-activity.ts";
+import { carryOverSilence, recordActivity } from "./member-activity.ts";
 import { initialPacemaker, observeRoundTrip } from "./pacemaker.ts";
 import { recordBlockCost } from "./pacing.ts";
 import { lateViews } from "./parameters.ts";
@@ -129,7 +129,7 @@ export function startEpoch(
     deadlines: [],
     seenIn: toView(0),
     forgers: new Set(),
-    activity: new Map(),
+    activity: carryOverSilence(config, previous),
     gone: new Set(),
     verifiedAt: new Map(),
     clocks: carryOverClocks(config, previous),
@@ -296,10 +296,10 @@ function start(draft: Draft): void {
   state.finalAt = now;
   // After a restart it may lack the blocks from which the others expect a tick.
   state.wokenAt = now;
-  // Every member starts as active, so it counts as silent only for what it omits from now on.
-  state.activity = new Map(
-    state.config.members.map((_, seat) => [seat as SeatIndex, { at: now, view: state.view, currentAt: now }]),
-  );
+  // A member that is not known to be silent counts as such only for what it omits from now on.
+  const active = { at: now, view: state.view, currentAt: now };
+  const seats = state.config.members.map((_, seat) => seat as SeatIndex);
+  state.activity = new Map(seats.map((seat) => [seat, state.activity.get(seat) ?? active]));
   // Votes signed before a restart may not have been sent. They are sent again, byte for byte.
   rebroadcastRecent(draft);
 }

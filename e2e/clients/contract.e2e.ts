@@ -34,7 +34,7 @@ const knownValues = lazy(async () => {
   const { cursor } = await bank.entry("feed", received.uetrs[0]!);
   await eventually(async () => expect((await bank.send("/accounts/EUR/report")).body).toContain(received.uetrs[0]));
   const { payments } = await swarm.bank(newYork).get("/pending");
-  const files = [sent, received, held, refused];
+  const files = [sent, received, held, refused, paymentFile(frankfurt, stockholm)];
   const values = {
     bic: [frankfurt],
     currency: ["EUR", "USD"],

@@ -10,6 +10,7 @@ import schemathesis
 KNOWN = json.loads(pathlib.Path("known.json").read_text())
 calls = collections.Counter()
 choose = random.Random(0).choice
+unsent = list(KNOWN["documents"])
 
 
 @schemathesis.hook
@@ -25,6 +26,12 @@ def before_call(context, case, kwargs):
             parameters[name] = choose(KNOWN[name])
     if case.path == "/iso20022" and case.media_type == "application/xml":
         case.body = choose(KNOWN["documents"]).encode()
+        # Few generated requests are valid throughout, so each document goes once without options.
+        if unsent:
+            case.body = unsent.pop().encode()
+            case.query = {}
+            for name in ("x-atomicity", "traceparent"):
+                (case.headers or {}).pop(name, None)
 
 
 @schemathesis.hook

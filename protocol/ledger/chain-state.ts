@@ -2,6 +2,7 @@
 
 import type { z } from "zod";
 import type { CoverageChange, CoverageState, Digest, FaultModel, Member, Parameters } from "../consensus/types.ts";
+import type { Stops } from "./accounts/stops.ts";
 import { initialSections, type Sections } from "./extensions/sections.ts";
 import type { delegateSchema, Genesis } from "./genesis.ts";
 import type { Memory } from "./governance/memory.ts";
@@ -36,6 +37,8 @@ export interface InstitutionState extends Home {
   readonly selfRotated?: true | undefined;
   /** Earliest time of a block that grants the institution's next request, ms. */
   readonly notBefore?: number | undefined;
+  /** Absent if it has never been suspended, and no key of it revoked. */
+  readonly stoppedAt?: Stops | undefined;
 }
 
 /** What the chain remembers of a site's owner or operator (`requester-roles.ts`). */

@@ -46,7 +46,7 @@ const govern: Rules["govern"] = (state, accounts, action, before, crypto, block)
   if (excess !== "") return refuse(excess);
   const completed = completeSetChange(state, result.state, action, crypto.verifyEd25519, block);
   if (completed.kind === "refused") return completed;
-  return { ...result, state: extensionRules.followAction(state, completed.state, accounts, block.time) };
+  return { ...result, state: extensionRules.followAction(state, completed.state, accounts) };
 };
 
 const version1: Rules = {

@@ -7,6 +7,7 @@ import { z } from "zod";
 import { signatureSchema } from "../codec/signature.ts";
 import { digest, height, power } from "../consensus/types.ts";
 import { currencyOf } from "./accounts/currencies.ts";
+import { stopsSchema } from "./accounts/stops.ts";
 import type { ChainState, ValidatorSet } from "./chain-state.ts";
 import { sectionSchemas } from "./extensions/sections.ts";
 import {
@@ -125,6 +126,7 @@ export const institutionStateSchema = z.strictObject({
   delegatedAt: count.optional(),
   selfRotated: z.literal(true).optional(),
   notBefore: count.optional(),
+  stoppedAt: stopsSchema.optional(),
   ...homeSchema.shape,
 });
 

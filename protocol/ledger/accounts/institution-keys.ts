@@ -5,6 +5,7 @@ import { maxRetiredKeys } from "../genesis.ts";
 import { nextRequestTime, requestRates } from "../governance/request-rate-limit.ts";
 import type { Action, Authority } from "../governance/transaction.ts";
 import { hasWeakerDelegate } from "./second-keys.ts";
+import { recordStop } from "./stops.ts";
 
 type Rotation = Extract<Action, { kind: "rotate-institution" }>;
 type Delegation = Extract<Action, { kind: "delegate-institution" }>;
@@ -59,7 +60,9 @@ function rotate(
       until: Math.min(each.until, i < earlier.length - maxOverlappingKeys ? time : until),
     }))
     .slice(-maxRetiredKeys);
-  const rotated = { ...institution, key, certificateSubject, retired, selfRotated: isOwn || undefined };
+  const hasOverlap = retired.some((each) => each.until > time);
+  const stoppedAt = hasOverlap ? institution.stoppedAt : recordStop(institution, "key", time);
+  const rotated = { ...institution, key, certificateSubject, retired, stoppedAt, selfRotated: isOwn || undefined };
   const isRevocation = !isOwn || overlapSeconds === 0;
   if (!isRevocation) return hasWeakerDelegate(rotated) ? { ...rotated, delegate: undefined } : rotated;
   // An order that the revoked key dated ahead must not hold up its successor's.
@@ -71,19 +74,14 @@ function delegate(institution: InstitutionState, action: Delegation, time: numbe
   if (signedAt < time - delegationValidityMs) return "it was signed more than a day ago";
   // A time in the future would block further orders of the institution until then.
   if (signedAt > time + maxClockSkewMs) return "it was signed by a clock that is ahead";
-  return { ...institution, delegate: action.delegate, delegatedAt: Math.max(signedAt, institution.delegatedAt ?? 0) };
+  const delegatedAt = Math.max(signedAt, institution.delegatedAt ?? 0);
+  // Also without a delegate: a rotation with an overlap may have dropped it, and left its pending payments.
+  const stoppedAt = action.delegate ? institution.stoppedAt : recordStop(institution, "delegate", time);
+  return { ...institution, delegate: action.delegate, delegatedAt, stoppedAt };
 }
 
 /** Returns whether the institution's own request was executed, or a later one was. */
 export function isSupersededKeyChange({ retired = [], delegatedAt = 0 }: InstitutionState, action: KeyChange): boolean {
   if (action.kind === "rotate-institution") return retired.some(({ key }) => key === action.currentKey);
   return action.signedAt !== undefined && action.signedAt <= delegatedAt;
-}
-
-/** Returns what a governance transaction at this block time (ms) revoked. A key takes the delegate with it. */
-export function revocationBetween(was: InstitutionState, is: InstitutionState, time: number) {
-  if (is.retired !== was.retired) return is.retired?.every(({ until }) => until <= time) ? "key" : undefined;
-  // A rotation with an overlap may have dropped the delegate already, and left its pending payments.
-  const isOrdered = was.delegate !== undefined || is.delegatedAt !== was.delegatedAt;
-  return isOrdered && !is.delegate ? "delegate" : undefined;
 }

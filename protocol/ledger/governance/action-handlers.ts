@@ -5,6 +5,7 @@ import { currencyOf } from "../accounts/currencies.ts";
 import { changeInstitutionKeys, type KeyChange } from "../accounts/institution-keys.ts";
 import { findAccount, findInstitution } from "../accounts/lookup.ts";
 import { checkSecondKeys } from "../accounts/second-keys.ts";
+import { recordStop } from "../accounts/stops.ts";
 import { type ChainState, type InstitutionState, labelsOf, type ValidatorSet } from "../chain-state.ts";
 import { isExtensionAction } from "../extensions/actions.ts";
 import { type ExtensionCrypto, extensionRules } from "../extensions/rules.ts";
@@ -58,8 +59,9 @@ export function applyGovernanceAction(
     case "route-parties":
       return routeParties(state, action);
     case "suspend-institution":
+      return suspend(state, action.bic, now.time);
     case "resume-institution":
-      return updateInstitution(state, action.bic, { suspended: action.kind === "suspend-institution" });
+      return updateInstitution(state, action.bic, { suspended: false });
     case "set-lei":
       return updateInstitution(state, action.bic, { lei: action.lei });
     case "set-second-reference":
@@ -143,6 +145,11 @@ function updateInstitution(state: ChainState, bic: string, change: Partial<Insti
   const institution = state.institutions[index];
   if (!institution) return refuse(`${bic} is not on the chain`);
   return grant({ ...state, institutions: state.institutions.with(index, { ...institution, ...change }) });
+}
+
+function suspend(state: ChainState, bic: string, time: number): ActionResult {
+  const bank = state.institutions[findInstitution(state, bic)] ?? {};
+  return updateInstitution(state, bic, { suspended: true, stoppedAt: recordStop(bank, "suspension", time) });
 }
 
 function addInstitution(

@@ -2,7 +2,6 @@
 import type { Accounts } from "../accounts/accounts.ts";
 import { currencyOf } from "../accounts/currencies.ts";
 import { findInstitution } from "../accounts/lookup.ts";
-import { canonicalJson } from "../canonical-json.ts";
 import { type ChainState, type InstitutionState, labelsOf } from "../chain-state.ts";
 import { buildAccountFields, resetDelegated } from "../governance/action-handlers.ts";
 import { endProposal } from "../governance/proposals.ts";
@@ -79,10 +78,7 @@ function adoptInstitutions(state: LinkedState, accounts: Accounts, { first, rows
 function mergeInstitution(own: InstitutionState, theirs: InstitutionState): InstitutionState {
   // A restored hub must not send a bank back to a home that it has left.
   const { home, moves, formerHomes } = (own.moves ?? 0) > (theirs.moves ?? 0) ? own : theirs;
-  // Another list of retired keys is what shows a revocation.
-  const retired =
-    canonicalJson(own.retired ?? []) === canonicalJson(theirs.retired ?? []) ? own.retired : theirs.retired;
-  return { ...theirs, home, moves, formerHomes, retired };
+  return { ...theirs, home, moves, formerHomes };
 }
 
 function adoptAccounts(state: LinkedState, accounts: Accounts, { first, rows }: PageOf<"accounts">): LinkedState {

@@ -106,11 +106,10 @@ export class LinkExecution {
     return { state: sweeps.length > 0 ? withSweeps(state, book.issued, sweeps, this.accounts.count) : state, sweeps };
   }
 
-  private adopt(before: LinkedState, { link, directory }: TakenPacket, time: number): LinkedState {
+  private adopt(before: LinkedState, { directory }: TakenPacket, time: number): LinkedState {
     if (!directory) return before;
     const state = directory.pages.reduce((next, page) => adoptPage(next, this.accounts, page, time), before);
-    // The hub's clock may be ahead, and a key that it has revoked must count as revoked.
-    followGovernance(this.table, before, state, Math.max(time, link.time));
+    followGovernance(this.table, before, state, time);
     const awaitsHub = directory.isWhole ? undefined : state.links.awaitsHub;
     return { ...state, links: { ...state.links, pages: directory.held, awaitsHub } };
   }

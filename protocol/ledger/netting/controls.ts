@@ -4,8 +4,8 @@ import { renewed, stopMember, stopped } from "../../netting/generations.ts";
 import type { NettingGroup, NettingMember } from "../../netting/group.ts";
 import type { AccountOf } from "../../netting/notices.ts";
 import { type Accounts, maxBalance } from "../accounts/accounts.ts";
-import { revocationBetween } from "../accounts/institution-keys.ts";
 import { findAccount, findInstitution } from "../accounts/lookup.ts";
+import { isStoppedBetween } from "../accounts/stops.ts";
 import type { ChainState } from "../chain-state.ts";
 import { checkControls, noLimit, spentOn } from "../payments/controls.ts";
 import { receiptCode } from "../payments/receipt-codes.ts";
@@ -39,14 +39,14 @@ export function checkDebit({ columns }: Accounts, today: number, member: Netting
   return code === receiptCode("suspended") ? `${bic} is suspended` : aboveDayLimit(bic);
 }
 
-/** Returns the state after a governance action at this block time (ms), with the action's effects on all groups. */
-export function followControls(before: ChainState, after: ChainState, accounts: Accounts, time: number): ChainState {
+/** Returns the state after a governance action, with the action's effects on all groups. */
+export function followControls(before: ChainState, after: ChainState, accounts: Accounts): ChainState {
   function follow(group: NettingGroup, index: number): NettingGroup {
     const member = group.members[index]!;
     const replace = (next: NettingMember) => ({ ...group, members: group.members.with(index, next) });
     const bank = accounts.columns.institution[member.account]!;
     const institution = after.institutions[bank]!;
-    if (revocationBetween(before.institutions[bank]!, institution, time) === "key") {
+    if (isStoppedBetween(before.institutions[bank]!, institution, "key")) {
       const revoked = {
         ...member,
         writer: undefined,

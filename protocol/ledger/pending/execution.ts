@@ -14,7 +14,7 @@ import {
 } from "../../codec/pending-payment.ts";
 import { recordFlag, termsOffset } from "../../codec/record-types.ts";
 import { type Accounts, maxBalance } from "../accounts/accounts.ts";
-import { revocationBetween } from "../accounts/institution-keys.ts";
+import { isStoppedBetween } from "../accounts/stops.ts";
 import type { ChainState } from "../chain-state.ts";
 import { referenceKind, resolutionKeyKind } from "../executed-keys/kinds.ts";
 import { noticeBit } from "../executed-keys/layout.ts";
@@ -296,13 +296,12 @@ export function followGovernance(table: PendingTable, before: ChainState, after:
   for (const [bank, was] of before.institutions.entries()) {
     const institution = after.institutions[bank]!;
     // What a thief has scheduled must not outlive the stolen key.
-    const revoked = revocationBetween(was, institution, time);
-    if (revoked)
+    const isKeyRevoked = isStoppedBetween(was, institution, "key");
+    if (isKeyRevoked || isStoppedBetween(was, institution, "delegate"))
       for (const entry of table.list(bank))
-        if (entry.sender === bank && (revoked === "key" || entry.bytes[pendingOffset.delegated] === 1))
-          move(entry, voided);
+        if (entry.sender === bank && (isKeyRevoked || entry.bytes[pendingOffset.delegated] === 1)) move(entry, voided);
     // The list includes the holds that the bank can no longer decide.
-    if (institution.suspended && !was.suspended)
+    if (isStoppedBetween(was, institution, "suspension") || (institution.suspended && !was.suspended))
       for (const entry of table.list(bank)) move(entry, Math.min(entry.deadline, stopped));
     // Holds have their money, and end within a minute.
     if (homeOf(institution) !== homeOf(was))

@@ -1,12 +1,21 @@
 import { expect, test } from "vitest";
 import { readStartFile } from "../../devnet/read-start-file.ts";
+import { readQuickstart } from "../../operator/api/testing/quickstart.ts";
 import { checkValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import type { RestorePoint } from "../../protocol/ledger/genesis.ts";
 import { accountRowOf } from "../../protocol/ledger/links/directory.ts";
 import { banksAt, bicOf, LinkedChains } from "../../protocol/ledger/testing/linked-chains.ts";
 import { exitCodes } from "../output/exit-codes.ts";
 import { partitionSpec } from "./add-and-renew.ts";
-import { type ChainView, checkLineage, directionOf, type Family, findObstacles, renewalOf } from "./findings.ts";
+import {
+  type ChainView,
+  checkLineage,
+  directionOf,
+  type Family,
+  findMissingZones,
+  findObstacles,
+  renewalOf,
+} from "./findings.ts";
 import { finishMove } from "./move.ts";
 import { buildAudit, verdictOf } from "./reports.ts";
 import type { Steps } from "./steps.ts";
@@ -181,4 +190,13 @@ test("a move that a restored hub repeats asks for no checkpoint until its first 
   const reader = { chain: async () => ({ ...view("hub"), links: settled }) };
   const outcome = await finishMove({ reader, deadline: 0 } as unknown as Steps, family(), [bank], "q");
   expect(outcome).toMatchObject({ reason: expect.stringContaining("Waiting for the hub to settle") });
+});
+
+test("a bank does not move to a home without its residency zone", () => {
+  const { spec } = readQuickstart();
+  const withZones = (zones: string[]) => ({ ...spec, regions: spec.regions.map((region) => ({ ...region, zones })) });
+  const hub = { ...spec, gateway: { ...spec.gateway, institutions: [{ bic: bank, zone: "CH" }] } };
+  expect(findMissingZones(hub, withZones(["EU"]), [bank])).toEqual([expect.stringContaining("residency zone CH")]);
+  expect(findMissingZones(hub, withZones(["CH"]), [bank])).toEqual([]);
+  expect(findMissingZones(hub, withZones(["EU"]), [bicOf(1)])).toEqual([]);
 });

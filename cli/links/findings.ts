@@ -1,5 +1,7 @@
 /** What follows from the states of a hub and its partitions. Pure. Amounts are minor units, and times ms. */
 import { type DirectionStatus, staleSeconds } from "../../client/relay-status.ts";
+import type { ValidatorSwarmSpec } from "../../operator/api/spec/spec.ts";
+import { servedInstitutions } from "../../operator/objects/gateway-placement.ts";
 import type { RestorePoint } from "../../protocol/ledger/genesis.ts";
 import { homeOf, isMoving } from "../../protocol/ledger/links/homes.ts";
 import { hubName } from "../../protocol/ledger/links/peer.ts";
@@ -145,6 +147,14 @@ export const findLostAccounts = ({ hub, partitions }: Family) =>
       const known = hub.accounts[index];
       return known?.bic === bic && known.currency === currency ? [] : { partition: name, index, bic, currency };
     }),
+  );
+
+/** Returns a sentence for each of the banks whose residency zone has no region in the new home, where it could not pay. */
+export const findMissingZones = (hub: ValidatorSwarmSpec, home: ValidatorSwarmSpec, bics: readonly string[]) =>
+  servedInstitutions(hub).flatMap(({ bic, zone }) =>
+    bics.includes(bic) && zone && !home.regions.some(({ zones }) => zones.includes(zone))
+      ? `${bic} keeps its data in the residency zone ${zone}, where its new home has no region.`
+      : [],
   );
 
 /** Returns what forbids the first step of a move to `home`, as far as the links show it. */

@@ -13,7 +13,7 @@ import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import type { ApproveOptions } from "../governance/proposals.ts";
 import { exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
-import { type Bank, type ChainView, type Family, findObstacles } from "./findings.ts";
+import { type Bank, type ChainView, type Family, findMissingZones, findObstacles } from "./findings.ts";
 import { callOptions } from "./read-chains.ts";
 import { done, govern, type Outcome, readSpec, runSteps, type Steps, until, waiting } from "./steps.ts";
 
@@ -74,6 +74,7 @@ async function beginMove(steps: Steps, family: Family, bics: string[], options: 
     const store = chain ? await checkStore(steps, chain.swarm) : unreadable(later, name);
     if (store.kind === "failed") obstacles.push(store.reason);
   }
+  obstacles.push(...(await checkZones(steps, later, names, to)));
   for (const bank of leaving) {
     const home = chainNamed(later, homeOf(bank));
     if (isMoving(bank)) obstacles.push(`${bank.bic} is moving to ${homeOf(bank)}. Finish that move first.`);
@@ -83,6 +84,15 @@ async function beginMove(steps: Steps, family: Family, bics: string[], options: 
   steps.output.error(`Step 1 of 2. ${names.join(", ")} cannot pay until step 2, which waits for checkpoints.`);
   const action = { kind: "set-home", bics: names, home: to, moving: true } as const;
   return govern(steps, later.hub, action, (hub) => banksAt(hub, names).every((bank) => homeOf(bank) === to));
+}
+
+async function checkZones({ cluster }: Steps, family: Family, bics: readonly string[], to: string) {
+  const target = chainNamed(family, to);
+  if (!target) return [unreadable(family, to).reason];
+  const hub = await readSpec(cluster, family.hub.swarm);
+  if (hub.kind === "failed") return [hub.reason];
+  const home = await readSpec(cluster, target.swarm);
+  return home.kind === "failed" ? [home.reason] : findMissingZones(hub.spec, home.spec, bics);
 }
 
 /** Returns why the bank's accounts or payments keep it in its home. */

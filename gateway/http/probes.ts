@@ -13,11 +13,18 @@ export const gatewayProbes = (gateway: GatewayContext): Probes => ({
   warnings: () => listWhoCannotSend(gateway),
 });
 
+/** Each chain has residency zones of its own. */
+function directoryAtHome({ chains, directory }: GatewayContext, bic: string) {
+  const index = directory()?.institution(bic);
+  const home = index === undefined ? undefined : chains.homeOf(index);
+  return home && !isUnavailable(home) ? home.directory() : directory();
+}
+
 function listWhoCannotSend(gateway: GatewayContext): readonly string[] {
   // A missing key does not make the gateway unready: that institution still receives payments, and others can send.
   const without = gateway.withoutKey().map((bic) => `${bic} cannot send: its key cannot be used; the log says why`);
-  const directory = gateway.directory();
   const misplaced = [...gateway.institutions.values()].flatMap(({ bic, zone }) => {
+    const directory = directoryAtHome(gateway, bic);
     const why = outsideZoneError(gateway.config, zone) ?? (directory && missingZoneError(directory, zone));
     return why === undefined ? [] : [`${bic} cannot send: ${why}`];
   });

@@ -5,7 +5,7 @@ import type { ChainState, InstitutionState } from "../chain-state.ts";
 import type { Action } from "../governance/transaction.ts";
 import { type ActionResult, grant, refuse } from "../membership/validator-set-changes.ts";
 import type { SetHome, SetLink } from "./actions.ts";
-import { homeOf, isMoving, recentHomeOf } from "./homes.ts";
+import { homeOf, isMoving, nameOf, recentHomeOf } from "./homes.ts";
 import { hubName } from "./peer.ts";
 import {
   findLink,
@@ -96,18 +96,29 @@ const actionsOfHub: ReadonlySet<Action["kind"]> = new Set([
   "set-home",
 ]);
 
+/** Returns whether a partition has to take one of those actions itself. */
+function isOwnException({ links }: ChainState, action: Action): boolean {
+  // A checkpoint revives replaced governors, who alone could name the hub again. The hub's directory then prevails.
+  if (action.kind === "set-governance") return links?.awaitsHub === true;
+  if (action.kind !== "relimit") return false;
+  // Only a bank's home counts its day's payments.
+  return [action.debitCap, action.perPaymentLimit, action.perDayLimit].every((limit) => limit === undefined);
+}
+
 /** Returns why links rule the action out; "" if they do not. It comes before the action changes an account. */
 export function checkWithLinks(state: ChainState, action: Action): string {
   const added = action.kind === "admit-site" ? action.card.content.institutions : [];
   const bringsBanks = action.kind === "admit-site" && added.length + (action.accounts?.length ?? 0) > 0;
-  if (state.links?.partition && (bringsBanks || actionsOfHub.has(action.kind)))
+  if (state.links?.partition && (bringsBanks || actionsOfHub.has(action.kind)) && !isOwnException(state, action))
     return "banks, money and governors are governed at the hub";
   for (const { home } of action.kind === "add-institution" ? [action.institution] : added)
     if (home && !isHome(state, home)) return `there is no link ${home}`;
-  const owner = action.kind === "withdraw" && state.institutions[findInstitution(state, action.institution)];
-  if (owner && homeOf(owner) !== hubName)
+  if (action.kind !== "withdraw" && action.kind !== "relimit") return "";
+  const owner = state.institutions[findInstitution(state, action.institution)];
+  if (!owner || homeOf(owner) === nameOf(state)) return "";
+  if (action.kind === "withdraw")
     return `${owner.bic} has its money in ${homeOf(owner)}: it has to pay an account whose home is the hub first`;
-  return "";
+  return action.exemptToday ? `${owner.bic} pays in ${homeOf(owner)}: propose exemptToday there, and alone` : "";
 }
 
 /** Returns why a linked chain cannot have this state; "" if it can. `opened`: accounts that are about to be added. */

@@ -14,8 +14,10 @@ import { receiptOf } from "../payments/receipt-codes.ts";
 import { verifyRange } from "../proofs/block-range.ts";
 import { encodeRange } from "../proofs/block-range-codec.ts";
 import { largeHub } from "../recent-states.ts";
+import { sharedCapacity } from "../shares/allocation.ts";
 import {
   acceptingCrypto,
+  bundle,
   message,
   newReference,
   type PaymentFields,
@@ -331,6 +333,83 @@ describe("governance", () => {
     const booked = bookRange(undefined, linked.chain("r").range(1));
     if (booked.kind === "refused") throw new Error(booked.reason);
     expect(booked.bookings.filter(({ kind }) => kind === "payment")).toMatchObject([{ date: 20_260_102 }]);
+  });
+});
+
+describe("changes that arrive in one packet", () => {
+  const bic = bicOf(0);
+  const limits = [{ currency: "EUR", perPaymentLimit: 100 }];
+  const delegate = (key: string) =>
+    ({ kind: "delegate-institution", bic, delegate: { key: key.repeat(64), limits } }) as const;
+  const rotate = (key: string, overlapSeconds: number) =>
+    ({ kind: "rotate-institution", bic, key: key.repeat(64), overlapSeconds }) as const;
+  const stops: readonly ActionDocument[] = [
+    { kind: "delegate-institution", bic },
+    rotate("c", 0),
+    { kind: "suspend-institution", bic },
+  ];
+  const sequels: readonly ActionDocument[] = [delegate("b"), rotate("d", 3_600), { kind: "resume-institution", bic }];
+
+  /** Schedules a payment by the bank's key and one by its delegate. Returns how many still wait after the actions. */
+  function waitingAfter(home: string, actions: readonly ActionDocument[]) {
+    const linked = new LinkedChains(["p"], banksAt([home, "p"], 100));
+    linked.govern("hub", delegate("a"));
+    linked.relayAll();
+    const later = { valueDate: 20_260_105, debtor: 0, creditor: 1, amount: 1 };
+    const entry = { ...later, message: "delegated", id: ++sent, expiry: linked.now + 3_600_000 };
+    const signed = bundle(linked.chain(home), [entry], { delegate: "a".repeat(64), signedAt: linked.now });
+    expect([linked.execute(home, [signed])[0], pay(linked, home, 0, 1, 1, later)]).toEqual(["scheduled", "scheduled"]);
+    linked.execute("hub", [], actions);
+    // The packet comes after every overlap has ended.
+    linked.now += 7_200_000;
+    linked.relayAll();
+    return linked.ledger(home).pending.entries().length;
+  }
+
+  const pairs = stops.flatMap((first) => sequels.map((second) => ({ first, second })));
+  test.each(pairs)("$first.kind and $second.kind end the same payments as on one chain", ({ first, second }) => {
+    const waiting = first === stops[0] ? 1 : 0;
+    expect(["hub", "p"].map((home) => waitingAfter(home, [first, second]))).toEqual([waiting, waiting]);
+  });
+
+  test("a rotation with an overlap ends none, however late it arrives", () => {
+    expect(waitingAfter("p", [rotate("d", 3_600)])).toBe(2);
+  });
+});
+
+describe("what only a partition knows", () => {
+  test("its banks keep a tenth of the keys when the hub's shorter window leaves none beside a large share", () => {
+    const linked = twoPartitions(["p", "q", "p"]);
+    const paymentsPerDay = 100_000_000;
+    const { keys } = sharedCapacity(paymentsPerDay, linked.ledger("p").state.duplicateWindow / dayMs);
+    expect(linked.govern("p", { kind: "set-capacity", paymentsPerDay })).toBe("");
+    expect(linked.govern("p", { kind: "set-share", bic: bicOf(0), share: { keys: Math.floor(0.85 * keys) } })).toBe("");
+    expect(linked.govern("hub", { kind: "set-duplicate-window", days: 3 })).toBe("");
+    linked.relayAll();
+    expect(pay(linked, "p", 2, 1, 1)).toBe("settled");
+  });
+
+  test("stolen payments are exempted from the day's limit in the bank's home", () => {
+    const linked = twoPartitions();
+    linked.govern("hub", { kind: "relimit", ...euro(0), perDayLimit: 50 });
+    linked.relayAll();
+    expect([pay(linked, "p", 0, 1, 50), pay(linked, "p", 0, 1, 1)]).toEqual(["settled", "day-limit"]);
+    const exempt = { kind: "relimit", ...euro(0), exemptToday: 50 } as const;
+    for (const elsewhere of ["hub", "q"]) expect(linked.govern(elsewhere, exempt)).toMatch(/pays in p/);
+    expect(linked.govern("p", { ...exempt, debitCap: 1 })).toMatch(/governed at the hub/);
+    expect(linked.govern("p", exempt)).toBe("");
+    expect(pay(linked, "p", 0, 1, 1)).toBe("settled");
+  });
+
+  test("a correction replaces its governors, until it has heard of the hub's", () => {
+    const linked = twoPartitions();
+    const keys = ["e".repeat(64)];
+    linked.checkpoint("p", [{ kind: "set-governance", threshold: 1, keys }])();
+    expect(linked.ledger("p").state.governance.keys).toEqual(keys);
+    linked.relink("p");
+    linked.relayAll();
+    linked.govern("p", { kind: "set-capacity", paymentsPerDay: 1_000 });
+    expect(linked.ledger("p").state.governance.keys).toEqual(linked.ledger("hub").state.governance.keys);
   });
 });
 

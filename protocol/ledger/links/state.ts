@@ -104,7 +104,9 @@ export const linksOfPartition = ({ name, hub }: Partition): Links => ({
   all: [newLink(name, hub)],
 });
 
-export const restoredLinks = (links: Links): Links => (links.partition ? { ...links, awaitsHub: true } : links);
+/** A restored partition reads the whole directory again, because a correction may have changed its copy. */
+export const restoredLinks = (links: Links): Links =>
+  links.partition ? { ...links, awaitsHub: true, pages: undefined, governors: undefined } : links;
 
 export const findLink = (links: Links | undefined, name: string): Link | undefined =>
   links?.all.find((link) => link.name === name);

@@ -82,7 +82,9 @@ function divide({ shares, duplicateWindow, institutions }: Basis, resource: Reso
   const capacity = sharedCapacity(shares.paymentsPerDay, duplicateWindow / dayMs)[resource];
   const limits = Object.values(shares.byBic).flatMap((share) => share[resource] ?? []);
   const assigned = limits.reduce((sum, limit) => sum + limit, 0);
-  const equalPart = Math.floor((capacity - assigned) / Math.max(1, institutions.length - limits.length));
+  // A hub can shorten a partition's window, and with it the capacity, without `checkShares`.
+  const rest = Math.max(capacity - assigned, capacity / 10);
+  const equalPart = Math.floor(rest / Math.max(1, institutions.length - limits.length));
   return { capacity, assigned, byDefault: Math.min(equalPart, shares.defaultShare[resource] ?? equalPart) };
 }
 

@@ -111,8 +111,8 @@ export class LinkedChains {
   }
 
   /** Takes a checkpoint. The function that it returns replaces the chain by one restored from it, not yet linked. */
-  checkpoint(name: string): () => void {
-    const point = restorePoint(this.ledger(name), `${name}-restored-${++this.restores}`);
+  checkpoint(name: string, corrections?: ActionDocument[]): () => void {
+    const point = restorePoint(this.ledger(name), `${name}-restored-${++this.restores}`, 0, corrections);
     return () => void this.chains.set(name, createSignedChain(...point));
   }
 

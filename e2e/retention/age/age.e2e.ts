@@ -34,6 +34,10 @@ import { isSteady } from "../../../testkit/swarm/status.ts";
 import type { Swarm } from "../../../testkit/swarm.ts";
 import { buildVerifier, runVerifier } from "../../../testkit/verifier/run.ts";
 import { eventually } from "../../../testkit/wait.ts";
+import { createBlobReader } from "../../../validator/archive/blobs.ts";
+import { walkCatalog } from "../../../validator/archive/catalog.ts";
+import { loadHead } from "../../../validator/archive/head.ts";
+import { openDirectoryStore } from "../../../validator/checkpoint/directory-store.ts";
 import { copyFiledTrails, hasWrapped } from "../trails.ts";
 import { moveClocksTo, realNow } from "./clocks.ts";
 import { startProduction } from "./production.ts";
@@ -365,7 +369,11 @@ check("both archives verify, and a changed, a missing and a truncated object are
   for (const bucket of ["bank-settlement-archive", "bank-settlement-archive-eu"])
     expect(await verify(bucket)).toMatchObject({ code: 0, from: 1, payments: paid.length, faults: [] });
   const cwd = pathTo("store/objects/bank-settlement-archive");
-  const keys = globSync("archive/v1/*/blocks/**/*-*", { cwd }).sort().slice(0, 3);
+  // An interrupted commit leaves an object that no catalog names, and whose loss is no damage.
+  const blobs = createBlobReader(openDirectoryStore(cwd));
+  const head = await loadHead(blobs.store, readdirSync(join(cwd, "archive/v1"))[0]!);
+  const segments = await Array.fromAsync(walkCatalog(blobs, head!.catalog, () => true));
+  const keys = segments.flatMap(({ ranges }) => ranges[0]?.ref.key ?? []).slice(0, 3);
   const objects = keys.map((key) => ({ file: join(cwd, key), bytes: readFileSync(join(cwd, key)) }));
   for (const { file, bytes } of objects) onTestFinished(() => writeFileSync(file, bytes));
   const [changed, missing, truncated] = objects;

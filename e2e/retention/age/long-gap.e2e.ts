@@ -18,14 +18,14 @@ const shared = lazy(async () => {
   return swarm;
 });
 
-const awaitReason = (swarm: Swarm, reason: string) =>
-  swarm.waitForStatus(reason, (status) => findCondition(status, "Ready")?.reason === reason, 120_000);
+const awaitReason = (swarm: Swarm, reason: string, type: "Ready" | "Reconciling" = "Ready") =>
+  swarm.waitForStatus(reason, (status) => findCondition(status, type)?.reason === reason, 120_000);
 
 scenario("a swarm that its spec wakes after 40 days needs nothing else", async () => {
   const swarm = await shared();
   await swarm.patchSpec({ hibernate: true });
   await eventually(async () => expect(await swarm.objects.list(pods, "validator")).toHaveLength(0));
-  await awaitReason(swarm, "Hibernating");
+  await awaitReason(swarm, "Hibernating", "Reconciling");
   await moveClocksTo(Date.now() + 40 * dayMs);
   await swarm.patchSpec({ hibernate: false });
   await awaitReason(swarm, "AllSeatsVoting");

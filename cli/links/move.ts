@@ -157,10 +157,12 @@ async function awaitDeparture({ reader }: Steps, old: ChainView | undefined, bic
   const silent = waiting(`${bic} to leave ${from}, which does not answer`);
   if (!old) return silent;
   const institution = indexAt(old, bic);
-  const read = await reader.ask(old.swarm, (settlement) => settlement.getAccounts({ institution }, callOptions));
+  const read = await reader.ask(old.swarm, async (settlement) => {
+    const { accounts } = await settlement.getAccounts({ institution }, callOptions);
+    return { isOverdrawn: accounts.some(({ balance }) => balance < 0) };
+  });
   if (read.kind === "failed") return silent;
-  if (read.answer.accounts.every(({ balance }) => balance >= 0))
-    return waiting(`${bic} to leave ${from}, which first ends its holds`);
+  if (!read.answer.isOverdrawn) return waiting(`${bic} to leave ${from}, which first ends its holds`);
   // The hub's funding follows a moving bank to its new home.
   const remedy = from === hubName ? "Fund it" : "Set its debit cap to 0 with relimit, until the overdraft is paid";
   return waiting(`${bic} to leave ${from}, where it is overdrawn. ${remedy}`);

@@ -63,6 +63,7 @@ await runService({
   configure: fromConfigFile(gatewayProgram),
   log: () => ({ fields: { name: "gateway" } }),
   // Under a pod's memory limit V8 would mark the whole heap once a second, for a fifth of a busy gateway's CPU.
-  heapGrowthPercent: 120,
+  // With 120, a busy one passes 400 MB.
+  heapGrowthPercent: 90,
   run,
 });

@@ -106,12 +106,8 @@ export function applyGovernanceAction(
       return changeLearners(state, action);
     case "set-learners":
       return setLearners(state, action);
-    case "set-parameters": {
-      const parsed = parametersSchema(false).safeParse({ ...state.set.parameters, ...action.parameters });
-      if (parsed.success) return grant({ ...state, set: { ...state.set, parameters: parsed.data } });
-      const issues = parsed.error.issues.map(({ path, message }) => `${path.join(".")} ${message}`);
-      return refuse(`parameters: ${issues.join("; ")}`);
-    }
+    case "set-parameters":
+      return setParameters(state, action);
     case "activate-protocol": {
       const protocol = approveVersion(state, action);
       return typeof protocol === "string"
@@ -127,6 +123,13 @@ export function applyGovernanceAction(
     case "withdraw-approval":
       return withdrawApproval(state, action, now.time);
   }
+}
+
+function setParameters(state: ChainState, action: ActionOf<"set-parameters">): ActionResult {
+  const parsed = parametersSchema(false).safeParse({ ...state.set.parameters, ...action.parameters });
+  if (parsed.success) return grant({ ...state, set: { ...state.set, parameters: parsed.data } });
+  const issues = parsed.error.issues.map(({ path, message }) => `${path.join(".")} ${message}`);
+  return refuse(`parameters: ${issues.join("; ")}`);
 }
 
 function setGovernors(state: ChainState, action: ActionOf<"set-governance">): ActionResult {

@@ -9,7 +9,9 @@ export const nettingMutants: readonly Mutant[] = [
   {
     name: "netting: a writer outlives its key",
     breaks: "a revoked key has no later effect",
-    edits: [{ file: controls, search: '=== "key"', replace: "=== null" }],
+    edits: [
+      { file: controls, search: 'isStoppedBetween(before.institutions[bank]!, institution, "key")', replace: "false" },
+    ],
     test: { file: controlsTest, title: "in every group" },
   },
   {

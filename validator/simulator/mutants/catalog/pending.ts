@@ -94,7 +94,13 @@ export const pendingMutants: readonly Mutant[] = [
   {
     name: "thief's payments stay scheduled",
     breaks: "a revocation ends the key's pending payments",
-    edits: [{ file: "protocol/ledger/pending/execution.ts", search: "if (revoked)", replace: "if (false)" }],
+    edits: [
+      {
+        file: "protocol/ledger/pending/execution.ts",
+        search: 'if (isKeyRevoked || isStoppedBetween(was, institution, "delegate"))',
+        replace: "if (false)",
+      },
+    ],
     test: { file, title: "revoking a key" },
   },
   {

@@ -50,8 +50,8 @@ export const worldMutants: readonly Mutant[] = [
   }),
   foundBy("revocation", "theft,netting", 4, "a writer outlives its key", {
     file: "protocol/ledger/netting/controls.ts",
-    search: '=== "key"',
-    replace: "=== null",
+    search: 'isStoppedBetween(before.institutions[bank]!, institution, "key")',
+    replace: "false",
   }),
   foundBy("revocation", "theft,restore", 6, "a restore revives a stolen key", {
     file: "protocol/ledger/restore-corrections.ts",

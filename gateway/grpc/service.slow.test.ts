@@ -194,12 +194,17 @@ test("an idle call keeps neither its last request nor its last response in memor
   // Counts bytes down from each frame's length prefix, because a parser would keep them.
   const unread = feeds.map(() => 0);
   let received = 0;
-  for (const [index, { stream }] of feeds.entries())
+  for (const [index, { stream }] of feeds.entries()) {
+    // A chunk may end inside a prefix.
+    const prefix: number[] = [];
     stream.on("data", (chunk: Buffer) => {
-      while (unread[index]! < chunk.length) unread[index]! += 5 + chunk.readUInt32BE(unread[index]! + 1);
+      while (unread[index]! < chunk.length)
+        if (prefix.push(chunk[unread[index]!++]!) === 5)
+          unread[index]! += Buffer.from(prefix.splice(0)).readUInt32BE(1);
       unread[index]! -= chunk.length;
       received += chunk.length;
     });
+  }
   const before = measure();
   for (let n = 0; n < 8; n++) {
     const call = openSubmission(session, asSender);

@@ -6,7 +6,7 @@
 
 import { isOrder } from "./governance/transaction-header.ts";
 import { tickMs } from "./parameters.ts";
-import { type ClockSample, type Draft, roundOf, type State } from "./state.ts";
+import { byNextSeats, type ClockSample, type Draft, roundOf, type State } from "./state.ts";
 import type { Block, EpochConfig, Header, SeatIndex, Time } from "./types.ts";
 import type { Round } from "./view-state.ts";
 import { highestCorroborated, powerOf } from "./voting-power.ts";
@@ -51,13 +51,11 @@ export function recordClockSample(
   if (reading) state.clocks = new Map(state.clocks).set(proposer, reading);
 }
 
-/** Returns the previous epoch's samples by the seats of the next. New keys may run on another machine. */
-export function carryOverClocks({ members, convicted }: EpochConfig, previous: State | undefined): State["clocks"] {
-  const clocks = new Map<SeatIndex, ClockSample>();
-  for (const [before, sample] of previous?.clocks ?? []) {
-    const seat = members.findIndex(({ peerKey }) => peerKey === previous?.config.members[before]?.peerKey);
-    if (seat >= 0 && !convicted?.includes(seat as SeatIndex)) clocks.set(seat as SeatIndex, sample);
-  }
+/** Returns the previous epoch's samples by the seats of the next. */
+export function carryOverClocks(config: EpochConfig, previous: State | undefined): State["clocks"] {
+  if (!previous) return new Map();
+  const clocks = byNextSeats(previous.clocks, previous.config, config);
+  for (const seat of config.convicted ?? []) clocks.delete(seat);
   return clocks;
 }
 

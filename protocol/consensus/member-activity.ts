@@ -6,7 +6,7 @@
 import { usesAggregators } from "./aggregation/aggregators.ts";
 import { turnsBetween } from "./leader-election.ts";
 import { livenessWindowViews, tickMs } from "./parameters.ts";
-import { type Draft, type MemberActivity, roundOf, type State } from "./state.ts";
+import { byNextSeats, type Draft, type MemberActivity, roundOf, type State } from "./state.ts";
 import type { Certificate, EpochConfig, SeatIndex, Verified, View, Vote } from "./types.ts";
 import { view as toView } from "./types.ts";
 import { powerOf } from "./voting-power.ts";
@@ -89,18 +89,14 @@ const hasMissedViews = (state: State, last: MemberActivity): boolean =>
  * Returns the previous epoch's silent members by the seats of the next, whose first turns would each cost a timeout.
  * A member that misses more than F power has itself been cut off, and knows nothing of the others.
  */
-export function carryOverSilence({ members }: EpochConfig, previous: State | undefined): State["activity"] {
+export function carryOverSilence(config: EpochConfig, previous: State | undefined): State["activity"] {
   if (!previous) return new Map();
   const silent = new Map(
     previous.activity.entries().filter(([seat, last]) => seat !== previous.self && hasMissedViews(previous, last)),
   );
   if (powerOf(previous.config, silent.keys()) > previous.totals.fault) return new Map();
-  return new Map(
-    silent.entries().flatMap(([before, last]) => {
-      const seat = members.findIndex(({ peerKey }) => peerKey === previous.config.members[before]?.peerKey);
-      return seat < 0 ? [] : [[seat as SeatIndex, { ...last, view: toView(0) }] as const];
-    }),
-  );
+  const carried = byNextSeats(silent, previous.config, config);
+  return new Map(carried.entries().map(([seat, last]) => [seat, { ...last, view: toView(0) }]));
 }
 
 /** Records that the member signed something now, and the newest view that it signed for. */

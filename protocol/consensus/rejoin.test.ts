@@ -83,7 +83,7 @@ describe("the first leader of an epoch", () => {
   test.each([
     ["it voted in the last one", others, config],
     ["its seat has new keys", rest, { ...config, members }],
-    ["this member heard too few to tell", rest.slice(1), config],
+    ["this member heard votes of less than a quorum", rest.slice(1), config],
   ])("is waited for if %s", (_, heard, next) => {
     expect(casts(afterHearing(heard, next).feed({ kind: "start" }))).toEqual([]);
   });

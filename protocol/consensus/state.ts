@@ -225,6 +225,16 @@ export function roundOf(state: State, view: View): Round {
   return state.rounds.get(view) ?? emptyRound(view, electLeader(state.config, view));
 }
 
+/** Returns values by the seats of the next epoch. Members with new keys are left out: those may run on another machine. */
+export function byNextSeats<Value>(values: ReadonlyMap<SeatIndex, Value>, previous: EpochConfig, next: EpochConfig) {
+  const moved = new Map<SeatIndex, Value>();
+  for (const [before, value] of values) {
+    const seat = next.members.findIndex(({ peerKey }) => peerKey === previous.members[before]?.peerKey);
+    if (seat >= 0) moved.set(seat as SeatIndex, value);
+  }
+  return moved;
+}
+
 export function updateRound(draft: Draft, view: View, patch: Partial<Round>): Round {
   const round = { ...roundOf(draft.state, view), ...patch };
   if (draft.rounds === undefined || draft.rounds !== draft.state.rounds) draft.rounds = new Map(draft.state.rounds);

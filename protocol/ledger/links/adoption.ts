@@ -47,7 +47,7 @@ export function adoptPage(state: LinkedState, accounts: Accounts, page: Page, ti
       return { ...state, expiryWindow, duplicateWindow, links };
     }
     case "institutions":
-      return adoptInstitutions(state, accounts, page);
+      return adoptInstitutions(state, accounts, page, time);
     case "accounts":
       return adoptAccounts(state, accounts, page);
     case "calendar": {
@@ -65,14 +65,27 @@ export function adoptPage(state: LinkedState, accounts: Accounts, page: Page, ti
   }
 }
 
-function adoptInstitutions(state: LinkedState, accounts: Accounts, { first, rows }: PageOf<"institutions">) {
+function adoptInstitutions(state: LinkedState, accounts: Accounts, page: PageOf<"institutions">, time: number) {
+  const { first, rows } = page;
   const institutions = [...state.institutions];
-  for (const [i, theirs] of rows.entries()) {
+  for (const [i, row] of rows.entries()) {
+    const theirs = endRevokedKeys(row, time);
     const own = institutions[first + i];
     institutions[first + i] = own ? mergeInstitution(own, theirs) : theirs;
     if (own && own.delegate?.key !== theirs.delegate?.key) resetDelegated(accounts, first + i);
   }
   return { ...state, institutions };
+}
+
+/** The hub's clock may be ahead of this chain's, and a revoked key must not count for the difference. */
+function endRevokedKeys(bank: InstitutionState, time: number): InstitutionState {
+  const revokedAt = bank.stoppedAt?.key ?? 0;
+  if (revokedAt <= time) return bank;
+  const retired = bank.retired?.map(({ key, until }) => ({
+    key,
+    until: until <= revokedAt ? Math.min(until, time) : until,
+  }));
+  return { ...bank, retired };
 }
 
 function mergeInstitution(own: InstitutionState, theirs: InstitutionState): InstitutionState {

@@ -298,6 +298,19 @@ describe("governance", () => {
     expect(linked.ledger("p").pending.entries()).toHaveLength(0);
   });
 
+  test("a revocation counts from its arrival in a partition whose clock is behind, and an overlap keeps its end", () => {
+    const linked = twoPartitions();
+    const { now } = linked;
+    linked.now += 5_000;
+    linked.govern("hub", { kind: "rotate-institution", bic: bicOf(0), key: "a".repeat(64), overlapSeconds: 0 });
+    linked.govern("hub", { kind: "rotate-institution", bic: bicOf(0), key: "b".repeat(64), overlapSeconds: 60 });
+    const packet = linked.packet("hub", "p");
+    linked.now = now;
+    expect(linked.execute("p", [packet])).toEqual(["packet-taken"]);
+    const endsOn = (name: string) => linked.ledger(name).state.institutions[0]!.retired!.map(({ until }) => until);
+    expect(endsOn("p")).toEqual([linked.now, endsOn("hub")[1]]);
+  });
+
   test("limits, calendars, windows and governors follow the hub", () => {
     const linked = twoPartitions();
     const days = [1, 2].map((day) => ({ date: 20_260_100 + day, closesAt: Date.UTC(2026, 0, day, 18) }));

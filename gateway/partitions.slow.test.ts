@@ -52,6 +52,15 @@ test("partitions come and go without a restart, and none is left out of a denial
     .toBe("404");
 });
 
+test("the probe names a bank whose home lacks its residency zone, although the hub has it", async () => {
+  it.swarm.chain("p1").scriptAll({ getDirectory: async (_, truth) => ({ ...(await truth()), zones: [] }) });
+  await it.serve([payer, payee], { zone: "EU" });
+  const ready = await (await it.get("/readyz")).text();
+  expect(ready).toMatch(`${payer} cannot send: the chain has no residency zone EU`);
+  expect(ready).not.toMatch(payee);
+  expect([await send(writeFile()), submitted("p1")]).toEqual(["503", 0]);
+});
+
 test("a gateway that starts while the hub is down takes the payments of a partition", async () => {
   const { config } = it.gateway;
   await it.stop();

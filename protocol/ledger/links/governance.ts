@@ -102,7 +102,8 @@ function isOwnException({ links }: ChainState, action: Action): boolean {
   if (action.kind === "set-governance") return links?.awaitsHub === true;
   if (action.kind !== "relimit") return false;
   // Only a bank's home counts its day's payments.
-  return [action.debitCap, action.perPaymentLimit, action.perDayLimit].every((limit) => limit === undefined);
+  const { kind, institution, currency, name, exemptToday, ...limits } = action;
+  return Object.values(limits).every((limit) => limit === undefined);
 }
 
 /** Returns why links rule the action out; "" if they do not. It comes before the action changes an account. */

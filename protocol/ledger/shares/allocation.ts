@@ -82,19 +82,20 @@ function divide({ shares, duplicateWindow, institutions }: Basis, resource: Reso
   const capacity = sharedCapacity(shares.paymentsPerDay, duplicateWindow / dayMs)[resource];
   const limits = Object.values(shares.byBic).flatMap((share) => share[resource] ?? []);
   const assigned = limits.reduce((sum, limit) => sum + limit, 0);
+  // A tenth stays for other and later banks.
+  const assignable = Math.floor((9 * capacity) / 10);
   // A hub can shorten a partition's window, and with it the capacity, without `checkShares`.
-  const rest = Math.max(capacity - assigned, capacity / 10);
+  const rest = capacity - Math.min(assigned, assignable);
   const equalPart = Math.floor(rest / Math.max(1, institutions.length - limits.length));
-  return { capacity, assigned, byDefault: Math.min(equalPart, shares.defaultShare[resource] ?? equalPart) };
+  return { assignable, assigned, byDefault: Math.min(equalPart, shares.defaultShare[resource] ?? equalPart) };
 }
 
-/** Returns why the capacity cannot carry the banks' own limits; "" if it can. A tenth stays for other and later banks. */
+/** Returns why the capacity cannot carry the banks' own limits; "" if it can. */
 export function checkShares(basis: Basis): string {
   for (const resource of resources) {
-    const { capacity, assigned } = divide(basis, resource);
-    const most = Math.floor((9 * capacity) / 10);
-    if (assigned > most)
-      return `the banks' own shares would add up to ${assigned} ${resourceNames[resource]}, and the capacity allows ${most}`;
+    const { assignable, assigned } = divide(basis, resource);
+    if (assigned > assignable)
+      return `the banks' own shares would add up to ${assigned} ${resourceNames[resource]}, and the capacity allows ${assignable}`;
   }
   return "";
 }

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
+import { MAX_ANNOTATION_LENGTH, MAX_PLACES_LENGTH } from "../../client/partition-room.ts";
 import { parseConfig } from "../../lib/service/config.ts";
-import { gatewayProgram, MAX_ANNOTATION_LENGTH, MAX_PLACES_LENGTH } from "../runtime/config.ts";
+import { gatewayProgram } from "../runtime/config.ts";
 import { formatResume, lastCursorOfBlock, MAX_LANES } from "./feed-cursor.ts";
 import { joinPlaces, splitPlaces } from "./linked-cursor.ts";
 import { encodeRecords, type Records, recordKey } from "./webhooks/records.ts";

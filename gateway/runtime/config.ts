@@ -1,6 +1,7 @@
 /** The gateway's configuration: one JSON file, validated before anything starts. */
 
 import { z } from "zod";
+import { checkRoomForPartitions } from "../../client/partition-room.ts";
 import { validatorListFields } from "../../client/validator-pool.ts";
 import { type Program, parseConfig } from "../../lib/service/config.ts";
 import { host, path, port, tlsFiles, url } from "../../lib/service/config-fields.ts";
@@ -233,30 +234,10 @@ export function outsideZoneError({ zones }: GatewayConfig, wanted: string | unde
   return `this gateway is outside the residency zone ${wanted}: use one inside it`;
 }
 
-/** Characters of a chain's place in a cursor, without name and lanes: separators, prefix, and 18 digits for 10^11 blocks. */
-const PLACE_LENGTH = 29;
-/** Of all places without their lanes. It fits the 8 KiB that proxies allow a URL, and with all lanes our 16 KiB. */
-export const MAX_PLACES_LENGTH = 7_000;
-/** A Lease's annotations may have 256 KiB. */
-export const MAX_ANNOTATION_LENGTH = 240_000;
-/** Most characters that `encodeRecords` needs for a record, without its partition's name. */
-const SHORT_RECORD_LENGTH = 112;
-
-/** A feed's cursor has a place for each chain, and the webhooks' Lease two records for each bank and chain. */
-function checkRoomForPartitions({ partitions, institutions, webhookLease }: GatewayConfig): string | undefined {
-  if (partitions.length === 0) return undefined;
-  const lengthWith = (each: number) => partitions.reduce((sum, { name }) => sum + name.length + each, each);
-  if (lengthWith(PLACE_LENGTH) > MAX_PLACES_LENGTH)
-    return `partitions: a feed's cursor has ${MAX_PLACES_LENGTH} characters, and each partition takes ${PLACE_LENGTH} and its name. Use fewer partitions or shorter names.`;
-  const maxWebhooks = Math.floor(MAX_ANNOTATION_LENGTH / (2 * lengthWith(SHORT_RECORD_LENGTH)));
-  if (webhookLease && institutions.filter(({ webhook }) => webhook?.url).length > maxWebhooks)
-    return `institutions: with these partitions, one Lease holds the cursors of ${maxWebhooks} webhooks. Serve the other banks from other gateways.`;
-  return undefined;
-}
-
 function validateAcrossFields(config: GatewayConfig): string[] {
-  const { institutions, validators } = config;
-  const noRoom = checkRoomForPartitions(config);
+  const { institutions, validators, partitions, webhookLease } = config;
+  const names = partitions.map(({ name }) => name);
+  const noRoom = checkRoomForPartitions(names, webhookLease ? institutions : []);
   if (noRoom) return [noRoom];
   const bics = institutions.map((institution) => institution.bic);
   const duplicate = bics.find((one, at) => bics.indexOf(one) !== at);
@@ -268,7 +249,7 @@ function validateAcrossFields(config: GatewayConfig): string[] {
 export const gatewayProgram: Program<GatewayConfig> = {
   name: "gateway",
   summary:
-    "Takes banks' ISO 20022 documents to the validators, and reports their outcomes. Changes to `validators` apply without a restart.",
+    "Takes banks' ISO 20022 documents to the validators, and reports their outcomes. Changes to `validators`, `archives` and `partitions` apply without a restart.",
   schema,
   check: validateAcrossFields,
   environment: {

@@ -1,7 +1,7 @@
 /** Gateways with volumes of their own over a real HTTP API. */
 import { afterAll, expect, test } from "vitest";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import { persistentVolumeClaims, statefulSets } from "../kube/kinds.ts";
+import { configMaps, persistentVolumeClaims, statefulSets } from "../kube/kinds.ts";
 import { numberAt } from "../kube/object-types-and-accessors.ts";
 import { swarmLabels } from "../objects/names.ts";
 import { revisionOf } from "../plan/rollout/revision.ts";
@@ -43,6 +43,18 @@ test("no gateway runs while the swarm hibernates, even if an autoscaler owns the
     return replicas();
   };
   expect([await scaled(false), await scaled(true), await scaled(false)]).toEqual([7, 0, given.gateway.replicas]);
+});
+
+test("a configuration with which no gateway could start is refused, and not written", async () => {
+  const webhook = { url: "https://bank.example/", maxOpenRequests: 1 };
+  const institutions = Array.from({ length: 100 }, (_, at) => ({ bic: `QSWADEFF${100 + at}`, webhook }));
+  const spec = { ...given, gateway: { ...given.gateway, institutions } };
+  const partitions = Array.from({ length: 10 }, (_, at) => ({ name: `p${at + 1}` }));
+  const revisions = { serving: revisionOf(spec), green: undefined };
+  const before = find(configMaps);
+  const result = await ensureGateways({ ...context, spec, validators: [], partitions, revisions });
+  expect(result).toEqual({ kind: "refused", message: expect.stringMatching(/the cursors of 95 webhooks/) });
+  expect(find(configMaps)).toEqual(before);
 });
 
 test("each has a volume, which stays when its pod goes and when there are fewer gateways", () => {

@@ -3,6 +3,7 @@
  * reconcile.
  */
 
+import { checkRoomForPartitions } from "../../client/partition-room.ts";
 import { configMaps, deployments, pods, services, statefulSets } from "../kube/kinds.ts";
 import {
   isRecord,
@@ -11,6 +12,7 @@ import {
   keyOf,
   objectKey,
   type StoredObject,
+  textAt,
 } from "../kube/object-types-and-accessors.ts";
 import type { WriteResult } from "../kube/writer.ts";
 import { type GatewayInput, gatewayObjects, gatewayPods, ungranted, unwantedServices } from "../objects/gateway.ts";
@@ -36,6 +38,10 @@ export async function ensureGateways(context: GatewayContext): Promise<EnsureRes
   const green = revisions.green === undefined ? undefined : resolveRevision(context, revisions.green);
   if (serving.kind === "refused") return serving;
   if (green?.kind === "refused") return green;
+  const names = partitions?.map((entry) => textAt(entry, "name")) ?? [];
+  // No gateway could start with such a configuration.
+  const noRoom = checkRoomForPartitions(names, spec.gateway.institutions);
+  if (noRoom) return { kind: "refused", message: `The gateways stay as they are, for lack of room: ${noRoom}` };
   const input: GatewayInput = {
     swarm,
     spec,

@@ -1,4 +1,5 @@
 /** Finds a partition's hub and a hub's partitions in the operator's caches. */
+import { checkRoomForPartitions } from "../../client/partition-room.ts";
 import { trustAnchorFile } from "../../client/trusted-chain.ts";
 import { type Partition, peerOf } from "../../protocol/ledger/links/peer.ts";
 import { maxLinks } from "../../protocol/ledger/links/state.ts";
@@ -73,6 +74,10 @@ interface FoundingContext {
 export function inheritFromHub({ objects, swarm, spec, validators }: FoundingContext, link: LinkSpec, now: number) {
   const hub = findHub(objects, swarm, link);
   if (hub.kind === "obstacle") return { kind: "missing", reason: hub.message } as const;
+  const names = [...partitionsOf(objects, hub.key).keys()];
+  const noRoom = checkRoomForPartitions(names.slice(0, names.indexOf(link.name) + 1), hub.spec.gateway.institutions);
+  if (noRoom)
+    return { kind: "missing", reason: `The gateways of ${link.hub.swarm} have no room for it: ${noRoom}` } as const;
   const { anchor } = trustAnchorFile(validators.anchor(hub.key)) ?? {};
   const { governance, chainId } = hub.status;
   if (!governance || anchor?.config.chainId !== chainId || checkExpiry(anchor, { now }))

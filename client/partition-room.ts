@@ -1,0 +1,28 @@
+/** How many partitions and webhooks one set of gateways can serve. The operator asks before it configures them. */
+
+/** Characters of a chain's place in a cursor, without name and lanes: separators, prefix, and 18 digits for 10^11 blocks. */
+const PLACE_LENGTH = 29;
+/** Of all places without their lanes. It fits the 8 KiB that proxies allow a URL, and with all lanes our 16 KiB. */
+export const MAX_PLACES_LENGTH = 7_000;
+/** A Lease's annotations may have 256 KiB. */
+export const MAX_ANNOTATION_LENGTH = 240_000;
+/** Most characters that `encodeRecords` needs for a record, without its partition's name. */
+const SHORT_RECORD_LENGTH = 112;
+
+/**
+ * Returns why gateways have no room for these partitions; undefined if they have. A feed's cursor has a place for each
+ * chain, and the Lease two records for each bank and chain. `leased`: the banks whose cursors the Lease holds.
+ */
+export function checkRoomForPartitions(
+  names: readonly string[],
+  leased: readonly { readonly webhook?: { readonly url?: string | undefined } | undefined }[],
+): string | undefined {
+  if (names.length === 0) return undefined;
+  const lengthWith = (each: number) => names.reduce((sum, name) => sum + name.length + each, each);
+  if (lengthWith(PLACE_LENGTH) > MAX_PLACES_LENGTH)
+    return `partitions: a feed's cursor has ${MAX_PLACES_LENGTH} characters, and each partition takes ${PLACE_LENGTH} and its name. Use fewer partitions or shorter names.`;
+  const maxWebhooks = Math.floor(MAX_ANNOTATION_LENGTH / (2 * lengthWith(SHORT_RECORD_LENGTH)));
+  if (leased.filter(({ webhook }) => webhook?.url).length > maxWebhooks)
+    return `institutions: with these partitions, one Lease holds the cursors of ${maxWebhooks} webhooks. Serve the other banks from other gateways.`;
+  return undefined;
+}

@@ -5407,6 +5407,9 @@ spec:
                           - Withheld
                           - Stale
                           - Unknown
+                      opened:
+                        description: A packet has crossed. The entry then outlasts its swarm.
+                        type: boolean
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name

@@ -2,6 +2,7 @@
 
 import { type DirectionStatus, directions, relayStatusSchema, staleSeconds } from "../../client/relay-status.ts";
 import { tryParseJson } from "../../lib/json.ts";
+import { maxLinks } from "../../protocol/ledger/links/state.ts";
 import type { LinkSpec, LinkStatus } from "../api/spec/links.ts";
 import type { Condition, ValidatorSwarmStatus } from "../api/status.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
@@ -68,14 +69,22 @@ function reportPartition({ objects, swarm, spec, before, now }: LinkInput, wante
   return { finding: findingOf(stateOf(link), problems), fields: { link } };
 }
 
-function reportHub({ objects, swarm }: LinkInput) {
-  const partitions = [...partitionsOf(objects, keyOf(swarm))].map(([name, partition]) => ({
-    name,
-    swarm: partition.metadata.name,
-    state: stateOf(statusOf(partition)?.link),
-  }));
+function reportHub({ objects, swarm, before }: LinkInput) {
+  const swarms = partitionsOf(objects, keyOf(swarm));
+  const opened = before?.partitions?.filter((each) => each.opened) ?? [];
+  const present = [...swarms].map(([name, partition]) => {
+    const link = statusOf(partition)?.link;
+    const isOpened = link?.toHub.ageMinutes !== undefined || opened.some((each) => each.name === name);
+    return { name, swarm: partition.metadata.name, state: stateOf(link), ...(isOpened && { opened: true }) };
+  });
+  // The ledger keeps a link for ever, and balances and statements wait for its partition.
+  const deleted = opened.filter(({ name }) => !swarms.has(name)).map((each) => ({ ...each, state: "Stale" as const }));
+  const partitions = [...deleted, ...present].slice(0, maxLinks);
   if (partitions.length === 0) return undefined;
-  const problems = partitions.flatMap(({ name, state }) => (state === "Current" ? [] : `${name}: ${state}.`));
+  const problems = [
+    ...deleted.map(({ name, swarm }) => `${name}: its swarm ${swarm} is gone. Restore it.`),
+    ...present.flatMap(({ name, state }) => (state === "Current" ? [] : `${name}: ${state}.`)),
+  ];
   return { finding: findingOf(worstOf(partitions.map(({ state }) => state)), problems), fields: { partitions } };
 }
 

@@ -26,7 +26,9 @@ scenario("a link carries money and a suspension, and its status follows the rela
   await eventually(() => expect(linked(p1)?.message).toMatch(/not opened yet.*not opened yet/));
   await swarms.open("p1");
   await eventually(async () => expect(await balance(p1)).toBe(25_000_000_000n));
-  await eventually(() => expect(hub.status()?.partitions).toEqual([{ name: "p1", swarm: "p1", state: "Current" }]));
+  await eventually(() =>
+    expect(hub.status()?.partitions).toEqual([{ name: "p1", swarm: "p1", state: "Current", opened: true }]),
+  );
   const gateway = JSON.parse(await hub.objects.read(configMaps, "hub-gateway", "config.json"));
   expect(gateway.partitions).toMatchObject([{ name: "p1", validators: p1.validators().map(({ url }) => ({ url })) }]);
   await hub.gateway(0).restart();

@@ -42,6 +42,7 @@ export const partitionsStatus = listMap(
     name: anyText(63).meta({ description: "Name of the link." }),
     swarm: anyText(63).meta({ description: "Name of the partition's ValidatorSwarm." }),
     state: state(),
+    opened: z.boolean().optional().meta({ description: "A packet has crossed. The entry then outlasts its swarm." }),
   }),
   ["name"],
   maxLinks,

@@ -48,8 +48,8 @@ import { createTracing } from "./tracing/tracing.ts";
 
 /** The hub's context, and the life of all chains. */
 export interface Gateway extends GatewayContext {
-  /** Applies a changed configuration: each chain's validators, and which partitions are followed. */
-  readonly useValidators: (config: ValidatorList & Partial<Pick<GatewayConfig, "partitions">>) => void;
+  /** Applies a changed configuration: each chain's validators and archives, and which partitions are followed. */
+  readonly useValidators: (config: ValidatorList & Partial<Pick<GatewayConfig, "archives" | "partitions">>) => void;
   /**
    * Resolves when the validators of the hub are on a different chain than the records, after a restore. The gateway then stops
    * serving: it must be closed, and opens the right records next time.
@@ -385,6 +385,9 @@ async function measure({ config, institutions, metrics, chains, log }: Running):
   const [before] = (await metrics.gateway_store_writable.get()).values;
   if (failure && before?.value === 1) log.error({ reason: failure }, "files cannot be recorded");
   metrics.gateway_store_writable.set(failure ? 0 : 1);
+  metrics.gateway_partition_usable.reset();
+  for (const partition of chains.names().filter((name) => name !== hubName))
+    metrics.gateway_partition_usable.set({ partition }, isUnavailable(chains.named(partition)) ? 0 : 1);
   const found = await statfs(config.dataDir).catch(() => undefined);
   if (found) metrics.gateway_volume_free_ratio.set(found.bavail / found.blocks);
 }

@@ -242,3 +242,57 @@ test("a bank gets the report of a fenced file, and then that of its new home und
   expect(entries).toMatchObject([{ xml: expect.stringContaining("ACSC") }]);
   expect(entries[0].messageId).not.toBe(fenced.entries[0].messageId);
 });
+
+test("a gap in a partition that is newer than the cursor is told, and `0` starts after it", async () => {
+  await pay("hub", 1);
+  const { next } = await read("feed");
+  await it.swarm.addPartition("p3");
+  for (const step of ["begin", "finish"] as const) await it.swarm.move(step, third, "p3");
+  await it.restart();
+  await it.allCaughtUp();
+  await pay("hub", 2, writeFile, "p3");
+  await it.swarm.chain("p3").prune();
+  await pay("hub", 3, writeFile, "p3");
+  await it.restart();
+  await it.allCaughtUp();
+  const gone = await read(`feed?from=${next}`);
+  expect(gone).toMatchObject({ status: 410, detail: expect.stringMatching(/^p3: blocks 1 to/) });
+  expect((await drain(1, gone.from)).uetrs).toEqual([uetrAt(3)]);
+  expect((await drain(2)).uetrs.toSorted()).toEqual([1, 3].map(uetrAt));
+});
+
+test("a sender that cannot read a partition calls the webhook's state unknown, and the partition unusable", async () => {
+  await receive(() => 204);
+  const { config } = it.gateway;
+  await it.stop();
+  it.swarm.chain("p1").scriptAll({ getDirectory: fail });
+  const { port, close } = await serveGateway(config);
+  const get = (path: string) => fetch(`http://127.0.0.1:${port}${path}`, { headers: asPayee });
+  const metrics = async () => (await get("/metrics")).text();
+  const isPushing = async () => /^gateway_webhook_lag_blocks.*"feed".*"p2"/m.test(await metrics());
+  await expect.poll(isPushing).toBe(true);
+  const answer = await get(`/institutions/${payee}/webhook`);
+  expect((await answer.json()).feeds[0].state).toBe("unknown");
+  const usable = async () => (await metrics()).match(/(?<=^gateway_partition_usable).*/gm);
+  await expect.poll(usable).toEqual(['{partition="p1"} 0', '{partition="p2"} 1']);
+  await close();
+  it.swarm.chain("p1").scripts.clear();
+  await it.start();
+});
+
+test("a webhook sees a partition's restore in that part of the cursor, and the feed then says what to reverse", async () => {
+  const { calls, uetrs } = await receive(() => 204);
+  const restore = await it.backUp("p1");
+  await pay("p1", 1);
+  await until(() => uetrs().length === 1);
+  await restore();
+  await it.swarm.govern({ kind: "set-link", name: "p1", peer: it.swarm.chain("p1").validator.peer });
+  await it.swarm.relay("hub", "p1");
+  await it.restartPayee({ webhook: it.gateway.config.institutions.at(-1)!.webhook });
+  await pay("p1", 1);
+  await until(() => uetrs().length === 2);
+  const [undone, again] = calls.map(({ data }) => data.cursor);
+  const prefixOf = (cursor = "") => /_p1\.(\w+)/.exec(cursor)![1];
+  expect(prefixOf(again)).not.toBe(prefixOf(undone));
+  expect(await read(`feed?from=${undone}`)).toMatchObject({ status: 410, partition: "p1" });
+});

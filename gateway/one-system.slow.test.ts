@@ -5,7 +5,7 @@ import { utcDayOf } from "../lib/utc-day.ts";
 import { dayMs } from "../protocol/ledger/executed-keys/duplicate-window.ts";
 import { BANKS } from "./testing/directory-fixture.ts";
 import { newId, type TestReturn, writeRecall, writeRecallAnswer, writeReturn } from "./testing/follow-up-documents.ts";
-import { harness, partitionsOf } from "./testing/harness.ts";
+import { harness, partitionsOf, until } from "./testing/harness.ts";
 import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
 
 const [payer, , third, payee] = BANKS;
@@ -54,7 +54,27 @@ test("a balance is the same wherever its money is, and unknown while a chain doe
   expect((await it.get("/accounts", payee)).status).toBe(503);
 });
 
+test("a received payment has a status while another partition is down, and an unknown one has none", async () => {
+  await pay("hub", 1, "1000.00", third);
+  it.swarm.chain("p1").scriptAll({ getDirectory: fail });
+  const p1 = it.gateway.chains.followed().find(({ name }) => name === "p1")!;
+  p1.submission.refreshDirectory();
+  await until(() => p1.notReady() !== undefined);
+  expect(await read(`/payments/${uetrAt(1)}`)).toMatchObject({ status: "ACSC" });
+  expect(await read(`/payments/${uetrAt(2)}`)).toMatchObject({ status: 503 });
+});
+
 describe("a return", () => {
+  test("that a restore has undone no longer counts at a gateway that has read it", async () => {
+    await pay("p1", 1, "1000.00");
+    const restore = await it.backUp("p2");
+    expect(await sendBack({ ...first, amount: "1000.00" })).toBe("ACSC");
+    expect((await read(`/payments/${first.uetr}`, payer)).followUps).toHaveLength(1);
+    await restore();
+    expect((await read(`/payments/${first.uetr}`)).followUps).toEqual([]);
+    expect(await send(payer, writeRecall(first))).toBe("forwarded");
+  });
+
   test("counts those from the bank's former home, also at another gateway", async () => {
     await pay("p1", 1, "1000.00");
     expect(await sendBack({ ...first, amount: "600.00", returnId: "R-1" })).toBe("ACSC");
@@ -150,6 +170,28 @@ test("a search lists the payments of all chains once, newest first", async () =>
 });
 
 describe("statements", () => {
+  test("a running gateway takes up a partition's new archive", async () => {
+    const { settings } = await it.swarm.chain("p1").startArchive();
+    const partitions = partitionsOf(it.swarm).map((one) => (one.name === "p1" ? { ...one, ...settings } : one));
+    const archives = () => it.gateway.chains.followed().map((chain) => chain.scopeOf(0).archives?.length);
+    it.gateway.useValidators({ validators: it.swarm.validators, partitions });
+    expect(archives()).toEqual([0, 1, 0]);
+  });
+
+  test("notifications tell of each restored chain, by its name", async () => {
+    const restores = await Promise.all(["p1", "p2"].map(it.backUp));
+    await pay("p1", 1, "1000.00");
+    await it.settleOn("p2");
+    const { next } = await read(`/institutions/${payee}/feed`);
+    for (const restore of restores) await restore();
+    const archives = [{ url: "http://127.0.0.1:1" }];
+    await it.restart({ archives, partitions: partitionsOf(it.swarm).map((one) => ({ ...one, archives })) });
+    const { detail } = await read(`/accounts/EUR/notifications?from=${next}`);
+    expect(detail).toMatch(/^p1: the ledger was restored/);
+    const second = await read(`/accounts/EUR/notifications?from=${detail.split(" ").at(-1)}`);
+    expect(second.detail).toMatch(/^p2: the ledger was restored/);
+  });
+
   /** Archives every chain so far, and starts a gateway with these archives. */
   async function archiveAll(): Promise<void> {
     const settingsOf = async (name: string) => (await it.swarm.chain(name).startArchive()).settings;

@@ -4,7 +4,15 @@
  */
 import { createCondition } from "../../lib/async/condition.ts";
 import type { PublicFeed } from "../delivery/block-places.ts";
-import { formatCursor, MAX_LANES, parseCursor, placeOf, type Resume, resumeAfter } from "../delivery/feed-cursor.ts";
+import {
+  formatCursor,
+  lastCursorOfBlock,
+  MAX_LANES,
+  parseCursor,
+  placeOf,
+  type Resume,
+  resumeAfter,
+} from "../delivery/feed-cursor.ts";
 import type { FeedEvent } from "../delivery/lanes.ts";
 import { joinPlaces, type Places, type WriteCursor, withPlace } from "../delivery/linked-cursor.ts";
 import type { Refusal } from "./authentication.ts";
@@ -114,7 +122,9 @@ export class LinkedFeed {
     this.source = source;
     this.name = name;
     this.key = `${source.caller.index}/${name}`;
-    this.places = places;
+    // `0` asks for the oldest entries that are kept, in every chain.
+    this.places =
+      joinPlaces(places) === "0" ? new Map(source.gateway.chains.names().map((chain) => [chain, "0"])) : places;
   }
 
   /** Yields until the signal aborts. A refusal or a gap is the last event. An event's `write` holds until the next. */
@@ -206,7 +216,8 @@ export class LinkedFeed {
     for (const chain of followed) {
       const isReadable = !chain.signal.aborted && chain.directory()?.institutions.has(caller.index);
       if (!isReadable || this.readers.has(chain.name) || !this.names.includes(chain.name)) continue;
-      const place = this.places.get(chain.name) ?? "0";
+      // The chain is newer than the cursor, so all its blocks are due, and a gap is told.
+      const place = this.places.get(chain.name) ?? formatCursor(chain.directory()!, { cursor: lastCursorOfBlock(0) });
       const reader =
         unpark(chain, this.key, place) ?? new ChainReader({ gateway: chain, caller }, this.name, place, maxLanes);
       this.readers.set(chain.name, reader);

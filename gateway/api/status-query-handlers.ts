@@ -87,7 +87,7 @@ export async function runStatusQuery(exchange: Exchange, xml: boolean, handle: H
   const former = chains.formerHomesOf(index).map((one) => (isUnavailable(one) ? one : one.chain));
   const homes = [chains.homeOf(index), ...former];
   // A received payment must not answer for a sent one with the same UETR.
-  const others = isOwn || homes.some(isUnavailable) ? [] : [chains.all()].flat();
+  const others = isOwn || homes.some(isUnavailable) ? [] : chains.names().map((name) => chains.named(name));
   let denial: HttpResponse | undefined;
   for (const chain of new Set<GatewayContext | Unavailable>([...homes, ...others])) {
     const answer = isUnavailable(chain)

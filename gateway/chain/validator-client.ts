@@ -1,5 +1,6 @@
 /** Validator client: connections, submission with failover, and reads that any validator can serve. */
 
+import { isDeepStrictEqual } from "node:util";
 import { Code, ConnectError, type Transport } from "@connectrpc/connect";
 import type { SpanContext } from "@opentelemetry/api";
 import type { Logger } from "pino";
@@ -30,7 +31,9 @@ export interface Archive extends Validator {
 }
 
 export interface Connections extends ValidatorPool {
+  /** Changes in place, like `validators`. */
   readonly archives: readonly Archive[];
+  readonly use: (reach: ValidatorList & Partial<Pick<GatewayConfig, "archives">>) => void;
 }
 
 /** Above the largest report of a block: 320 batches of 4,000 single payments, at about 96 bytes each. */
@@ -65,15 +68,23 @@ export function connectValidators(
   const tls = () => material;
   const maxBytes = MAX_RESPONSE_BYTES;
   const pool = openValidatorPool(config, { tls, maxBytes, maxHeapBytes: MAX_HEAP_BYTES });
-  const archives = config.archives.map(({ url, zone }) => {
+  function connectArchive({ url, zone }: GatewayConfig["archives"][number]) {
     const wrapTransport = (transport: Transport) => forChain(transport, chain);
     const options = { tls, maxBytes, maxHeapBytes: Number.POSITIVE_INFINITY, wrapTransport };
     const { settlement, isSilent, close } = connectValidator(url, options);
     return { seat: `archive ${zone ?? ""}`, zone, client: settlement, isRemote: true, isSilent, close };
-  });
+  }
+  let listed = config.archives;
+  const archives = listed.map(connectArchive);
   return {
     ...pool,
     archives,
+    use({ archives: wanted = listed, ...list }) {
+      pool.use(list);
+      if (isDeepStrictEqual(wanted, listed)) return;
+      listed = wanted;
+      for (const former of archives.splice(0, archives.length, ...listed.map(connectArchive))) former.close();
+    },
     close() {
       stopWatching?.();
       pool.close();

@@ -6,7 +6,7 @@ import type { Exchange } from "../api/exchange.ts";
 import type { GatewayContext } from "../api/handler-context.ts";
 import { isUnavailable } from "../chain/chains.ts";
 import { formatCursor, heightAfter, lastCursorOfBlock, parseCursor, placeOf } from "../delivery/feed-cursor.ts";
-import { joinPlaces, splitPlaces } from "../delivery/linked-cursor.ts";
+import { joinPlaces, splitPlaces, withPlace } from "../delivery/linked-cursor.ts";
 import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import {
   type HttpResponse,
@@ -128,8 +128,14 @@ async function readCursor({ caller }: Exchange, sources: readonly Source[], from
   // Another gateway may have heard of a new partition first.
   if (!places.keys().every(isKnown)) throw new StatementError(503, "`from` names a partition that is not known here");
   const cursors = parsed.map((one) => one!.cursor);
-  const gone = parsed.find((one) => one?.kind === "gone");
-  if (gone) throw new StatementError(410, `${gone.detail}; continue from ${formatCursors(sources, cursors)}`);
+  for (const [at, { chain, scope }] of sources.entries()) {
+    const gone = parsed[at];
+    if (gone?.kind !== "gone") continue;
+    // Only this chain goes on, so that the bank is told of another restore too.
+    const next = withPlace(places, chain.name, formatCursor(scope.directory, { cursor: gone.cursor }));
+    const where = scope.directory.isLinked ? `${chain.name}: ` : "";
+    throw new StatementError(410, `${where}${gone.detail}; continue from ${next}`);
+  }
   for (const [at, { chain }] of sources.entries()) {
     const refusal = await checkCursorHeight({ gateway: chain, caller }, placeOf(cursors[at]!).height);
     if (refusal) throw new StatementError(refusal.status === 400 ? 400 : 503, refusal.reason);

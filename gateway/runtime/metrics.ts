@@ -108,6 +108,11 @@ export const metricTable = {
     help: "Newest height whose outcomes are agreed on and applied; `partition` is empty for the hub",
     labels: { partition: "open" },
   },
+  gateway_partition_usable: {
+    type: "gauge",
+    help: "0 for a partition that the hub has linked, and that this gateway cannot read",
+    labels: { partition: "open" },
+  },
   gateway_validator_streams: {
     type: "gauge",
     help: "Settlement streams open, by seat",

@@ -8,6 +8,7 @@ import { maxFollowUps, occurrences } from "../../protocol/codec/record-types.ts"
 import { isRemembered } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import { isPending } from "../../protocol/ledger/payments/receipt-codes.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
+import { chainPrefix } from "../delivery/feed-cursor.ts";
 import type { FollowUpKind } from "../iso20022/message-type.ts";
 import { withRetries } from "../submission/idempotency.ts";
 import { type AskForRecord, readRecordByKey } from "./by-key.ts";
@@ -32,7 +33,7 @@ export const nameOfSequence = ({ type, original, occurrence, debtor, creditor }:
 const PAGE = { first: 2, last: 64 };
 const CACHED_FOLLOW_UPS = 20_000;
 
-/** The follow-ups from number 1 on that have ended, which never change, by chain and sequence. */
+/** The follow-ups from number 1 on that have ended, which never change, by sequence and chains. */
 const caches = new WeakMap<RecentBlocks, ReturnType<typeof createCache<string, readonly KnownPayment[]>>>();
 
 function cacheOf({ recent }: SearchScope) {
@@ -54,11 +55,13 @@ export async function readFollowUps(
   kind: FollowUpKind,
 ): Promise<readonly KnownPayment[] | "forgotten" | undefined> {
   const sequence = sequenceOf(original, kind);
-  const name = nameOfSequence(sequence);
+  const homes = homesOf(scope, ownerOf(scope, sequence.debtor)!);
+  // A restore of any of those chains undoes follow-ups.
+  const name = [nameOfSequence(sequence), ...homes.map((home) => home && chainPrefix(home.directory))].join();
   const all = [...(cacheOf(scope).get(name) ?? [])];
   for (let size = PAGE.first; all.length < maxFollowUps; size = Math.min(4 * size, PAGE.last)) {
     const numbers = Array.from({ length: Math.min(size, maxFollowUps - all.length) }, (_, at) => all.length + at + 1);
-    const page = await withRetries(() => readPage(scope, original.record, sequence, numbers));
+    const page = await withRetries(() => readPage(homes, original.record, sequence, numbers));
     if (page === undefined || page === "forgotten") return page;
     all.push(...page);
     if (page.length < numbers.length) break;
@@ -70,8 +73,12 @@ export async function readFollowUps(
 }
 
 /** A bank that moves goes on counting in its new home, so a number is free only if all its homes say so. */
-async function readPage(scope: SearchScope, original: PaymentRecord, sequence: FollowUpSequence, numbers: number[]) {
-  const homes = homesOf(scope, ownerOf(scope, sequence.debtor)!);
+async function readPage(
+  homes: ReturnType<typeof homesOf>,
+  original: PaymentRecord,
+  sequence: FollowUpSequence,
+  numbers: number[],
+) {
   const pages = await Promise.all(homes.map((home) => home && readNumbers(home, original, sequence, numbers)));
   if (pages.some((page) => page === undefined || page.includes(undefined))) return undefined;
   const found = numbers.map((_, at) => {

@@ -60,6 +60,8 @@ export interface Harness {
   allCaughtUp(): Promise<void>;
   /** Like `settle`, on the hub or a partition. */
   settleOn(name: string): Promise<void>;
+  /** Takes a backup of a partition. Its result restores that, and waits until the running gateway has followed. */
+  backUp(name: string): Promise<() => Promise<void>>;
   /** Replaces the chain by a new one, and starts the gateway again with these settings. */
   startOver(options: SteppedOptions, more?: Record<string, unknown>): Promise<void>;
 }
@@ -101,6 +103,19 @@ async function catchUp(gateway: Gateway, hub: SteppedSwarm): Promise<void> {
       return isCurrent && store.height === swarm.height;
     });
   }
+}
+
+async function backUpPartition(it: Harness, name: string) {
+  const followed = () => it.gateway.chains.followed().find((chain) => chain.name === name);
+  const backup = await it.swarm.chain(name).validator.backup();
+  return async () => {
+    await it.swarm.chain(name).restore(backup);
+    followed()?.submission.refreshDirectory();
+    await until(() => {
+      it.gateway.useValidators({ validators: it.swarm.validators, partitions: partitionsOf(it.swarm) });
+      return followed()?.directory()?.restored !== undefined;
+    });
+  };
 }
 
 /** Opens a gateway and serves it on a free port; throws if it cannot start. `renewMs`: see `createGatewayServers`. */
@@ -181,6 +196,7 @@ export function harness(
         zones: zone ? [zone] : [],
         ...more,
       }),
+    backUp: (name) => backUpPartition(it, name),
     restartPayee: (settings) =>
       it.restart({
         institutions: BANKS.map((bic) => ({ bic, keyFile: join(folder, bic), ...(bic === "QSWDSESSXXX" && settings) })),

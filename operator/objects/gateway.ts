@@ -10,7 +10,7 @@ import { configMaps, deployments, podDisruptionBudgets, services, statefulSets }
 import type { Kind, KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import { podNameEnv, writerConfig, writerService, writerServiceName } from "../netting/writer.ts";
-import { archiveEndpoints, archiverHosts } from "./archiver.ts";
+import { archiveEndpoints } from "./archiver.ts";
 import { gatewayZones, servedInstitutions, zonePlacement } from "./gateway-placement.ts";
 import { annotated, ownedMetadata, withAnnotationNames } from "./metadata.ts";
 import {
@@ -352,7 +352,7 @@ function workloadOf(
 /** Gateways read these settings only at their start, so a change has to change the pod template. */
 function restartAnnotations(spec: ValidatorSwarmSpec, leftOut: readonly string[]) {
   const settings = spec.gateway.institutions.map((each) => JSON.stringify(each));
-  settings.push(...archiverHosts(spec), ...leftOut);
+  settings.push(...leftOut);
   if (spec.gateway.netting) settings.push(JSON.stringify(spec.gateway.netting));
   return settings.length === 0 ? {} : { [institutionsAnnotation]: digestOf(settings.sort()) };
 }

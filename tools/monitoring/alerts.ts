@@ -472,6 +472,15 @@ or max by (swarm) (${of("storage_executed_keys")} / ${of("capacity_executed_keys
     description: "Money between partitions waits, and suspensions may not arrive. The condition Linked says why.",
   },
   {
+    alert: "PartitionUnreachable",
+    severity: "critical",
+    // Gateways know the links from the ledger, so this also covers a partition that was deleted.
+    expr: `min by (swarm, partition) (${of("gateway_partition_usable")}) == 0`,
+    forMinutes: 3,
+    summary: `A gateway of ${swarm} cannot read partition {{ $labels.partition }}`,
+    description: "There its banks cannot pay, and every bank's balance and statements get 503.",
+  },
+  {
     alert: "LinkWithholdsMoney",
     severity: "critical",
     expr: `max by (swarm) (${of("operator_link_state", { state: "Withheld" })}) == 1`,

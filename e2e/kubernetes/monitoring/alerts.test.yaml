@@ -602,6 +602,18 @@ tests:
         eval_time: 4m
         exp_alerts: [{ exp_labels: { swarm: b/r, severity: critical }, exp_annotations: { summary: The link of partition b/r withholds money, description: "One chain has sent more than the other may credit. Banks cannot spend that part.", runbook_url: "/d/swarm-runbooks?viewPanel=52538&section=linkwithholdsmoney" } }]
 
+  - name: one of two gateways cannot read one of two partitions
+    interval: 1m
+    input_series:
+      - { series: 'gateway_partition_usable{swarm="b/q",pod="a",partition="p1"}', values: 0x10 }
+      - { series: 'gateway_partition_usable{swarm="b/q",pod="b",partition="p1"}', values: 1x10 }
+      - { series: 'gateway_partition_usable{swarm="b/q",pod="a",partition="p2"}', values: 1x10 }
+    alert_rule_test:
+      - { alertname: PartitionUnreachable, eval_time: 2m }
+      - alertname: PartitionUnreachable
+        eval_time: 4m
+        exp_alerts: [{ exp_labels: { swarm: b/q, partition: p1, severity: critical }, exp_annotations: { summary: A gateway of b/q cannot read partition p1, description: "There its banks cannot pay, and every bank's balance and statements get 503.", runbook_url: "/d/swarm-runbooks?viewPanel=462396&section=partitionunreachable" } }]
+
   - name: one archive keeps lacking details, and another gets them late
     interval: 1m
     input_series:

@@ -16,7 +16,14 @@ const recordAt = (place: number, epoch = -1) => ({ cursor: `0123abcd-${place}`, 
 function createCluster() {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
-  const cluster = { lease: { metadata: {} } as Lease, cutOff: "", blind: "", events: [] as string[], start };
+  const cluster = {
+    lease: { metadata: {} } as Lease,
+    cutOff: "",
+    blind: "",
+    halfBlind: "",
+    events: [] as string[],
+    start,
+  };
   function start(name: string, records: Records = new Map()) {
     async function read() {
       if (cluster.cutOff === name) throw new Error("cut off");
@@ -38,6 +45,7 @@ function createCluster() {
       client: { name, read, write },
       records,
       seesChain,
+      seesAllChains: () => cluster.halfBlind !== name,
       metrics,
       log: pino({ level: "silent" }),
     });
@@ -103,6 +111,15 @@ test("a sender that has started without a cursor takes the one that another gate
   cluster.start("old", new Map([["feed", recordAt(7, -1_000)]]));
   await pass(2);
   expect(sender.records.get("feed")).toEqual(recordAt(7, -1_000));
+});
+
+test("a sender that alone cannot read a partition hands over after two minutes", async () => {
+  const { cluster } = await startTwo();
+  cluster.halfBlind = "a";
+  await pass(115);
+  expect(cluster.events).toEqual([]);
+  await pass(600);
+  expect(cluster.events).toEqual(["a stops", "b starts at 7"]);
 });
 
 test("constant replays at another gateway neither unseat the sender nor keep a dead one in place", async () => {

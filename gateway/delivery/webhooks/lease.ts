@@ -3,14 +3,16 @@
 import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
 import type { Logger } from "pino";
+import { MAX_ANNOTATION_LENGTH } from "../../../client/partition-room.ts";
 import { sleep } from "../../../lib/async/sleep.ts";
-import { MAX_ANNOTATION_LENGTH } from "../../runtime/config.ts";
 import type { Lease, LeaseClient } from "../../runtime/lease-client.ts";
 import type { Metrics } from "../../runtime/metrics.ts";
 import { decodeRecords, encodeRecords, hasEpoch, mergeRecords, type Records } from "./records.ts";
 
 /** A holder stops sending `renewDeadline` after its last renewal began; others take over after `duration`. In ms. */
 const LEASE_TIMES = { duration: 15_000, renewDeadline: 10_000, interval: 1_000 };
+/** A holder that has missed a partition for this long lets another gateway try, ms. */
+const HAND_OVER_MS = 120_000;
 const ANNOTATION = "validatorswarm.io/webhook-cursors";
 /** Other gateways write replays, which must not cost the holder its renewal. */
 const WRITE_ATTEMPTS = 4;
@@ -21,6 +23,7 @@ interface LeaseOptions {
   readonly records: Records;
   /** While it is false, the Lease is left to gateways that can read the feeds. */
   readonly seesChain: () => boolean;
+  readonly seesAllChains: () => boolean;
   readonly metrics: Pick<Metrics, "gateway_webhook_sender">;
   readonly log: Logger;
 }
@@ -50,10 +53,12 @@ export class WebhookLease {
 
   /** Competes for the Lease until the signal aborts, and sends while this process holds it. */
   async run(send: (until: AbortSignal) => Promise<unknown>, signal: AbortSignal, wait = sleep): Promise<void> {
-    const { client, seesChain, metrics, log } = this.options;
+    const { client, seesChain, seesAllChains, metrics, log } = this.options;
     const renew = async (until: AbortSignal) => {
+      let sawAllAt = performance.now();
       for (; !until.aborted; await wait(LEASE_TIMES.interval, until)) {
-        if (seesChain()) await this.exchange(this.identity);
+        if (seesAllChains()) sawAllAt = performance.now();
+        if (seesChain() && performance.now() < sawAllAt + HAND_OVER_MS) await this.exchange(this.identity);
         else this.term?.lost.abort();
       }
     };
@@ -68,6 +73,8 @@ export class WebhookLease {
       await Promise.all([send(until), renew(until)]).finally(() => lost.abort());
       this.term = undefined;
       await this.exchange("");
+      // The others look once in each interval.
+      await wait(LEASE_TIMES.interval, signal);
     }
   }
 

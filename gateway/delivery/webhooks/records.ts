@@ -73,6 +73,11 @@ export function mergeRecords(own: Records, others: Records): void {
   }
 }
 
+export function forgetStatus(records: Records, key: string): void {
+  const record = records.get(key);
+  if (record?.status) records.set(key, { ...record, status: undefined, revision: record.revision + 1 });
+}
+
 /** True if `copy` has this record's replay or start, or a later one. */
 export const hasEpoch = (copy: Records, key: string, { epoch }: WebhookRecord): boolean =>
   (copy.get(key)?.epoch ?? Number.NEGATIVE_INFINITY) >= epoch;

@@ -12,7 +12,15 @@ import { joinPlaces, type Places } from "../linked-cursor.ts";
 import { WebhookLease } from "./lease.ts";
 import { createPushSlots, type PushedFeed, type PushOptions, pushFeed } from "./push-feed.ts";
 import { pushRequests, type RequestPushOptions } from "./push-requests.ts";
-import { hasEpoch, RecordFile, type Records, recordKey, type WebhookError, type WebhookRecord } from "./records.ts";
+import {
+  forgetStatus,
+  hasEpoch,
+  RecordFile,
+  type Records,
+  recordKey,
+  type WebhookError,
+  type WebhookRecord,
+} from "./records.ts";
 import { createSlots } from "./slots.ts";
 
 /** A chain whose directory is known. `signal` aborts when it is no longer followed. */
@@ -58,14 +66,16 @@ export class Webhooks {
   constructor(options: WebhookOptions) {
     const { config, metrics, log } = options;
     // One chain that is down must not stop the webhooks of the others.
-    const seesChain = () => this.chains.values().some((chain) => !chain.signal.aborted && chain.seesChain());
+    const seesChain = () => this.chains.keys().some((name) => this.sees(name));
+    const seesAllChains = () => options.chainNames().every((name) => this.sees(name));
     const client = config.webhookLease && createLeaseClient(config.webhookLease);
     this.options = options;
     this.banks = banksOf(config);
     this.sharedFeeds = ["feed", "chain-reports", ...options.offLedgerFeeds];
     this.shared = new RecordFile(join(config.dataDir, "webhook-cursors.json"));
     this.local = new RecordFile(join(config.dataDir, "local-webhook-cursors.json"));
-    this.lease = client && new WebhookLease({ client, records: this.shared.records, seesChain, metrics, log });
+    this.lease =
+      client && new WebhookLease({ client, records: this.shared.records, seesChain, seesAllChains, metrics, log });
   }
 
   /** Pushes this chain's entries too, from now on. */
@@ -142,6 +152,11 @@ export class Webhooks {
     return "unconfirmed";
   }
 
+  private sees(name: string): boolean {
+    const chain = this.chains.get(name);
+    return chain !== undefined && !chain.signal.aborted && chain.seesChain();
+  }
+
   private recordsOf(records: Records, bic: string, name: PushedFeed): ChainRecords {
     return this.options.chainNames().map((chain) => [chain, records.get(recordKey(bic, name, chain))]);
   }
@@ -169,12 +184,14 @@ export class Webhooks {
       const places = () => placesOf(this.recordsOf(records, receiver.bic, name));
       const feed = { receiver, name, records, metrics, places, withSlot: createPushSlots() };
       // To a webhook that has run before, a chain without a record is a new one, all of whose entries are due.
-      const isNew = !records.keys().some((key) => `${key}/`.startsWith(`${receiver.bic}/${name}/`));
-      return this.onEachChain(AbortSignal.any([until]), (chain) =>
-        runAsInstitution(`${receiver.bic} feeds`, () =>
-          pushFeed({ ...chain, ...feed, startHeight: isNew ? chain.startHeight : undefined }),
-        ),
-      );
+      const own = [...records.keys()].filter((key) => `${key}/`.startsWith(`${receiver.bic}/${name}/`));
+      // What an earlier sender knew says nothing of a chain that this one cannot read.
+      for (const key of own) forgetStatus(records, key);
+      return this.onEachChain(AbortSignal.any([until]), async (chain) => {
+        const startHeight = own.length === 0 ? chain.startHeight : 0;
+        await runAsInstitution(`${receiver.bic} feeds`, () => pushFeed({ ...chain, ...feed, startHeight }));
+        if (!until.aborted) forgetStatus(records, recordKey(receiver.bic, name, chain.name));
+      });
     };
     return Promise.all(receivers.flatMap((receiver) => names.map((name) => pushOne(receiver, name))));
   }

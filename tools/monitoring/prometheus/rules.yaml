@@ -456,6 +456,15 @@ groups:
           summary: The link of partition {{ $labels.swarm }} carries no packets
           description: Money between partitions waits, and suspensions may not arrive. The condition Linked says why.
           runbook_url: /d/swarm-runbooks?viewPanel=652984&section=linkstale
+      - alert: PartitionUnreachable
+        expr: min by (swarm, partition) (gateway_partition_usable) == 0
+        for: 3m
+        labels:
+          severity: critical
+        annotations:
+          summary: A gateway of {{ $labels.swarm }} cannot read partition {{ $labels.partition }}
+          description: There its banks cannot pay, and every bank's balance and statements get 503.
+          runbook_url: /d/swarm-runbooks?viewPanel=462396&section=partitionunreachable
       - alert: LinkWithholdsMoney
         expr: max by (swarm) (operator_link_state{state="Withheld"}) == 1
         for: 3m

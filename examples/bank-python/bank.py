@@ -28,12 +28,17 @@ def check_payment(payment: Incoming) -> str:
     return "AC04" if payment.iban == CLOSED_ACCOUNT else "ACCP"
 
 
+def place_of(entry) -> str:
+    """Where the entry has settled. A cursor does not identify it: two readers can get different ones for it."""
+    return f"{entry.partition or 'hub'}-{entry.height}-{entry.position}"
+
+
 def read_or_set_aside(entry) -> list[Incoming]:
     """Leaves an entry that cannot be read to a person, in a file, so that its sender stops no other's payments."""
     try:
         return list(read_payments(entry))
     except Exception as error:
-        Path(BOOKS, f"unread-{entry.height}-{entry.position}.xml").write_text(entry.xml, "utf-8")
+        Path(BOOKS, f"unread-{place_of(entry)}.xml").write_text(entry.xml, "utf-8")
         logging.error("set aside %s from %s, block %s: %r", entry.name, entry.var_from, entry.height, error)
         return []
 
@@ -55,7 +60,8 @@ def decide_requests(gateway: Gateway):
 def open_books(bic: str) -> sqlite3.Connection:
     """One row holds an entry's cursor and its payments, so a crash cannot keep one without the other."""
     books = sqlite3.connect(f"{BOOKS}/{bic}.sqlite", timeout=10, isolation_level=None)
-    books.execute("CREATE TABLE IF NOT EXISTS entries (number INTEGER PRIMARY KEY, cursor TEXT UNIQUE, payments TEXT)")
+    books.execute("CREATE TABLE IF NOT EXISTS entries "
+                  "(number INTEGER PRIMARY KEY, id TEXT UNIQUE, cursor TEXT, payments TEXT)")
     return books
 
 
@@ -63,9 +69,11 @@ def book_deliveries(gateway: Gateway):
     """Books each delivery exactly once, for ever."""
     books = open_books(gateway.bic)
     [cursor] = books.execute("SELECT cursor FROM entries ORDER BY number DESC LIMIT 1").fetchone() or ["0"]
+    insert = "INSERT INTO entries (id, cursor, payments) VALUES (?, ?, ?) ON CONFLICT DO NOTHING"
     for entry in gateway.follow(gateway.feeds.read_feed, cursor):
-        row = entry.cursor, json.dumps([payment._asdict() for payment in read_or_set_aside(entry)])
-        if books.execute("INSERT INTO entries (cursor, payments) VALUES (?, ?) ON CONFLICT DO NOTHING", row).rowcount:
+        payments = json.dumps([payment._asdict() for payment in read_or_set_aside(entry)])
+        # A restored chain uses its heights again.
+        if books.execute(insert, (f"{place_of(entry)} {entry.settled}", entry.cursor, payments)).rowcount:
             logging.info("booked %s from %s, block %s", entry.name, entry.var_from, entry.height)
 
 

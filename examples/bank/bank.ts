@@ -11,12 +11,15 @@ export const closedAccount = "SE3550000000054910000003";
 /** Returns ACCP or a reason code. A real bank looks up the account and screens the payment here. */
 export const checkPayment = async ({ iban }: Incoming): Promise<string> => (iban === closedAccount ? "AC04" : "ACCP");
 
+/** Where the entry has settled. A cursor does not identify it: two readers can get different ones for it. */
+const placeOf = ({ partition = "hub", height, position }: Schemas["FeedEntry"]) => `${partition}-${height}-${position}`;
+
 /** Leaves an entry that cannot be read to a person, in a file, so that its sender stops no other's payments. */
 function readOrSetAside(gateway: Gateway, entry: Schemas["FeedEntry"]): Incoming[] {
   try {
     return readPayments(entry);
   } catch (error) {
-    writeFileSync(`${booksFolder}/unread-${entry.height}-${entry.position}.xml`, entry.xml);
+    writeFileSync(`${booksFolder}/unread-${placeOf(entry)}.xml`, entry.xml);
     gateway.log(`set aside ${entry.name} from ${entry.from}, block ${entry.height}: ${error}`);
     return [];
   }
@@ -36,17 +39,22 @@ export async function decideRequests(gateway: Gateway, check = checkPayment): Pr
 /** One row holds an entry's cursor and its payments, so a crash cannot keep one without the other. */
 export function openBooks(file: string): DatabaseSync {
   const books = new DatabaseSync(file, { timeout: 10_000 });
-  books.exec("CREATE TABLE IF NOT EXISTS entries (number INTEGER PRIMARY KEY, cursor TEXT UNIQUE, payments TEXT)");
+  books.exec(
+    "CREATE TABLE IF NOT EXISTS entries (number INTEGER PRIMARY KEY, id TEXT UNIQUE, cursor TEXT, payments TEXT)",
+  );
   return books;
 }
 
 /** Books each delivery exactly once, until the connection's signal aborts. */
 export async function bookDeliveries(gateway: Gateway, books: DatabaseSync): Promise<void> {
   const last = books.prepare("SELECT cursor FROM entries ORDER BY number DESC LIMIT 1").get();
-  const insert = books.prepare("INSERT INTO entries (cursor, payments) VALUES (?, ?) ON CONFLICT DO NOTHING");
-  for await (const entry of gateway.follow("feed", String(last?.["cursor"] ?? 0)))
-    if (insert.run(entry.cursor, JSON.stringify(readOrSetAside(gateway, entry))).changes)
+  const insert = books.prepare("INSERT INTO entries (id, cursor, payments) VALUES (?, ?, ?) ON CONFLICT DO NOTHING");
+  for await (const entry of gateway.follow("feed", String(last?.["cursor"] ?? 0))) {
+    // A restored chain uses its heights again.
+    const id = `${placeOf(entry)} ${entry.settled}`;
+    if (insert.run(id, entry.cursor, JSON.stringify(readOrSetAside(gateway, entry))).changes)
       gateway.log(`booked ${entry.name} from ${entry.from}, block ${entry.height}`);
+  }
 }
 
 export function readCredits(books: DatabaseSync): Incoming[] {

@@ -92,6 +92,18 @@ describe.each(samples)("the bank in %s", (_language, command) => {
     expect((await run("credits")).stdout).toBe(`${uetr} pacs.008.001.08 ${debtor.bic} 1.00 EUR\n`);
   });
 
+  test("books an entry once under two cursors, and another partition's at the same height too", async () => {
+    const places = [
+      ["p1", "0_p1.1"],
+      ["p2", "0_p1.1_p2.1"],
+      ["p1", "0_p1.1_p2.2"],
+    ];
+    const entries = places.map(([partition, cursor]) => ({ ...entryOf(payment), partition, cursor }));
+    const { run } = await script(command, json(200, { entries, next: "2" }));
+    await run("serve");
+    expect((await run("credits")).stdout).toBe(`${uetr} pacs.008.001.08 ${debtor.bic} 1.00 EUR\n`.repeat(2));
+  });
+
   test("stops at an erased entry", async () => {
     const { requests, run } = await script(command, page("", "erased"));
     expect(await run("serve")).toMatchObject({ code: 1, stderr: expect.stringContaining("no longer kept") });
@@ -103,7 +115,7 @@ describe.each(samples)("the bank in %s", (_language, command) => {
     const entries = [entryOf(unreadable), { ...entryOf(payment), cursor: "2", position: 1 }];
     const { books, run } = await script(command, json(200, { entries, next: "2" }));
     expect((await run("serve")).stderr).toMatch(/set aside .*(entity|DOCTYPE|DTD)/);
-    expect(readFileSync(join(books, "unread-1-0.xml"), "utf8")).toBe(unreadable);
+    expect(readFileSync(join(books, "unread-hub-1-0.xml"), "utf8")).toBe(unreadable);
     expect((await run("credits")).stdout).toBe(`${uetr} pacs.008.001.08 ${debtor.bic} 1.00 EUR\n`);
   });
 

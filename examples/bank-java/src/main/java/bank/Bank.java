@@ -30,12 +30,17 @@ public record Bank(Gateway gateway) {
     return payment.iban().equals(CLOSED_ACCOUNT) ? "AC04" : "ACCP";
   }
 
+  /** Where the entry has settled. A cursor does not identify it: two readers can get different ones for it. */
+  static String placeOf(FeedEntry entry) {
+    return Objects.requireNonNullElse(entry.getPartition(), "hub") + "-" + entry.getHeight() + "-" + entry.getPosition();
+  }
+
   /** Leaves an entry that cannot be read to a person, in a file, so that its sender stops no other's payments. */
   List<Incoming> readOrSetAside(FeedEntry entry) throws Exception {
     try {
       return Messages.readPayments(entry);
     } catch (Exception error) {
-      Files.writeString(Path.of(BOOKS, "unread-" + entry.getHeight() + "-" + entry.getPosition() + ".xml"), entry.getXml());
+      Files.writeString(Path.of(BOOKS, "unread-" + placeOf(entry) + ".xml"), entry.getXml());
       System.err.println("set aside " + entry.getName() + " from " + entry.getFrom() + ", block " + entry.getHeight() + ": " + error);
       return List.of();
     }
@@ -64,8 +69,8 @@ public record Bank(Gateway gateway) {
   Connection openBooks() throws SQLException {
     var file = BOOKS + "/" + gateway.bic() + ".sqlite";
     var books = DriverManager.getConnection("jdbc:sqlite:" + file + "?busy_timeout=10000");
-    books.createStatement()
-        .execute("CREATE TABLE IF NOT EXISTS entries (number INTEGER PRIMARY KEY, cursor TEXT UNIQUE, payments TEXT)");
+    books.createStatement().execute(
+        "CREATE TABLE IF NOT EXISTS entries (number INTEGER PRIMARY KEY, id TEXT UNIQUE, cursor TEXT, payments TEXT)");
     return books;
   }
 
@@ -76,10 +81,12 @@ public record Bank(Gateway gateway) {
     try (var last = books.createStatement().executeQuery("SELECT cursor FROM entries ORDER BY number DESC LIMIT 1")) {
       cursor = last.next() ? last.getString("cursor") : "0";
     }
-    var insert = books.prepareStatement("INSERT INTO entries (cursor, payments) VALUES (?, ?) ON CONFLICT DO NOTHING");
+    var insert = books.prepareStatement("INSERT INTO entries (id, cursor, payments) VALUES (?, ?, ?) ON CONFLICT DO NOTHING");
     return gateway.follow("feed", cursor, entry -> {
-      insert.setString(1, entry.getCursor());
-      insert.setString(2, JSON.toJson(readOrSetAside(entry)));
+      // A restored chain uses its heights again.
+      insert.setString(1, placeOf(entry) + " " + entry.getSettled());
+      insert.setString(2, entry.getCursor());
+      insert.setString(3, JSON.toJson(readOrSetAside(entry)));
       if (insert.executeUpdate() > 0)
         System.err.println("booked " + entry.getName() + " from " + entry.getFrom() + ", block " + entry.getHeight());
     });

@@ -1,8 +1,13 @@
 /** What a bank reads and follows up when its payments are on a hub and two partitions. */
+import { createServer } from "node:http";
 import { join } from "node:path";
-import { describe, expect, test } from "vitest";
+import { json } from "node:stream/consumers";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { fetchProof } from "../cli/client/fetch-payment-proof.ts";
+import { listenLocally } from "../lib/testing/free-port.ts";
 import { utcDayOf } from "../lib/utc-day.ts";
 import { dayMs } from "../protocol/ledger/executed-keys/duplicate-window.ts";
+import { screeningRequest } from "./screening/schema.ts";
 import { BANKS } from "./testing/directory-fixture.ts";
 import { newId, type TestReturn, writeRecall, writeRecallAnswer, writeReturn } from "./testing/follow-up-documents.ts";
 import { harness, partitionsOf, until } from "./testing/harness.ts";
@@ -62,6 +67,34 @@ test("a received payment has a status while another partition is down, and an un
   await until(() => p1.notReady() !== undefined);
   expect(await read(`/payments/${uetrAt(1)}`)).toMatchObject({ status: "ACSC" });
   expect(await read(`/payments/${uetrAt(2)}`)).toMatchObject({ status: 503 });
+});
+
+test("the hub refers to the partitions for a proof that it lacks", async () => {
+  await pay("p1", 1, "1000.00");
+  const ofHub = it.gateway.scopeOf(0).validators.map(({ client }) => client);
+  expect(await fetchProof(ofHub, first.uetr)).toMatchObject({ reason: expect.stringContaining("Ask the partition") });
+});
+
+test("a compliance desk's release and its verdict are still known after a move", async () => {
+  const service = createServer(async (request, response) => {
+    const { purpose, subjects } = screeningRequest.parse(await json(request));
+    const results = subjects.map(({ id }) => ({ id, verdict: purpose === "submission" ? "hold" : "clear" }));
+    response.end(JSON.stringify({ listVersion: "v1", results }));
+  });
+  onTestFinished(() => void service.close().closeAllConnections());
+  const screening = { url: `http://127.0.0.1:${await listenLocally(service)}/`, deadlineMs: 30_000 };
+  await it.restart({ institutions: BANKS.map((bic) => ({ bic, keyFile: join(it.folder, bic), screening })) });
+  await pay("p1", 1, "1000.00");
+  const hold = `/desk/holds/${(await read("/desk/holds", payer)).holds[0].pendingId}`;
+  const release = () => fetch(`${it.base}${hold}/release`, { method: "POST", headers: { "x-institution": payer } });
+  const released = release();
+  await until(() => it.swarm.chain("p1").submissions.length === 2);
+  await it.settleOn("p1");
+  expect((await released).status).toBe(200);
+  await move(payer, "p2");
+  for (const answer of [await it.get(`${hold}/decision`), await release()])
+    expect(await answer.json()).toMatchObject({ action: "release", outcome: "settled" });
+  expect((await read("/desk/verdicts?messageId=FILE-1", payer)).verdicts).toMatchObject([{ verdict: "hold" }]);
 });
 
 describe("a return", () => {

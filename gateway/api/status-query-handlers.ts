@@ -83,9 +83,7 @@ export const runFileQuery = (exchange: Exchange, xml: boolean, messageId: string
  */
 export async function runStatusQuery(exchange: Exchange, xml: boolean, handle: Handle, isOwn = false) {
   const { chains } = exchange.gateway;
-  const { index } = exchange.caller;
-  const former = chains.formerHomesOf(index).map((one) => (isUnavailable(one) ? one : one.chain));
-  const homes = [chains.homeOf(index), ...former];
+  const homes = chains.allHomesOf(exchange.caller.index);
   // A received payment must not answer for a sent one with the same UETR.
   const others = isOwn || homes.some(isUnavailable) ? [] : chains.names().map((name) => chains.named(name));
   let denial: HttpResponse | undefined;

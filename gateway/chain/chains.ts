@@ -110,6 +110,12 @@ export class Chains<Chain extends Followed> {
       .map(({ name, height }) => this.at(name, height));
   }
 
+  /** Returns the chains that have the bank's payments: its home, then the former ones. */
+  allHomesOf(institution: number): readonly (Chain | Unavailable)[] {
+    const former = this.formerHomesOf(institution).map((one) => (isUnavailable(one) ? one : one.chain));
+    return [this.homeOf(institution), ...former];
+  }
+
   /** Returns the former home that may still know a copy of the bank's next file. `time`: ms since the Unix epoch. */
   recentHomeOf(institution: number, time: number): HomeChain<Chain> | Unavailable | undefined {
     const bank = this.placeOf(institution);

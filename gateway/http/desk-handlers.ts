@@ -8,6 +8,7 @@ import { checkPageToken } from "../api/cursor-height.ts";
 import type { Exchange } from "../api/exchange.ts";
 import { searchScopeFor } from "../api/handler-context.ts";
 import { TOO_MANY_UNREAD } from "../api/status-query-handlers.ts";
+import { isUnavailable } from "../chain/chains.ts";
 import { UNDER_REVIEW } from "../chain/message-outcome.ts";
 import { readPendingPage } from "../chain/pending-lookup.ts";
 import { readUntilKnown } from "../chain/read-until-known.ts";
@@ -116,15 +117,27 @@ export const getDecision = async (exchange: Exchange, id: string): Promise<HttpR
 const awaitDecision = async (exchange: Exchange, id: string, wanted?: string): Promise<HttpResponse> =>
   (await readUntilKnown(() => describeDecision(exchange, id, wanted))) ?? UNKNOWN;
 
-async function describeDecision({ gateway, caller }: Exchange, id: string, wanted: string | undefined) {
+async function describeDecision(exchange: Exchange, id: string, wanted: string | undefined) {
+  const { caller } = exchange;
+  for (const gateway of exchange.gateway.chains.allHomesOf(caller.index)) {
+    const answer = isUnavailable(gateway) ? undefined : await describeDecisionOn({ gateway, caller }, id, wanted);
+    if (answer !== "none") return answer;
+  }
+  return problem(
+    404,
+    wanted ? "no such payment waits for your desk: it may have expired" : "no decision on it is known",
+  );
+}
+
+async function describeDecisionOn(
+  { gateway, caller }: Pick<Exchange, "gateway" | "caller">,
+  id: string,
+  wanted: string | undefined,
+) {
   const decision = await readReviewDecision(gateway.scopeOf(caller.index), id);
   if (decision === "unknown") return undefined;
+  if (decision === "none") return decision;
   if (decision === "forgotten") return problem(410, "it was decided in a block that is no longer kept");
-  if (decision === "none")
-    return problem(
-      404,
-      wanted ? "no such payment waits for your desk: it may have expired" : "no decision on it is known",
-    );
   if (wanted && wanted !== decision.action)
     return problem(409, `${decision.officer} decided at ${decision.time} to ${decision.action} it`);
   const state = await gateway.decider.find(caller.index, id);
@@ -135,7 +148,10 @@ async function describeDecision({ gateway, caller }: Exchange, id: string, wante
 }
 
 export async function listVerdicts({ gateway, caller }: Exchange, query: PaymentQuery): Promise<HttpResponse> {
-  const found = await gateway.store.search(caller.index, query);
+  const homes = gateway.chains.allHomesOf(caller.index);
+  const stores = homes.flatMap((home) => (isUnavailable(home) ? [] : [home.store]));
+  if (stores.length < homes.length) return UNKNOWN;
+  const found = (await Promise.all(stores.map((store) => store.search(caller.index, query)))).flat();
   const books = query.uetr ? gateway.offLedger.booksOf(caller.index) : undefined;
   const booked = await books?.findPayment({ uetr: query.uetr });
   const attempts = found.map(({ file, at }) => ({ ...file.payments[at]!, received: file.received }));

@@ -9,6 +9,15 @@ export const MAX_ANNOTATION_LENGTH = 240_000;
 /** Most characters that `encodeRecords` needs for a record, without its partition's name. */
 const SHORT_RECORD_LENGTH = 112;
 
+const lengthWith = (each: number, names: readonly string[]) =>
+  names.reduce((sum, name) => sum + name.length + each, each);
+
+/** Returns for how many banks one Lease holds the cursors, beside these partitions. */
+export const maxWebhooks = (names: readonly string[]): number =>
+  names.length === 0
+    ? Number.POSITIVE_INFINITY
+    : Math.floor(MAX_ANNOTATION_LENGTH / (2 * lengthWith(SHORT_RECORD_LENGTH, names)));
+
 /**
  * Returns why gateways have no room for these partitions; undefined if they have. A feed's cursor has a place for each
  * chain, and the Lease two records for each bank and chain. `leased`: the banks whose cursors the Lease holds.
@@ -17,12 +26,9 @@ export function checkRoomForPartitions(
   names: readonly string[],
   leased: readonly { readonly webhook?: { readonly url?: string | undefined } | undefined }[],
 ): string | undefined {
-  if (names.length === 0) return undefined;
-  const lengthWith = (each: number) => names.reduce((sum, name) => sum + name.length + each, each);
-  if (lengthWith(PLACE_LENGTH) > MAX_PLACES_LENGTH)
+  if (lengthWith(PLACE_LENGTH, names) > MAX_PLACES_LENGTH)
     return `partitions: a feed's cursor has ${MAX_PLACES_LENGTH} characters, and each partition takes ${PLACE_LENGTH} and its name. Use fewer partitions or shorter names.`;
-  const maxWebhooks = Math.floor(MAX_ANNOTATION_LENGTH / (2 * lengthWith(SHORT_RECORD_LENGTH)));
-  if (leased.filter(({ webhook }) => webhook?.url).length > maxWebhooks)
-    return `institutions: with these partitions, one Lease holds the cursors of ${maxWebhooks} webhooks. Serve the other banks from other gateways.`;
+  if (leased.filter(({ webhook }) => webhook?.url).length > maxWebhooks(names))
+    return `institutions: with these partitions, one Lease holds the cursors of ${maxWebhooks(names)} webhooks. Serve the other banks from other gateways.`;
   return undefined;
 }

@@ -61,6 +61,17 @@ test("the probe names a bank whose home lacks its residency zone, although the h
   expect([await send(writeFile()), submitted("p1")]).toEqual(["503", 0]);
 });
 
+test("a gateway that lacks a partition is ready to serve, but does not prove a release", async () => {
+  const partitions = partitionsOf(it.swarm);
+  const answers = [];
+  for (const more of [{ partitions: partitions.slice(1) }, { partitions }])
+    for (const readyWithAllChains of [false, true]) {
+      await it.restart({ ...more, readyWithAllChains });
+      answers.push((await it.get("/readyz")).status);
+    }
+  expect(answers).toEqual([200, 503, 200, 200]);
+});
+
 test("a gateway that starts while the hub is down takes the payments of a partition", async () => {
   const { config } = it.gateway;
   await it.stop();

@@ -8,10 +8,16 @@ import { outsideZoneError } from "../runtime/config.ts";
 
 export const gatewayProbes = (gateway: GatewayContext): Probes => ({
   scrape: () => gateway.metrics.scrape(),
-  // The banks of one chain can pay without the others.
-  ready: () => (gateway.chains.followed().some((chain) => !chain.notReady()) ? "" : (gateway.notReady() ?? "")),
+  ready: () => whyNotReady(gateway),
   warnings: () => listWhoCannotSend(gateway),
 });
+
+function whyNotReady({ chains, config, notReady }: GatewayContext): string {
+  const all = chains.all();
+  if (config.readyWithAllChains && isUnavailable(all)) return all.reason;
+  // The banks of one chain can pay without the others.
+  return chains.followed().some((chain) => !chain.notReady()) ? "" : (notReady() ?? "");
+}
 
 /** Each chain has residency zones of its own. */
 function directoryAtHome({ chains, directory }: GatewayContext, bic: string) {

@@ -170,6 +170,10 @@ const schema = z.strictObject({
     .describe(
       "Needed by every gateway of a bank in a netting group. Exactly one of them is the writer of its journals.",
     ),
+  readyWithAllChains: z
+    .boolean()
+    .default(false)
+    .describe("`/readyz` needs the hub and every partition, not just one of them. For proving a release."),
   webhookLease: z
     .strictObject({
       namespace: path.describe("The Lease's namespace."),

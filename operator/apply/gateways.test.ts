@@ -1,8 +1,10 @@
 /** Gateways with volumes of their own over a real HTTP API. */
 import { afterAll, expect, test } from "vitest";
+import { gatewayProgram } from "../../gateway/runtime/config.ts";
+import { parseConfig } from "../../lib/service/config.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps, persistentVolumeClaims, statefulSets } from "../kube/kinds.ts";
-import { numberAt } from "../kube/object-types-and-accessors.ts";
+import { numberAt, textAt } from "../kube/object-types-and-accessors.ts";
 import { swarmLabels } from "../objects/names.ts";
 import { revisionOf } from "../plan/rollout/revision.ts";
 import { ensureGateways } from "./gateways.ts";
@@ -45,16 +47,22 @@ test("no gateway runs while the swarm hibernates, even if an autoscaler owns the
   expect([await scaled(false), await scaled(true), await scaled(false)]).toEqual([7, 0, given.gateway.replicas]);
 });
 
-test("a configuration with which no gateway could start is refused, and not written", async () => {
-  const webhook = { url: "https://bank.example/", maxOpenRequests: 1 };
-  const institutions = Array.from({ length: 100 }, (_, at) => ({ bic: `QSWADEFF${100 + at}`, webhook }));
-  const spec = { ...given, gateway: { ...given.gateway, institutions } };
-  const partitions = Array.from({ length: 10 }, (_, at) => ({ name: `p${at + 1}` }));
+test("webhooks for which partitions leave no room are named and left out, so that gateways still start", async () => {
+  const webhook = { url: "https://bank.example/", maxOpenRequests: 2 };
+  const institutions = Array.from({ length: 97 }, (_, at) => ({ bic: `QSWADEFF${100 + at}`, webhook }));
+  const banks = institutions.map(({ bic }) => ({ ...given.genesis.institutions[0]!, bic }));
+  const spec = {
+    ...given,
+    genesis: { ...given.genesis, institutions: banks },
+    gateway: { ...given.gateway, institutions },
+  };
+  const validators = [{ seat: "a-0", url: "https://a-0.example" }];
+  const partitions = Array.from({ length: 10 }, (_, at) => ({ name: `p${at + 1}`, validators }));
   const revisions = { serving: revisionOf(spec), green: undefined };
-  const before = find(configMaps);
   const result = await ensureGateways({ ...context, spec, validators: [], partitions, revisions });
-  expect(result).toEqual({ kind: "refused", message: expect.stringMatching(/the cursors of 95 webhooks/) });
-  expect(find(configMaps)).toEqual(before);
+  expect(result).toMatchObject({ message: expect.stringContaining("webhooks of QSWADEFF195, QSWADEFF196:") });
+  const config = JSON.parse(textAt(find(configMaps)?.["data"], "config.json"));
+  expect(() => parseConfig(gatewayProgram, { ...config, validators })).not.toThrow();
 });
 
 test("each has a volume, which stays when its pod goes and when there are fewer gateways", () => {

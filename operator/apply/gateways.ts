@@ -3,7 +3,6 @@
  * reconcile.
  */
 
-import { checkRoomForPartitions } from "../../client/partition-room.ts";
 import { configMaps, deployments, pods, services, statefulSets } from "../kube/kinds.ts";
 import {
   isRecord,
@@ -12,10 +11,16 @@ import {
   keyOf,
   objectKey,
   type StoredObject,
-  textAt,
 } from "../kube/object-types-and-accessors.ts";
 import type { WriteResult } from "../kube/writer.ts";
-import { type GatewayInput, gatewayObjects, gatewayPods, ungranted, unwantedServices } from "../objects/gateway.ts";
+import {
+  type GatewayInput,
+  gatewayObjects,
+  gatewayPods,
+  ungranted,
+  unpushed,
+  unwantedServices,
+} from "../objects/gateway.ts";
 import { greenGatewayName } from "../objects/names.ts";
 import type { GatewayRevisions } from "../plan/blue-green/gateways.ts";
 import { readDirectory } from "../sites/records.ts";
@@ -38,10 +43,6 @@ export async function ensureGateways(context: GatewayContext): Promise<EnsureRes
   const green = revisions.green === undefined ? undefined : resolveRevision(context, revisions.green);
   if (serving.kind === "refused") return serving;
   if (green?.kind === "refused") return green;
-  const names = partitions?.map((entry) => textAt(entry, "name")) ?? [];
-  // No gateway could start with such a configuration.
-  const noRoom = checkRoomForPartitions(names, spec.gateway.institutions);
-  if (noRoom) return { kind: "refused", message: `The gateways stay as they are, for lack of room: ${noRoom}` };
   const input: GatewayInput = {
     swarm,
     spec,
@@ -52,9 +53,7 @@ export async function ensureGateways(context: GatewayContext): Promise<EnsureRes
     directory: readDirectory(swarm, objects),
   };
   const wanted = gatewayObjects(input, platform);
-  const leftOut = ungranted(input).join(", ");
-  const message = `Gateways do not serve ${leftOut}. Propose change-site with them among this site's institutions, or remove them from the spec.`;
-  let refused: EnsureResult = leftOut === "" ? ensured : { kind: "refused", message };
+  let refused = describeLeftOut(input);
   for (const { kind, object } of wanted) {
     const result = await ensureObject(context, kind, object);
     // A conflicting edit of one object does not block updates to the others.
@@ -78,6 +77,19 @@ export async function ensureGateways(context: GatewayContext): Promise<EnsureRes
     if (written.kind === "applied") writes.expectWrite(key, pods, written.object);
   }
   return refused;
+}
+
+function describeLeftOut(input: GatewayInput): EnsureResult {
+  const [banks, webhooks] = [ungranted(input).join(", "), unpushed(input).join(", ")];
+  const message = [
+    banks &&
+      `Gateways do not serve ${banks}. Propose change-site with them among this site's institutions, or remove them from the spec.`,
+    webhooks &&
+      `Gateways do not call the webhooks of ${webhooks}: with these partitions, their Lease has no room for more cursors. Remove a webhook's url.`,
+  ]
+    .join(" ")
+    .trim();
+  return message === "" ? ensured : { kind: "refused", message };
 }
 
 /**

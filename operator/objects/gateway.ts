@@ -4,10 +4,12 @@
  */
 
 import { createHash } from "node:crypto";
+import { maxWebhooks } from "../../client/partition-room.ts";
 import { defaultRequests, volumeSizes } from "../api/capacity.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps, deployments, podDisruptionBudgets, services, statefulSets } from "../kube/kinds.ts";
 import type { Kind, KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
+import { textAt } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import { podNameEnv, writerConfig, writerService, writerServiceName } from "../netting/writer.ts";
 import { archiveEndpoints } from "./archiver.ts";
@@ -141,6 +143,7 @@ function configOf(input: GatewayInput, { ports, component }: Role, platform: Pla
   const secured = platform.tlsSecret(name) !== undefined;
   const institutions = servedInstitutions(spec).filter(({ bic }) => !ungranted(input).includes(bic));
   const sends = sendsWebhooks(spec, component);
+  const withoutUrl = unpushed(input);
   return {
     listen: {
       host: platform.bindAddress,
@@ -150,7 +153,9 @@ function configOf(input: GatewayInput, { ports, component }: Role, platform: Pla
     },
     ...validatorsOf(input, platform),
     archives: archiveEndpoints(swarm, spec, platform),
-    ...(input.partitions?.length ? { partitions: input.partitions } : {}),
+    ...(input.partitions?.length
+      ? { partitions: input.partitions, readyWithAllChains: component === "green-gateway" }
+      : {}),
     ...(secured ? { validatorTls: tlsFilesOf("tls") } : {}),
     institutions: institutions.map(
       ({ bic, zone, allowUnknownOriginals, profile, maxEntryBytes, signedHeaders, webhook, screening }) => ({
@@ -168,7 +173,14 @@ function configOf(input: GatewayInput, { ports, component }: Role, platform: Pla
             secretFolder: screening.secretName && relativePath(screeningMountOf(bic)),
           },
         }),
-        ...(sends && webhook && { webhook: { ...webhook, secretFile: `${relativePath("keys")}/${bic}.webhook` } }),
+        ...(sends &&
+          webhook && {
+            webhook: {
+              ...webhook,
+              ...(withoutUrl.includes(bic) && { url: undefined }),
+              secretFile: `${relativePath("keys")}/${bic}.webhook`,
+            },
+          }),
       }),
     ),
     ...(spec.gateway.schemeReleases && { schemeReleases: spec.gateway.schemeReleases }),
@@ -196,6 +208,12 @@ export function ungranted({
   const own = sites.find(({ name }) => name === swarm.metadata.name);
   if (!own || sites.length === 1) return [];
   return servedInstitutions(spec).flatMap(({ bic }) => (own.institutions.includes(bic) ? [] : bic));
+}
+
+/** Returns the BICs of the last webhooks in the spec, for which there is no room. No gateway would start with them. */
+export function unpushed({ spec, partitions = [] }: Pick<GatewayInput, "spec" | "partitions">): readonly string[] {
+  const pushed = spec.gateway.institutions.flatMap(({ bic, webhook }) => (webhook?.url ? bic : []));
+  return pushed.slice(maxWebhooks(partitions.map((entry) => textAt(entry, "name"))));
 }
 
 /** The gateway of a release that is being proven sends nothing to banks. */

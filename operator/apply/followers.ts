@@ -2,6 +2,7 @@
 
 import { configMaps, deployments, persistentVolumeClaims, services } from "../kube/kinds.ts";
 import { type Kind, type KubeObject, keyOf } from "../kube/object-types-and-accessors.ts";
+import { withErasuresOfHub } from "../links/family.ts";
 import { archiverObjects, type FollowerInput, zonesWithoutStore } from "../objects/archiver.ts";
 import { type Component, componentOf } from "../objects/names.ts";
 import { readDirectory } from "../sites/records.ts";
@@ -18,7 +19,8 @@ type Chain = Omit<FollowerInput, "swarm" | "spec">;
 export async function ensureArchivers(context: ApplyContext, chain: Chain): Promise<EnsureResult> {
   const { swarm, spec, platform, objects } = context;
   if (!spec.archive || chain.genesis === "") return ensured;
-  const input = { swarm, spec, archive: spec.archive, ...chain, directory: readDirectory(swarm, objects) };
+  const archive = withErasuresOfHub(objects, swarm, spec.archive);
+  const input = { swarm, spec, archive, ...chain, directory: readDirectory(swarm, objects) };
   const result = await ensureComponent(context, "archiver", archiverObjects(input, platform));
   const [zone] = zonesWithoutStore(spec);
   if (result.kind !== "ensured" || zone === undefined) return result;

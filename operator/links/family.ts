@@ -63,6 +63,18 @@ export function findHub(objects: ObjectCache, partition: StoredObject, { name, h
   return { kind: "found", key, spec: checked.swarm.spec, status } as const;
 }
 
+type Archive = NonNullable<ValidatorSwarmSpec["archive"]>;
+
+/** Adds the hub's erasures to a partition's own: a bank's personal data is in the archive of each home that it has had. */
+export function withErasuresOfHub(objects: ObjectCache, swarm: StoredObject, archive: Archive): Archive {
+  const key = hubKeyOf(swarm);
+  const hub = key && objects.get(validatorSwarms, key);
+  const checked = hub ? checkValidatorSwarm(hub, true) : undefined;
+  if (!checked || checked.kind === "invalid") return archive;
+  const erasures = [...archive.personalData.erasures, ...(checked.swarm.spec.archive?.personalData.erasures ?? [])];
+  return { ...archive, personalData: { ...archive.personalData, erasures } };
+}
+
 interface FoundingContext {
   readonly objects: ObjectCache;
   readonly swarm: StoredObject;

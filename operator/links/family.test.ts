@@ -1,0 +1,26 @@
+import { expect, test } from "vitest";
+import { readSample } from "../api/testing/samples.ts";
+import { parseValidatorSwarm } from "../api/validator-swarm.ts";
+import type { StoredObject } from "../kube/object-types-and-accessors.ts";
+import { withErasuresOfHub } from "./family.ts";
+
+const parsed = parseValidatorSwarm(readSample("production"));
+if (parsed.kind !== "ok") throw new Error("the sample is not valid");
+const { apiVersion, kind, spec } = parsed.swarm;
+
+function swarmErasing(name: string, day: string, more = {}) {
+  const erasures = [{ bic: "QSWADEFFXXX", day }];
+  const archive = { ...spec.archive!, personalData: { ...spec.archive!.personalData, erasures } };
+  const metadata = { name, namespace: "bank", uid: name, resourceVersion: "1" };
+  return { apiVersion, kind, metadata, spec: { ...spec, archive, ...more } } satisfies StoredObject;
+}
+
+test("a partition erases what its hub erases, and no other swarm does", () => {
+  const hub = swarmErasing("hub", "2027-01-01");
+  const objects = { get: () => hub, list: () => [], childrenOf: () => [], hasReached: () => true };
+  const daysOf = (swarm: typeof hub) =>
+    withErasuresOfHub(objects, swarm, swarm.spec.archive).personalData.erasures.map(({ day }) => day);
+  const links = [{ name: "p1", hub: { swarm: "hub" } }];
+  expect(daysOf(swarmErasing("p1", "2027-01-02", { links }))).toEqual(["2027-01-02", "2027-01-01"]);
+  expect(daysOf(swarmErasing("other", "2027-01-02"))).toEqual(["2027-01-02"]);
+});

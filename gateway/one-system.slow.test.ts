@@ -69,10 +69,23 @@ test("a received payment has a status while another partition is down, and an un
   expect(await read(`/payments/${uetrAt(2)}`)).toMatchObject({ status: 503 });
 });
 
-test("the hub refers to the partitions for a proof that it lacks", async () => {
+test("the hub refers to the partitions for the proof of a payment that it lacks or has rejected", async () => {
   await pay("p1", 1, "1000.00");
+  await pay("hub", 2, "900000.00", third);
   const ofHub = it.gateway.scopeOf(0).validators.map(({ client }) => client);
-  expect(await fetchProof(ofHub, first.uetr)).toMatchObject({ reason: expect.stringContaining("Ask the partition") });
+  for (const uetr of [1, 2].map(uetrAt))
+    expect(await fetchProof(ofHub, uetr)).toMatchObject({ reason: expect.stringContaining("Ask the partition") });
+});
+
+test("after a move, a received payment does not answer for the rejected one that passed it on", async () => {
+  for (const number of [1, 2]) await pay("hub", number, "10.00", third);
+  const payments = [{ ...first, amount: "900000.00", debtorAgent: payee, creditorAgent: payer }];
+  const passedOn = writeFile({ messageId: "ON", instructingAgent: payee, payments });
+  expect((await it.post(passedOn, { "x-institution": payee })).status).toBe(202);
+  await it.settleOn("p2");
+  await move(payee, "hub");
+  expect(await read(`/payments/${uetrAt(1)}`)).toMatchObject({ status: "RJCT" });
+  expect(await read(`/payments/${uetrAt(2)}`)).toMatchObject({ status: "ACSC" });
 });
 
 test("a compliance desk's release and its verdict are still known after a move", async () => {

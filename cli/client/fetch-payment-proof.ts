@@ -114,13 +114,15 @@ async function fetchProofFrom(
     const { proof } = await validator.getProof({ institution, uetr }, { timeoutMs: callTimeoutMs });
     return { kind: "proof", bytes: proof };
   }
-  if (payments.some((payment) => payment?.state === State.SETTLED))
+  // A payment settles in its sender's home, which may be another chain by now.
+  const isLinked = directory.partition !== "" || directory.partitions.length > 0;
+  if (!isLinked && payments.some((payment) => payment?.state === State.SETTLED))
     return { kind: "none", reason: "the ledger rejected this payment, and what is rejected is not settled." };
   if (payments.some((payment) => payment?.state === State.PENDING || payment?.state === State.ORDERED))
     return { kind: "none", reason: "this payment is not settled yet." };
-  // A payment settles in its sender's home, so one chain's ignorance says nothing.
-  if (directory.partition !== "" || directory.partitions.length > 0) {
-    const reason = "this chain keeps no payment with this UETR. Ask the partition that the payment's status names.";
+  if (isLinked) {
+    const reason =
+      "this chain keeps no settled payment with this UETR. Ask the partition that the payment's status names.";
     return { kind: "none", reason, isPruned: true };
   }
   if (payments.includes(undefined))

@@ -65,6 +65,8 @@ export interface StatusQuery extends SearchScope {
   readonly otherHomes?: IdempotencyScope["otherHomes"];
   /** The chain has never been the bank's home, so it is asked only what the bank has received. */
   readonly isAway?: boolean;
+  /** Other homes have yet to be asked for a sent payment, so a received one is no answer. */
+  readonly isSentOnly?: boolean;
   readonly bank: KeyProfile;
   readonly xml: boolean;
   readonly reserveCapacity: ReserveCapacity;
@@ -84,20 +86,28 @@ export const runFileQuery = (exchange: Exchange, xml: boolean, messageId: string
 export async function runStatusQuery(exchange: Exchange, xml: boolean, handle: Handle, isOwn = false) {
   const { chains } = exchange.gateway;
   const homes = chains.allHomesOf(exchange.caller.index);
-  // A received payment must not answer for a sent one with the same UETR.
-  const others = isOwn || homes.some(isUnavailable) ? [] : chains.names().map((name) => chains.named(name));
-  let denial: HttpResponse | undefined;
-  for (const chain of new Set<GatewayContext | Unavailable>([...homes, ...others])) {
-    const answer = isUnavailable(chain)
-      ? retryLater(503, 1000, chain.reason)
-      : await askChain(chain, exchange, xml, (query) => handle({ ...query, isAway: !homes.includes(chain) }));
-    const isOpen = isUnavailable(chain) || answer === PAID_ELSEWHERE || [404, 410, 422].includes(answer.status);
-    if (!isOpen) return answer;
-    // A higher status denies less.
-    if (answer.status > (denial?.status ?? 0)) denial = answer;
+  async function askInTurn(asked: Iterable<GatewayContext | Unavailable>, isSentOnly: boolean) {
+    let denial: HttpResponse | undefined;
+    for (const chain of asked) {
+      const more = { isSentOnly, isAway: !homes.includes(chain) };
+      const answer = isUnavailable(chain)
+        ? retryLater(503, 1000, chain.reason)
+        : await askChain(chain, exchange, xml, (query) => handle({ ...query, ...more }));
+      const isOpen = isUnavailable(chain) || answer === PAID_ELSEWHERE || isDenial(answer);
+      if (!isOpen) return answer;
+      // A higher status denies less.
+      if (answer.status > (denial?.status ?? 0)) denial = answer;
+    }
+    return denial!;
   }
-  return denial!;
+  if (isOwn) return askInTurn(homes, false);
+  // A received payment must not answer for a sent one with the same UETR, in whichever home that is.
+  const sent = homes.length > 1 || homes.some(isUnavailable) ? await askInTurn(homes, true) : undefined;
+  if (sent && !isDenial(sent)) return sent;
+  return askInTurn(new Set([...homes, ...chains.names().map((name) => chains.named(name))]), false);
 }
+
+const isDenial = ({ status }: HttpResponse): boolean => [404, 410, 422].includes(status);
 
 const PAID_ELSEWHERE = retryLater(503, 1000, NO_VERDICT);
 
@@ -199,7 +209,7 @@ export async function getPaymentStatus(scope: StatusQuery, asked: FilePayment, i
   if (isWanted && (state === "open" || state === "settled")) return respondOffLedger(query, booked!, { uetr });
   // An off-ledger attempt that did not pay must not hide an ordinary one.
   const answer = await getOrdinaryStatus(query, wanted, isOwn || (isWanted && state !== "received"), mayBeBooked);
-  if (![404, 410, 422].includes(answer.status)) return answer;
+  if (!isDenial(answer)) return answer;
   return isWanted && !(isOwn && state === "received") ? respondOffLedger(query, booked!, { uetr }) : answer;
 }
 
@@ -252,6 +262,7 @@ async function getOrdinaryStatus(
 }
 
 async function getReceivedStatus(query: StatusQuery, wanted: FilePayment, isOwn: boolean): Promise<HttpResponse> {
+  if (query.isSentOnly) return problem(404, "no such payment was sent from this home");
   const received = await readPayment(query, "received", wanted, query.store.appliedHeight);
   if (received === "no-quorum") return TRY_AGAIN;
   // A queue shows that its bank is short of funds, so the creditor learns of a queued payment only once it settles.

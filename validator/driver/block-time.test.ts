@@ -70,16 +70,19 @@ function delay({ network, nodes }: Swarm, links: readonly string[], ms: number):
     network.link(nodes[Number(from)]!.name, nodes[Number(to)]!.name, { delay: [ms, 1.2 * ms] });
 }
 
-test.each<[string, number, (swarm: Swarm) => void]>([
-  ["every link takes two seconds", 60_000, (swarm) => delay(swarm, ["01", "02", "10", "12", "20", "21"], 2_000)],
+const allLinks = ["01", "02", "10", "12", "20", "21"];
+
+function delayDisks({ nodes }: Swarm, ms: number): void {
+  for (const node of nodes) node.syncDelay = ms;
+}
+
+test.each<[string, number, (swarm: Swarm) => void, number?]>([
+  ["every link takes two seconds", 60_000, (swarm) => delay(swarm, allLinks, 2_000)],
+  ["a round trip takes longer than the longest timeout", 120_000, (swarm) => delay(swarm, allLinks, 6_000)],
   ["each leader has one slow link", 120_000, (swarm) => delay(swarm, ["01", "12", "20"], 800)],
-  [
-    "every disk takes a second",
-    25_000,
-    ({ nodes }) => {
-      for (const node of nodes) node.syncDelay = 1_000;
-    },
-  ],
+  ["every disk takes a second", 25_000, (swarm) => delayDisks(swarm, 1_000)],
+  // Timeouts are capped only once members have seen how long a turn takes, and no ping shows a slow disk.
+  ["every disk takes two seconds after a calm time", 60_000, (swarm) => delayDisks(swarm, 2_000), 30_000],
   ["a clock is 30 s fast", 2_000, ({ nodes }) => nodes[2]!.clock.stepWall(30_000)],
   ["a clock is an hour slow", 5_000, ({ nodes }) => nodes[2]!.clock.stepWall(-3_600_000)],
   [
@@ -90,9 +93,10 @@ test.each<[string, number, (swarm: Swarm) => void]>([
       nodes[2]!.clock.stepWall(-3_600_000);
     },
   ],
-])("payments settle while a member is down and %s", async (_, limitMs, impair) => {
+])("payments settle while a member is down and %s", async (_, limitMs, impair, calmMs = 0) => {
   const swarm = await startSwarm({ seed: 1, regions: ["one", "one", "one", "one"] });
   await submitUntilSettled(swarm, 0, "before", 1);
+  await swarm.world.runFor(calmMs);
   swarm.crash(3);
   impair(swarm);
   for (const sent of [2, 3]) {

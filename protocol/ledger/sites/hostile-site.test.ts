@@ -74,6 +74,9 @@ const action = fc.oneof(
   ),
 );
 
+/** Only the owner of a seat decides on this, and few random requests are like it. */
+const dismissal: ActionDocument = { kind: "change-learners", admit: [], dismiss: [{ seat: "a-1", learner: "next" }] };
+
 /** Everything that is not site d's to change. */
 function protectedPart({
   set,
@@ -116,6 +119,6 @@ test("a hostile site with all its keys gains no power, touches nothing of the ot
     expect(JSON.stringify([ledger.state.set, ledger.state.governance.sites])).not.toMatch(/[" ]d["-]/);
   });
   // The seed is fixed, because mutants have to be caught in every run.
-  fc.assert(property, { numRuns: 80, seed: 1 });
+  fc.assert(property, { numRuns: 81, seed: 1, examples: [[[[dismissal, "operator"]]]] });
   expect(granted.size).toBe(5);
 });

@@ -47,6 +47,7 @@ export const consortiumMutants: readonly Mutant[] = [
     breaks: "a site answers for the power that a key held",
     edits: edit("membership/accountability", "powerIn(liable) < liability.power"),
     test: { file: inLedger("membership/accountability.test"), title: "however it moves its weight" },
+    failsWith: "Property failed",
   },
   {
     name: "site pushes out a misused key",
@@ -63,6 +64,7 @@ export const consortiumMutants: readonly Mutant[] = [
       "to.reputation",
     ),
     test: { file: inLedger("membership/accountability.test"), title: "keeps its demotion" },
+    failsWith: "Property failed",
   },
   {
     name: "operator rotates every seat unapproved",

@@ -22,9 +22,10 @@ export const overloadMutants: readonly Mutant[] = [
     search: '["resend", "share"]',
     replace: "[]",
   }),
-  starved("a slow view is given up", "Pacemaker: a view gets more time while answers are late", {
-    file: "protocol/consensus/view-timers.ts",
-    search: " + allowanceMs(state)",
-    replace: "",
-  }),
+  {
+    name: "overload: a slow view is given up",
+    breaks: "Pacemaker: a view gets more time while answers are late",
+    edits: [{ file: "protocol/consensus/view-timers.ts", search: " + allowanceMs(state)", replace: "" }],
+    test: { file: "validator/driver/block-time.test.ts", title: "longer than the longest timeout" },
+  },
 ];

@@ -45,6 +45,7 @@ export const reputationMutants: readonly Mutant[] = [
       },
     ],
     test: { file: "protocol/consensus/failed-turn.test.ts", title: "blocks go on" },
+    failsWith: "not reached in",
   },
   {
     name: "failed turn kept quiet",
@@ -65,6 +66,7 @@ export const reputationMutants: readonly Mutant[] = [
       },
     ],
     test: { file: "protocol/consensus/failed-turn.test.ts", title: "joins the others" },
+    failsWith: "not reached in",
   },
   {
     name: "long turn judged by its last view",

@@ -56,7 +56,7 @@ export const singleMemberMutants: readonly Mutant[] = [
     name: "timeouts always capped",
     breaks: "Pacemaker: a network that becomes slow stops payments",
     edits: [{ file: "protocol/consensus/timeout-cap.ts", search: " || mayBeTooShort(state)", replace: "" }],
-    test: { file: "validator/driver/block-time.test.ts", title: "while a member is down" },
+    test: { file: "validator/driver/block-time.test.ts", title: "after a calm time" },
   },
   {
     name: "one late leader believed",

@@ -18,7 +18,8 @@ export type Convergence =
    * cannot be confirmed.
    */
   | { readonly kind: "lost"; readonly worlds: readonly World[] }
-  | { readonly kind: "stuck" | "restless"; readonly reason: string; readonly path: readonly string[] };
+  /** `breached`: a step on the way breaks a safety rule. Searches alone rarely get to a rollout's later steps. */
+  | { readonly kind: "stuck" | "restless" | "breached"; readonly reason: string; readonly path: readonly string[] };
 
 /** More rounds than any convergence needs. */
 const maxRounds = 400;
@@ -41,6 +42,7 @@ export function converge(from: World, view: WorldCache, known: ReadonlySet<strin
     if (heldUp !== undefined) return { kind: "stuck", reason: `a refusal holds up other work: ${heldUp}`, path };
     const { refusal: _, ...accepting } = world;
     path.push(step?.label ?? "the refusal ends");
+    if (step?.breach) return { kind: "breached", reason: step.breach, path };
     world = step?.next ?? accepting;
   }
   return { kind: "restless", reason: `not at rest after ${maxRounds} rounds`, path };
@@ -50,7 +52,7 @@ export function converge(from: World, view: WorldCache, known: ReadonlySet<strin
 function nextFaultFreeStep(
   world: World,
   { scenario, plan: planned }: WorldCache,
-): { readonly label: string; readonly next: World } | undefined {
+): { readonly label: string; readonly next: World; readonly breach?: string | undefined } | undefined {
   if (world.gone) return undefined;
   const plan = planned(world);
   if (plan.actions.length > 0 || !sameMemory(world.memory, plan.status.memory)) {

@@ -74,12 +74,7 @@ export function explore(scenario: Scenario, start: World, options: ExploreOption
     const outcome: Convergence = options.safetyOnly
       ? { kind: "converged", worlds: [] }
       : converge(world, view, converged);
-    if (outcome.kind === "stuck" || outcome.kind === "restless")
-      return fail(
-        outcome.kind === "stuck" ? "every state converges" : "no action repeated for ever",
-        outcome.reason,
-        outcome.path,
-      );
+    if ("reason" in outcome) return fail(ruleBrokenBy(outcome), outcome.reason, outcome.path);
     if (outcome.kind === "lost") lost += 1;
     if (outcome.kind === "converged") for (const each of outcome.worlds) converged.add(key(each));
 
@@ -99,6 +94,11 @@ function pathLabels(path: Path | undefined): readonly string[] {
   const line: string[] = [];
   for (let at = path; at; at = at.before) line.unshift(at.label);
   return line;
+}
+
+export function ruleBrokenBy({ kind, reason }: Extract<Convergence, { reason: string }>): string {
+  if (kind === "breached") return ruleOf(reason);
+  return kind === "stuck" ? "every state converges" : "no action repeated for ever";
 }
 
 export function ruleOf(breach: string): string {

@@ -6,7 +6,7 @@ import { createRandom } from "../../../lib/random.ts";
 import type { Plan } from "../plan.ts";
 import { converge } from "./convergence-check.ts";
 import { possibleEvents } from "./events.ts";
-import { ruleOf, type Violation } from "./explore.ts";
+import { ruleBrokenBy, ruleOf, type Violation } from "./explore.ts";
 import { performPrefix } from "./operator.ts";
 import type { World } from "./world.ts";
 import type { WorldCache } from "./world-cache.ts";
@@ -71,8 +71,8 @@ export function runRandomWalk(view: WorldCache, start: World, seed: number, leng
     if (breach) return { steps: step, finding: { rule: ruleOf(breach), detail: breach, path } };
   }
   const outcome = converge(world, view, new Set());
-  if (outcome.kind === "stuck" || outcome.kind === "restless") {
-    const rule = outcome.kind === "stuck" ? "every state converges" : "no action repeated for ever";
+  if ("reason" in outcome) {
+    const rule = ruleBrokenBy(outcome);
     return { steps: length, finding: { rule, detail: outcome.reason, path: [...path, ...outcome.path] } };
   }
   return { steps: length, finding: undefined };

@@ -1,4 +1,5 @@
 /** Finds a swarm's gateway, validators and genesis document, from the command line or the API server. */
+import { linkOf } from "../../operator/api/spec/links.ts";
 import { configMaps, pods, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { isRecord, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { anchorName, genesisName } from "../../operator/objects/names.ts";
@@ -47,6 +48,8 @@ async function discoverGateway(cluster: ClusterAccess, options: GatewayOptions):
   const found = await findPods(cluster, options.swarm);
   if (found.kind === "failed") return found;
   const { name, spec, owned } = found;
+  const hub = linkOf({ spec })?.hub.swarm;
+  if (hub) return failed(exitCodes.usage, `${name} is a partition, whose banks its hub serves. Use --swarm ${hub}.`);
   const none = failed(
     exitCodes.notFound,
     `No gateway of swarm ${name} is running. Does its spec ask for one (spec.gateway.replicas)?`,

@@ -1,5 +1,6 @@
 /** `swarm link add` and `swarm link renew`. */
 import { apiVersion } from "../../operator/api/common.ts";
+import { linkOf } from "../../operator/api/spec/links.ts";
 import type { ValidatorSwarmSpec } from "../../operator/api/validator-swarm.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import { isRecord, type JsonRecord } from "../../operator/kube/object-types-and-accessors.ts";
@@ -16,7 +17,6 @@ import { applyManifests } from "../swarms/apply.ts";
 import { sendOrder, swarmReader } from "../swarms/lifecycle.ts";
 import { type ReadManifests, readManifests } from "../swarms/read-manifest-files.ts";
 import { bothWays, type ChainView, checkLineage, linkProblems, renewalOf } from "./findings.ts";
-import { linkOf } from "./read-chains.ts";
 import { done, govern, type Outcome, readSpec, runSteps, type Steps, until, waiting } from "./steps.ts";
 
 export interface AddOptions extends ApproveOptions {

@@ -42,7 +42,7 @@ export function addLinkCommands(program: Command, { command, onCluster, inCluste
         (await import("./move.ts")).moveBanks(cluster, hub, bics, options, output),
       ),
     );
-  onHub("status", "Show each link's state, ages and banks. Fails unless all are current.").action(
+  onHub("status", "Show each link's state, ages and banks. Fails unless all are current and no bank is moving.").action(
     (hub: string, options: ClusterCommandOptions) =>
       inCluster(options, async (cluster, output) => (await import("./reports.ts")).showLinks(cluster, hub, output)),
   );

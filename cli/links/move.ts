@@ -81,7 +81,9 @@ async function beginMove(steps: Steps, family: Family, bics: string[], options: 
     else if (home) obstacles.push(...(await checkBank(steps, home, bank, rejectWaiting)));
   }
   if (obstacles.length > 0) return failed(exitCodes.refused, [...new Set(obstacles), "No move was begun."].join("\n"));
-  steps.output.error(`Step 1 of 2. ${names.join(", ")} cannot pay until step 2, which waits for checkpoints.`);
+  steps.output.error(
+    `Proposing step 1 of 2, after which ${names.join(", ")} cannot pay until checkpoints are verified.`,
+  );
   const action = { kind: "set-home", bics: names, home: to, moving: true } as const;
   return govern(steps, later.hub, action, (hub) => banksAt(hub, names).every((bank) => homeOf(bank) === to));
 }

@@ -4,9 +4,9 @@ import type { Connection, SettlementClient } from "../../client/connect.ts";
 import { believedReplies } from "../../client/trust.ts";
 import { sleep } from "../../lib/async/sleep.ts";
 import { tryParseJson } from "../../lib/json.ts";
-import { links as linkSpecs } from "../../operator/api/spec/links.ts";
+import { linkOf } from "../../operator/api/spec/links.ts";
 import { configMaps, validatorSwarms } from "../../operator/kube/kinds.ts";
-import { type KubeObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
+import { textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { type RestorePoint, restorePointSchema } from "../../protocol/ledger/genesis.ts";
 import { hubName } from "../../protocol/ledger/links/peer.ts";
 import { linksSchema } from "../../protocol/ledger/links/state.ts";
@@ -20,8 +20,6 @@ import { type ChainView, continues, endAt, type Family } from "./findings.ts";
 export const callOptions = { timeoutMs: 5_000 };
 /** Validators differ for a moment after each block. */
 const agreement = { attempts: 20, pauseMs: 100 };
-
-export const linkOf = ({ spec }: KubeObject) => linkSpecs.safeParse(Object(spec).links).data?.[0];
 
 export class ChainReader implements Disposable {
   private readonly cluster: ClusterAccess;

@@ -40,6 +40,9 @@ export async function showLinks(cluster: ClusterAccess, name: string, output: Ou
   const problems = [
     ...partitions.flatMap((each) => linkProblems(hub, each, now)),
     ...unknown.map((each) => each.reason),
+    ...banks.flatMap(({ bic, home, moving }) =>
+      moving ? `${bic} cannot pay until its move ends. Continue with: swarm link move ${name} ${bic} --to ${home}` : [],
+    ),
   ];
   if (output.json) writeJson(output, { links, banks } satisfies LinkStatusResult);
   else output.line([...formatStatus({ links, banks }), ...problems].join("\n"));

@@ -92,7 +92,8 @@ export async function govern(
   } else {
     const timeout = Math.max(1, Math.ceil((deadline - performance.now()) / 1_000));
     const code = await proposeAction(cluster, swarm, action, { ...(sign && { sign }), timeout, export: false }, output);
-    if (code !== exitCodes.ok) return failed(code, `Swarm ${swarm} has not executed ${action.kind}. ${again}`);
+    const advice = code === exitCodes.timeout || code === exitCodes.unreachable ? ` ${again}` : "";
+    if (code !== exitCodes.ok) return failed(code, `Swarm ${swarm} has not executed ${action.kind}.${advice}`);
   }
   return until(steps, async () => {
     const now = await reader.chain(name, swarm);

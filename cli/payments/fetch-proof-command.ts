@@ -57,8 +57,9 @@ export async function showProof(
         return exitCodes.usage;
       }
       const { length } = proof.bytes;
+      const swarm = options.swarm ? ` --swarm ${options.swarm}` : "";
       if (output.json) writeJson(output, { uetr, file, bytes: length } satisfies ProofResult);
-      else output.line(`${file}: ${length} bytes. Verify it with: swarm verify-proof ${file}`);
+      else output.line(`${file}: ${length} bytes. Verify it with: swarm verify-proof ${file}${swarm}`);
       return exitCodes.ok;
     }
   }

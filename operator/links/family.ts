@@ -4,16 +4,13 @@ import { trustAnchorFile } from "../../client/trusted-chain.ts";
 import { type Partition, peerOf } from "../../protocol/ledger/links/peer.ts";
 import { maxLinks } from "../../protocol/ledger/links/state.ts";
 import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
-import { type LinkSpec, links } from "../api/spec/links.ts";
+import { type LinkSpec, linkOf } from "../api/spec/links.ts";
 import { readStatus } from "../api/status.ts";
 import { checkValidatorSwarm, type ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import { validatorSwarms } from "../kube/kinds.ts";
 import { keyOf, type ObjectKey, objectKey, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { Validators } from "../observe/validator-client-interface.ts";
-
-/** Reads only the link, so that a partition stays one while the rest of its spec is invalid. */
-const linkOf = ({ spec }: StoredObject): LinkSpec | undefined => links.safeParse(Object(spec).links).data?.[0];
 
 /** Undefined for a swarm that is no partition. */
 export function hubKeyOf(swarm: StoredObject): ObjectKey | undefined {

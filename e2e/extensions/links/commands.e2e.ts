@@ -70,5 +70,7 @@ scenario("a restored hub is renewed and audited, and a move waits for a second g
   const proposal = proposalIn(await link(5, ...move, "--timeout", "8"));
   expect(proposalIn(await link(5, ...move, "--timeout", "1"))).toBe(proposal);
   expect((await hub.cli("approve", "hub2", proposal!, "--sign", second)).code).toBe(0);
+  await eventually(async () => expect(await link(1, "status", "hub2")).toContain(`${frankfurt} cannot pay until`));
+  expect((await hub.cli("balance", frankfurt, "--swarm", "p1")).stderr).toContain("Use --swarm hub2.");
   expect(await link(0, ...move, second)).toContain(`The home of ${frankfurt} is hub.`);
 });

@@ -14,6 +14,10 @@ const link = z.strictObject({
 export const links = z.array(link).min(1).max(1);
 export type LinkSpec = z.infer<typeof link>;
 
+/** Reads only the link of a swarm's unchecked spec, so that a partition stays one while the rest is invalid. */
+export const linkOf = ({ spec }: Readonly<Record<string, unknown>>): LinkSpec | undefined =>
+  links.safeParse(Object(spec).links).data?.[0];
+
 const state = () =>
   z.enum(linkStates).meta({
     description:

@@ -80,7 +80,8 @@ export async function ensureGateways(context: GatewayContext): Promise<EnsureRes
 }
 
 function describeLeftOut(input: GatewayInput): EnsureResult {
-  const [banks, webhooks] = [ungranted(input).join(", "), unpushed(input).join(", ")];
+  const banks = ungranted(input).join(", ");
+  const webhooks = unpushed(input).join(", ");
   const message = [
     banks &&
       `Gateways do not serve ${banks}. Propose change-site with them among this site's institutions, or remove them from the spec.`,

@@ -205,7 +205,7 @@ test("a gateway that starts while the hub is down serves and pushes a partition'
   await it.stop();
   it.swarm.scriptAll({ getDirectory: fail });
   const { gateway, port, close } = await serveGateway(config);
-  await until(() => "files" in gateway.chains.named("p1"));
+  await until(() => "files" in gateway.chains.named("p1") && gateway.chains.directory() !== undefined);
   const headers = { "x-institution": first, "content-type": "application/xml" };
   const base = `http://127.0.0.1:${port}`;
   expect((await fetch(`${base}/iso20022`, { method: "POST", body: writeFile(), headers })).status).toBe(202);

@@ -216,7 +216,7 @@ export class LinkedFeed {
     for (const chain of followed) {
       const isReadable = !chain.signal.aborted && chain.directory()?.institutions.has(caller.index);
       if (!isReadable || this.readers.has(chain.name) || !this.names.includes(chain.name)) continue;
-      // The chain is newer than the cursor, so all its blocks are due, and a gap is told.
+      // The partition was linked after the cursor was issued, so its pruned blocks must give a 410.
       const place = this.places.get(chain.name) ?? formatCursor(chain.directory()!, { cursor: lastCursorOfBlock(0) });
       const reader =
         unpark(chain, this.key, place) ?? new ChainReader({ gateway: chain, caller }, this.name, place, maxLanes);

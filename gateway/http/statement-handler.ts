@@ -131,7 +131,7 @@ async function readCursor({ caller }: Exchange, sources: readonly Source[], from
   for (const [at, { chain, scope }] of sources.entries()) {
     const gone = parsed[at];
     if (gone?.kind !== "gone") continue;
-    // Only this chain goes on, so that the bank is told of another restore too.
+    // Only this chain's cursor is replaced, so that another restored chain gets its own 410.
     const next = withPlace(places, chain.name, formatCursor(scope.directory, { cursor: gone.cursor }));
     const where = scope.directory.isLinked ? `${chain.name}: ` : "";
     throw new StatementError(410, `${where}${gone.detail}; continue from ${next}`);

@@ -82,15 +82,13 @@ export async function ensureGateways(context: GatewayContext): Promise<EnsureRes
 function describeLeftOut(input: GatewayInput): EnsureResult {
   const banks = ungranted(input).join(", ");
   const webhooks = unpushed(input).join(", ");
-  const message = [
+  const messages = [
     banks &&
       `Gateways do not serve ${banks}. Propose change-site with them among this site's institutions, or remove them from the spec.`,
     webhooks &&
       `Gateways do not call the webhooks of ${webhooks}: with these partitions, their Lease has no room for more cursors. Remove a webhook's url.`,
-  ]
-    .join(" ")
-    .trim();
-  return message === "" ? ensured : { kind: "refused", message };
+  ];
+  return combineResults(messages.map((message) => (message === "" ? ensured : { kind: "refused", message })));
 }
 
 /**

@@ -29,6 +29,12 @@ async function pay(home: keyof typeof senders, n: number, write = writeFile as t
 
 const read = async (path: string, bic: string = payee) => (await it.get(`/institutions/${bic}/${path}`, bic)).json();
 
+const replay = (from: string) =>
+  fetchChecked(`${it.base}/institutions/${payee}/webhook/replay?feed=feed&from=${from}`, {
+    method: "POST",
+    headers: asPayee,
+  });
+
 /** Reads pages of one entry until it has this many. */
 async function drain(count: number, from = "0", feed = "feed") {
   const entries = [];
@@ -153,8 +159,7 @@ test("a webhook gets every chain, also an added one, and is replayed from one cu
   expect(bank.uetrs()).toEqual([2, 3, 3, 4].map(uetrAt));
 
   bank.calls.length = 0;
-  const url = `${it.base}/institutions/${payee}/webhook/replay?feed=feed&from=${cursor}`;
-  expect((await fetchChecked(url, { method: "POST", headers: asPayee })).status).toBe(202);
+  expect((await replay(cursor)).status).toBe(202);
   await until(() => bank.calls.length === 3);
   expect(bank.uetrs().sort()).toEqual([3, 3, 4].map(uetrAt));
 });
@@ -243,7 +248,7 @@ test("a bank gets the report of a fenced file, and then that of its new home und
   expect(entries[0].messageId).not.toBe(fenced.entries[0].messageId);
 });
 
-test("a gap in a partition that is newer than the cursor is told, and `0` starts after it", async () => {
+test("feed and replay tell of a gap in a partition that is newer than the cursor, and `0` starts after it", async () => {
   await pay("hub", 1);
   const { next } = await read("feed");
   await it.swarm.addPartition("p3");
@@ -256,9 +261,14 @@ test("a gap in a partition that is newer than the cursor is told, and `0` starts
   await it.restart();
   await it.allCaughtUp();
   const gone = await read(`feed?from=${next}`);
-  expect(gone).toMatchObject({ status: 410, detail: expect.stringMatching(/^p3: blocks 1 to/) });
+  const isGone = { status: 410, detail: expect.stringMatching(/^p3: blocks 1 to/) };
+  expect(gone).toMatchObject(isGone);
   expect((await drain(1, gone.from)).uetrs).toEqual([uetrAt(3)]);
   expect((await drain(2)).uetrs.toSorted()).toEqual([1, 3].map(uetrAt));
+
+  await receive(() => 204);
+  expect(await (await replay(next)).json()).toMatchObject(isGone);
+  for (const from of [gone.from, "0"]) expect((await replay(from)).status).toBe(202);
 });
 
 test("a sender that cannot read a partition calls the webhook's state unknown, and the partition unusable", async () => {

@@ -4,17 +4,16 @@
  */
 import { createCondition } from "../../lib/async/condition.ts";
 import type { PublicFeed } from "../delivery/block-places.ts";
-import {
-  formatCursor,
-  lastCursorOfBlock,
-  MAX_LANES,
-  parseCursor,
-  placeOf,
-  type Resume,
-  resumeAfter,
-} from "../delivery/feed-cursor.ts";
+import { formatCursor, MAX_LANES, parseCursor, placeOf, type Resume, resumeAfter } from "../delivery/feed-cursor.ts";
 import type { FeedEvent } from "../delivery/lanes.ts";
-import { joinPlaces, type Places, type WriteCursor, withPlace } from "../delivery/linked-cursor.ts";
+import {
+  expandOldest,
+  joinPlaces,
+  type Places,
+  placeIn,
+  type WriteCursor,
+  withPlace,
+} from "../delivery/linked-cursor.ts";
 import type { Refusal } from "./authentication.ts";
 import { checkCursorHeight } from "./cursor-height.ts";
 import type { Exchange } from "./exchange.ts";
@@ -122,9 +121,7 @@ export class LinkedFeed {
     this.source = source;
     this.name = name;
     this.key = `${source.caller.index}/${name}`;
-    // `0` asks for the oldest entries that are kept, in every chain.
-    this.places =
-      joinPlaces(places) === "0" ? new Map(source.gateway.chains.names().map((chain) => [chain, "0"])) : places;
+    this.places = expandOldest(places, source.gateway.chains.names());
   }
 
   /** Yields until the signal aborts. A refusal or a gap is the last event. An event's `write` holds until the next. */
@@ -216,8 +213,7 @@ export class LinkedFeed {
     for (const chain of followed) {
       const isReadable = !chain.signal.aborted && chain.directory()?.institutions.has(caller.index);
       if (!isReadable || this.readers.has(chain.name) || !this.names.includes(chain.name)) continue;
-      // The partition was linked after the cursor was issued, so its pruned blocks must give a 410.
-      const place = this.places.get(chain.name) ?? formatCursor(chain.directory()!, { cursor: lastCursorOfBlock(0) });
+      const place = placeIn(this.places, chain.directory()!);
       const reader =
         unpark(chain, this.key, place) ?? new ChainReader({ gateway: chain, caller }, this.name, place, maxLanes);
       this.readers.set(chain.name, reader);

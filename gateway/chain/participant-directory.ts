@@ -7,7 +7,7 @@ import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
 import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
 import { type Home, paysOn } from "../../protocol/ledger/links/homes.ts";
-import { hubName } from "../../protocol/ledger/links/peer.ts";
+import { hasLinks, hubName } from "../../protocol/ledger/links/peer.ts";
 import { type Calendar, plannedDateAt } from "../../protocol/ledger/payments/business-days.ts";
 import { type SecondReference, secondReferences } from "../../protocol/ledger/payments/second-reference.ts";
 import {
@@ -90,6 +90,10 @@ export const isAway = ({ name, institutions }: Directory, institution: number): 
 
 /** Returns the chain's name as answers show it; undefined without links. */
 export const partitionOf = ({ name, isLinked }: Directory): string | undefined => (isLinked ? name : undefined);
+
+/** Where there are several chains, a message says which one it is about. */
+export const inChain = ({ name, isLinked }: Directory, message: string): string =>
+  isLinked ? `${name}: ${message}` : message;
 
 const NO_DAYS: Calendar = [];
 
@@ -227,7 +231,7 @@ const readHome = ({ home, moves, formerHomes }: GetDirectoryResponse["institutio
 const readLinks = ({ partition, partitions, awaitsHub }: GetDirectoryResponse) => ({
   name: partition || hubName,
   partitions,
-  isLinked: partition !== "" || partitions.length > 0,
+  isLinked: hasLinks({ partition, partitions }),
   awaitsHub,
 });
 

@@ -4,7 +4,8 @@
  * Feeds, webhooks, notifications and the pages of a search all use it.
  */
 import { hubName } from "../../protocol/ledger/links/peer.ts";
-import { CURSOR_FORM, type Resume } from "./feed-cursor.ts";
+import type { Directory } from "../chain/participant-directory.ts";
+import { CURSOR_FORM, formatCursor, lastCursorOfBlock, type Resume } from "./feed-cursor.ts";
 
 /** Each chain's own cursor, by the chain's name. */
 export type Places = Map<string, string>;
@@ -28,6 +29,17 @@ export function joinPlaces(places: ReadonlyMap<string, string>): string {
   const partitions = [...places.keys()].filter((name) => name !== hubName).sort();
   return (places.get(hubName) ?? "0") + partitions.map((name) => `_${name}.${places.get(name)}`).join("");
 }
+
+/** The cursor `0` asks for the oldest entries that are kept, in each of these chains. Any other stays as it is. */
+export const expandOldest = (places: Places, names: readonly string[]): Places =>
+  joinPlaces(places) === "0" ? new Map(names.map((name) => [name, "0"])) : places;
+
+/**
+ * Returns one chain's own cursor. A chain that is not named was linked after the cursor was issued. All its blocks are
+ * due, so it starts before the first: `0` would pass over pruned ones without a 410.
+ */
+export const placeIn = (places: ReadonlyMap<string, string>, chain: Directory): string =>
+  places.get(chain.name) ?? formatCursor(chain, { cursor: lastCursorOfBlock(0) });
 
 /** Returns the cursor in which one chain has another place. */
 export const withPlace = (places: ReadonlyMap<string, string>, name: string, place: string): string =>

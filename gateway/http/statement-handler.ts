@@ -5,8 +5,9 @@ import { checkCursorHeight } from "../api/cursor-height.ts";
 import type { Exchange } from "../api/exchange.ts";
 import type { GatewayContext } from "../api/handler-context.ts";
 import { isUnavailable } from "../chain/chains.ts";
+import { inChain } from "../chain/participant-directory.ts";
 import { formatCursor, heightAfter, lastCursorOfBlock, parseCursor, placeOf } from "../delivery/feed-cursor.ts";
-import { joinPlaces, splitPlaces, withPlace } from "../delivery/linked-cursor.ts";
+import { joinPlaces, placeIn, splitPlaces, withPlace } from "../delivery/linked-cursor.ts";
 import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import {
   type HttpResponse,
@@ -123,7 +124,7 @@ async function findPeriods(exchange: Exchange, sources: readonly Source[], { doc
 async function readCursor({ caller }: Exchange, sources: readonly Source[], from: string): Promise<number[]> {
   const places = splitPlaces(from);
   if (places === undefined) throw new StatementError(400, "`from` is not a cursor");
-  const parsed = sources.map(({ chain, scope }) => parseCursor(scope.directory, places.get(chain.name) ?? "0"));
+  const parsed = sources.map(({ scope: { directory } }) => parseCursor(directory, placeIn(places, directory)));
   const isKnown = (name: string) => sources.some(({ chain }) => chain.name === name);
   // Another gateway may have heard of a new partition first.
   if (!places.keys().every(isKnown)) throw new StatementError(503, "`from` names a partition that is not known here");
@@ -133,8 +134,7 @@ async function readCursor({ caller }: Exchange, sources: readonly Source[], from
     if (gone?.kind !== "gone") continue;
     // Only this chain's cursor is replaced, so that another restored chain gets its own 410.
     const next = withPlace(places, chain.name, formatCursor(scope.directory, { cursor: gone.cursor }));
-    const where = scope.directory.isLinked ? `${chain.name}: ` : "";
-    throw new StatementError(410, `${where}${gone.detail}; continue from ${next}`);
+    throw new StatementError(410, `${inChain(scope.directory, gone.detail)}; continue from ${next}`);
   }
   for (const [at, { chain }] of sources.entries()) {
     const refusal = await checkCursorHeight({ gateway: chain, caller }, placeOf(cursors[at]!).height);

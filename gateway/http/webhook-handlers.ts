@@ -4,11 +4,20 @@ import type { Exchange } from "../api/exchange.ts";
 import { NO_CURSOR, readChainFeed, TOO_MANY_STREAMS } from "../api/feeds.ts";
 import type { GatewayContext } from "../api/handler-context.ts";
 import { isUnavailable } from "../chain/chains.ts";
+import { inChain } from "../chain/participant-directory.ts";
 import type { PublicFeed } from "../delivery/block-places.ts";
 import { formatCursor, heightAfter, oldestOf, parseCursor } from "../delivery/feed-cursor.ts";
 import { serializeEntry } from "../delivery/feed-json.ts";
 import type { FeedEvent } from "../delivery/lanes.ts";
-import { joinPlaces, type Places, splitPlaces, type WriteCursor, withPlace } from "../delivery/linked-cursor.ts";
+import {
+  expandOldest,
+  joinPlaces,
+  type Places,
+  placeIn,
+  splitPlaces,
+  type WriteCursor,
+  withPlace,
+} from "../delivery/linked-cursor.ts";
 import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type HttpResponse, jsonResponse, problem, refusalResponse, retryLater } from "../runtime/http-responses.ts";
 import { obstacleResponse } from "./feed-handler.ts";
@@ -27,15 +36,16 @@ export async function getWebhookStatus({ gateway, caller }: Exchange): Promise<H
 export async function replayWebhook(exchange: Exchange, { feed, from }: FeedPlace<Exclude<PublicFeed, "requests">>) {
   const { gateway, caller } = exchange;
   if (!exchange.takeStream()) return refusalResponse(TOO_MANY_STREAMS);
-  const given = splitPlaces(from);
-  if (given === undefined) return refusalResponse(NO_CURSOR);
+  const named = splitPlaces(from);
+  if (named === undefined) return refusalResponse(NO_CURSOR);
+  const given = expandOldest(named, gateway.chains.names());
   const chains = gateway.chains.all();
   if (isUnavailable(chains)) return retryLater(503, 1000, chains.reason);
   const places: Places = new Map();
   async function check(chain: GatewayContext): Promise<HttpResponse | "readable"> {
     const { directory } = chain.scopeOf(caller.index);
-    places.set(chain.name, formatCursor(directory, parseCursor(directory, given!.get(chain.name) ?? "0")!));
-    return answerFromFeed({ gateway: chain, caller }, feed, given!, async () => "readable" as const);
+    places.set(chain.name, formatCursor(directory, parseCursor(directory, placeIn(given, directory))!));
+    return answerFromFeed({ gateway: chain, caller }, feed, given, async () => "readable" as const);
   }
   const obstacle = (await Promise.all(chains.map(check))).find((result) => result !== "readable");
   if (obstacle) return obstacle;
@@ -89,12 +99,15 @@ async function answerFromFeed<Result>(
   answer: (event: Exclude<FeedEvent, { kind: "gone" }>) => Promise<Result | undefined>,
 ): Promise<Result | HttpResponse> {
   const { gateway, caller } = reader;
-  const signal = AbortSignal.timeout(gateway.scopeOf(caller.index).timeoutMs);
-  const from = places.get(gateway.name) ?? "0";
+  const { directory, timeoutMs } = gateway.scopeOf(caller.index);
+  const signal = AbortSignal.timeout(timeoutMs);
+  const from = placeIn(places, directory);
   for await (const event of readChainFeed(reader, { name, from, signal, stopWaiting: signal })) {
     if (event.kind === "refused") return obstacleResponse(event);
-    if (event.kind === "gone")
-      return obstacleResponse({ ...event, write: (resume) => withPlace(places, gateway.name, event.write(resume)) });
+    if (event.kind === "gone") {
+      const write: WriteCursor = (resume) => withPlace(places, gateway.name, event.write(resume));
+      return obstacleResponse({ ...event, detail: inChain(directory, event.detail), write });
+    }
     const result = await answer(event);
     if (result) return result;
   }

@@ -35,3 +35,7 @@ export function peerOf({ config, time }: { readonly config: EpochConfig; readonl
   const members = config.members.map(({ blsKey, peerKey, power }) => ({ blsKey, peerKey, power }));
   return { chainId, epoch, faultModel, members, time };
 }
+
+/** True for the directory of a partition, and for that of a hub with partitions. */
+export const hasLinks = (directory: { readonly partition: string; readonly partitions: readonly unknown[] }): boolean =>
+  directory.partition !== "" || directory.partitions.length > 0;

@@ -49,11 +49,12 @@ function cacheOf({ recent }: SearchScope) {
  * Returns the follow-ups of one kind, from number 1 up to the first free one, whatever became of them. `forgotten`: some
  * may be older than all that is kept. Undefined while validators or the archive do not answer, or leave a gap.
  */
-export async function readFollowUps(
-  scope: SearchScope,
-  original: KnownPayment,
-  kind: FollowUpKind,
-): Promise<readonly KnownPayment[] | "forgotten" | undefined> {
+export const readFollowUps = (scope: SearchScope, original: KnownPayment, kind: FollowUpKind): Promise<FollowUps> =>
+  withRetries(() => readFromHomes(scope, original, kind));
+
+type FollowUps = readonly KnownPayment[] | "forgotten" | undefined;
+
+async function readFromHomes(scope: SearchScope, original: KnownPayment, kind: FollowUpKind): Promise<FollowUps> {
   const sequence = sequenceOf(original, kind);
   const homes = homesOf(scope, ownerOf(scope, sequence.debtor)!);
   // A restore of any of those chains undoes follow-ups.
@@ -61,7 +62,7 @@ export async function readFollowUps(
   const all = [...(cacheOf(scope).get(name) ?? [])];
   for (let size = PAGE.first; all.length < maxFollowUps; size = Math.min(4 * size, PAGE.last)) {
     const numbers = Array.from({ length: Math.min(size, maxFollowUps - all.length) }, (_, at) => all.length + at + 1);
-    const page = await withRetries(() => readPage(homes, original.record, sequence, numbers));
+    const page = await readPage(homes, original.record, sequence, numbers);
     if (page === undefined || page === "forgotten") return page;
     all.push(...page);
     if (page.length < numbers.length) break;

@@ -5,13 +5,17 @@ import { believedReplies, equalTrust, type Reply } from "../../client/trust.ts";
 import { uuidToBytes } from "../../gateway/iso20022/uetr.ts";
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
+import { hasLinks } from "../../protocol/ledger/links/peer.ts";
 import { checkPaths, decodeProof } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
 
 export type FetchedProof =
   | { readonly kind: "proof"; readonly bytes: Uint8Array }
-  /** Not exactly one settled payment has this UETR, or validators no longer find it; `reason` is a sentence. */
-  | { readonly kind: "none"; readonly reason: string; readonly isPruned?: true }
+  /**
+   * Not exactly one settled payment has this UETR, or validators do not find it; `reason` is a sentence.
+   * `mayBeElsewhere`: another validator, an archive or another partition may still have it.
+   */
+  | { readonly kind: "none"; readonly reason: string; readonly mayBeElsewhere?: true }
   | { readonly kind: "unreachable" };
 
 const callTimeoutMs = 5_000;
@@ -40,7 +44,7 @@ export async function fetchProof(
     if (proof) return proof;
   }
   const denial = believed("none");
-  if (denial?.kind === "none" && !denial.isPruned) return denial;
+  if (denial?.kind === "none" && !denial.mayBeElsewhere) return denial;
   const lone = replies.find(({ answer, identity }) => answer.kind === "proof" && identity !== "");
   return lone?.answer ?? denial ?? { kind: "unreachable" };
 }
@@ -49,7 +53,7 @@ export async function fetchProof(
 function identityOf(answer: FetchedProof, uetr: Uint8Array): string {
   if (answer.kind === "unreachable") return "";
   // Each validator prunes at its own time.
-  if (answer.kind === "none") return answer.isPruned ? "pruned" : answer.reason;
+  if (answer.kind === "none") return answer.mayBeElsewhere ? "elsewhere" : answer.reason;
   const decoded = decodeProof(answer.bytes);
   if (decoded.kind === "refused" || checkPaths(decoded.value) !== undefined) return "";
   const { record, height, position, receiptsRoot } = decoded.value;
@@ -59,7 +63,7 @@ function identityOf(answer: FetchedProof, uetr: Uint8Array): string {
 function explainFailure(error: unknown): FetchedProof {
   const { code, rawMessage } = ConnectError.from(error);
   const isDenial = code === Code.NotFound || code === Code.PermissionDenied;
-  return isDenial ? { kind: "none", reason: rawMessage, isPruned: true } : { kind: "unreachable" };
+  return isDenial ? { kind: "none", reason: rawMessage, mayBeElsewhere: true } : { kind: "unreachable" };
 }
 
 /** Like `fetchProof`, and asks the archives if validators may no longer keep the payment. `unknown`: they all failed. */
@@ -70,7 +74,8 @@ export async function fetchProofWithArchives(
   archives: typeof validators,
 ): Promise<FetchedProof | { readonly kind: "unknown"; readonly reason: string }> {
   const recent = await fetchProof(validators, uetr, from);
-  if (archives.length === 0 || recent.kind === "proof" || (recent.kind === "none" && !recent.isPruned)) return recent;
+  if (archives.length === 0 || recent.kind === "proof" || (recent.kind === "none" && !recent.mayBeElsewhere))
+    return recent;
   let reason = "";
   for (const archive of archives) {
     try {
@@ -115,7 +120,7 @@ async function fetchProofFrom(
     return { kind: "proof", bytes: proof };
   }
   // A payment settles in its sender's home, which may be another chain by now.
-  const isLinked = directory.partition !== "" || directory.partitions.length > 0;
+  const isLinked = hasLinks(directory);
   if (!isLinked && payments.some((payment) => payment?.state === State.SETTLED))
     return { kind: "none", reason: "the ledger rejected this payment, and what is rejected is not settled." };
   if (payments.some((payment) => payment?.state === State.PENDING || payment?.state === State.ORDERED))
@@ -123,17 +128,17 @@ async function fetchProofFrom(
   if (isLinked) {
     const reason =
       "this chain keeps no settled payment with this UETR. Ask the partition that the payment's status names.";
-    return { kind: "none", reason, isPruned: true };
+    return { kind: "none", reason, mayBeElsewhere: true };
   }
   if (payments.includes(undefined))
     return {
       kind: "none",
       reason: "validators keep no payment with this UETR that your certificate may read.",
-      isPruned: true,
+      mayBeElsewhere: true,
     };
   const forgottenUntil = Math.max(0, ...payments.map((payment) => Number(payment?.horizon?.forgottenUntil ?? 0)));
   if (forgottenUntil === 0) return { kind: "none", reason: "no payment has this UETR." };
   const since = new Date(forgottenUntil).toISOString();
   const reason = `no payment with this UETR settled after ${since}; whether one did before is no longer known.`;
-  return { kind: "none", reason, isPruned: true };
+  return { kind: "none", reason, mayBeElsewhere: true };
 }

@@ -38,6 +38,12 @@ for hierarchy in /sys/fs/cgroup/*/; do
   # The kernel treats all pods as one group, which would otherwise get no more than one process of the host.
   [ ! -e "$hierarchy/cpu.shares" ] || echo 16384 > "$hierarchy${cgroup%/*}/cpu.shares"
 done
+# Real nodes are sized for their pods. With equal shares of this machine, the validators of a full node would starve
+# beside those of an empty one. So a node's share follows its pods' requests, which the kubelet adds up.
+shares=/sys/fs/cgroup/cpu/$cgroup
+while sleep 2; do
+  read -r requested < "$shares/kubepods/burstable/cpu.shares" && echo "$requested" > "$shares/cpu.shares" || true
+done 2> /dev/null &
 
 containerd --config containerd.toml > containerd.log 2>&1 &
 until ctr version > /dev/null 2>&1; do sleep 0.1; done

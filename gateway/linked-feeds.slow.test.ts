@@ -248,7 +248,7 @@ test("a bank gets the report of a fenced file, and then that of its new home und
   expect(entries[0].messageId).not.toBe(fenced.entries[0].messageId);
 });
 
-test("feed and replay tell of a gap in a partition that is newer than the cursor, and `0` starts after it", async () => {
+test("feed and webhook replay answer 410 for a newer partition's pruned blocks, and cursor `0` skips them", async () => {
   await pay("hub", 1);
   const { next } = await read("feed");
   await it.swarm.addPartition("p3");

@@ -5,7 +5,7 @@ import { formatNumber } from "../markdown.ts";
 import { type LoadName, loadNames } from "./counters.ts";
 import { countLoad, type Samples } from "./loads.ts";
 import type { CountedSwarm } from "./pods.ts";
-import { type CostRecord, compareWithCeilings, compareWithRecord, costsOf, type Excess, type Run } from "./verdict.ts";
+import { type CostRecord, confirmExcess, type Excess, type Run } from "./verdict.ts";
 
 const recordFile = join(import.meta.dirname, "record.json");
 
@@ -21,20 +21,9 @@ export async function countLoads(swarm: CountedSwarm, names: readonly LoadName[]
   return { ...run, lone: await countLoad(swarm, "lone") };
 }
 
-const isSameCount = (one: Excess, other: Excess) =>
-  one.load === other.load && one.program === other.program && one.counter === other.counter;
-
-/**
- * Returns the counts that exceed the record or a ceiling. A stall of the machine can add timeouts and resends to every step of a
- * load, while work that the code adds is there each time. So such a load is counted once more.
- */
-export async function findExcess(swarm: CountedSwarm, run: Run): Promise<Excess[]> {
-  const compare = (each: Run) => [...compareWithRecord(costsOf(each), readRecord()), ...compareWithCeilings(each)];
-  const first = compare(run);
-  const again = { ...run };
-  for (const name of new Set(first.map(({ load }) => load))) again[name] = await countLoad(swarm, name);
-  return compare(again).filter((excess) => first.some((earlier) => isSameCount(earlier, excess)));
-}
+/** Returns the counts that exceed the record or a ceiling, each time that their load is counted. */
+export const findExcess = (swarm: CountedSwarm, run: Run): Promise<Excess[]> =>
+  confirmExcess(run, readRecord(), (name) => countLoad(swarm, name));
 
 export const describeExcess = ({ program, load, counter, counted, allowed }: Excess) =>
   `${program} ${load} ${counter}: ${formatNumber(counted)}, at most ${formatNumber(allowed)}`;

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { type Counter, type Counts, countsOf } from "./counters.ts";
 import type { Sample, Samples } from "./loads.ts";
-import { compareWithCeilings, compareWithRecord, costsOf, type Run, recordOf } from "./verdict.ts";
+import { compareWithCeilings, compareWithRecord, confirmExcess, costsOf, type Run, recordOf } from "./verdict.ts";
 
 const block: Partial<Counts> = { promises: 900, copies: 40, heapBytes: 600_000, signatures: 1, durableWrites: 4 };
 const payment: Partial<Counts> = { promises: 4, copies: 20, heapBytes: 50_000 };
@@ -63,6 +63,21 @@ test("the empty blocks of a slow machine do not count against the archiver", () 
   const { grpc, lone } = runOf();
   const archiver = samplesOf(24, 40, { forPayment: { promises: -4, copies: -20, heapBytes: -50_000 } }).archiver;
   expect(compareWithRecord(costsOf({ grpc, lone: { ...lone, archiver } }), record)).toEqual([]);
+});
+
+test.each([
+  { merges: [false], failed: [] },
+  { merges: [true, true, false], failed: [] },
+  { merges: [true, true, true], failed: ["archiver grpc promises"] },
+])("with more work for the archiver in the counts $merges, $failed fail", async ({ merges, failed }) => {
+  const { grpc, lone } = runOf();
+  // Without the gateway's copies, which exceed their ceiling.
+  const { gateway } = runOf({ forPayment: { copies: -20 } }).grpc;
+  const merging = runOf({ forPayment: { promises: 3 } }).grpc.archiver;
+  const counts = merges.map((hasMerge) => ({ ...grpc, gateway, archiver: hasMerge ? merging : grpc.archiver }));
+  const excess = await confirmExcess({ lone, grpc: counts.shift()! }, record, async () => counts.shift()!);
+  expect(excess.map(({ program, load, counter }) => `${program} ${load} ${counter}`)).toEqual(failed);
+  expect(counts).toEqual([]);
 });
 
 test("a load without a record fails", () => {

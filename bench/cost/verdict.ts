@@ -5,7 +5,16 @@
  * only ever add to a step, so the record keeps a usual step, and a run is judged by its cheapest.
  */
 import { quantile } from "../../testkit/statistics.ts";
-import { type Counter, type Counts, counters, countsOf, type LoadName, type Program, programs } from "./counters.ts";
+import {
+  type Counter,
+  type Counts,
+  counters,
+  countsOf,
+  type LoadName,
+  loadNames,
+  type Program,
+  programs,
+} from "./counters.ts";
 import type { Sample, Samples } from "./loads.ts";
 
 /** The samples of some loads. */
@@ -129,4 +138,30 @@ export function compareWithCeilings({ grpc, lone }: Run): Excess[] {
       ([counter, allowed]): Excess => ({ load: "grpc", program: "gateway", counter, counted: spent[counter], allowed }),
     )
     .filter(({ counted, allowed }) => counted > allowed);
+}
+
+/** In a row, so that one of them is free of the merge that the archiver's index has in about every fourth count. */
+const recounts = 2;
+
+const isSameCount = (one: Excess, other: Excess) =>
+  one.load === other.load && one.program === other.program && one.counter === other.counter;
+
+/**
+ * Returns the counts that exceed the record or a ceiling in `run`, and again whenever `count` repeats their load. A stall
+ * of the machine or periodic work can fall into all samples of a load, while work that the code adds is there each time.
+ */
+export async function confirmExcess(
+  run: Run,
+  record: CostRecord,
+  count: (load: LoadName) => Promise<Samples>,
+): Promise<Excess[]> {
+  const latest = { ...run };
+  const compare = () => [...compareWithRecord(costsOf(latest), record), ...compareWithCeilings(latest)];
+  let confirmed = compare();
+  for (const name of loadNames)
+    for (let done = 0; done < recounts && confirmed.some(({ load }) => load === name); done++) {
+      latest[name] = await count(name);
+      confirmed = compare().filter((excess) => confirmed.some((earlier) => isSameCount(earlier, excess)));
+    }
+  return confirmed;
 }

@@ -2,6 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
+import { shortId } from "../../../protocol/ledger/governance/transaction.ts";
 import { startPartitions } from "../../../testkit/partitions.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { takeCheckpoint } from "../../../testkit/swarm/checkpoints.ts";
@@ -66,10 +67,12 @@ scenario("a restored hub is renewed and audited, and a move waits for a second g
     keys: [governorSeed, secondSeed].map(publicKeyOf),
   });
   await swarms.chain("hub").waitForStatus("two governors", ({ governance }) => governance?.threshold === 2);
-  const proposalIn = (text: string) => /swarm approve \S+ (\w+)/.exec(text)?.[1];
-  const proposal = proposalIn(await link(5, ...move, "--timeout", "8"));
-  expect(proposalIn(await link(5, ...move, "--timeout", "1"))).toBe(proposal);
-  expect((await hub.cli("approve", "hub2", proposal!, "--sign", second)).code).toBe(0);
+  // The time may be up before the chain has recorded the proposal, or after.
+  await link(5, ...move, "--timeout", "8");
+  await swarms.chain("hub").waitForStatus("the proposal", ({ governance }) => governance?.proposals?.length === 1);
+  const proposal = shortId(swarms.chain("hub").status()!.governance!.proposals![0]!.id);
+  expect(await link(5, ...move, "--timeout", "1")).toContain(`swarm approve hub2 ${proposal} --sign KEY`);
+  expect((await hub.cli("approve", "hub2", proposal, "--sign", second)).code).toBe(0);
   await eventually(async () => expect(await link(1, "status", "hub2")).toContain(`${frankfurt} cannot pay until`));
   expect((await hub.cli("balance", frankfurt, "--swarm", "p1")).stderr).toContain("Use --swarm hub2.");
   expect(await link(0, ...move, second)).toContain(`The home of ${frankfurt} is hub.`);

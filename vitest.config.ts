@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { defaultExclude, defineConfig } from "vitest/config";
+import { hostSpeed } from "./lib/testing/cpu-speed.ts";
 import { isLong } from "./testkit/size.ts";
 
 const folders =
@@ -8,6 +9,9 @@ const slowTests = `${folders}/**/*.slow.test.ts`;
 
 // Workers and the programs that they start inherit it, so each file is stripped of its types and compiled once.
 process.env["NODE_COMPILE_CACHE"] ??= join(import.meta.dirname, ".cache/compiled");
+
+// The host is still idle now, and the workers inherit the result.
+hostSpeed();
 
 export default defineConfig({
   test: {

@@ -2,10 +2,14 @@
 import { globSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
+import { hostSpeed } from "./lib/testing/cpu-speed.ts";
 
 const files = globSync("e2e/**/*.e2e.ts", { cwd: import.meta.dirname });
 /** Each folder of e2e/ is a suite. */
 const suiteOf = (file: string) => file.split("/")[1]!;
+
+// The host is still idle now, and the workers inherit the result.
+hostSpeed();
 
 export default defineConfig({
   test: {

@@ -1,5 +1,6 @@
 /** `npm run bench`. `--help` explains the options, and docs/internals/benchmarks.md the figures. */
 import { mkdirSync } from "node:fs";
+import { hostSpeed } from "../lib/testing/cpu-speed.ts";
 import { compareAges } from "./age/compare-ages.ts";
 import { measureCost } from "./cost/figure.ts";
 import { measureDocuments } from "./documents/figure.ts";
@@ -45,6 +46,8 @@ async function run(options: Options): Promise<number> {
     console.error(`${directory} is in memory: durable writes there cost nothing. Choose a disk with --directory.`);
     return 2;
   }
+  // The host is still idle now, and all that this process starts inherits the result.
+  hostSpeed();
   const stop = new AbortController();
   process.once("SIGINT", () => stop.abort());
   process.once("SIGTERM", () => stop.abort());

@@ -5,18 +5,24 @@ import type { Context } from "../options.ts";
 import { saveJson } from "../report.ts";
 import { inOwnDirectory } from "../turns.ts";
 import { type Counts, counters, counterTitles } from "./counters.ts";
-import { countLoads, describeExcess, findExcess, readRecord, writeRecord } from "./gate.ts";
+import { checkThatGateCanFail, countLoads, describeExcess, findExcess, readRecord, writeRecord } from "./gate.ts";
 import { warmUp } from "./loads.ts";
 import { type CountedSwarm, startCountedSwarm } from "./pods.ts";
 import { listSites, profileLoad } from "./sites.ts";
 import { type CostRecord, costsOf, grossOf, keyOf, type Run, recordOf } from "./verdict.ts";
 
-/** Rejects if a count exceeds the record or a ceiling. */
+/** Rejects if a count exceeds the record or a ceiling, or if the counts would not show a fault. */
 export async function measureCost(context: Context): Promise<void> {
   const { load, sites, profile, signal } = context;
   if (profile) mkdirSync(profile, { recursive: true });
   const excess = await inOwnDirectory(context, async ({ directory }) => {
-    await using swarm = await startCountedSwarm({ directory, signal, isProfiled: profile !== undefined });
+    const gatewayPreload = import.meta.resolve("./extra-copy.ts");
+    await using swarm = await startCountedSwarm({
+      directory,
+      signal,
+      gatewayPreload,
+      isProfiled: profile !== undefined,
+    });
     await warmUp(swarm);
     if (sites) for (const name of load) console.log(`${await listSites(swarm, name, sites)}\n`);
     else if (profile) for (const name of load) console.log(`${await profileLoad(swarm, name, profile)}\n`);
@@ -31,7 +37,9 @@ async function countAndCompare(context: Context, swarm: CountedSwarm) {
   saveJson(context, run);
   console.log(formatCosts(run, readRecord()));
   if (context.record) writeRecord(recordOf(costsOf(run)));
-  return findExcess(swarm, run);
+  const excess = await findExcess(swarm, run);
+  if (excess.length === 0 && run.grpc) await checkThatGateCanFail(swarm, run);
+  return excess;
 }
 
 function formatCell(counted: number, recorded = counted): string {

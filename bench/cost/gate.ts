@@ -5,7 +5,7 @@ import { formatNumber } from "../markdown.ts";
 import { type LoadName, loadNames } from "./counters.ts";
 import { countLoad, type Samples } from "./loads.ts";
 import type { CountedSwarm } from "./pods.ts";
-import { type CostRecord, confirmExcess, type Excess, type Run } from "./verdict.ts";
+import { type CostRecord, compareWithRecord, confirmExcess, costsOf, type Excess, type Run } from "./verdict.ts";
 
 const recordFile = join(import.meta.dirname, "record.json");
 
@@ -24,6 +24,17 @@ export async function countLoads(swarm: CountedSwarm, names: readonly LoadName[]
 /** Returns the counts that exceed the record or a ceiling, each time that their load is counted. */
 export const findExcess = (swarm: CountedSwarm, run: Run): Promise<Excess[]> =>
   confirmExcess(run, readRecord(), (name) => countLoad(swarm, name));
+
+/**
+ * Makes the gateway copy each document once more, and rejects unless that exceeds the record. The gateway must have
+ * loaded `extra-copy.ts`. Call it last, since the fault stays.
+ */
+export async function checkThatGateCanFail(swarm: CountedSwarm, { lone }: Run): Promise<void> {
+  process.kill(swarm.gatewayPid, "SIGWINCH");
+  const excess = compareWithRecord(costsOf({ lone, grpc: await countLoad(swarm, "grpc") }), readRecord());
+  if (!excess.some(({ program, load, counter }) => program === "gateway" && load === "grpc" && counter === "copies"))
+    throw new Error("one more copy of each document passes the gate: if copies were saved, accept that with --record");
+}
 
 export const describeExcess = ({ program, load, counter, counted, allowed }: Excess) =>
   `${program} ${load} ${counter}: ${formatNumber(counted)}, at most ${formatNumber(allowed)}`;

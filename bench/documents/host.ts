@@ -17,9 +17,7 @@ export interface HostOptions extends Pick<Context, "directory" | "profile"> {
 assert(process.send, "it needs a parent");
 const { root, variant, directory, profile }: HostOptions = JSON.parse(process.argv[2]!);
 const variants: typeof import("./variants.ts") = await import(join(root, "bench/documents/variants.ts"));
-const clock: typeof import("../../lib/testing/cpu-speed-clock.ts") = await import(
-  join(root, "lib/testing/cpu-speed-clock.ts")
-);
+const clock: { pauseSampling?: () => void } = await import(join(root, "lib/testing/cpu-speed-clock.ts"));
 
 const stop = new AbortController();
 const stopped = new Promise((resolve) => stop.signal.addEventListener("abort", resolve));
@@ -31,9 +29,10 @@ process.on("SIGINT", () => {});
   await using stack = new AsyncDisposableStack();
   const swarms = await variants.startVariant(variant, { directory, profile, signal: stop.signal }, stack);
   const description = await describeSwarms(swarms);
-  // The kit's status streams and its clock would take CPU time from the swarm.
+  // The kit's status streams would take CPU time from the swarm.
   await Promise.all(swarms.map(({ observer }) => observer.close()));
-  clock.pauseSampling();
+  // So would the clock of a `--peer` build that measures the host's speed all the time.
+  clock.pauseSampling?.();
   process.send(description);
   await stopped;
 }

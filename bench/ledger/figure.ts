@@ -1,5 +1,4 @@
 /** The figures `singles`, `files` and `alone`: one generator loads this ledger and its peers, without gateways. */
-import { pauseSampling } from "../../lib/testing/cpu-speed-clock.ts";
 import type { LoadResult } from "../load/generator-ipc-messages.ts";
 import { type LoadGenerator, messagesFor, paymentsPerFile, startGenerator } from "../load/generator-process-control.ts";
 import type { Context } from "../options.ts";
@@ -41,8 +40,6 @@ async function measureSystem(system: System, figure: LedgerFigure, context: Cont
   const warmupMs = system.isCompiled ? Math.min(context.warmupMs, compiledWarmupMs) : context.warmupMs;
   await using chain = await system.start(context);
   await using load = await startGenerator(chain.target, { signal });
-  // The turn before may have started the kit's clock, which takes CPU time.
-  pauseSampling();
   if (figure === "alone") return latencyOf(await payAlone(load, warmupMs, measureMs));
 
   const payments = figure === "singles" ? 1 : paymentsPerFile;

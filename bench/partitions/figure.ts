@@ -1,6 +1,5 @@
 /** The figure `partitions`: what links add to the CPU time of a document. It says nothing about throughput. */
 import { setTimeout as delay } from "node:timers/promises";
-import { pauseSampling } from "../../lib/testing/cpu-speed-clock.ts";
 import { percentiles } from "../../testkit/statistics.ts";
 import { connectBanks } from "../documents/banks.ts";
 import { grpcTransport } from "../documents/grpc-transport.ts";
@@ -33,7 +32,6 @@ async function compare(context: Context, count: number, rate: number): Promise<C
   await using stack = new AsyncDisposableStack();
   context.progress(`starting a swarm without links, and a hub with partitions: ${count}`);
   const layouts = { unlinked: await startUnlinked(context, stack), linked: await startLinked(context, count, stack) };
-  pauseSampling();
   const loads = Object.entries(layouts).map(([system, layout]) => ({ system, ...createLoad(context, layout, rate) }));
   const [unlinked, linked] = await takeTurns(context, loads);
   for (const { checkMoney } of loads) await checkMoney();

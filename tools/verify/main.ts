@@ -2,7 +2,7 @@
 import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
-import { measureSpeed } from "../../lib/testing/cpu-speed.ts";
+import { hostSpeed } from "../../lib/testing/cpu-speed.ts";
 import { addCounts, formatCounts, noTests } from "./counts.ts";
 import { parseOptions } from "./options.ts";
 import { formatRow, identifySources, type Result, readResults, tableHeader, writeResults } from "./results.ts";
@@ -45,7 +45,7 @@ async function run(suite: Suite): Promise<Result> {
     // A test that skips itself gives its reason in brackets.
     if (/^(passed|FAILED| ?[✓×]) |^ ?↓ .*ms \[.+\]$/.test(line)) logProgress(`  ${line.trim()}`);
   };
-  const slowdown = 1 / measureSpeed(200);
+  const slowdown = 1 / hostSpeed();
   // The limit only ends a suite that hangs. It allows for slow hosts, and for a first build of third-party programs.
   const maxMinutes = suite.minutes * (options.isLong ? 30 : 5) + 30;
   const timeout = AbortSignal.timeout(maxMinutes * 60_000);

@@ -2,7 +2,7 @@
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { z } from "zod";
-import { maxLinks } from "../protocol/ledger/links/state.ts";
+import { maxLinks } from "../protocol/ledger/state/links/state.ts";
 import { loadNames, programs } from "./cost/counters.ts";
 import { scenarioNames } from "./documents/scenarios.ts";
 

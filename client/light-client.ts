@@ -7,8 +7,6 @@ import { createCache } from "../lib/cache.ts";
 import { bytesEqual } from "../protocol/codec/binary-reader-writer.ts";
 import { blockHash } from "../protocol/codec/block.ts";
 import type { CoverageState, Digest, Header } from "../protocol/consensus/types.ts";
-import type { Governance } from "../protocol/ledger/governance/transaction.ts";
-import type { TrustedSet } from "../protocol/ledger/membership/validator-set-handover.ts";
 import {
   provenCoverage,
   provenGovernance,
@@ -16,6 +14,8 @@ import {
   readFinalHeader,
 } from "../protocol/ledger/proofs/chain-report-verification.ts";
 import { encodeAnchor } from "../protocol/ledger/proofs/trust-anchor.ts";
+import type { TrustedSet } from "../protocol/ledger/proofs/validator-set-handover.ts";
+import type { Governance } from "../protocol/ledger/state/governance/transaction.ts";
 import type { GetChainReportResponse } from "../protocol/proto/validator/v1/validator_pb.js";
 import { sanitizeText } from "./sanitize-text.ts";
 import { trustAnchorFile, trustGenesis } from "./trusted-chain.ts";

@@ -3,7 +3,6 @@
 import { tryParseJson } from "../lib/json.ts";
 import { verifyPossession } from "../protocol/crypto/bls.ts";
 import { signatureChecks } from "../protocol/crypto/set-signature-checks.ts";
-import { parseGenesis } from "../protocol/ledger/genesis.ts";
 import {
   genesisAnchor,
   type ProofVerdict,
@@ -11,6 +10,7 @@ import {
   verifyProof,
 } from "../protocol/ledger/proofs/settlement-proof.ts";
 import { parseAnchor } from "../protocol/ledger/proofs/trust-anchor.ts";
+import { parseGenesis } from "../protocol/ledger/state/genesis.ts";
 import { verifySealedProof, withoutSeal } from "../protocol/seals/sealed-proof.ts";
 
 /** What a reader of proofs takes from a genesis document or an anchor file. */

@@ -7,9 +7,9 @@
 import { createCache } from "../lib/cache.ts";
 import type { Header } from "../protocol/consensus/types.ts";
 import { signatureChecks } from "../protocol/crypto/set-signature-checks.ts";
-import { type Refused, refuse, type TrustedSet } from "../protocol/ledger/membership/validator-set-handover.ts";
 import { type AnchorReport, advanceTrust, followReport } from "../protocol/ledger/proofs/chain-report-verification.ts";
 import { checkExpiry, fingerprintOf } from "../protocol/ledger/proofs/trust-anchor.ts";
+import { type Refused, refuse, type TrustedSet } from "../protocol/ledger/proofs/validator-set-handover.ts";
 import { equalTrust, isBelieved } from "./trust.ts";
 
 export interface TrustOptions {

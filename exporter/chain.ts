@@ -2,7 +2,7 @@
 
 import { tryParseJson } from "../lib/json.ts";
 import { type FollowedChain, followedChainOf } from "../protocol/crypto/followed-chain.ts";
-import { parseGenesis } from "../protocol/ledger/genesis.ts";
+import { parseGenesis } from "../protocol/ledger/state/genesis.ts";
 
 /** An earlier chain whose blocks up to `height` are also those of the later one. */
 export interface Ancestor {

@@ -3,8 +3,8 @@
 import { z } from "zod";
 import type { Program } from "../lib/service/config.ts";
 import { host, path, port, tlsFiles, url } from "../lib/service/config-fields.ts";
-import { partitionNameSchema } from "../protocol/ledger/links/peer.ts";
-import { maxIdentities } from "../protocol/ledger/membership/seat-limits.ts";
+import { partitionNameSchema } from "../protocol/ledger/state/links/peer.ts";
+import { maxIdentities } from "../protocol/ledger/state/membership/seat-limits.ts";
 import { exportedChainOf } from "./chain.ts";
 import { fabricSchema } from "./fabric/config.ts";
 import { kafkaSchema } from "./kafka/config.ts";

@@ -1,19 +1,19 @@
 /** An export's position, and the pure functions that move it. The Fabric chaincode runs them too. */
 
 import { timelessClock } from "../protocol/crypto/followed-chain.ts";
+import { type BookAccount, type Booking, type BusinessDates, bookRange } from "../protocol/ledger/bookings.ts";
+import { verifyRange } from "../protocol/ledger/proofs/block-range.ts";
+import type { RangeBlock } from "../protocol/ledger/proofs/block-range-codec.ts";
+import { verifyBalances } from "../protocol/ledger/proofs/proven-balances.ts";
+import { decodeHandover, type Handover } from "../protocol/ledger/proofs/settlement-proof-codec.ts";
 import {
   type Refused,
   refuse,
   type TrustAnchor,
   type TrustedSet,
   trustedSetOf,
-} from "../protocol/ledger/membership/validator-set-handover.ts";
-import { type BookAccount, type Booking, type BusinessDates, bookRange } from "../protocol/ledger/payments/bookings.ts";
-import { businessDayAt } from "../protocol/ledger/payments/business-days.ts";
-import { verifyRange } from "../protocol/ledger/proofs/block-range.ts";
-import type { RangeBlock } from "../protocol/ledger/proofs/block-range-codec.ts";
-import { verifyBalances } from "../protocol/ledger/proofs/proven-balances.ts";
-import { decodeHandover, type Handover } from "../protocol/ledger/proofs/settlement-proof-codec.ts";
+} from "../protocol/ledger/proofs/validator-set-handover.ts";
+import { businessDayAt } from "../protocol/ledger/state/business-days.ts";
 import type { Ancestor, ExportedChain } from "./chain.ts";
 
 /** BIC, currency and name identify an account. After a restore, its index may be that of another one. */

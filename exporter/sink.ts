@@ -1,6 +1,6 @@
 /** What the exporter asks of a destination. */
 
-import type { Booking } from "../protocol/ledger/payments/bookings.ts";
+import type { Booking } from "../protocol/ledger/bookings.ts";
 import type { ExportedChain } from "./chain.ts";
 import type { Cursor, RangeResponse, Restore } from "./cursor.ts";
 

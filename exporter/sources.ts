@@ -3,8 +3,8 @@
 import { fetchRange, type NoRange, type RangeSource } from "../client/range-follower.ts";
 import { createSourceOrder, inTurn } from "../client/source-order.ts";
 import { canonicalJson } from "../protocol/ledger/canonical-json.ts";
-import { refuse } from "../protocol/ledger/membership/validator-set-handover.ts";
 import { decodeDirectory } from "../protocol/ledger/proofs/proven-directory.ts";
+import { refuse } from "../protocol/ledger/proofs/validator-set-handover.ts";
 import type { GetBlockRangeResponse } from "../protocol/proto/validator/v1/validator_pb.js";
 import { type ExportedChain, exportedChainOf } from "./chain.ts";
 import { type Advanced, advance, type Cursor, type RangeResponse } from "./cursor.ts";

@@ -1,6 +1,6 @@
 import { expect, test, vi } from "vitest";
-import { loggedBlocks, maxUndoneBlocks } from "../protocol/ledger/accounts/undo-log.ts";
 import { encodeBalances } from "../protocol/ledger/proofs/proven-balances.ts";
+import { loggedBlocks, maxUndoneBlocks } from "../protocol/ledger/state/accounts/undo-log.ts";
 import { message, testGenesis } from "../protocol/ledger/testing/chain.ts";
 import { decisionOn, pendingAccounts } from "../protocol/ledger/testing/pending-samples.ts";
 import {

@@ -9,7 +9,7 @@ import { utcDayOf } from "../lib/utc-day.ts";
 import { parseMessage, readRecord } from "../protocol/codec/payment-message.ts";
 import { idOf } from "../protocol/codec/pending-payment.ts";
 import { unwrap } from "../protocol/codec/testing/unwrap.ts";
-import { receiptCode } from "../protocol/ledger/payments/receipt-codes.ts";
+import { receiptCode } from "../protocol/ledger/state/receipt-codes.ts";
 import { newReference } from "../protocol/ledger/testing/chain.ts";
 import {
   GetMessageResponse_State as State,

@@ -1,5 +1,5 @@
 /** Settles one cycle after another: with its members' signatures if possible, otherwise with a proof. */
-import { buildAgentTransaction } from "../protocol/ledger/governance/transaction.ts";
+import { buildAgentTransaction } from "../protocol/ledger/state/governance/transaction.ts";
 import type { SettleCycle } from "../protocol/netting/actions.ts";
 import { aboveDayLimit, statementOf } from "../protocol/netting/cycle-settlement.ts";
 import { debitOf, isActive, lastCycle, paymentLimitOf, takesPart } from "../protocol/netting/group.ts";

@@ -1,10 +1,10 @@
 /** Converts a spec's accounts and delegate for a genesis document, and compares the two. */
 
 import { isDeepStrictEqual } from "node:util";
-import { currencyOf } from "../protocol/ledger/accounts/currencies.ts";
-import { dayMs } from "../protocol/ledger/executed-keys/duplicate-window.ts";
-import { accountSchema, delegateSchema, type GenesisDocument } from "../protocol/ledger/genesis.ts";
-import { homeOf } from "../protocol/ledger/links/homes.ts";
+import { currencyOf } from "../protocol/ledger/state/accounts/currencies.ts";
+import { dayMs } from "../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { accountSchema, delegateSchema, type GenesisDocument } from "../protocol/ledger/state/genesis.ts";
+import { homeOf } from "../protocol/ledger/state/links/homes.ts";
 import { minorUnits } from "./api/spec/amounts.ts";
 import type { Account } from "./api/spec/genesis.ts";
 import { accountKey } from "./api/spec/genesis.ts";

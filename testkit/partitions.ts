@@ -9,7 +9,7 @@ import { trustAnchorFile } from "../client/trusted-chain.ts";
 import { saveCredentials } from "../devnet/sites/site.ts";
 import { configMaps, secrets, validatorSwarms } from "../operator/kube/kinds.ts";
 import { anchorName, exportSubject, institutionKeys, relayerName } from "../operator/objects/names.ts";
-import { hubName, type Peer, peerOf } from "../protocol/ledger/links/peer.ts";
+import { hubName, type Peer, peerOf } from "../protocol/ledger/state/links/peer.ts";
 import { commandLine } from "./swarm/command-line.ts";
 import { govern, governorSeed } from "./swarm/governance.ts";
 import { deriveManifest } from "./swarm/manifests.ts";

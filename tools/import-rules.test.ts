@@ -206,17 +206,17 @@ describe("pure cores", () => {
   );
 
   test("the API types that the planner reads import only pure modules", () => {
-    const ledger = ["accounts/currencies", "executed-keys/capacity", "accounts/lei", "shares/allocation"].map(
-      (name) => `protocol/ledger/${name}.ts`,
+    const ledger = ["accounts/currencies", "executed-keys/capacity", "institutions/lei", "shares/allocation"].map(
+      (name) => `protocol/ledger/state/${name}.ts`,
     );
     const own = [
       "lib/json.ts",
       "operator/api",
       "protocol/consensus",
-      "protocol/ledger/membership/seat-limits.ts",
-      "protocol/ledger/payments/second-reference.ts",
-      "protocol/ledger/links/peer.ts",
-      "protocol/ledger/links/state.ts",
+      "protocol/ledger/state/membership/seat-limits.ts",
+      "protocol/ledger/state/institutions/second-reference.ts",
+      "protocol/ledger/state/links/peer.ts",
+      "protocol/ledger/state/links/state.ts",
       "client/relay-status.ts",
       "protocol/codec",
       "protocol/schemes",

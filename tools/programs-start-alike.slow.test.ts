@@ -11,7 +11,7 @@ import { listen } from "../lib/net/listen-host.ts";
 import { findFreePort } from "../lib/testing/free-port.ts";
 import { runProcess } from "../lib/testing/run-process.ts";
 import { sharedFolder } from "../lib/testing/temporary-folder.ts";
-import { encodeGenesis } from "../protocol/ledger/genesis.ts";
+import { encodeGenesis } from "../protocol/ledger/state/genesis.ts";
 import { testGenesis } from "../protocol/ledger/testing/chain.ts";
 import { memberNamed } from "../protocol/ledger/testing/signed-chain.ts";
 

@@ -1,6 +1,6 @@
 /** Keeps the audit trail of one process from its start, before there is a chain, to its end (docs/operations/audit.md). */
 
-import { type AuditAction, createActionRecord } from "../protocol/audit/record.ts";
+import { type AuditAction, createActionRecord } from "../protocol/audit/trail/record.ts";
 import { privateAccessAct } from "../protocol/audit/zone-holders.ts";
 import type { Chain } from "./driver/execution/open-ledger.ts";
 import type { Observer } from "./driver/service-interfaces.ts";

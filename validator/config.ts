@@ -6,9 +6,9 @@ import { exitCodes as commonExits } from "../lib/service/exit.ts";
 import { logLevels } from "../lib/service/log.ts";
 import { parameterTable } from "../protocol/consensus/parameters.ts";
 import type { Parameters } from "../protocol/consensus/types.ts";
-import { defaultPaymentsPerDay, maxPaymentsPerDay } from "../protocol/ledger/executed-keys/capacity.ts";
-import { maxMembers } from "../protocol/ledger/membership/seat-limits.ts";
-import { siteSchema } from "../protocol/ledger/sites/site.ts";
+import { defaultPaymentsPerDay, maxPaymentsPerDay } from "../protocol/ledger/state/executed-keys/capacity.ts";
+import { maxMembers } from "../protocol/ledger/state/membership/seat-limits.ts";
+import { siteSchema } from "../protocol/ledger/state/membership/site.ts";
 
 const multiaddress = z
   .string()

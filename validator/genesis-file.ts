@@ -3,8 +3,8 @@
 import { tryParseJson } from "../lib/json.ts";
 import { readNamedFile } from "../lib/service/config.ts";
 import { bytesEqual, toHex } from "../protocol/codec/binary-reader-writer.ts";
-import { encodeGenesis, parseGenesis } from "../protocol/ledger/genesis.ts";
 import { parseAnchor } from "../protocol/ledger/proofs/trust-anchor.ts";
+import { encodeGenesis, parseGenesis } from "../protocol/ledger/state/genesis.ts";
 import type { ValidatorConfig } from "./config.ts";
 import type { Chain } from "./driver/execution/open-ledger.ts";
 import type { Disk } from "./storage/disk-interface.ts";

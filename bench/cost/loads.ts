@@ -1,7 +1,7 @@
 /** Loads in lock step: a step sends its documents at once, and the next begins when all of them are complete. */
 
 import { withScaledTimeout } from "../../lib/testing/cpu-speed-clock.ts";
-import { eraBlocks } from "../../protocol/ledger/proofs/receipt-history-tree.ts";
+import { eraBlocks } from "../../protocol/ledger/trees/receipt-history-tree.ts";
 import { type Banks, connectBanks } from "../documents/banks.ts";
 import { grpcTransport } from "../documents/grpc-transport.ts";
 import { httpTransport } from "../documents/http-transport.ts";

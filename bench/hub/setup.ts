@@ -1,7 +1,7 @@
 /** Creates the chains of the figure `hub`, and links them in as few blocks as possible. */
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
-import { hubName } from "../../protocol/ledger/links/peer.ts";
+import { hubName } from "../../protocol/ledger/state/links/peer.ts";
 import { banksAt, LinkedChains } from "../../protocol/ledger/testing/linked-chains.ts";
 
 const linksPerBlock = 50;

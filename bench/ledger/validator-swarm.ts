@@ -4,7 +4,7 @@ import { trustGenesis, verifyOffline } from "../../client/trusted-chain.ts";
 import { delegateKey } from "../../operator/objects/names.ts";
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readEntry } from "../../protocol/codec/payment-bundle.ts";
-import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
+import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { type Swarm, startSwarm } from "../../testkit/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
 import type { SwarmTarget } from "../load/generator-ipc-messages.ts";

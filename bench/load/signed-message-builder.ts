@@ -13,7 +13,7 @@ import {
   recordOffset,
 } from "../../protocol/codec/payment-message.ts";
 import { digest } from "../../protocol/consensus/types.ts";
-import { dateAt } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { dateAt } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import { SubmitRequestSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { Workload } from "./generator-ipc-messages.ts";
 

@@ -1,7 +1,7 @@
 /** The measured swarms: a hub with partitions, or the same swarm without links. Neither has an archiver. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { hubName } from "../../protocol/ledger/links/peer.ts";
+import { hubName } from "../../protocol/ledger/state/links/peer.ts";
 import { startPartitions } from "../../testkit/partitions.ts";
 import type { Pod } from "../../testkit/swarm/pods.ts";
 import { type Swarm, type SwarmOptions, startSwarm } from "../../testkit/swarm.ts";

@@ -1,7 +1,6 @@
 /** Chains reconstructed from audit trails, and the trail heads anchored in each. */
 import { basename, join } from "node:path";
 import type { TrustedChain } from "../../client/trusted-chain.ts";
-import { type AuditRecord, createActionRecord, parseAction } from "../../protocol/audit/record.ts";
 import {
   type AnchorCheck,
   type AnchorResult,
@@ -15,6 +14,7 @@ import {
   createChainReader,
   type FinalBlock,
 } from "../../protocol/audit/trail/final-blocks.ts";
+import { type AuditRecord, createActionRecord, parseAction } from "../../protocol/audit/trail/record.ts";
 import type { RecordWithOrigin } from "../../protocol/audit/trail/record-reader.ts";
 import { parseVerifier } from "../../protocol/audit/trail/signed-checkpoint.ts";
 import type { TrustAnchor } from "../../protocol/ledger/proofs/settlement-proof.ts";

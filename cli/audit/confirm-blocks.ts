@@ -1,8 +1,8 @@
 /** Checks the blocks that audit trails prove from genesis on against the validator set that is trusted today. */
 import type { CertifiedBlock } from "../../protocol/audit/trail/final-blocks.ts";
 import { createUnconfirmedBlocks } from "../../protocol/audit/unconfirmed-blocks.ts";
-import type { TrustAnchor } from "../../protocol/ledger/membership/validator-set-handover.ts";
 import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
+import type { TrustAnchor } from "../../protocol/ledger/proofs/validator-set-handover.ts";
 import { yellow } from "../client/terminal-formatting.ts";
 import { remedies, type TrustOptions } from "../cluster/trusted-chain.ts";
 import type { Output } from "../output/output.ts";

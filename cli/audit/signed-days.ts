@@ -11,9 +11,9 @@ import { type Day, dayOrigin, decodeSignedDay, encodeDay } from "../../protocol/
 import { renderSignedDay } from "../../protocol/audit/daily/signed-day-html.ts";
 import { buildDailySnapshot, type DailySnapshot, verifyDailySnapshot } from "../../protocol/audit/daily/snapshot.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
-import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import type { TrustAnchor } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
+import { dayMs } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import { createBlobReader } from "../../validator/archive/blobs.ts";
 import { findFirstDay, readDays } from "../../validator/archive/days.ts";
 import { loadHead } from "../../validator/archive/head.ts";

@@ -3,9 +3,9 @@ import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
-import { parseAction } from "../../protocol/audit/record.ts";
 import { buildTrail, type Files, verifyFiles } from "../../protocol/audit/testing/trails.ts";
 import { decodeEntryBundle, encodeEntryBundle, leafHashes } from "../../protocol/audit/trail/entry-bundle.ts";
+import { parseAction } from "../../protocol/audit/trail/record.ts";
 import { bundlePath, tileWidth } from "../../protocol/audit/trail/tiled-merkle-tree.ts";
 import { iterateRecords } from "../../protocol/audit/trail/verification.ts";
 import { canonicalJson } from "../../protocol/ledger/canonical-json.ts";

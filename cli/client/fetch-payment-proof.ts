@@ -5,8 +5,8 @@ import { believedReplies, equalTrust, type Reply } from "../../client/trust.ts";
 import { uuidToBytes } from "../../gateway/iso20022/uetr.ts";
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
-import { hasLinks } from "../../protocol/ledger/links/peer.ts";
 import { checkPaths, decodeProof } from "../../protocol/ledger/proofs/settlement-proof.ts";
+import { hasLinks } from "../../protocol/ledger/state/links/peer.ts";
 import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
 
 export type FetchedProof =

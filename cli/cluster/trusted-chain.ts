@@ -1,7 +1,7 @@
 /** The genesis document or trust anchor from which everything is verified: from a file, or from the API server. */
 import { hash } from "node:crypto";
 import { type TrustedChain, trustAnchorFile, trustGenesis } from "../../client/trusted-chain.ts";
-import type { Refused } from "../../protocol/ledger/membership/validator-set-handover.ts";
+import type { Refused } from "../../protocol/ledger/proofs/validator-set-handover.ts";
 import { tryReadFile } from "../client/read-file.ts";
 import { exitCodes } from "../output/exit-codes.ts";
 import { type Failed, failed } from "./api-error-messages.ts";

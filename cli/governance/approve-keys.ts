@@ -2,8 +2,8 @@
 import { z } from "zod";
 import { tryParseJson } from "../../lib/json.ts";
 import { digest } from "../../protocol/consensus/types.ts";
-import { institutionSchema, memberSchema } from "../../protocol/ledger/genesis.ts";
-import { buildSiteTransaction } from "../../protocol/ledger/governance/transaction.ts";
+import { institutionSchema, memberSchema } from "../../protocol/ledger/state/genesis.ts";
+import { buildSiteTransaction } from "../../protocol/ledger/state/governance/transaction.ts";
 import { readInput } from "../client/read-file.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { planDays } from "../../protocol/ledger/payments/business-days.ts";
+import { planDays } from "../../protocol/ledger/state/business-days.ts";
 import { type CalendarOptions, planCalendar } from "./calendar.ts";
 
 const now = Date.parse("2027-03-24T12:00:00Z");

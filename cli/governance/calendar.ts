@@ -1,9 +1,9 @@
 /** `swarm calendar CURRENCY`: computes closing instants here, so that validators need no time-zone data. */
 import { Cron } from "croner";
 import { stringify } from "yaml";
-import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
-import { dateAt, dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
-import { type Calendar, maxPlannedDays, midnightOf } from "../../protocol/ledger/payments/business-days.ts";
+import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
+import { type Calendar, maxPlannedDays, midnightOf } from "../../protocol/ledger/state/business-days.ts";
+import { dateAt, dayMs } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import { type CalendarName, calendars } from "./holidays.ts";

@@ -4,17 +4,17 @@ import { sanitizeText } from "../../client/sanitize-text.ts";
 import type { GovernanceStatus } from "../../operator/api/status.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
 import { computeThresholds, countTolerableFailures } from "../../protocol/consensus/voting-power.ts";
-import { summarizeAction } from "../../protocol/ledger/governance/proposal-summary.ts";
+import { waivesLiveQuorum } from "../../protocol/ledger/governance/membership/live-quorum.ts";
+import { keysWithOwner, resizeGovernance } from "../../protocol/ledger/governance/sites/changes.ts";
+import { summarizeAction } from "../../protocol/ledger/state/governance/proposal-summary.ts";
 import {
   type Action,
   type ActionOf,
   type Proposal,
   proposalId,
   shortId,
-} from "../../protocol/ledger/governance/transaction.ts";
-import { waivesLiveQuorum } from "../../protocol/ledger/membership/live-quorum.ts";
-import { keysWithOwner, resizeGovernance } from "../../protocol/ledger/sites/changes.ts";
-import { type Site, weightOf } from "../../protocol/ledger/sites/site.ts";
+} from "../../protocol/ledger/state/governance/transaction.ts";
+import { type Site, weightOf } from "../../protocol/ledger/state/membership/site.ts";
 import { bold, table } from "../client/terminal-formatting.ts";
 import { formatChange } from "./change-document.ts";
 

@@ -4,7 +4,7 @@ import {
   buildSiteTransaction,
   parseTransaction,
   type Signer,
-} from "../../protocol/ledger/governance/transaction.ts";
+} from "../../protocol/ledger/state/governance/transaction.ts";
 import { readInput } from "../client/read-file.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";

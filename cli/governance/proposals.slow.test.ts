@@ -13,7 +13,7 @@ import {
   actionSchema,
   parseTransaction,
   proposalId,
-} from "../../protocol/ledger/governance/transaction.ts";
+} from "../../protocol/ledger/state/governance/transaction.ts";
 import { testChain } from "../../protocol/ledger/testing/chain.ts";
 import { cardOf, foundConsortium } from "../../protocol/ledger/testing/consortium.ts";
 import { outputSchemas } from "../output/schemas.ts";

@@ -5,7 +5,7 @@ import { z } from "zod";
 import { tryParseJson } from "../../lib/json.ts";
 import { governance as governanceSchema } from "../../operator/api/governance-status.ts";
 import { digest } from "../../protocol/consensus/types.ts";
-import { maxProposalLifetimeMs } from "../../protocol/ledger/governance/memory.ts";
+import { maxProposalLifetimeMs } from "../../protocol/ledger/state/governance/memory.ts";
 import {
   type Action,
   buildProposalTransaction,
@@ -14,7 +14,7 @@ import {
   proposalId,
   proposalSchema,
   shortId,
-} from "../../protocol/ledger/governance/transaction.ts";
+} from "../../protocol/ledger/state/governance/transaction.ts";
 import { readInput } from "../client/read-file.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { createSoftHsm, hasSoftHsm, needsSoftHsm, type SoftHsm } from "../../lib/keys/testing/softhsm.ts";
-import { parseTransaction } from "../../protocol/ledger/governance/transaction.ts";
+import { parseTransaction } from "../../protocol/ledger/state/governance/transaction.ts";
 import { type Cluster, createCluster, swarmResource } from "../testing/api-server-fixture.ts";
 import { healthyStatus, quickstart } from "../testing/swarm-status-fixture.ts";
 

@@ -12,7 +12,7 @@ import { arrayAt, type StoredObject, textAt } from "../../operator/kube/object-t
 import { governanceAnnotation } from "../../operator/objects/names.ts";
 import { isUrgent } from "../../protocol/consensus/governance/transaction-header.ts";
 import { type Digest, digest } from "../../protocol/consensus/types.ts";
-import { parseTransaction, shortId, transactionHash } from "../../protocol/ledger/governance/transaction.ts";
+import { parseTransaction, shortId, transactionHash } from "../../protocol/ledger/state/governance/transaction.ts";
 import { bold, green, red } from "../client/terminal-formatting.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";

@@ -1,7 +1,7 @@
 /** `swarm withdraw-approval`. */
 import type { GovernanceStatus } from "../../operator/api/status.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
-import { buildWithdrawal, proposalId, type Signer } from "../../protocol/ledger/governance/transaction.ts";
+import { buildWithdrawal, proposalId, type Signer } from "../../protocol/ledger/state/governance/transaction.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";

@@ -2,12 +2,12 @@
 import { type DirectionStatus, staleSeconds } from "../../client/relay-status.ts";
 import type { ValidatorSwarmSpec } from "../../operator/api/spec/spec.ts";
 import { servedInstitutions } from "../../operator/objects/gateway-placement.ts";
-import type { RestorePoint } from "../../protocol/ledger/genesis.ts";
-import { homeOf, isMoving } from "../../protocol/ledger/links/homes.ts";
-import { hubName } from "../../protocol/ledger/links/peer.ts";
-import { findLink, type Link, type Links } from "../../protocol/ledger/links/state.ts";
-import { decodeTotals, unwrapTotal } from "../../protocol/ledger/links/totals.ts";
 import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
+import type { RestorePoint } from "../../protocol/ledger/state/genesis.ts";
+import { homeOf, isMoving } from "../../protocol/ledger/state/links/homes.ts";
+import { hubName } from "../../protocol/ledger/state/links/peer.ts";
+import { findLink, type Link, type Links } from "../../protocol/ledger/state/links/state.ts";
+import { decodeTotals, unwrapTotal } from "../../protocol/ledger/state/links/totals.ts";
 import { money } from "../output/money.ts";
 import type { Flow } from "./json-output-schemas.ts";
 

@@ -2,10 +2,10 @@
 import { apiVersion } from "../../operator/api/common.ts";
 import { readCheckpointStatus } from "../../operator/api/swarm-checkpoint.ts";
 import { swarmCheckpoints } from "../../operator/kube/kinds.ts";
-import { homeOf, isMoving } from "../../protocol/ledger/links/homes.ts";
-import { hubName } from "../../protocol/ledger/links/peer.ts";
-import { findLink } from "../../protocol/ledger/links/state.ts";
-import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { homeOf, isMoving } from "../../protocol/ledger/state/links/homes.ts";
+import { hubName } from "../../protocol/ledger/state/links/peer.ts";
+import { findLink } from "../../protocol/ledger/state/links/state.ts";
+import { receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
 import { applyManifest } from "../client/apply-manifest.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import { listObjects, noSignal } from "../cluster/api-reads.ts";

@@ -1,7 +1,7 @@
 /** `swarm link status` and `swarm link audit`. */
 import type { DirectionStatus } from "../../client/relay-status.ts";
-import { homeOf, isMoving } from "../../protocol/ledger/links/homes.ts";
-import { hubName } from "../../protocol/ledger/links/peer.ts";
+import { homeOf, isMoving } from "../../protocol/ledger/state/links/homes.ts";
+import { hubName } from "../../protocol/ledger/state/links/peer.ts";
 import { green, table, yellow } from "../client/terminal-formatting.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";

@@ -1,8 +1,8 @@
 /** The links of a swarm that is being watched. */
 import { sleep } from "../../lib/async/sleep.ts";
 import { tryParseJson } from "../../lib/json.ts";
-import { hubName } from "../../protocol/ledger/links/peer.ts";
-import { findLink, linksSchema } from "../../protocol/ledger/links/state.ts";
+import { hubName } from "../../protocol/ledger/state/links/peer.ts";
+import { findLink, linksSchema } from "../../protocol/ledger/state/links/state.ts";
 import type { LiveObserver } from "./observer.ts";
 
 export interface LinkAge {

@@ -5,7 +5,7 @@ import { type AgentConnection, connectAgent } from "../../gateway/netting/agent-
 import { hpkeOpen } from "../../lib/keys/hpke.ts";
 import { parseTrailSeed } from "../../lib/keys/trail-key.ts";
 import { type AuditRecord, openAuditRecord } from "../../netting/audit-record.ts";
-import { proveCycle, verifySettledCycle } from "../../protocol/ledger/netting/proof.ts";
+import { proveCycle, verifySettledCycle } from "../../protocol/ledger/proofs/netting-proof.ts";
 import type { TrustAnchor } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { auditorTokenInfo } from "../../protocol/netting/agent-access.ts";
 import { settledCycleDigest } from "../../protocol/netting/digests.ts";

@@ -1,5 +1,5 @@
 /** `swarm netting verify FILE`: works offline, with only a trust anchor. */
-import { verifyNettedProof } from "../../protocol/ledger/netting/proof.ts";
+import { verifyNettedProof } from "../../protocol/ledger/proofs/netting-proof.ts";
 import { verifySealedNettedProof } from "../../protocol/seals/netting/sealed-cycle.ts";
 import { readInput } from "../client/read-file.ts";
 import { green, red } from "../client/terminal-formatting.ts";

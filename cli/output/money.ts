@@ -1,7 +1,7 @@
 /** Formats amounts for display. */
 
 import { formatMinorUnits } from "../../gateway/iso20022/money.ts";
-import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
+import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { groupThousands } from "../client/terminal-formatting.ts";
 
 /** `minor` are minor units; the result is like `1,250.00 EUR`. */

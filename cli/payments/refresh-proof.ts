@@ -6,7 +6,7 @@ import { type TrustedChain, verifyOffline } from "../../client/trusted-chain.ts"
 import { uuidFromBytes } from "../../gateway/iso20022/uetr.ts";
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
-import { parseNettedProof, verifyNettedProof } from "../../protocol/ledger/netting/proof.ts";
+import { parseNettedProof, verifyNettedProof } from "../../protocol/ledger/proofs/netting-proof.ts";
 import { checkPaths, decodeProof, encodeProof } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import type { RefreshProofResponse } from "../../protocol/proto/validator/v1/validator_pb.js";

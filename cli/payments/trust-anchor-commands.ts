@@ -4,8 +4,6 @@ import { ConnectError } from "@connectrpc/connect";
 import type { Connection } from "../../client/connect.ts";
 import { isBelieved } from "../../client/trust.ts";
 import type { TrustedChain } from "../../client/trusted-chain.ts";
-import { sealKeysOf } from "../../protocol/ledger/chain-state.ts";
-import type { TrustAnchor, TrustedSet } from "../../protocol/ledger/membership/validator-set-handover.ts";
 import { followReport } from "../../protocol/ledger/proofs/chain-report-verification.ts";
 import {
   checkExpiry,
@@ -14,6 +12,8 @@ import {
   expiryOf,
   fingerprintOf,
 } from "../../protocol/ledger/proofs/trust-anchor.ts";
+import type { TrustAnchor, TrustedSet } from "../../protocol/ledger/proofs/validator-set-handover.ts";
+import { sealKeysOf } from "../../protocol/ledger/state/chain-state.ts";
 import { verifySeals } from "../../protocol/seals/seal.ts";
 import { decodeSealedRoot } from "../../protocol/seals/sealed-proof.ts";
 import { tryReplaceFile } from "../client/replace-file.ts";

@@ -3,8 +3,8 @@
 import { type TrustedChain, verifyOffline } from "../../client/trusted-chain.ts";
 import { formatMinorUnits } from "../../gateway/iso20022/money.ts";
 import { uuidFromBytes } from "../../gateway/iso20022/uetr.ts";
-import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
 import type { ProofVerdict } from "../../protocol/ledger/proofs/settlement-proof.ts";
+import { currencyByNumber } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { readInput } from "../client/read-file.ts";
 import { bold, dim, green, groupThousands, red } from "../client/terminal-formatting.ts";
 import type { OpenAccess } from "../cluster/find-swarm-endpoints.ts";

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { found } from "../../operator/sites/found.ts";
 import { openChain } from "../../operator/sites/join.ts";
 import { keyOf, sampleCards, valid } from "../../operator/sites/testing/cards.ts";
-import type { Roles } from "../../protocol/ledger/membership/region-roles.ts";
+import type { Roles } from "../../protocol/ledger/state/membership/region-roles.ts";
 import { describeChain } from "./describe-chain.ts";
 
 const now = 1_800_000_000_000;

@@ -5,8 +5,8 @@ import { found, foundFromCards, type GenesisResult } from "../../operator/sites/
 import { openChain } from "../../operator/sites/join.ts";
 import { parseTerms, type Terms, termsOf } from "../../operator/sites/terms.ts";
 import { type RecoverySigner, signRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
-import type { RestorePoint } from "../../protocol/ledger/genesis.ts";
-import { type Card, cardSchema } from "../../protocol/ledger/sites/card.ts";
+import type { RestorePoint } from "../../protocol/ledger/state/genesis.ts";
+import { type Card, cardSchema } from "../../protocol/ledger/state/governance/site-card.ts";
 import { tryReadFile } from "../client/read-file.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import { type AccessOptions, type FoundAccess, openAccess } from "../cluster/select-api-server.ts";

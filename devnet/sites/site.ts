@@ -21,7 +21,7 @@ import { portAddress } from "../../operator/objects/pod.ts";
 import { signCard } from "../../operator/sites/card.ts";
 import type { JoinRequest } from "../../operator/sites/join.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import type { Card } from "../../protocol/ledger/sites/card.ts";
+import type { Card } from "../../protocol/ledger/state/governance/site-card.ts";
 import { type EmbeddedCluster, type EmbeddedClusterOptions, openEmbeddedCluster } from "../embedded-cluster.ts";
 import { openSwarmView, type SwarmObserver } from "../live-swarm-state.ts";
 import { authoritySecret } from "../operator.ts";

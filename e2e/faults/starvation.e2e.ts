@@ -6,7 +6,7 @@ import { describe, expect, onTestFinished } from "vitest";
 import { bundledPrograms } from "../../devnet/bundled-programs.ts";
 import { startStopwatch } from "../../lib/testing/cpu-speed-clock.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { encodeGenesis, parseGenesis } from "../../protocol/ledger/genesis.ts";
+import { encodeGenesis, parseGenesis } from "../../protocol/ledger/state/genesis.ts";
 import { createIdentity, createValidator, type Validator } from "../../testkit/bare/validator.ts";
 import { canLimitCpu, createCpuQuota } from "../../testkit/faults/cpu-quota.ts";
 import { cpuSeconds } from "../../testkit/process-stats.ts";

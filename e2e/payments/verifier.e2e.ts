@@ -7,14 +7,6 @@ import { maxFencingToken, messageHash, type PaymentMessage, readRecord } from ".
 import { seatIndex } from "../../protocol/consensus/types.ts";
 import { addAggregates } from "../../protocol/crypto/bls.ts";
 import { canonicalJson } from "../../protocol/ledger/canonical-json.ts";
-import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
-import {
-  parseHandoverSet,
-  type TrustedSet,
-  trustedSetOf,
-} from "../../protocol/ledger/membership/validator-set-handover.ts";
-import { eraBlocks } from "../../protocol/ledger/proofs/receipt-history-tree.ts";
-import { receiptSource } from "../../protocol/ledger/proofs/receipt-tree.ts";
 import {
   encodeProof,
   type Handover,
@@ -23,9 +15,17 @@ import {
   verifyProof,
 } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { encodeAnchor } from "../../protocol/ledger/proofs/trust-anchor.ts";
+import {
+  parseHandoverSet,
+  type TrustedSet,
+  trustedSetOf,
+} from "../../protocol/ledger/proofs/validator-set-handover.ts";
+import { dayMs } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import { bundle, delegating, message, testGenesis } from "../../protocol/ledger/testing/chain.ts";
 import { createDecidedChain } from "../../protocol/ledger/testing/pending-samples.ts";
 import { createSignedChain, memberNamed, signerOf } from "../../protocol/ledger/testing/signed-chain.ts";
+import { eraBlocks } from "../../protocol/ledger/trees/receipt-history-tree.ts";
+import { receiptSource } from "../../protocol/ledger/trees/receipt-tree.ts";
 import { useLogDirectory } from "../../testkit/scenario.ts";
 import { buildVerifier, runVerifier } from "../../testkit/verifier/run.ts";
 

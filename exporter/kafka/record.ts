@@ -1,9 +1,9 @@
 /** The records of the bookings topic. `npm run generate` publishes their schema. */
 
 import { z } from "zod";
-import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
-import { type Booking, otherBookingKinds } from "../../protocol/ledger/payments/bookings.ts";
-import { midnightOf } from "../../protocol/ledger/payments/business-days.ts";
+import { type Booking, otherBookingKinds } from "../../protocol/ledger/bookings.ts";
+import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
+import { midnightOf } from "../../protocol/ledger/state/business-days.ts";
 import type { Cursor, Movement } from "../cursor.ts";
 
 const side = z

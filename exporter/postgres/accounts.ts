@@ -1,6 +1,6 @@
 /** The table `accounts`, kept in memory between commits. It is valid as long as no other writer moves the cursor. */
 
-import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
+import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
 import type { CursorAccount } from "../cursor.ts";
 import type { Database } from "./database.ts";
 

@@ -1,8 +1,8 @@
 /** Appends to the table `bookings`. */
 
-import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
-import type { Booking } from "../../protocol/ledger/payments/bookings.ts";
-import { midnightOf } from "../../protocol/ledger/payments/business-days.ts";
+import type { Booking } from "../../protocol/ledger/bookings.ts";
+import { midnightOf } from "../../protocol/ledger/state/business-days.ts";
+import { dayMs } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import type { AccountRow, Accounts } from "./accounts.ts";
 import type { Database } from "./database.ts";
 

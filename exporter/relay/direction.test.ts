@@ -4,7 +4,7 @@ import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { checkMessage } from "../../protocol/codec/payment-message.ts";
 import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import { canonicalJson } from "../../protocol/ledger/canonical-json.ts";
-import { outboxHash } from "../../protocol/ledger/links/state.ts";
+import { outboxHash } from "../../protocol/ledger/state/links/state.ts";
 import { banksAt, bicOf, LinkedChains } from "../../protocol/ledger/testing/linked-chains.ts";
 import * as proto from "../../protocol/proto/validator/v1/validator_pb.js";
 import { createDirection } from "./direction.ts";

@@ -8,7 +8,7 @@ import {
   staleSeconds,
 } from "../../client/relay-status.ts";
 import { createTableMetrics } from "../../lib/service/metrics.ts";
-import type { Link } from "../../protocol/ledger/links/state.ts";
+import type { Link } from "../../protocol/ledger/state/links/state.ts";
 import { relayMetricTable } from "../metrics-table.ts";
 
 /** A validator's answer counts for this long, ms. */

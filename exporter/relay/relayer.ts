@@ -1,6 +1,6 @@
 /** Runs both directions of a link, through every failure of its chains. */
 import { sleep } from "../../lib/async/sleep.ts";
-import { relayRoundMs } from "../../protocol/ledger/links/timing.ts";
+import { relayRoundMs } from "../../protocol/ledger/state/links/timing.ts";
 import type { ExporterConfig, LinkConfig } from "../config.ts";
 import { connectSources } from "../connect-sources.ts";
 import { messageOf } from "../status.ts";

@@ -1,5 +1,5 @@
 /** The steps of one payment, as far as they are still known. */
-import { isPending, isRejection, receiptOf } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { isPending, isRejection, receiptOf } from "../../protocol/ledger/state/receipt-codes.ts";
 import { receiptAt } from "../chain/message-outcome.ts";
 import type { AgreedPayment } from "../chain/payment-lookup.ts";
 import type { PendingState } from "../chain/pending-lookup.ts";

@@ -2,7 +2,7 @@
 
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { followUpCodeOf } from "../../protocol/codec/follow-up.ts";
-import { isReceived } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { isReceived } from "../../protocol/ledger/state/receipt-codes.ts";
 import { isUnavailable } from "../chain/chains.ts";
 import type { Resolved } from "../chain/recent-blocks.ts";
 import type { Decision } from "../iso20022/messages/pacs002.ts";

@@ -4,7 +4,7 @@ import { failOver } from "../../client/failover.ts";
 import { isBelieved } from "../../client/trust.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
-import { isPending, isRejection } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { isPending, isRejection } from "../../protocol/ledger/state/receipt-codes.ts";
 import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { isUnavailable, type Unavailable } from "../chain/chains.ts";
 import { archiveScope } from "../chain/message-lookup.ts";

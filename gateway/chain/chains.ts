@@ -1,6 +1,6 @@
 /** The chains that one gateway follows, a hub and its partitions, and where each bank pays. */
-import { type Home, homeOf, isMoving, recentHomeOf } from "../../protocol/ledger/links/homes.ts";
-import { hubName } from "../../protocol/ledger/links/peer.ts";
+import { type Home, homeOf, isMoving, recentHomeOf } from "../../protocol/ledger/state/links/homes.ts";
+import { hubName } from "../../protocol/ledger/state/links/peer.ts";
 import type { Directory } from "./participant-directory.ts";
 
 /** Why an answer has to wait: a sentence for a 503 response. It is also a `FileResult`. */

@@ -5,7 +5,7 @@ import type { Validator } from "../../client/validator-pool.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
 import type { PrivateItem } from "../../protocol/codec/private-payload.ts";
-import { isReceived } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { isReceived } from "../../protocol/ledger/state/receipt-codes.ts";
 import {
   type GetMessageResponse,
   type MessageOutcome,

@@ -1,5 +1,5 @@
 /** Reads the receipts in a message's outcome. */
-import { isRejection, receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { isRejection, receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
 import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 
 type Receipts = Pick<MessageOutcome, "reasons">;

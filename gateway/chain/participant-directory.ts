@@ -5,11 +5,11 @@ import { fromBinary } from "@bufbuild/protobuf";
 import { believedReplies, isBelieved, statedTrust, type Trust } from "../../client/trust.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
-import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
-import { type Home, paysOn } from "../../protocol/ledger/links/homes.ts";
-import { hasLinks, hubName } from "../../protocol/ledger/links/peer.ts";
-import { type Calendar, plannedDateAt } from "../../protocol/ledger/payments/business-days.ts";
-import { type SecondReference, secondReferences } from "../../protocol/ledger/payments/second-reference.ts";
+import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
+import { type Calendar, plannedDateAt } from "../../protocol/ledger/state/business-days.ts";
+import { type SecondReference, secondReferences } from "../../protocol/ledger/state/institutions/second-reference.ts";
+import { type Home, paysOn } from "../../protocol/ledger/state/links/homes.ts";
+import { hasLinks, hubName } from "../../protocol/ledger/state/links/peer.ts";
 import {
   type GetDirectoryResponse,
   GetDirectoryResponseSchema,

@@ -3,7 +3,7 @@
 import { identityOfReply, oncePerValidator, quorumRead } from "../../client/quorum-read.ts";
 import type { Validator } from "../../client/validator-pool.ts";
 import { maxMessagePayments } from "../../protocol/codec/payment-message.ts";
-import { isRejection } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { isRejection } from "../../protocol/ledger/state/receipt-codes.ts";
 import {
   type GetPaymentResponse,
   type PendingPayment,

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { isRejection, receiptTable } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { isRejection, receiptTable } from "../../protocol/ledger/state/receipt-codes.ts";
 import { isReasonCode, REASONS } from "../iso20022/reason-codes.ts";
 import { reasonOf } from "./receipt-reason-codes.ts";
 
@@ -15,7 +15,7 @@ function sources(): string {
     .filter((name) => !/\/(reason-codes|built-in-releases)\.ts$/.test(name))
     .map((name) => join(root, "gateway", name));
   const others = [
-    "protocol/ledger/payments/receipt-codes.ts",
+    "protocol/ledger/state/receipt-codes.ts",
     "validator/driver/mempool/submission/validation.ts",
     "validator/driver/mempool/submission/handler.ts",
   ].map((path) => join(root, path));

@@ -1,5 +1,5 @@
 /** Translates the ledger's receipt codes into ISO reasons; the table is the ledger's. */
-import { receiptOf } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { receiptOf } from "../../protocol/ledger/state/receipt-codes.ts";
 import type { StatusReason } from "../iso20022/writers/pacs002-status.ts";
 
 /** Returns the reason for a rejection. `given`: the ISO code of the bank that ended a pending payment. */

@@ -16,7 +16,7 @@ import {
 import { readTls, type TlsPems } from "../../lib/service/tls-files.ts";
 import { formatTraceparents } from "../../lib/tracing/traceparent.ts";
 import { creditBundle, parseMessage } from "../../protocol/codec/payment-message.ts";
-import { partOfVolumeUsed } from "../../protocol/ledger/shares/allocation.ts";
+import { partOfVolumeUsed } from "../../protocol/ledger/state/shares/allocation.ts";
 import { RetryInfoSchema } from "../../protocol/proto/google/rpc/error_details_pb.js";
 import { SubmitResponse_Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { GatewayConfig } from "../runtime/config.ts";

@@ -3,9 +3,9 @@
 import { andThen, finished, mapSliced, type Work } from "../../lib/async/slices.ts";
 import { type PaymentRecord, readRecord } from "../../protocol/codec/payment-message.ts";
 import type { PrivateItem } from "../../protocol/codec/private-payload.ts";
-import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
-import { identityOf } from "../../protocol/ledger/payments/bookings.ts";
-import { isReceived } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { identityOf } from "../../protocol/ledger/bookings.ts";
+import { currencyByNumber } from "../../protocol/ledger/state/accounts/currencies.ts";
+import { isReceived } from "../../protocol/ledger/state/receipt-codes.ts";
 import type { Resolution } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { type Directory, partitionOf } from "../chain/participant-directory.ts";
 import type { MessageWithPayload } from "../chain/private-payload-fetcher.ts";

@@ -7,7 +7,7 @@ import { setTimeoutAfterIo } from "../../lib/async/timeout-after-io.ts";
 import { createCache } from "../../lib/cache.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { maxHoldMs } from "../../protocol/codec/pending-payment.ts";
-import { hubName } from "../../protocol/ledger/links/peer.ts";
+import { hubName } from "../../protocol/ledger/state/links/peer.ts";
 import { type HistoryPage, readHistory } from "../chain/block-history.ts";
 import type { Chains } from "../chain/chains.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";

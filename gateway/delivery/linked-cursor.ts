@@ -3,7 +3,7 @@
  * does not name is read from its beginning, so the cursors of a swarm without links are of this form too.
  * Feeds, webhooks, notifications and the pages of a search all use it.
  */
-import { hubName } from "../../protocol/ledger/links/peer.ts";
+import { hubName } from "../../protocol/ledger/state/links/peer.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { CURSOR_FORM, formatCursor, lastCursorOfBlock, type Resume } from "./feed-cursor.ts";
 

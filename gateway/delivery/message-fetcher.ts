@@ -5,7 +5,7 @@ import { sleep } from "../../lib/async/sleep.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
 import { maxPrivateQueries } from "../../protocol/codec/private-payload.ts";
-import { isReceived } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { isReceived } from "../../protocol/ledger/state/receipt-codes.ts";
 import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { type LookupScope, payloadSources } from "../chain/message-lookup.ts";
 import { HELD, receiptAt, recordCount } from "../chain/message-outcome.ts";

@@ -1,7 +1,7 @@
 /** An institution's balances, limits and shares, by quorum read. Its money is on all chains, and the rest at its home. */
 
-import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
-import { unwrapTotal } from "../../protocol/ledger/links/totals.ts";
+import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
+import { unwrapTotal } from "../../protocol/ledger/state/links/totals.ts";
 import type { GatewayContext } from "../api/handler-context.ts";
 import { readAccounts } from "../chain/account-lookup.ts";
 import { isUnavailable } from "../chain/chains.ts";

@@ -2,7 +2,7 @@
 
 import { originalKeyOf } from "../../protocol/codec/follow-up.ts";
 import type { PaymentRecord } from "../../protocol/codec/payment-message.ts";
-import { receiptOf } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { receiptOf } from "../../protocol/ledger/state/receipt-codes.ts";
 import type { PendingPayment } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { checkPageToken } from "../api/cursor-height.ts";
 import type { Exchange } from "../api/exchange.ts";

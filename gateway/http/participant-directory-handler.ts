@@ -1,5 +1,5 @@
 /** The chain's directory as banks read it: the participants, and the agents that are paid through each. */
-import { homeOf, isMoving } from "../../protocol/ledger/links/homes.ts";
+import { homeOf, isMoving } from "../../protocol/ledger/state/links/homes.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type HttpResponse, problem } from "../runtime/http-responses.ts";

@@ -1,8 +1,8 @@
 /** The pending payments that an institution has sent or has to decide, by quorum read. */
 
 import { readRecord } from "../../protocol/codec/payment-message.ts";
-import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
-import { hubName } from "../../protocol/ledger/links/peer.ts";
+import { currencyByNumber } from "../../protocol/ledger/state/accounts/currencies.ts";
+import { hubName } from "../../protocol/ledger/state/links/peer.ts";
 import type { PendingPayment } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { checkPageToken } from "../api/cursor-height.ts";
 import type { Exchange } from "../api/exchange.ts";

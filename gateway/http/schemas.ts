@@ -1,7 +1,7 @@
 /** Parameters and responses of every operation. They validate requests and generate the OpenAPI document. */
 
 import { z } from "zod";
-import { resources } from "../../protocol/ledger/shares/allocation.ts";
+import { resources } from "../../protocol/ledger/state/shares/allocation.ts";
 import { ENTRY_KINDS } from "../iso20022/message-table.ts";
 import { RECALL_RESOLUTIONS } from "../iso20022/writers/recall-resolution.ts";
 

@@ -1,6 +1,6 @@
 /** Checks the events of a tokenizer against the official schemas and turns them into a message. */
 import { hash } from "node:crypto";
-import { hasLeiCheckDigits } from "../../protocol/ledger/accounts/lei.ts";
+import { hasLeiCheckDigits } from "../../protocol/ledger/state/institutions/lei.ts";
 import { firstNamedReceiver } from "./agent-routing.ts";
 import { ChildOrderChecker } from "./element-order-checker.ts";
 import { escapeXml } from "./escape.ts";

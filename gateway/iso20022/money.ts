@@ -1,5 +1,5 @@
 /** Amounts of ISO 20022 as integers, never as floats. */
-import { type Currency, currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
+import { type Currency, currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { digitsOf } from "./schema/simple-type-validation.ts";
 
 /** An amount in units of 10⁻⁵, the finest that ISO 20022 allows. */

@@ -1,6 +1,6 @@
 /** The two keys by which the ledger recognises a payment: its UETR and its scheme's second reference. */
 import { keyVersions } from "../../protocol/codec/stated-uetr.ts";
-import type { SecondReference } from "../../protocol/ledger/payments/second-reference.ts";
+import type { SecondReference } from "../../protocol/ledger/state/institutions/second-reference.ts";
 import type { ProfileName } from "../../protocol/schemes/releases.ts";
 import type { Transaction } from "./pacs008/types.ts";
 import type { Rulebook } from "./rulebook.ts";

@@ -1,6 +1,6 @@
 /** When a transaction may settle: its date, its earliest and latest times, and the time limit of an instant payment. */
 import { type RecordTerms, recordTimeRange } from "../../protocol/codec/record-types.ts";
-import { dateAt } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { dateAt } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import { daysOf, endOfDate, formatDate, parseDate, parseDateTime } from "./field-validation.ts";
 import type { TimeLimit } from "./market-profiles.ts";
 import type { CreditTransfer } from "./message-type.ts";

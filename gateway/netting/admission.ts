@@ -1,6 +1,6 @@
 /** Decides which route may use a payment's keys, and which payments enter a journal. */
 import { randomBytes } from "node:crypto";
-import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
+import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { commitmentOf } from "../../protocol/netting/content.ts";
 import { maxCycleEntries } from "../../protocol/netting/journal.ts";
 import type { PaymentKeys } from "../iso20022/payment-keys.ts";

@@ -6,7 +6,7 @@ import { ALL_INSTITUTIONS } from "../../client/block-follower.ts";
 import { sleep } from "../../lib/async/sleep.ts";
 import { hpkePublicKey } from "../../lib/keys/hpke.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { encodeNettedProof } from "../../protocol/ledger/netting/proof.ts";
+import { encodeNettedProof } from "../../protocol/ledger/proofs/netting-proof.ts";
 import { newestWriters, tokenOf } from "../../protocol/netting/fence.ts";
 import { fieldFromHex, type NettingGroup } from "../../protocol/netting/group.ts";
 import { appendEntry, buildCycleTree, type CycleTree } from "../../protocol/netting/journal.ts";

@@ -1,6 +1,6 @@
 /** Judges a netted payment: when it is offered, and again whenever its journal is renewed. */
 import { checkControls } from "../../protocol/ledger/payments/controls.ts";
-import { receiptOf } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { receiptOf } from "../../protocol/ledger/state/receipt-codes.ts";
 import { type NettingMember, paymentLimitOf } from "../../protocol/netting/group.ts";
 import type { StatusReason } from "../iso20022/writers/pacs002-status.ts";
 

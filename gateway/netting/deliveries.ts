@@ -2,7 +2,7 @@
 
 import { Code, ConnectError } from "@connectrpc/connect";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
+import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { uetrIn } from "../../protocol/netting/content.ts";
 import type { SettledCycle } from "../../protocol/netting/group.ts";
 import type { Segment } from "../../protocol/proto/netting/v1/agent_pb.js";

@@ -1,8 +1,8 @@
 /** The `netting` feed: deliveries and final reports of netted payments. The chain has neither, so the writer serves them. */
 
 import { sleep } from "../../lib/async/sleep.ts";
-import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
-import { businessDayAt } from "../../protocol/ledger/payments/business-days.ts";
+import { currencyByNumber } from "../../protocol/ledger/state/accounts/currencies.ts";
+import { businessDayAt } from "../../protocol/ledger/state/business-days.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import type { ReadFeed } from "../delivery/feed.ts";
 import { oldestOf, placeOf, type Resume, resumeAt } from "../delivery/feed-cursor.ts";

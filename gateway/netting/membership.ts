@@ -5,7 +5,7 @@ import { sleep } from "../../lib/async/sleep.ts";
 import { verifySignature } from "../../lib/keys/hybrid.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
-import { buildInstitutionTransaction } from "../../protocol/ledger/governance/transaction.ts";
+import { buildInstitutionTransaction } from "../../protocol/ledger/state/governance/transaction.ts";
 import type { NettingOrder } from "../../protocol/netting/actions.ts";
 import { cycleDigest, headDigest, nextCycle, settledCycleDigest } from "../../protocol/netting/digests.ts";
 import {

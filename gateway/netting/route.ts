@@ -2,7 +2,7 @@
 
 import { messageKey } from "../../protocol/codec/payment-message.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
-import { businessDayAt } from "../../protocol/ledger/payments/business-days.ts";
+import { businessDayAt } from "../../protocol/ledger/state/business-days.ts";
 import { encodeContent } from "../../protocol/netting/content.ts";
 import { unavailable } from "../chain/chains.ts";
 import type { Payment } from "../iso20022/pacs008/validation.ts";

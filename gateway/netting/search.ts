@@ -1,7 +1,7 @@
 /** Finds netted payments in the writer's store, and describes them as the ledger's are. */
 import { accountMask } from "../../protocol/codec/record-types.ts";
-import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
-import { businessDayAt } from "../../protocol/ledger/payments/business-days.ts";
+import { currencyByNumber } from "../../protocol/ledger/state/accounts/currencies.ts";
+import { businessDayAt } from "../../protocol/ledger/state/business-days.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import { HELD, REFUSED } from "../chain/message-outcome.ts";
 import { readReceivedFields } from "../iso20022/received-fields.ts";

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import { statedUetrOf } from "../../protocol/codec/stated-uetr.ts";
-import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
+import { currencyByNumber } from "../../protocol/ledger/state/accounts/currencies.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { formatMinorUnits } from "../iso20022/money.ts";
 import type { Transaction } from "../iso20022/pacs008/types.ts";

@@ -2,7 +2,7 @@
 import { oncePerValidator } from "../../client/quorum-read.ts";
 import type { Validator } from "../../client/validator-pool.ts";
 import { readRecord, recordLength } from "../../protocol/codec/payment-message.ts";
-import { isRejection, receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { isRejection, receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
 import {
   type GetPaymentResponse,
   GetMessageResponse_State as State,

@@ -7,7 +7,7 @@ import { utcDayOf } from "../../lib/utc-day.ts";
 import { messageKey, type PaymentRecord, recordLength, writeRecord } from "../../protocol/codec/payment-message.ts";
 import { commitment, encodePrivatePayload, privateRoot } from "../../protocol/codec/private-payload.ts";
 import { messageWith } from "../../protocol/codec/testing/builders.ts";
-import { dateAt } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { dateAt } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import { failWith } from "../../testkit/virtual-time/lying-proxy.ts";
 import { cursorOf } from "../delivery/feed-cursor.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";

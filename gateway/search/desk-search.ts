@@ -2,8 +2,8 @@
 
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageKey } from "../../protocol/codec/payment-message.ts";
-import { currencyByNumber, currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
-import { identityOf } from "../../protocol/ledger/payments/bookings.ts";
+import { identityOf } from "../../protocol/ledger/bookings.ts";
+import { currencyByNumber, currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { archiveScope, readSettledMessage } from "../chain/message-lookup.ts";
 import { keyProfileOf } from "../chain/participant-directory.ts";
 import { isDeliveredAs } from "../delivery/delivery-id.ts";

@@ -1,8 +1,8 @@
 /** Describes a payment and all that has followed it, for a desk. The fields are described in `http/search-schemas.ts`. */
 import { followUpCodeOf } from "../../protocol/codec/follow-up.ts";
-import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
-import { identityOf } from "../../protocol/ledger/payments/bookings.ts";
-import { isPending, isReceived } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { identityOf } from "../../protocol/ledger/bookings.ts";
+import { currencyByNumber } from "../../protocol/ledger/state/accounts/currencies.ts";
+import { isPending, isReceived } from "../../protocol/ledger/state/receipt-codes.ts";
 import { HELD, REFUSED } from "../chain/message-outcome.ts";
 import { partitionOf } from "../chain/participant-directory.ts";
 import { settlementDateOf } from "../chain/settlement-date.ts";

@@ -3,9 +3,9 @@
 import { hash } from "node:crypto";
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { statedUetrOf } from "../../protocol/codec/stated-uetr.ts";
-import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
-import { midnightOf } from "../../protocol/ledger/payments/business-days.ts";
-import { isRejection, receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { midnightOf } from "../../protocol/ledger/state/business-days.ts";
+import { dayMs } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { isRejection, receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
 import { REFUSED } from "../chain/message-outcome.ts";
 import { keyProfileOf } from "../chain/participant-directory.ts";
 import { isDeliveredAs, withoutRange } from "../delivery/delivery-id.ts";

@@ -3,8 +3,8 @@
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
 import { pendingId } from "../../protocol/codec/pending-payment.ts";
-import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
-import { isPending, isReceived } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
+import { isPending, isReceived } from "../../protocol/ledger/state/receipt-codes.ts";
 import type { PendingPayment, SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { readHistory, readSettledHeight } from "../chain/block-history.ts";
 import { payloadSources } from "../chain/message-lookup.ts";

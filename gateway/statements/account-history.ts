@@ -1,14 +1,14 @@
 /** One account's bookings and closing balances, from the archive, which has verified every block range that it serves. */
 
 import { Code, ConnectError } from "@connectrpc/connect";
-import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
+import { type BookAccount, type Booking, bookBlock } from "../../protocol/ledger/bookings.ts";
 import { parseCanonicalJson } from "../../protocol/ledger/canonical-json.ts";
-import { genesisSchema } from "../../protocol/ledger/genesis.ts";
-import { unwrapTotal } from "../../protocol/ledger/links/totals.ts";
-import { type BookAccount, type Booking, bookBlock } from "../../protocol/ledger/payments/bookings.ts";
-import { businessDayAt, type Calendar } from "../../protocol/ledger/payments/business-days.ts";
 import { type BlockRange, decodeRange } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import { newestEpoch } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
+import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
+import { businessDayAt, type Calendar } from "../../protocol/ledger/state/business-days.ts";
+import { genesisSchema } from "../../protocol/ledger/state/genesis.ts";
+import { unwrapTotal } from "../../protocol/ledger/state/links/totals.ts";
 import { archiveScope, type LookupScope } from "../chain/message-lookup.ts";
 import { calendarIn } from "../chain/participant-directory.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { bookBlock } from "../../protocol/ledger/payments/bookings.ts";
+import { bookBlock } from "../../protocol/ledger/bookings.ts";
 import { settleFirstCycle } from "../../protocol/ledger/testing/netting.ts";
 import { createSignedChain } from "../../protocol/ledger/testing/signed-chain.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";

@@ -1,7 +1,7 @@
 /** The second pass over an account's history: writes a period's document piece by piece, however long it is. */
 import { hash } from "node:crypto";
-import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
-import { hubName } from "../../protocol/ledger/links/peer.ts";
+import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
+import { hubName } from "../../protocol/ledger/state/links/peer.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import { chainPrefix } from "../delivery/feed-cursor.ts";
 import { readPrivateFields } from "../iso20022/private-fields.ts";

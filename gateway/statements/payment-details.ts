@@ -1,6 +1,6 @@
 /** Fetches the references and parties of booked payments from their private payloads, within bounded memory. */
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import type { Booking } from "../../protocol/ledger/payments/bookings.ts";
+import type { Booking } from "../../protocol/ledger/bookings.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import { fetchMessages } from "../chain/private-payload-fetcher.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { maxClosedDays } from "../../protocol/ledger/payments/business-days.ts";
+import { maxClosedDays } from "../../protocol/ledger/state/business-days.ts";
 import type { AccountBlock } from "./account-history.ts";
 import {
   type AccountBooks,

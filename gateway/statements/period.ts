@@ -1,13 +1,8 @@
 /** The first pass over an account's history: finds a document's blocks and checks its sums before anything is sent. */
 
-import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
-import { unwrapTotal } from "../../protocol/ledger/links/totals.ts";
-import {
-  businessDayAt,
-  type Calendar,
-  maxClosedDays,
-  midnightOf,
-} from "../../protocol/ledger/payments/business-days.ts";
+import { businessDayAt, type Calendar, maxClosedDays, midnightOf } from "../../protocol/ledger/state/business-days.ts";
+import { dayMs } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { unwrapTotal } from "../../protocol/ledger/state/links/totals.ts";
 import { formatDate } from "../iso20022/field-validation.ts";
 import type { StatementHeader } from "../iso20022/writers/statement.ts";
 import { type ReadHistory, StatementError } from "./account-history.ts";

@@ -1,7 +1,7 @@
 /** What a gateway records of a file: references, hashes and outcomes. No names, accounts or amounts. */
 import { hash } from "node:crypto";
 import { partName } from "../../protocol/codec/payment-message.ts";
-import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
 import { agentName } from "../iso20022/field-validation.ts";
 import type { PaymentReferences, RecordedReferences } from "../iso20022/payment-keys.ts";
 import type { StatusReason, StatusReport } from "../iso20022/writers/pacs002-status.ts";

@@ -1,7 +1,7 @@
 /** Applies an agreed block to this gateway's open files. Idempotent, so a crash in between loses nothing. */
 
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
 import type { SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { HELD } from "../chain/message-outcome.ts";
 import { isAway } from "../chain/participant-directory.ts";

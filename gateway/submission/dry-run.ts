@@ -1,9 +1,9 @@
 /** Returns the result that submitting a file would have, including the ledger's current verdict on each payment. */
 
 import { parseMessage } from "../../protocol/codec/payment-message.ts";
-import { currencyByNumber, currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
-import { createDryRun, dayOf } from "../../protocol/ledger/dry-run.ts";
-import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { createDryRun, dayOf } from "../../protocol/ledger/payments/dry-run.ts";
+import { currencyByNumber, currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
+import { receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
 import { readAccounts } from "../chain/account-lookup.ts";
 import { isMessageKnown } from "../chain/message-lookup.ts";
 import { encodeUnsigned, type UnsignedMessage } from "../chain/signed-message-builder.ts";

@@ -5,7 +5,7 @@ import { expect, test, vi } from "vitest";
 import { utcDayOf } from "../../lib/utc-day.ts";
 import { parseMessage } from "../../protocol/codec/payment-message.ts";
 import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
-import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { dayMs } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import { acceptAndDrop, failWith } from "../../testkit/virtual-time/lying-proxy.ts";
 import { unfunded } from "../../testkit/virtual-time/stepped-swarm.ts";
 import { asSender, harness, statusesIn, until } from "../testing/harness.ts";

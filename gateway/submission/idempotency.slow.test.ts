@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
 import { expect, test } from "vitest";
 import { utcDayOf } from "../../lib/utc-day.ts";
-import type { SecondReference } from "../../protocol/ledger/payments/second-reference.ts";
+import type { SecondReference } from "../../protocol/ledger/state/institutions/second-reference.ts";
 import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { failLookups, failWith } from "../../testkit/virtual-time/lying-proxy.ts";
 import { testAccounts } from "../testing/directory-fixture.ts";

@@ -1,5 +1,5 @@
 /** Asks the archive about documents that may be copies of payments which the ledger has forgotten. */
-import { earliestZoneMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { earliestZoneMs } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import { MAX_ARCHIVE_LOOKUPS } from "../chain/pending-lookup.ts";
 import { parseDateTime } from "../iso20022/field-validation.ts";
 import type { Payment } from "../iso20022/pacs008/validation.ts";

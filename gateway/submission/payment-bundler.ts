@@ -20,7 +20,7 @@ import {
   type PrivateItem,
 } from "../../protocol/codec/private-payload.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
-import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
+import { currencyByNumber } from "../../protocol/ledger/state/accounts/currencies.ts";
 import type { InstitutionKey, Keys } from "../chain/institution-keys.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { type EntryMessage, maxPrivateBytes } from "../chain/signed-message-builder.ts";

@@ -1,6 +1,6 @@
 /** Brings the pending payments of a report up to date. A message's receipts never change: later blocks resolve them. */
 import { createHash } from "node:crypto";
-import { isRemembered } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { isRemembered } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import { readExecutedHeights } from "../chain/payment-lookup.ts";
 import { type PendingState, readPendingStates } from "../chain/pending-lookup.ts";

@@ -2,8 +2,8 @@
 
 import { finished, mapSliced, type Work } from "../../lib/async/slices.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
-import { isReceived } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
+import { isReceived } from "../../protocol/ledger/state/receipt-codes.ts";
 import { unavailable } from "../chain/chains.ts";
 import type { InstitutionKey } from "../chain/institution-keys.ts";
 import { archiveScope, findPriorSubmission } from "../chain/message-lookup.ts";

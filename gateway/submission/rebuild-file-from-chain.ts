@@ -2,7 +2,7 @@
 
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageKey, type PaymentRecord, readRecord } from "../../protocol/codec/payment-message.ts";
-import { isPending, isRejection, receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { isPending, isRejection, receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
 import {
   archiveScope,
   isMessageKnown,

@@ -6,7 +6,7 @@ import type { Validator } from "../../client/validator-pool.ts";
 import { sleep } from "../../lib/async/sleep.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { pendingId } from "../../protocol/codec/pending-payment.ts";
-import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
 import {
   type SettledBlock,
   GetMessageResponse_State as State,

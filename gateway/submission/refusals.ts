@@ -7,7 +7,7 @@ import { createKeyedMutex } from "../../lib/async/keyed-mutex.ts";
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageKey } from "../../protocol/codec/payment-message.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
-import { dateAt } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { dateAt } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import { unavailable } from "../chain/chains.ts";
 import { findPriorSubmission, isMessageKnown, OFF_LEDGER_FILE, type PriorSubmission } from "../chain/message-lookup.ts";
 import { missingZoneError } from "../chain/participant-directory.ts";

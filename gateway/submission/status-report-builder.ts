@@ -5,7 +5,7 @@ import { mapSliced, type Work } from "../../lib/async/slices.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { acceptedWithoutPosting } from "../../protocol/codec/decision-record.ts";
 import { pendingId } from "../../protocol/codec/pending-payment.ts";
-import { isPending, isRejection, receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { isPending, isRejection, receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
 import type { PendingPayment, Resolution } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { HELD, NO_RECEIPT, REFUSED, receiptAt, UNDER_REVIEW } from "../chain/message-outcome.ts";
 import type { Directory } from "../chain/participant-directory.ts";

@@ -1,6 +1,6 @@
 /** What the spans of several stages say about a payment. */
 import type { Attributes } from "@opentelemetry/api";
-import { isRejection, receiptOf } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { isRejection, receiptOf } from "../../protocol/ledger/state/receipt-codes.ts";
 import { REFUSED } from "../chain/message-outcome.ts";
 import { reasonOf } from "../chain/receipt-reason-codes.ts";
 import { normalizeUuid } from "../iso20022/uetr.ts";

@@ -7,7 +7,7 @@ import { createCache } from "../../lib/cache.ts";
 import type { Spans } from "../../lib/tracing/exporter.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { pendingId } from "../../protocol/codec/pending-payment.ts";
-import { isPending } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { isPending } from "../../protocol/ledger/state/receipt-codes.ts";
 import { receiptAt } from "../chain/message-outcome.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import { type FilePart, stateOf } from "../store/file-record.ts";

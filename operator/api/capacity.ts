@@ -4,8 +4,8 @@ import {
   busyBlocksPerDay,
   keysInWindow,
   memoryForKeys,
-} from "../../protocol/ledger/executed-keys/capacity.ts";
-import { sharedCapacity } from "../../protocol/ledger/shares/allocation.ts";
+} from "../../protocol/ledger/state/executed-keys/capacity.ts";
+import { sharedCapacity } from "../../protocol/ledger/state/shares/allocation.ts";
 import { compareQuantities } from "./rules/quantities.ts";
 import type { PodTemplate } from "./spec/pod-template.ts";
 import type { ValidatorSwarmSpec } from "./spec/spec.ts";

@@ -1,6 +1,6 @@
 /** `status.governance`, and the annotation by which users hand signed transactions to the operator. */
 import { z } from "zod";
-import { maxMembers } from "../../protocol/ledger/membership/seat-limits.ts";
+import { maxMembers } from "../../protocol/ledger/state/membership/seat-limits.ts";
 
 const count = (description: string) => z.int().min(0).meta({ description });
 const text = (length: number, description: string) => z.string().max(length).meta({ description });

@@ -4,7 +4,7 @@
 
 import { z } from "zod";
 import { tryParseJson } from "../../lib/json.ts";
-import { maxIdentities, maxMembers } from "../../protocol/ledger/membership/seat-limits.ts";
+import { maxIdentities, maxMembers } from "../../protocol/ledger/state/membership/seat-limits.ts";
 import { isObject, parseStored } from "./common.ts";
 import { conditionsSchema, swarmConditions, withoutUnknownConditions } from "./conditions.ts";
 import { governance } from "./governance-status.ts";

@@ -1,7 +1,7 @@
 /** The authorities and subjects by which other sites recognise this site's clients and servers. */
 import type { X509Certificate } from "node:crypto";
 import { leadsTo, parseCertificates, parsePemCertificates } from "../../lib/net/site-tls.ts";
-import { readerEntry, siteProfileSchema } from "../../protocol/ledger/sites/site.ts";
+import { readerEntry, siteProfileSchema } from "../../protocol/ledger/state/membership/site.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { archiverCertificates } from "../objects/archiver.ts";
 import { exportSubject, operatorSubject, swarmSubject } from "../objects/names.ts";

@@ -2,7 +2,7 @@
  * Restores a chain for `spec.restoreFrom`: once the genesis exists, a separate run gives the state to every validator
  * that waits for it.
  */
-import { parseGenesis, type RestorePoint } from "../../protocol/ledger/genesis.ts";
+import { parseGenesis, type RestorePoint } from "../../protocol/ledger/state/genesis.ts";
 import { failed, inProgress, type Progress, patienceMs, progressIn, worstOf } from "../api/progress.ts";
 import type { ValidatorSwarmStatus } from "../api/status.ts";
 import { checkSwarmCheckpoint, readCheckpointStatus } from "../api/swarm-checkpoint.ts";

@@ -2,8 +2,8 @@
 
 import type { LightClient } from "../../client/light-client.ts";
 import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
-import type { TrustedSet } from "../../protocol/ledger/membership/validator-set-handover.ts";
 import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
+import type { TrustedSet } from "../../protocol/ledger/proofs/validator-set-handover.ts";
 import { type Clock, sleep } from "../kube/clock.ts";
 import { pickSeats } from "../observe/reports/other-sites.ts";
 import type { ForkCheck, ValidatorTarget } from "../observe/validator-client-interface.ts";

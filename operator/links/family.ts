@@ -1,9 +1,9 @@
 /** Finds a partition's hub and a hub's partitions in the operator's caches. */
 import { checkRoomForPartitions } from "../../client/partition-room.ts";
 import { trustAnchorFile } from "../../client/trusted-chain.ts";
-import { type Partition, peerOf } from "../../protocol/ledger/links/peer.ts";
-import { maxLinks } from "../../protocol/ledger/links/state.ts";
 import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
+import { type Partition, peerOf } from "../../protocol/ledger/state/links/peer.ts";
+import { maxLinks } from "../../protocol/ledger/state/links/state.ts";
 import { type LinkSpec, linkOf } from "../api/spec/links.ts";
 import { readStatus } from "../api/status.ts";
 import { checkValidatorSwarm, type ValidatorSwarmSpec } from "../api/validator-swarm.ts";

@@ -2,7 +2,7 @@
 
 import { type DirectionStatus, directions, relayStatusSchema, staleSeconds } from "../../client/relay-status.ts";
 import { tryParseJson } from "../../lib/json.ts";
-import { maxLinks } from "../../protocol/ledger/links/state.ts";
+import { maxLinks } from "../../protocol/ledger/state/links/state.ts";
 import type { LinkSpec, LinkStatus } from "../api/spec/links.ts";
 import type { Condition, ValidatorSwarmStatus } from "../api/status.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";

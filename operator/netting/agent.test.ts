@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { agentSchema } from "../../netting/config.ts";
-import { readerEntry, siteSchema } from "../../protocol/ledger/sites/site.ts";
+import { readerEntry, siteSchema } from "../../protocol/ledger/state/membership/site.ts";
 import { nettingAgentApi } from "../api/netting/agent.ts";
 import { sampleExtension } from "../api/testing/extensions.ts";
 import { fullSpec as spec } from "../api/testing/full-swarm.ts";

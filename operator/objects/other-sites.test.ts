@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { gatewayProgram } from "../../gateway/runtime/config.ts";
 import { parseConfig } from "../../lib/service/config.ts";
-import { siteSchema } from "../../protocol/ledger/sites/site.ts";
+import { siteSchema } from "../../protocol/ledger/state/membership/site.ts";
 import { readQuickstart, storedSwarm } from "../api/testing/quickstart.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
 import { textAt } from "../kube/object-types-and-accessors.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { siteProfileSchema, siteSchema } from "../../protocol/ledger/sites/site.ts";
+import { siteProfileSchema, siteSchema } from "../../protocol/ledger/state/membership/site.ts";
 import { exposure } from "../api/spec/exposure-gateway-monitoring.ts";
 import { remoteSeats, seatEndpoints } from "./seat-endpoints.ts";
 

@@ -1,6 +1,6 @@
 /** Where seats are reached from other sites: this site's own addresses, and those that the others have published. */
 import { isIP } from "node:net";
-import type { Site, SiteProfile } from "../../protocol/ledger/sites/site.ts";
+import type { Site, SiteProfile } from "../../protocol/ledger/state/membership/site.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { arrayAt, isRecord, type KubeObject, textAt } from "../kube/object-types-and-accessors.ts";
 

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { blsSigner } from "../../protocol/crypto/bls.ts";
-import { provePeerKey } from "../../protocol/ledger/membership/peer-proof.ts";
+import { provePeerKey } from "../../protocol/ledger/state/membership/peer-proof.ts";
 import { kinds } from "../api/crd/definitions.ts";
 import { fieldsOf } from "../api/crd/reference-docs.ts";
 import type { StructuralSchema } from "../api/crd/structural-schema.ts";

@@ -6,10 +6,10 @@
 
 import { z } from "zod";
 import { tryParseJson } from "../../lib/json.ts";
-import { initialChainState } from "../../protocol/ledger/chain-state.ts";
-import { parseGenesis, rolesSchema } from "../../protocol/ledger/genesis.ts";
-import { maxIdentities, maxMembers } from "../../protocol/ledger/membership/seat-limits.ts";
-import { siteProfileSchema } from "../../protocol/ledger/sites/site.ts";
+import { initialChainState } from "../../protocol/ledger/state/chain-state.ts";
+import { parseGenesis, rolesSchema } from "../../protocol/ledger/state/genesis.ts";
+import { maxIdentities, maxMembers } from "../../protocol/ledger/state/membership/seat-limits.ts";
+import { siteProfileSchema } from "../../protocol/ledger/state/membership/site.ts";
 import { parseStored } from "../api/common.ts";
 import { type Explanation, explanationData, explanationName } from "../api/plan-explanation-config-map.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";

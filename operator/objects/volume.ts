@@ -1,6 +1,6 @@
 /** The volume of an identity. Its keys are created on it, and their public halves recorded in its annotations. */
 
-import { memberSchema } from "../../protocol/ledger/genesis.ts";
+import { memberSchema } from "../../protocol/ledger/state/genesis.ts";
 import { volumeSizes } from "../api/capacity.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";

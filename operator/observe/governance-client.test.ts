@@ -7,18 +7,18 @@ import { hybridSigner } from "../../lib/keys/hybrid.ts";
 import { blockWith } from "../../protocol/codec/testing/builders.ts";
 import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import { epoch } from "../../protocol/consensus/types.ts";
-import type { Genesis, GenesisDocument } from "../../protocol/ledger/genesis.ts";
-import { parseGenesis } from "../../protocol/ledger/genesis.ts";
-import { executedReason, supersededReason } from "../../protocol/ledger/governance/admission.ts";
 import { checkAuthorization } from "../../protocol/ledger/governance/authorization.ts";
+import { executedReason, supersededReason } from "../../protocol/ledger/governance-admission.ts";
+import { genesisAnchor } from "../../protocol/ledger/proofs/validator-set-handover.ts";
+import type { Genesis, GenesisDocument } from "../../protocol/ledger/state/genesis.ts";
+import { parseGenesis } from "../../protocol/ledger/state/genesis.ts";
 import {
   buildInstitutionTransaction,
   buildProposalTransaction,
   type Governance,
   parseTransaction,
   proposalId,
-} from "../../protocol/ledger/governance/transaction.ts";
-import { genesisAnchor } from "../../protocol/ledger/membership/validator-set-handover.ts";
+} from "../../protocol/ledger/state/governance/transaction.ts";
 import { inSites, type SiteKeys } from "../../protocol/ledger/testing/sites.ts";
 import { invalid } from "../../validator/rpc/errors.ts";
 import { systemClock } from "../kube/clock.ts";

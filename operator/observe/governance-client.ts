@@ -6,15 +6,15 @@
 import type { LightClient, TrackedTransaction } from "../../client/light-client.ts";
 import type { Ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { isStaleTransaction } from "../../protocol/ledger/governance/authorization.ts";
+import type { TrustedSet } from "../../protocol/ledger/proofs/validator-set-handover.ts";
+import { diffSeats, seatDocuments } from "../../protocol/ledger/state/governance/seat-changes.ts";
 import {
   type ActionDocument,
   buildSiteTransaction,
   type Signer,
   transactionHash,
-} from "../../protocol/ledger/governance/transaction.ts";
-import { diffSeats, seatDocuments } from "../../protocol/ledger/membership/seat-changes.ts";
-import type { TrustedSet } from "../../protocol/ledger/membership/validator-set-handover.ts";
-import { type Site, siteOfSeat, soleSite } from "../../protocol/ledger/sites/site.ts";
+} from "../../protocol/ledger/state/governance/transaction.ts";
+import { type Site, siteOfSeat, soleSite } from "../../protocol/ledger/state/membership/site.ts";
 import { type Clock, systemClock } from "../kube/clock.ts";
 import type { MemberChange, Transaction, TransactionBody } from "../plan/governance-transaction-types.ts";
 import type { Report, TransactionOutcome } from "../plan/observed-state-types.ts";

@@ -15,7 +15,7 @@ import {
   isWithdrawn,
   newApprovals,
 } from "../../protocol/ledger/governance/proposals.ts";
-import { isProposal, parseTransaction, transactionHash } from "../../protocol/ledger/governance/transaction.ts";
+import { isProposal, parseTransaction, transactionHash } from "../../protocol/ledger/state/governance/transaction.ts";
 import type { Submission } from "../api/governance-status.ts";
 import type { GovernanceStatus } from "../api/status.ts";
 import type { Clock } from "../kube/clock.ts";

@@ -1,4 +1,4 @@
-import type { ProvableState } from "../../protocol/ledger/chain-state.ts";
+import type { ProvableState } from "../../protocol/ledger/state/chain-state.ts";
 import type { Submission } from "../api/governance-status.ts";
 import type { GovernanceStatus } from "../api/status.ts";
 import type { ObjectKey } from "../kube/object-types-and-accessors.ts";

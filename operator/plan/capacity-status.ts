@@ -1,6 +1,6 @@
 /** Reports whether the spec and the volumes carry the declared capacity. No decision depends on it, so it never stops a swarm. */
 
-import { sharedCapacity } from "../../protocol/ledger/shares/allocation.ts";
+import { sharedCapacity } from "../../protocol/ledger/state/shares/allocation.ts";
 import { computeSizing, findShortfalls, type Sizing, sizedWindowDays } from "../api/capacity.ts";
 import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
 import type { ValidatorSwarmStatus } from "../api/status.ts";

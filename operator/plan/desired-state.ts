@@ -3,7 +3,7 @@
  */
 
 import type { FaultModel } from "../../protocol/consensus/types.ts";
-import type { Roles } from "../../protocol/ledger/membership/region-roles.ts";
+import type { Roles } from "../../protocol/ledger/state/membership/region-roles.ts";
 import type { Analysis } from "../analysis/measurement-window-types.ts";
 
 /** A window begins at each moment of the schedule. */

@@ -2,8 +2,8 @@
  * Transactions that the planner requests. The executor turns each into a governance transaction and signs it as the
  * site's operator.
  */
-import type { Roles } from "../../protocol/ledger/membership/region-roles.ts";
-import type { SiteProfile } from "../../protocol/ledger/sites/site.ts";
+import type { Roles } from "../../protocol/ledger/state/membership/region-roles.ts";
+import type { SiteProfile } from "../../protocol/ledger/state/membership/site.ts";
 
 /** The public half of an identity, in lower-case hexadecimal: 48, 32, 129 (with the seal key) and 64 bytes. */
 export interface PublicKeys {

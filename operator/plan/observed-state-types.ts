@@ -6,8 +6,8 @@
 
 import type { DialFailure } from "../../lib/net/dial-failures.ts";
 import type { DateProblem, FaultModel } from "../../protocol/consensus/types.ts";
-import type { Roles } from "../../protocol/ledger/membership/region-roles.ts";
-import type { Site, SiteProfile } from "../../protocol/ledger/sites/site.ts";
+import type { Roles } from "../../protocol/ledger/state/membership/region-roles.ts";
+import type { Site, SiteProfile } from "../../protocol/ledger/state/membership/site.ts";
 import type { Window } from "../analysis/measurement-window-types.ts";
 import type { Progress } from "../api/progress.ts";
 import type { PublicKeys, Transaction } from "./governance-transaction-types.ts";

@@ -1,5 +1,5 @@
 /** The regions' roles: what the spec asks of the chain, and what the status says of them. */
-import type { Roles } from "../../protocol/ledger/membership/region-roles.ts";
+import type { Roles } from "../../protocol/ledger/state/membership/region-roles.ts";
 import { regionsByRole } from "../api/spec/regions.ts";
 import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
 import type { Chain } from "./chain-state.ts";

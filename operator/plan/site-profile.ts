@@ -1,5 +1,5 @@
 /** Keeps the site's profile on chain current, and reports what the site cannot change alone. */
-import { isProfileTooLarge, type SiteProfile } from "../../protocol/ledger/sites/site.ts";
+import { isProfileTooLarge, type SiteProfile } from "../../protocol/ledger/state/membership/site.ts";
 import type { Facts } from "./derived-facts.ts";
 import { membershipClaim, waitIfChainBusy } from "./membership/governed-changes.ts";
 import { versionToPublish } from "./rollout/protocol-upgrade.ts";

@@ -1,6 +1,6 @@
 /** The life of one site among several: joining, following governance, returning from a loss, and leaving. */
 import { describe, expect, test } from "vitest";
-import type { Site } from "../../protocol/ledger/sites/site.ts";
+import type { Site } from "../../protocol/ledger/state/membership/site.ts";
 import { movedPower } from "./membership/steps.ts";
 import { planFor } from "./model-checker/operator.ts";
 import { banksOf, runningWorld, specOf } from "./model-checker/scenarios.ts";

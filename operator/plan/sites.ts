@@ -1,5 +1,5 @@
 /** One site among several: whether the chain has admitted it, what it grants, and what only governance can change. */
-import { type Site, seatAllowance, weightOf } from "../../protocol/ledger/sites/site.ts";
+import { type Site, seatAllowance, weightOf } from "../../protocol/ledger/state/membership/site.ts";
 import { type Chain, freshReports, provesKey } from "./chain-state.ts";
 import type { Desired, DesiredRegion } from "./desired-state.ts";
 import type { Snapshot } from "./observed-state-types.ts";

@@ -1,11 +1,11 @@
 /** Builds `status.governance`, and has users' transactions relayed. */
 
 import { interleaveRoundRobin } from "../../protocol/consensus/fair-interleaving.ts";
-import type { ProvableState } from "../../protocol/ledger/chain-state.ts";
-import { summarizeAction } from "../../protocol/ledger/governance/proposal-summary.ts";
-import type { OpenProposal } from "../../protocol/ledger/governance/transaction.ts";
-import { isUrgentAction } from "../../protocol/ledger/governance/urgency.ts";
-import { powerIn, regionsOf, type Site, seatsOfSite, weightOf } from "../../protocol/ledger/sites/site.ts";
+import type { ProvableState } from "../../protocol/ledger/state/chain-state.ts";
+import { summarizeAction } from "../../protocol/ledger/state/governance/proposal-summary.ts";
+import type { OpenProposal } from "../../protocol/ledger/state/governance/transaction.ts";
+import { isUrgentAction } from "../../protocol/ledger/state/governance/urgency.ts";
+import { powerIn, regionsOf, type Site, seatsOfSite, weightOf } from "../../protocol/ledger/state/membership/site.ts";
 import { maxListedProposals, maxOutcomes, parseSubmissions } from "../api/governance-status.ts";
 import type { GovernanceStatus } from "../api/status.ts";
 import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";

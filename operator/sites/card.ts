@@ -2,10 +2,20 @@
 
 import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { hubName } from "../../protocol/ledger/links/peer.ts";
-import { checkPeerProof } from "../../protocol/ledger/membership/peer-proof.ts";
-import { type Card, type CardContent, cardBytes, cardContentSchema } from "../../protocol/ledger/sites/card.ts";
-import { approvalOf, defaultMaxSeats, regionsOf, type SiteProfile } from "../../protocol/ledger/sites/site.ts";
+import {
+  type Card,
+  type CardContent,
+  cardBytes,
+  cardContentSchema,
+} from "../../protocol/ledger/state/governance/site-card.ts";
+import { hubName } from "../../protocol/ledger/state/links/peer.ts";
+import { checkPeerProof } from "../../protocol/ledger/state/membership/peer-proof.ts";
+import {
+  approvalOf,
+  defaultMaxSeats,
+  regionsOf,
+  type SiteProfile,
+} from "../../protocol/ledger/state/membership/site.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { delegateOf, type Invalid, invalid } from "../genesis-document.ts";
 import type { MemberChange } from "../plan/governance-transaction-types.ts";

@@ -1,9 +1,9 @@
 /** The chain's sites, members and governors at one epoch: what the operator must know before any validator answers. */
 import { z } from "zod";
-import type { ProvableState } from "../../protocol/ledger/chain-state.ts";
-import { genesisSchema, memberSchema } from "../../protocol/ledger/genesis.ts";
-import { maxMembers } from "../../protocol/ledger/membership/seat-limits.ts";
-import { maxSites, siteSchema } from "../../protocol/ledger/sites/site.ts";
+import type { ProvableState } from "../../protocol/ledger/state/chain-state.ts";
+import { genesisSchema, memberSchema } from "../../protocol/ledger/state/genesis.ts";
+import { maxMembers } from "../../protocol/ledger/state/membership/seat-limits.ts";
+import { maxSites, siteSchema } from "../../protocol/ledger/state/membership/site.ts";
 
 const member = memberSchema.pick({ id: true, site: true, region: true, zones: true }).extend({ power: z.int().min(0) });
 

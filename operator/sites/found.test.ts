@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
 import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
 import { canonicalJson } from "../../protocol/ledger/canonical-json.ts";
-import { initialChainState } from "../../protocol/ledger/chain-state.ts";
-import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
-import { chainId, parseGenesis } from "../../protocol/ledger/genesis.ts";
-import { genesisAnchor } from "../../protocol/ledger/membership/validator-set-handover.ts";
 import { encodeAnchor } from "../../protocol/ledger/proofs/trust-anchor.ts";
+import { genesisAnchor } from "../../protocol/ledger/proofs/validator-set-handover.ts";
+import { initialChainState } from "../../protocol/ledger/state/chain-state.ts";
+import { dayMs } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { chainId, parseGenesis } from "../../protocol/ledger/state/genesis.ts";
 import { withEdits } from "../api/testing/invalid-specs.ts";
 import { readSample } from "../api/testing/samples.ts";
 import { buildCard, signCard, type UnsignedCard } from "./card.ts";

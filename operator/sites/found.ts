@@ -5,15 +5,15 @@ import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { verifySignature } from "../../lib/keys/hybrid.ts";
 import { verifyPossession } from "../../protocol/crypto/bls.ts";
 import { canonicalJson } from "../../protocol/ledger/canonical-json.ts";
-import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { dayMs } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import {
   encodeGenesis,
   type Genesis,
   maxGovernanceKeys,
   parseGenesis,
   type RestorePoint,
-} from "../../protocol/ledger/genesis.ts";
-import { type Card, checkCard } from "../../protocol/ledger/sites/card.ts";
+} from "../../protocol/ledger/state/genesis.ts";
+import { type Card, checkCard } from "../../protocol/ledger/state/governance/site-card.ts";
 import { sortAccounts } from "../api/spec/genesis.ts";
 import { convertAccount, type Invalid, invalid } from "../genesis-document.ts";
 import { faultPower, powerOf, regionPowers } from "../plan/placement.ts";

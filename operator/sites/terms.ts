@@ -3,8 +3,8 @@
 import { parse } from "yaml";
 import { z } from "zod";
 import { parameterTable } from "../../protocol/consensus/parameters.ts";
-import type { Partition } from "../../protocol/ledger/links/peer.ts";
-import type { Roles } from "../../protocol/ledger/membership/region-roles.ts";
+import type { Partition } from "../../protocol/ledger/state/links/peer.ts";
+import type { Roles } from "../../protocol/ledger/state/membership/region-roles.ts";
 import { genesis } from "../api/spec/genesis.ts";
 import { site } from "../api/spec/site.ts";
 import { spec, type ValidatorSwarmSpec } from "../api/spec/spec.ts";

@@ -5,7 +5,7 @@
 import { createHash } from "node:crypto";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { blsSigner } from "../../protocol/crypto/bls.ts";
-import { provePeerKey } from "../../protocol/ledger/membership/peer-proof.ts";
+import { provePeerKey } from "../../protocol/ledger/state/membership/peer-proof.ts";
 import type { ObjectKey } from "../kube/object-types-and-accessors.ts";
 import { seatOfIdentity } from "../objects/names.ts";
 import type { CallResult, OperatorKey, Validators, ValidatorTarget } from "../observe/validator-client-interface.ts";

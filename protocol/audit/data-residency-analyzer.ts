@@ -7,9 +7,9 @@ import { decodeGossip } from "../codec/gossip.ts";
 import type { BatchReference } from "../consensus/types.ts";
 import { seatsInZone } from "../consensus/voting-power.ts";
 import { verifyZoneCertificate } from "../crypto/zone-certificate.ts";
-import type { AuditRecord } from "./record.ts";
 import { extractSearchFields } from "./search-fields.ts";
 import { type FinalBlock, maxHeaders } from "./trail/final-blocks.ts";
+import type { AuditRecord } from "./trail/record.ts";
 
 /** A member of the zone, as in the epoch's validator set. */
 interface Holder {

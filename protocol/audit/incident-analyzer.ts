@@ -7,9 +7,9 @@ import { createCache } from "../../lib/cache.ts";
 import { decodeGossip, type Gossip } from "../codec/gossip.ts";
 import { maxAllToAllMembers } from "../consensus/aggregation/aggregators.ts";
 import type { Block } from "../consensus/types.ts";
-import { type AuditAction, type AuditRecord, parseAction } from "./record.ts";
 import { extractSearchFields } from "./search-fields.ts";
 import { type FinalBlock, maxHeaders } from "./trail/final-blocks.ts";
+import { type AuditAction, type AuditRecord, parseAction } from "./trail/record.ts";
 
 /** A period, in ms since the Unix epoch. */
 export interface Span {

@@ -2,7 +2,7 @@
 
 import { formatList, renderDefinitions, renderPage, renderTable } from "./html.ts";
 import type { Incident } from "./incident-analyzer.ts";
-import { describeActor } from "./record.ts";
+import { describeActor } from "./trail/record.ts";
 
 const iso = (time: number) => new Date(time).toISOString();
 const seconds = (ms: number) => `${Math.round(ms / 1_000)} s`;

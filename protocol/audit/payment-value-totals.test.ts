@@ -5,8 +5,8 @@ import { batchOf, message, testGenesis } from "../ledger/testing/chain.ts";
 import { banksAt, LinkedChains } from "../ledger/testing/linked-chains.ts";
 import { decisionOn } from "../ledger/testing/pending-samples.ts";
 import { createValuation } from "./payment-value-totals.ts";
-import type { AuditRecord } from "./record.ts";
 import { extractSearchFields } from "./search-fields.ts";
+import type { AuditRecord } from "./trail/record.ts";
 
 function totalsOf(late: readonly PaymentMessage[]) {
   const batch = batchOf(...late);

@@ -2,8 +2,8 @@
 import { toHex } from "../codec/binary-reader-writer.ts";
 import { decodeGossip, type Gossip } from "../codec/gossip.ts";
 import { linkPacket, messageHeaderLength } from "../codec/payment-message.ts";
-import { parseTransaction } from "../ledger/governance/transaction.ts";
-import { type AuditAction, type AuditRecord, parseAction } from "./record.ts";
+import { parseTransaction } from "../ledger/state/governance/transaction.ts";
+import { type AuditAction, type AuditRecord, parseAction } from "./trail/record.ts";
 
 export interface SearchFields {
   /** `proposal`, `vote`, `certificate`, `relayed`, `batch`, `unreadable`, or the name of an action. */

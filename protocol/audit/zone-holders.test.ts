@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { createSwarm } from "../../validator/driver/testing/swarm.ts";
 import { testBlock } from "../../validator/storage/testing.ts";
-import { createActionRecord } from "./record.ts";
+import { createActionRecord } from "./trail/record.ts";
 import { accessIntervalMs, createZoneHolders, privateAccessAct } from "./zone-holders.ts";
 
 const blockAt = (time: number, zones: string[][]) => ({

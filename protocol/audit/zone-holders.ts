@@ -3,8 +3,8 @@
  * ones backfill old payloads, and the clients that validators recorded.
  */
 
-import { type AuditRecord, parseAction } from "./record.ts";
 import type { FinalBlock } from "./trail/final-blocks.ts";
+import { type AuditRecord, parseAction } from "./trail/record.ts";
 
 /** The action with which a validator records a client: `zone`, `access` (`submit` or `read`) and `address`. */
 export const privateAccessAct = "private-access";

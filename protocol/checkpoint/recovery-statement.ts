@@ -4,8 +4,8 @@ import { z } from "zod";
 import { parseUnambiguousJson } from "../../lib/json.ts";
 import { toHex } from "../codec/binary-reader-writer.ts";
 import { signatureSchema } from "../codec/signature.ts";
-import { type Recovery, recoveryBytes } from "../ledger/disaster-recovery.ts";
-import { maxSites } from "../ledger/sites/site.ts";
+import { type Recovery, recoveryBytes } from "../ledger/restore/disaster-recovery.ts";
+import { maxSites } from "../ledger/state/membership/site.ts";
 
 const hex = (bytes: number) => z.string().regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`));
 

@@ -34,7 +34,7 @@ export const commitmentLength = 24;
 export const creditTransfer = 1;
 /** Messages with one payment each, of many institutions, signed by their common delegate (`payment-bundle.ts`). */
 export const creditBundle = 2;
-/** Kinds of the messages that the ledger makes for a block's receipts (`ledger/chain-receipts.ts`). No batch has them. */
+/** Kinds of the messages that the ledger makes for a block's receipts (`ledger/trees/chain-receipts.ts`). No batch has them. */
 export const resolutionsKind = 3;
 export const closingsKind = 4;
 export const sweepsKind = 5;

@@ -1,5 +1,5 @@
 /** The tree of blocks above the finalized one, and what makes a proposal valid in it (rule 4). */
-import { withinOrderQuota } from "./governance/selection.ts";
+import { withinOrderQuota } from "./governance-selection.ts";
 import { isRegionPresent } from "./regions/coverage.ts";
 import { executedAt, newestExecuted, roundOf, type State } from "./state.ts";
 import type { Anchor, BatchReference, Block, CoverageChange, Digest, Header, Height, Proposal, View } from "./types.ts";

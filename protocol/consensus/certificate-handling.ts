@@ -17,7 +17,7 @@ import { ancestry, isCarrier, parentByHash } from "./block-tree.ts";
 import { scheduleRelay } from "./certificate-relay.ts";
 import { clockOffsetMs, trackStall } from "./clock-skew.ts";
 import { wouldEndTurn } from "./failed-turn.ts";
-import { dropGovernance } from "./governance/selection.ts";
+import { dropGovernance } from "./governance-selection.ts";
 import { recordSigners } from "./member-activity.ts";
 import { observeView } from "./pacemaker.ts";
 import { mayPaceUntil } from "./pacing.ts";

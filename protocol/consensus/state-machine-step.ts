@@ -20,7 +20,7 @@ import {
 } from "./certificate-handling.ts";
 import { onShareTimer } from "./certificate-relay.ts";
 import { carryOverClocks, noStall, recordClockSample } from "./clock-skew.ts";
-import { dropGovernance, poolGovernance } from "./governance/selection.ts";
+import { dropGovernance, poolGovernance } from "./governance-selection.ts";
 import { discountRest, onWake } from "./idling.ts";
 import { ImmutableBoundedMap } from "./immutable-bounded-map.ts";
 import { carryOverSilence, recordActivity } from "./member-activity.ts";
@@ -28,8 +28,8 @@ import { initialPacemaker, observeRoundTrip } from "./pacemaker.ts";
 import { recordBlockCost } from "./pacing.ts";
 import { lateViews } from "./parameters.ts";
 import { proposeCurrent } from "./propose.ts";
+import { castRegionBallots, handleRegionInput } from "./region-votes.ts";
 import { initialCoverage, pruneOtherModes } from "./regions/coverage.ts";
-import { castRegionBallots, handleRegionInput } from "./regions/liveness-votes.ts";
 import {
   type Draft,
   earlyViews,

@@ -164,7 +164,7 @@ export interface CoverageChange {
   readonly certificate: RegionCertificate;
 }
 
-/** A signed governance transaction. The ledger reads its content (`ledger/governance/transaction.ts`). */
+/** A signed governance transaction. The ledger reads its content (`ledger/state/governance/transaction.ts`). */
 export interface GovernanceTransaction {
   readonly bytes: Uint8Array;
   /** True for evidence and for changes of the validator set or governed parameters: its block closes the epoch. */

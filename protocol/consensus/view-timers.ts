@@ -5,7 +5,7 @@ import { fallbackMs, isUnanswered, resendRecipients } from "./aggregation/vote-r
 import { dueSince } from "./batch-index.ts";
 import { ancestry, justifiedParent, type Parent } from "./block-tree.ts";
 import { hasTurnFailed } from "./failed-turn.ts";
-import { selectGovernance } from "./governance/selection.ts";
+import { selectGovernance } from "./governance-selection.ts";
 import { mayIdleUntil } from "./idling.ts";
 import { longTurnViews, turnsBetween } from "./leader-election.ts";
 import { isLeaderSilent } from "./member-activity.ts";

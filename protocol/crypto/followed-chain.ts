@@ -2,9 +2,9 @@
 
 import { tryParseJson } from "../../lib/json.ts";
 import type { Digest } from "../consensus/types.ts";
-import { type Genesis, parseGenesis } from "../ledger/genesis.ts";
-import { genesisAnchor, type TrustAnchor } from "../ledger/membership/validator-set-handover.ts";
 import { parseAnchor, type VerifierClock } from "../ledger/proofs/trust-anchor.ts";
+import { genesisAnchor, type TrustAnchor } from "../ledger/proofs/validator-set-handover.ts";
+import { type Genesis, parseGenesis } from "../ledger/state/genesis.ts";
 import { signatureChecks } from "./set-signature-checks.ts";
 
 export interface FollowedChain {

@@ -2,9 +2,9 @@ import { describe, expect, test } from "vitest";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { unwrap } from "../codec/testing/unwrap.ts";
 import { openLedger } from "./block-execution.ts";
-import { createMemoryKeys } from "./executed-keys/in-memory.ts";
-import { type ReceiptName, receiptCode } from "./payments/receipt-codes.ts";
 import { decodeSnapshot } from "./snapshot-codec.ts";
+import { createMemoryKeys } from "./state/executed-keys/in-memory.ts";
+import { type ReceiptName, receiptCode } from "./state/receipt-codes.ts";
 import {
   batchOf,
   bundle,

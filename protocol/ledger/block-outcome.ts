@@ -14,15 +14,15 @@ import { type Decoded, decoded, refused } from "../codec/decode-result.ts";
 import { creditorOf, entryLength, type PaymentMessage, strideOf } from "../codec/payment-message.ts";
 import type { Digest, Height } from "../consensus/types.ts";
 import { height as toHeight } from "../consensus/types.ts";
+import { entryOutcomeLength, isUndecided } from "./payments/bundle-execution.ts";
+import { isPending, isReceived, receiptCode } from "./state/receipt-codes.ts";
 import {
   type ChainReceipts,
   chainReceiptsLength,
   readChainReceipts,
   type WantedResolutions,
   writeChainReceipts,
-} from "./chain-receipts.ts";
-import { entryOutcomeLength, isUndecided } from "./payments/bundle-execution.ts";
-import { isPending, isReceived, receiptCode } from "./payments/receipt-codes.ts";
+} from "./trees/chain-receipts.ts";
 import type { MessageOutcome } from "./types.ts";
 
 /** Results of one executed block. */

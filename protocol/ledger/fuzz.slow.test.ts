@@ -4,10 +4,10 @@ import { sized } from "../../testkit/size.ts";
 import { blockWith } from "../codec/testing/builders.ts";
 import { type Certificate, epoch, height, seatIndex, view } from "../consensus/types.ts";
 import { restoreLedger } from "./block-execution.ts";
-import { parseTransaction } from "./governance/transaction.ts";
-import { receiptSource } from "./proofs/receipt-tree.ts";
 import { decodeProof, encodeProof, genesisAnchor, proveReceipt, verifyProof } from "./proofs/settlement-proof.ts";
+import { parseTransaction } from "./state/governance/transaction.ts";
 import { batchOf, decisionOf, ledgerOptionsOf, message, testChain } from "./testing/chain.ts";
+import { receiptSource } from "./trees/receipt-tree.ts";
 
 const frames = sized({ usual: 5_000, long: 100_000 });
 

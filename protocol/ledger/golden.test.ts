@@ -2,9 +2,9 @@ import { hash } from "@chainsafe/hashtree";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { expect, test } from "vitest";
 import { sha256 } from "../crypto/hash.ts";
-import { anchorHash } from "./genesis-parent-hash.ts";
-import { receiptLeaves, receiptSource } from "./proofs/receipt-tree.ts";
+import { anchorHash } from "./state/genesis-parent-hash.ts";
 import { batchOf, message, signAction, testChain } from "./testing/chain.ts";
+import { receiptLeaves, receiptSource } from "./trees/receipt-tree.ts";
 
 const names = (bytes: Uint8Array) => bytesToHex(sha256(bytes));
 

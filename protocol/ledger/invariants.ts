@@ -1,9 +1,9 @@
 /** Checks what must hold after every block. A violation is a bug, and the process must sign nothing more. */
 import type { BatchReference } from "../consensus/types.ts";
-import type { Accounts } from "./accounts/accounts.ts";
-import { currencyByNumber } from "./accounts/currencies.ts";
-import type { ChainState } from "./chain-state.ts";
-import type { ReceiptSource } from "./proofs/receipt-tree.ts";
+import type { Accounts } from "./state/accounts/accounts.ts";
+import { currencyByNumber } from "./state/accounts/currencies.ts";
+import type { ChainState } from "./state/chain-state.ts";
+import type { ReceiptSource } from "./trees/receipt-tree.ts";
 import type { MessageOutcome } from "./types.ts";
 
 const half = 2 ** 26;

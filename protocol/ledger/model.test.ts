@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { createMemoryKeys } from "./executed-keys/in-memory.ts";
-import { receiptCode, receiptOf } from "./payments/receipt-codes.ts";
+import { createMemoryKeys } from "./state/executed-keys/in-memory.ts";
+import { receiptCode, receiptOf } from "./state/receipt-codes.ts";
 import { batchOf, message, type PaymentFields, testChain } from "./testing/chain.ts";
 import type { ExecutedKeys } from "./types.ts";
 

@@ -1,10 +1,11 @@
 /** When the state needs a block although nothing is submitted, so that an idle chain may rest until then. */
-import type { ChainState } from "./chain-state.ts";
-import { extensionRules } from "./extensions/rules.ts";
-import { demotedIn } from "./membership/leader-reputation.ts";
-import { absentIn, isLeadChangeDue } from "./membership/region-roles.ts";
+
+import { extensionRules } from "./extension-rules.ts";
 import { openDaysAt } from "./payments/open-days.ts";
-import type { PendingTable } from "./pending/table.ts";
+import type { ChainState } from "./state/chain-state.ts";
+import { demotedIn } from "./state/membership/leader-reputation.ts";
+import { absentIn, isLeadChangeDue } from "./state/membership/region-roles.ts";
+import type { PendingTable } from "./state/pending/table.ts";
 
 /** The first block of each such period of block time is sealed, ms. */
 export const sealIntervalMs = 60_000;

@@ -4,20 +4,20 @@ import { sha256 } from "@noble/hashes/sha2.js";
 import { hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import type { MerkleTree } from "../codec/merkle.ts";
 import type { Digest } from "../consensus/types.ts";
-import type { Accounts } from "./accounts/accounts.ts";
-import { createAccountOwners } from "./accounts/owners.ts";
-import { createAccountUndoLog } from "./accounts/undo-log.ts";
 import { canonicalJson } from "./canonical-json.ts";
-import type { ChainState } from "./chain-state.ts";
-import type { KeptIds } from "./executed-keys/kept-ids.ts";
 import type { LinkExecution } from "./links/execution.ts";
 import { proveOutbox } from "./links/packet.ts";
-import type { PendingTable } from "./pending/table.ts";
 import type { CertifiedComponents } from "./proofs/chain-report-verification.ts";
 import type { BalancesProof } from "./proofs/proven-balances.ts";
 import type { DirectoryProof } from "./proofs/proven-directory.ts";
-import type { EraSource, History } from "./proofs/receipt-history-tree.ts";
 import type { Parties, PartiesProof, StateProof } from "./proofs/settlement-proof-codec.ts";
+import type { Accounts } from "./state/accounts/accounts.ts";
+import { createAccountUndoLog } from "./state/accounts/undo-log.ts";
+import type { ChainState } from "./state/chain-state.ts";
+import type { KeptIds } from "./state/executed-keys/kept-ids.ts";
+import type { PendingTable } from "./state/pending/table.ts";
+import { createAccountOwners } from "./trees/account-owners.ts";
+import type { EraSource, History } from "./trees/receipt-history-tree.ts";
 import {
   componentPath,
   encodeAccounts,
@@ -29,7 +29,7 @@ import {
   provesComponent,
   rootOf,
   stateTree,
-} from "./state-root.ts";
+} from "./trees/state-root.ts";
 
 /** Number of heights whose state trees stay in memory, under 1 KiB each. A header's root lags by far less. */
 const maxRecentStates = 1_024;

@@ -3,17 +3,17 @@
  * the one before it with changes, `{ ...version1, govern: … }`, and is executed only once it is in force on the chain.
  */
 
-import { checkSecondKeys } from "./accounts/second-keys.ts";
-import { transferAll, transferEach } from "./accounts/transfers.ts";
-import { extensionRules } from "./extensions/rules.ts";
-import { sectionNames } from "./extensions/sections.ts";
+import { extensionRules } from "./extension-rules.ts";
 import { applyGovernanceAction } from "./governance/action-handlers.ts";
-import type { Action } from "./governance/transaction.ts";
-import { completeSetChange } from "./membership/set-change-rules.ts";
-import { refuse } from "./membership/validator-set-changes.ts";
+import { refuse } from "./governance/membership/validator-set-changes.ts";
+import { completeSetChange } from "./governance/set-change-rules.ts";
 import { transferEntries } from "./payments/bundle-execution.ts";
-import { takeUpAllDue } from "./pending/execution.ts";
-import { releaseQueued } from "./pending/queue-release.ts";
+import { takeUpAllDue } from "./payments/pending/execution.ts";
+import { releaseQueued } from "./payments/pending/queue-release.ts";
+import { transferAll, transferEach } from "./payments/transfers.ts";
+import { sectionNames } from "./state/extension-sections.ts";
+import type { Action } from "./state/governance/transaction.ts";
+import { checkSecondKeys } from "./state/second-keys.ts";
 
 export interface Rules {
   /** Execute a message's payments: each on its own, or all or none. */

@@ -4,9 +4,9 @@ import { unwrap } from "../codec/testing/unwrap.ts";
 import { digest, height } from "../consensus/types.ts";
 import { openLedger, restoreLedger } from "./block-execution.ts";
 import { canonicalJson } from "./canonical-json.ts";
-import { createHistory } from "./proofs/receipt-history-tree.ts";
 import { decodeSnapshot, encodeSnapshot, type SnapshotContent } from "./snapshot-codec.ts";
 import { batchOf, ledgerOptionsOf, message, type TestChain, testChain } from "./testing/chain.ts";
+import { createHistory } from "./trees/receipt-history-tree.ts";
 
 /** Runs a chain through two epochs, with reveals, payments and a degraded region. */
 function runSampleChain(): TestChain {

@@ -5,17 +5,17 @@ import { type Decoded, decoded, refused } from "../codec/decode-result.ts";
 import { resolutionLength } from "../codec/payment-message.ts";
 import { encodePending, readPending } from "../codec/pending-payment.ts";
 import { type Anchor, zeroDigest } from "../consensus/types.ts";
-import { type AccountFields, accountLength, readAccount, writeAccount } from "./accounts/accounts.ts";
-import { currencyByNumber } from "./accounts/currencies.ts";
 import { canonicalJson, parseCanonicalJson } from "./canonical-json.ts";
-import type { ChainState } from "./chain-state.ts";
-import type { RetentionMarks } from "./executed-keys/duplicate-window.ts";
-import { areKeptIdsCanonical, keptIdLength } from "./executed-keys/kept-ids.ts";
-import { maxAccounts } from "./genesis.ts";
-import type { PendingSlot } from "./pending/table.ts";
-import { decodeHistory, type History } from "./proofs/receipt-history-tree.ts";
-import { maxSlots } from "./slot-tree.ts";
-import { snapshotSchema } from "./state-schema.ts";
+import { type AccountFields, accountLength, readAccount, writeAccount } from "./state/accounts/accounts.ts";
+import { currencyByNumber } from "./state/accounts/currencies.ts";
+import type { ChainState } from "./state/chain-state.ts";
+import type { RetentionMarks } from "./state/executed-keys/duplicate-window.ts";
+import { areKeptIdsCanonical, keptIdLength } from "./state/executed-keys/kept-ids.ts";
+import { maxAccounts } from "./state/genesis.ts";
+import { maxSlots } from "./state/pending/slot-tree.ts";
+import type { PendingSlot } from "./state/pending/table.ts";
+import { snapshotSchema } from "./state/state-schema.ts";
+import { decodeHistory, type History } from "./trees/receipt-history-tree.ts";
 
 export interface SnapshotContent {
   readonly state: ChainState;

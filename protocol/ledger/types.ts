@@ -1,8 +1,8 @@
 /** The driver's and services' interface to the ledger, a deterministic machine that executes final blocks in order. */
 import type { Batch } from "../codec/batch.ts";
 import type { Block, EpochConfig, ExecutedState } from "../consensus/types.ts";
-import type { ChainReceipts } from "./chain-receipts.ts";
-import type { GovernanceReceipt } from "./proofs/receipt-tree.ts";
+import type { ChainReceipts } from "./trees/chain-receipts.ts";
+import type { GovernanceReceipt } from "./trees/receipt-tree.ts";
 
 /** Outcome of one payment message of a block. */
 export interface MessageOutcome {

@@ -53,7 +53,7 @@ type ActionOf<Kind> = Extract<NettingAction, { kind: Kind }>;
 export type NettingOrder = Extract<NettingAction, { sequence: number }>;
 export type SettleCycle = ActionOf<"settle-cycle">;
 
-/** Netting's rows of the ledger's action table (`ledger/extensions/actions.ts`, which explains the columns). */
+/** Netting's rows of the ledger's action table (`ledger/state/governance/extension-actions.ts`, which explains the columns). */
 export const nettingRows = {
   "open-netting-group": {
     signer: "governance",

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { createHistory, eraBlocks } from "../ledger/proofs/receipt-history-tree.ts";
+import { createHistory, eraBlocks } from "../ledger/trees/receipt-history-tree.ts";
 import { rewindHistory } from "./rewind-history.ts";
 
 test("later paths give the path under any earlier root, also at the ends of eras", async () => {

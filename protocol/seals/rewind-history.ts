@@ -1,7 +1,7 @@
 /** Derives a block's path under a sealed root from paths under a later root, which are all that the archive has. */
 import { concat } from "../codec/binary-reader-writer.ts";
 import { pathAsLastLeaf, rootFromPath } from "../codec/merkle.ts";
-import { eraBlocks, type HistoryPath, indexInEra } from "../ledger/proofs/receipt-history-tree.ts";
+import { eraBlocks, type HistoryPath, indexInEra } from "../ledger/trees/receipt-history-tree.ts";
 
 /**
  * Returns the path of `index` in the tree that ends with `last`. Below the level where the two meet, its siblings were

@@ -1,5 +1,5 @@
 /** Selects among links: the seals that are kept for each change of the seal keys or powers, ascending by epoch. */
-import type { ValidatorSet } from "../ledger/chain-state.ts";
+import type { ValidatorSet } from "../ledger/state/chain-state.ts";
 import { type Seal, sealLength, vouchesFor } from "./seal.ts";
 
 /** Leaves room for the proof and a directory in one response. */

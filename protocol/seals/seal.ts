@@ -11,8 +11,7 @@ import type { Header } from "../consensus/types.ts";
 import { computeThresholds } from "../consensus/voting-power.ts";
 import { sha256 } from "../crypto/hash.ts";
 import type { Signers } from "../crypto/quorum-certificate-verification.ts";
-import { sealKeysOf, type ValidatorSet } from "../ledger/chain-state.ts";
-import { maxMembers } from "../ledger/membership/seat-limits.ts";
+import { type Handover, writeSized } from "../ledger/proofs/settlement-proof-codec.ts";
 import {
   provenSet,
   type Refused,
@@ -20,9 +19,10 @@ import {
   type TrustedSet,
   trustedSetOf,
   trustThreshold,
-} from "../ledger/membership/validator-set-handover.ts";
-import { type Handover, writeSized } from "../ledger/proofs/settlement-proof-codec.ts";
-import { componentPathLength } from "../ledger/state-root.ts";
+} from "../ledger/proofs/validator-set-handover.ts";
+import { sealKeysOf, type ValidatorSet } from "../ledger/state/chain-state.ts";
+import { maxMembers } from "../ledger/state/membership/seat-limits.ts";
+import { componentPathLength } from "../ledger/trees/state-root.ts";
 
 export interface Seal extends Omit<Handover, "finalization"> {
   /** `set`, parsed. It is under the header's root. */

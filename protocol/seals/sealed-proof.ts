@@ -2,9 +2,7 @@
 import { hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { bytesEqual, createReader, createWriter, type Reader, type Writer } from "../codec/binary-reader-writer.ts";
 import { readRecord } from "../codec/payment-message.ts";
-import { refuse, type TrustAnchor } from "../ledger/membership/validator-set-handover.ts";
 import type { ProvenDirectory } from "../ledger/proofs/proven-directory.ts";
-import { historyLeaf, historyRootOf } from "../ledger/proofs/receipt-history-tree.ts";
 import { checkParties, type ProofVerdict, verifyProof } from "../ledger/proofs/settlement-proof.ts";
 import {
   decodeProof,
@@ -17,7 +15,9 @@ import {
   writeSized,
 } from "../ledger/proofs/settlement-proof-codec.ts";
 import type { VerifierClock } from "../ledger/proofs/trust-anchor.ts";
-import { componentPathLength, provesComponent } from "../ledger/state-root.ts";
+import { refuse, type TrustAnchor } from "../ledger/proofs/validator-set-handover.ts";
+import { historyLeaf, historyRootOf } from "../ledger/trees/receipt-history-tree.ts";
+import { componentPathLength, provesComponent } from "../ledger/trees/state-root.ts";
 import { decodeSeals, encodeSeals, type Seal, verifySeals } from "./seal.ts";
 
 type Paths = Pick<Proof, "history" | "historyPath">;

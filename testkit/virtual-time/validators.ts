@@ -13,8 +13,8 @@ import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { utcDayOf } from "../../lib/utc-day.ts";
 import { waitForAbort } from "../../operator/kube/clock.ts";
 import { signChallenge } from "../../protocol/crypto/peer-key-challenge.ts";
-import { encodeGenesis } from "../../protocol/ledger/genesis.ts";
-import { provePeerKey } from "../../protocol/ledger/membership/peer-proof.ts";
+import { encodeGenesis } from "../../protocol/ledger/state/genesis.ts";
+import { provePeerKey } from "../../protocol/ledger/state/membership/peer-proof.ts";
 import {
   AdminService,
   type GetChainReportResponse,

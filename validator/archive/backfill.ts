@@ -4,9 +4,9 @@
  */
 
 import type { FollowedChain } from "../../protocol/crypto/followed-chain.ts";
-import { parseHandoverSet, trustedSetOf } from "../../protocol/ledger/membership/validator-set-handover.ts";
 import { rangeLeaves } from "../../protocol/ledger/proofs/block-range.ts";
 import { decodeRange } from "../../protocol/ledger/proofs/block-range-codec.ts";
+import { parseHandoverSet, trustedSetOf } from "../../protocol/ledger/proofs/validator-set-handover.ts";
 import { ArchiveDamageError, type BlobReader } from "./blobs.ts";
 import { type HeightSpan, type Place, readMissing, walkCatalog } from "./catalog.ts";
 import type { Heads } from "./head.ts";

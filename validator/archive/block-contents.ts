@@ -16,15 +16,15 @@ import { idOf, pendingId, type Resolution } from "../../protocol/codec/pending-p
 import { isVerdict, recordFlag, recordTypes } from "../../protocol/codec/record-types.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import { isUndecided } from "../../protocol/ledger/payments/bundle-execution.ts";
+import type { RangeBlock, RangeMessage } from "../../protocol/ledger/proofs/block-range-codec.ts";
+import type { ProvenDirectory } from "../../protocol/ledger/proofs/proven-directory.ts";
 import {
   consumesMessageId,
   consumesNoKey,
   isPending,
   isReceived,
   receiptCode,
-} from "../../protocol/ledger/payments/receipt-codes.ts";
-import type { RangeBlock, RangeMessage } from "../../protocol/ledger/proofs/block-range-codec.ts";
-import type { ProvenDirectory } from "../../protocol/ledger/proofs/proven-directory.ts";
+} from "../../protocol/ledger/state/receipt-codes.ts";
 import { rebuildOutcome } from "../driver/catch-up/outcome-verification.ts";
 import { recordBytes } from "../driver/queries/pending-queries.ts";
 import { institutionBit } from "./catalog.ts";

@@ -5,7 +5,7 @@ import { siteTrustSchema } from "../../lib/net/site-tls.ts";
 import type { Program } from "../../lib/service/config.ts";
 import { host, port, tlsFiles, url } from "../../lib/service/config-fields.ts";
 import { followedChainOf } from "../../protocol/crypto/followed-chain.ts";
-import { maxIdentities } from "../../protocol/ledger/membership/seat-limits.ts";
+import { maxIdentities } from "../../protocol/ledger/state/membership/seat-limits.ts";
 import { destinationSchema } from "../checkpoint/config.ts";
 
 const subjects = z.array(z.string().min(1)).default([]).describe("Subjects of client certificates with this role.");

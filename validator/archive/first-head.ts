@@ -1,7 +1,7 @@
 /** Decides where a chain's archive begins in a destination that does not have it yet. */
 
 import type { FollowedChain } from "../../protocol/crypto/followed-chain.ts";
-import { encodeGenesis } from "../../protocol/ledger/genesis.ts";
+import { encodeGenesis } from "../../protocol/ledger/state/genesis.ts";
 import type { OtherDestination } from "./backfill.ts";
 import { type BlobReader, createPack, isStoreFault, uniqueKey } from "./blobs.ts";
 import { clipSpans } from "./catalog.ts";

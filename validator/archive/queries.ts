@@ -20,13 +20,9 @@ import { height as toHeight, zeroDigest } from "../../protocol/consensus/types.t
 import type { FollowedChain } from "../../protocol/crypto/followed-chain.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import { payloadReaders } from "../../protocol/ledger/block-outcome.ts";
-import { noChainReceipts } from "../../protocol/ledger/chain-receipts.ts";
-import { encodeGenesis } from "../../protocol/ledger/genesis.ts";
 import { outcomesOf } from "../../protocol/ledger/payments/bundle-execution.ts";
-import { isPending, isReceived, receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import { receiptsOf } from "../../protocol/ledger/proofs/block-range.ts";
 import { encodeRange, hasReceipts, type RangeBlock } from "../../protocol/ledger/proofs/block-range-codec.ts";
-import { receiptLeaves, receiptsRoot } from "../../protocol/ledger/proofs/receipt-tree.ts";
 import { checkPaths, encodeProof } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import {
   encodeHandover,
@@ -34,6 +30,10 @@ import {
   newestHandovers,
   type ReceiptProof,
 } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
+import { encodeGenesis } from "../../protocol/ledger/state/genesis.ts";
+import { isPending, isReceived, receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
+import { noChainReceipts } from "../../protocol/ledger/trees/chain-receipts.ts";
+import { receiptLeaves, receiptsRoot } from "../../protocol/ledger/trees/receipt-tree.ts";
 import { mapConcurrently } from "../checkpoint/object-store.ts";
 import { findOutcome } from "../driver/queries/payment-queries.ts";
 import { stateWhenResolved } from "../driver/queries/pending-queries.ts";

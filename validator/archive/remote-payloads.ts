@@ -16,9 +16,9 @@ import {
 } from "../../protocol/codec/payment-message.ts";
 import { decodePrivatePayload, maxPrivateQueries, privateLeaf } from "../../protocol/codec/private-payload.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
-import { isPending, isReceived } from "../../protocol/ledger/payments/receipt-codes.ts";
 import type { RangeBlock } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import type { ProvenDirectory } from "../../protocol/ledger/proofs/proven-directory.ts";
+import { isPending, isReceived } from "../../protocol/ledger/state/receipt-codes.ts";
 import type { SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { mapConcurrently } from "../checkpoint/object-store.ts";
 import { withheld } from "../rpc/access/payload-redaction.ts";

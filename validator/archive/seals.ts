@@ -2,16 +2,16 @@
 import { ConnectError } from "@connectrpc/connect";
 import { hexToBytes } from "@noble/hashes/utils.js";
 import type { FollowedChain } from "../../protocol/crypto/followed-chain.ts";
-import { sealKeysOf } from "../../protocol/ledger/chain-state.ts";
+import { decodeDirectory } from "../../protocol/ledger/proofs/proven-directory.ts";
+import type { Proof } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import {
   genesisAnchor,
   parseHandoverSet,
   type TrustedSet,
   trustedSetOf,
-} from "../../protocol/ledger/membership/validator-set-handover.ts";
-import { decodeDirectory } from "../../protocol/ledger/proofs/proven-directory.ts";
-import type { Proof } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
-import { provesComponent } from "../../protocol/ledger/state-root.ts";
+} from "../../protocol/ledger/proofs/validator-set-handover.ts";
+import { sealKeysOf } from "../../protocol/ledger/state/chain-state.ts";
+import { provesComponent } from "../../protocol/ledger/trees/state-root.ts";
 import { rewindHistory } from "../../protocol/seals/rewind-history.ts";
 import { decodeSeals, encodeSeals, type Seal, sealersOf, verifySeals } from "../../protocol/seals/seal.ts";
 import { sealPath } from "../../protocol/seals/seal-chain.ts";

@@ -4,10 +4,10 @@ import { buildMessage, checkMessage } from "../../protocol/codec/payment-message
 import { sampleBundle } from "../../protocol/codec/testing/samples.ts";
 import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import { zeroDigest } from "../../protocol/consensus/types.ts";
-import { noChainReceipts } from "../../protocol/ledger/chain-receipts.ts";
-import { buildSiteTransaction } from "../../protocol/ledger/governance/transaction.ts";
-import { bookBlock } from "../../protocol/ledger/payments/bookings.ts";
+import { bookBlock } from "../../protocol/ledger/bookings.ts";
 import { blockLeaf } from "../../protocol/ledger/proofs/block-range.ts";
+import { buildSiteTransaction } from "../../protocol/ledger/state/governance/transaction.ts";
+import { noChainReceipts } from "../../protocol/ledger/trees/chain-receipts.ts";
 import { hasAlteredSignature } from "./second-signatures.ts";
 
 test("an altered second signature leaves a block's leaf and exported bookings unchanged, and is found", async () => {

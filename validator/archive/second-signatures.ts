@@ -4,8 +4,8 @@ import { recoverHybridKey } from "../../lib/keys/hybrid.ts";
 import { concat } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageSignedBytes, secondPartOf } from "../../protocol/codec/payment-message.ts";
 import { maxSignatureLength } from "../../protocol/codec/signature.ts";
-import { parseTransaction } from "../../protocol/ledger/governance/transaction.ts";
 import type { RangeBlock } from "../../protocol/ledger/proofs/block-range-codec.ts";
+import { parseTransaction } from "../../protocol/ledger/state/governance/transaction.ts";
 
 function* uncoveredSignatures({ messages, governance }: RangeBlock) {
   for (const { signed } of messages) {

@@ -16,7 +16,6 @@ import {
   type RangeProof,
 } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import { decodeDirectory, type ProvenDirectory } from "../../protocol/ledger/proofs/proven-directory.ts";
-import { eraBlocks, type HistoryPath, indexInEra } from "../../protocol/ledger/proofs/receipt-history-tree.ts";
 import {
   checkStateProof,
   type TrustAnchor,
@@ -24,7 +23,8 @@ import {
 } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { decodeHandover, type Handover } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import type { VerifierClock } from "../../protocol/ledger/proofs/trust-anchor.ts";
-import { provesComponent } from "../../protocol/ledger/state-root.ts";
+import { eraBlocks, type HistoryPath, indexInEra } from "../../protocol/ledger/trees/receipt-history-tree.ts";
+import { provesComponent } from "../../protocol/ledger/trees/state-root.ts";
 import { ArchiveDamageError, type BlobReader, type BlobRef, createLoader } from "./blobs.ts";
 import { type CatalogEntry, type FoundSegment, type HeightSpan, walkCatalog } from "./catalog.ts";
 import type { ArchiveHead } from "./head.ts";

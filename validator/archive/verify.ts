@@ -2,9 +2,9 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { RangeBlock } from "../../protocol/ledger/proofs/block-range-codec.ts";
-import { countUnsettled } from "../../protocol/ledger/proofs/receipt-tree.ts";
 import type { TrustAnchor } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import type { VerifierClock } from "../../protocol/ledger/proofs/trust-anchor.ts";
+import { countUnsettled } from "../../protocol/ledger/trees/receipt-tree.ts";
 import { mapConcurrently, type ObjectStore, storeConcurrency } from "../checkpoint/object-store.ts";
 import { ArchiveDamageError, type BlobReader, createBlobReader } from "./blobs.ts";
 import { type Place, readMissing, walkCatalog } from "./catalog.ts";

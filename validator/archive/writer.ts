@@ -6,16 +6,16 @@ import { concat, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { rootFromPath } from "../../protocol/codec/merkle.ts";
 import type { FollowedChain } from "../../protocol/crypto/followed-chain.ts";
 import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
+import { type BlockRange, encodeRangeProof, eraPathLength } from "../../protocol/ledger/proofs/block-range-codec.ts";
+import { encodeHandover, type Handover, newestHandovers } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
+import { fingerprintOf } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import {
   genesisAnchor,
   parseHandoverSet,
   selectHandoverPath,
   trustedSetOf,
-} from "../../protocol/ledger/membership/validator-set-handover.ts";
-import { type BlockRange, encodeRangeProof, eraPathLength } from "../../protocol/ledger/proofs/block-range-codec.ts";
-import { eraEndOf, indexInEra } from "../../protocol/ledger/proofs/receipt-history-tree.ts";
-import { encodeHandover, type Handover, newestHandovers } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
-import { fingerprintOf } from "../../protocol/ledger/proofs/trust-anchor.ts";
+} from "../../protocol/ledger/proofs/validator-set-handover.ts";
+import { eraEndOf, indexInEra } from "../../protocol/ledger/trees/receipt-history-tree.ts";
 import type { ObjectStore } from "../checkpoint/object-store.ts";
 import { copyNextRange, copyPrivatePayloads, type OtherDestination } from "./backfill.ts";
 import { ArchiveDamageError, type BlobReader, createPack, isStoreFault, uniqueKey } from "./blobs.ts";

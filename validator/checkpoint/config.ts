@@ -2,8 +2,8 @@
 import { z } from "zod";
 import type { Program } from "../../lib/service/config.ts";
 import { path, tlsFiles, url } from "../../lib/service/config-fields.ts";
-import { maxMembers } from "../../protocol/ledger/membership/seat-limits.ts";
 import { parseAnchor } from "../../protocol/ledger/proofs/trust-anchor.ts";
+import { maxMembers } from "../../protocol/ledger/state/membership/seat-limits.ts";
 
 const hash = z.string().regex(/^[0-9a-f]{64}$/);
 const manifestKey = z.string().min(1).max(1_024);

@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { failed } from "../../protocol/checkpoint/errors.ts";
 import type { RunOutcome } from "../../protocol/checkpoint/pod-termination-message.ts";
-import { restoredState } from "../../protocol/ledger/disaster-recovery.ts";
+import { restoredState } from "../../protocol/ledger/restore/disaster-recovery.ts";
 import { decodeSnapshot } from "../../protocol/ledger/snapshot-codec.ts";
 import { type RunOptions, toFailedOutcome } from "./backup-run.ts";
 import { openRestoreManifest } from "./restore.ts";

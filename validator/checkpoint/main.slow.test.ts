@@ -5,7 +5,7 @@ import { startProgram } from "../../lib/testing/program-process.ts";
 import { runProcess } from "../../lib/testing/run-process.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { sha256Hex } from "../../protocol/checkpoint/manifest.ts";
-import { encodeGenesis } from "../../protocol/ledger/genesis.ts";
+import { encodeGenesis } from "../../protocol/ledger/state/genesis.ts";
 import { testGenesis } from "../../protocol/ledger/testing/chain.ts";
 import { membersNamed } from "../../protocol/ledger/testing/signed-chain.ts";
 import { startBucket } from "./testing/fake-bucket.ts";

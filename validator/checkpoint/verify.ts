@@ -18,9 +18,9 @@ import { decodeCertificate } from "../../protocol/codec/certificate.ts";
 import { type Block, height as toHeight } from "../../protocol/consensus/types.ts";
 import { memberKeys } from "../../protocol/crypto/bls.ts";
 import { parseCanonicalJson } from "../../protocol/ledger/canonical-json.ts";
-import { createMemoryKeys } from "../../protocol/ledger/executed-keys/in-memory.ts";
-import { parseGenesis } from "../../protocol/ledger/genesis.ts";
-import type { TrustedSet } from "../../protocol/ledger/membership/validator-set-handover.ts";
+import type { TrustedSet } from "../../protocol/ledger/proofs/validator-set-handover.ts";
+import { createMemoryKeys } from "../../protocol/ledger/state/executed-keys/in-memory.ts";
+import { parseGenesis } from "../../protocol/ledger/state/genesis.ts";
 import {
   type CheckpointCheck,
   type CheckpointPart,

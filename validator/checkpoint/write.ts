@@ -19,7 +19,7 @@ import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { encodeBlock, encodeHeader } from "../../protocol/codec/block.ts";
 import { encodeCertificate } from "../../protocol/codec/certificate.ts";
 import { type Block, height as toHeight } from "../../protocol/consensus/types.ts";
-import { type TrustedSet, trustedSetOf } from "../../protocol/ledger/membership/validator-set-handover.ts";
+import { type TrustedSet, trustedSetOf } from "../../protocol/ledger/proofs/validator-set-handover.ts";
 import { decodeSeals, verifySeals } from "../../protocol/seals/seal.ts";
 import { type CheckpointPart, importCheckpoint } from "../driver/catch-up/checkpoint-verification.ts";
 import { encodeHandovers } from "../driver/catch-up/handover-transfer.ts";

@@ -1,6 +1,6 @@
 /** Whole validators in a set with aggregators. */
 import { expect, test } from "vitest";
-import type { AuditRecord } from "../../protocol/audit/record.ts";
+import type { AuditRecord } from "../../protocol/audit/trail/record.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { aggregatorsOf } from "../../protocol/consensus/aggregation/aggregators.ts";
 import { zeroDigest } from "../../protocol/consensus/types.ts";

@@ -1,7 +1,7 @@
 /** What an auditor finds in a trail: the payments of a batch, and every message that a vote relied on. */
 import { expect, test } from "vitest";
-import { type AuditRecord, parseAction } from "../../protocol/audit/record.ts";
 import { extractSearchFields } from "../../protocol/audit/search-fields.ts";
+import { type AuditRecord, parseAction } from "../../protocol/audit/trail/record.ts";
 import { readRecords } from "../../protocol/audit/trail/verification.ts";
 import { buildBatch } from "../../protocol/codec/batch.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";

@@ -5,8 +5,8 @@
  * only if this validator relies on them, and otherwise counted.
  */
 
-import type { AuditRecord } from "../../protocol/audit/record.ts";
-import { createActionRecord } from "../../protocol/audit/record.ts";
+import type { AuditRecord } from "../../protocol/audit/trail/record.ts";
+import { createActionRecord } from "../../protocol/audit/trail/record.ts";
 import type { Batch } from "../../protocol/codec/batch.ts";
 import { copyWords, toHex, viewOf } from "../../protocol/codec/binary-reader-writer.ts";
 import { encodeGossip, type Gossip } from "../../protocol/codec/gossip.ts";

@@ -11,7 +11,7 @@ import {
 import { encodeBatchPush } from "../../protocol/codec/peer-requests.ts";
 import { decodePrivatePayload } from "../../protocol/codec/private-payload.ts";
 import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
-import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
 import { bundle } from "../../protocol/ledger/testing/chain.ts";
 import type { SubmitResult } from "./service-interfaces.ts";
 import type { MessageOptions } from "./testing/payment-messages.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
 import { startSwarm } from "./testing/swarm.ts";
 
 test("a file that waits at a cut-off validator does not settle after its copy was rejected", async () => {

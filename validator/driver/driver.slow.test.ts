@@ -10,11 +10,11 @@ import {
 } from "../../protocol/codec/peer-requests.ts";
 import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import { height } from "../../protocol/consensus/types.ts";
-import { exportedKeyBytes } from "../../protocol/ledger/executed-keys/verification.ts";
-import { parseHandoverSet } from "../../protocol/ledger/membership/validator-set-handover.ts";
-import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { exportedKeyBytes } from "../../protocol/ledger/proofs/executed-keys-verification.ts";
 import { verifyProof } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { decodeHandover } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
+import { parseHandoverSet } from "../../protocol/ledger/proofs/validator-set-handover.ts";
+import { receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
 import type { Reply } from "./io-interfaces.ts";
 import { keysPart } from "./queries/peer-requests.ts";
 import { startSwarm } from "./testing/swarm.ts";

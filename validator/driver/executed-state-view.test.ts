@@ -1,5 +1,5 @@
 import { expect, test, vi } from "vitest";
-import { createMemoryKeys } from "../../protocol/ledger/executed-keys/in-memory.ts";
+import { createMemoryKeys } from "../../protocol/ledger/state/executed-keys/in-memory.ts";
 import { createChainView } from "./executed-state-view.ts";
 import { ledgerFromGenesis } from "./execution/open-ledger.ts";
 import { createSwarm } from "./testing/swarm.ts";

@@ -2,12 +2,12 @@
 
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { computeThresholds } from "../../protocol/consensus/voting-power.ts";
-import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
 import type { SettlementLedger } from "../../protocol/ledger/block-execution.ts";
-import { banksWithWriter } from "../../protocol/ledger/extensions/sections.ts";
-import { decodeTotals } from "../../protocol/ledger/links/totals.ts";
-import { businessDayAt } from "../../protocol/ledger/payments/business-days.ts";
 import { calendarOf, dayOf } from "../../protocol/ledger/payments/open-days.ts";
+import { currencyByNumber } from "../../protocol/ledger/state/accounts/currencies.ts";
+import { businessDayAt } from "../../protocol/ledger/state/business-days.ts";
+import { banksWithWriter } from "../../protocol/ledger/state/extension-sections.ts";
+import { decodeTotals } from "../../protocol/ledger/state/links/totals.ts";
 import type { AccountStates, BankShare, Directory, DirectoryInstitution, Horizon } from "./service-interfaces.ts";
 
 export interface ChainView {

@@ -2,14 +2,17 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
-import { buildAgentTransaction, buildInstitutionTransaction } from "../../protocol/ledger/governance/transaction.ts";
-import { genesisAnchor } from "../../protocol/ledger/membership/validator-set-handover.ts";
 import {
   type CycleProof,
   encodeNettedProof,
   proveCycle,
   verifyNettedProof,
-} from "../../protocol/ledger/netting/proof.ts";
+} from "../../protocol/ledger/proofs/netting-proof.ts";
+import { genesisAnchor } from "../../protocol/ledger/proofs/validator-set-handover.ts";
+import {
+  buildAgentTransaction,
+  buildInstitutionTransaction,
+} from "../../protocol/ledger/state/governance/transaction.ts";
 import { agent, base64, entry, memberTerms, netIn, opening, signCycle } from "../../protocol/ledger/testing/netting.ts";
 import { loadProofVerifier } from "../../protocol/netting/groth16.ts";
 import { lastCycle, type NettingGroup } from "../../protocol/netting/group.ts";

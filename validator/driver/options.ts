@@ -3,7 +3,7 @@ import type { CooperativeScheduler } from "../../lib/async/cooperative-scheduler
 import type { State } from "../../protocol/consensus/state.ts";
 import type { Parameters, SeatIndex } from "../../protocol/consensus/types.ts";
 import type { Signers } from "../../protocol/crypto/quorum-certificate-verification.ts";
-import type { TrustedSet } from "../../protocol/ledger/membership/validator-set-handover.ts";
+import type { TrustedSet } from "../../protocol/ledger/proofs/validator-set-handover.ts";
 import type { createSigningGuard, SigningGuard } from "../signing/double-sign-guard.ts";
 import type { StorageFault } from "../storage/storage-errors.ts";
 import type { Store } from "../storage/types.ts";

@@ -6,9 +6,9 @@ import { hashEntry } from "../../protocol/codec/payment-bundle.ts";
 import { messageHash, messageHeaderLength } from "../../protocol/codec/payment-message.ts";
 import { pendingId } from "../../protocol/codec/pending-payment.ts";
 import { height as toHeight } from "../../protocol/consensus/types.ts";
-import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
-import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import { verifyProof } from "../../protocol/ledger/proofs/settlement-proof.ts";
+import { dayMs } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
 import {
   PendingStatus_State as Pending,
   GetMessageResponse_State as State,

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { lateViews } from "../../protocol/consensus/parameters.ts";
 import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
-import { type ActionDocument, buildProposalTransaction } from "../../protocol/ledger/governance/transaction.ts";
-import { genesisAnchor } from "../../protocol/ledger/membership/validator-set-handover.ts";
 import { followReport } from "../../protocol/ledger/proofs/chain-report-verification.ts";
+import { genesisAnchor } from "../../protocol/ledger/proofs/validator-set-handover.ts";
+import { type ActionDocument, buildProposalTransaction } from "../../protocol/ledger/state/governance/transaction.ts";
 import { chainReportMessage } from "../rpc/services/to-proto.ts";
 import { keyNamed, separateSites } from "./testing/named-keys.ts";
 import { signerNamed } from "./testing/payment-messages.ts";

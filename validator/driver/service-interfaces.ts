@@ -16,19 +16,19 @@ import type {
   Observation,
   VoteKind,
 } from "../../protocol/consensus/types.ts";
-import type { ChainState } from "../../protocol/ledger/chain-state.ts";
-import type { Sections } from "../../protocol/ledger/extensions/sections.ts";
-import type { Home } from "../../protocol/ledger/links/homes.ts";
-import type { Standing } from "../../protocol/ledger/membership/leader-reputation.ts";
-import type { PaymentKeys } from "../../protocol/ledger/payments/keys.ts";
-import type { Arrival, PendingFilter, PendingTable } from "../../protocol/ledger/pending/table.ts";
+import type { ShareUse } from "../../protocol/ledger/payments/shares/meter.ts";
 import type { RangeProof } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import type { CertifiedComponents } from "../../protocol/ledger/proofs/chain-report-verification.ts";
 import type { FinalityProof } from "../../protocol/ledger/proofs/finality-proof.ts";
 import type { DirectoryProof } from "../../protocol/ledger/proofs/proven-directory.ts";
 import type { Proof } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
-import type { ShareUse } from "../../protocol/ledger/shares/meter.ts";
-import type { Site } from "../../protocol/ledger/sites/site.ts";
+import type { ChainState } from "../../protocol/ledger/state/chain-state.ts";
+import type { PaymentKeys } from "../../protocol/ledger/state/executed-keys/payment-keys.ts";
+import type { Sections } from "../../protocol/ledger/state/extension-sections.ts";
+import type { Home } from "../../protocol/ledger/state/links/homes.ts";
+import type { Standing } from "../../protocol/ledger/state/membership/leader-reputation.ts";
+import type { Site } from "../../protocol/ledger/state/membership/site.ts";
+import type { Arrival, PendingFilter, PendingTable } from "../../protocol/ledger/state/pending/table.ts";
 import type { MessageOutcome } from "../../protocol/ledger/types.ts";
 import type { SealedBlock, SealedRoot } from "../../protocol/seals/sealed-proof.ts";
 import type { SigningConflict, Statement } from "../signing/signing-record.ts";
@@ -92,7 +92,7 @@ export type PaymentState =
   | {
       readonly kind: "settled";
       readonly height: Height;
-      /** Receipt code: 0 for settled, otherwise the reason for the rejection (`ledger/payments/receipt-codes.ts`). */
+      /** Receipt code: 0 for settled, otherwise the reason for the rejection (`ledger/state/receipt-codes.ts`). */
       readonly code: number;
       readonly messageKey: Uint8Array;
       /** The 80-byte record; empty, and the message key zeros, if its block is not kept here. */

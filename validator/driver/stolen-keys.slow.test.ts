@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { operatorRanges } from "../../protocol/consensus/parameters.ts";
-import { executedReason, supersededReason } from "../../protocol/ledger/governance/admission.ts";
+import { executedReason, supersededReason } from "../../protocol/ledger/governance-admission.ts";
 import {
   epochEndingOwner,
   operatorAmongOwners,

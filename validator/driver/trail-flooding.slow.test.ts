@@ -2,8 +2,8 @@
 import { beforeAll, expect, test } from "vitest";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { type Body, type GovernanceTransaction, view } from "../../protocol/consensus/types.ts";
-import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
-import { buildInstitutionTransaction } from "../../protocol/ledger/governance/transaction.ts";
+import { currencyByNumber } from "../../protocol/ledger/state/accounts/currencies.ts";
+import { buildInstitutionTransaction } from "../../protocol/ledger/state/governance/transaction.ts";
 import { alterProposal, type Strategy, substituteProposals } from "../simulator/strategies/strategy.ts";
 import { startWithAttacker } from "./testing/byzantine.ts";
 import { seeded } from "./testing/payment-messages.ts";

@@ -2,10 +2,10 @@
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { Block } from "../../protocol/consensus/types.ts";
 import type { SettlementLedger } from "../../protocol/ledger/block-execution.ts";
-import { type ChainState, initialChainState } from "../../protocol/ledger/chain-state.ts";
-import { isProposal, parseTransaction } from "../../protocol/ledger/governance/transaction.ts";
 import { readEntryOutcome } from "../../protocol/ledger/payments/bundle-execution.ts";
-import { consumesMessageId, isRetry, receiptTable } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { type ChainState, initialChainState } from "../../protocol/ledger/state/chain-state.ts";
+import { isProposal, parseTransaction } from "../../protocol/ledger/state/governance/transaction.ts";
+import { consumesMessageId, isRetry, receiptTable } from "../../protocol/ledger/state/receipt-codes.ts";
 import type { ExecutedBlock } from "../../protocol/ledger/types.ts";
 import type { Chain } from "../driver/execution/open-ledger.ts";
 import type { DriverContext } from "../driver/options.ts";

@@ -4,7 +4,7 @@ import {
   type ActionDocument,
   buildProposalTransaction,
   proposalId,
-} from "../../protocol/ledger/governance/transaction.ts";
+} from "../../protocol/ledger/state/governance/transaction.ts";
 import type { Swarm } from "../driver/testing/swarm.ts";
 import type { ChainTip } from "./chain-observer.ts";
 import type { Dice } from "./dice.ts";

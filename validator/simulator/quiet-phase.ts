@@ -1,5 +1,5 @@
 /** A steady, light load in the healed world, and then none but a payment whose time is yet to come. */
-import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
 import { trueTime } from "../driver/testing/swarm.ts";
 import type { HostileWorld } from "./world.ts";
 

@@ -4,7 +4,7 @@ import { decodeGossip } from "../../protocol/codec/gossip.ts";
 import { decodeBlocks, decodeCheckpointPart } from "../../protocol/codec/peer-requests.ts";
 import type { Ballot, Block, Certificate, Digest, SeatIndex, Vote } from "../../protocol/consensus/types.ts";
 import type { Signers } from "../../protocol/crypto/quorum-certificate-verification.ts";
-import { offenderOf } from "../../protocol/ledger/governance/admission.ts";
+import { offenderOf } from "../../protocol/ledger/governance-admission.ts";
 import type { Network, PeerName } from "../driver/io-interfaces.ts";
 import type { DriverEvent } from "../driver/service-interfaces.ts";
 import { type Electorate, electorateOf, hasQuorum } from "./epoch-voting-power.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { activationDelayBlocks } from "../../protocol/ledger/protocol-version.ts";
+import { activationDelayBlocks } from "../../protocol/ledger/state/protocol-version.ts";
 import { minWorlds } from "./attack-tally.ts";
 import { faultPower } from "./epoch-voting-power.ts";
 import { only } from "./features/all.ts";

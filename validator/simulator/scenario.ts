@@ -1,7 +1,7 @@
 /** What is fixed about a world before anything runs. */
 import type { FaultModel } from "../../protocol/consensus/types.ts";
-import type { Roles } from "../../protocol/ledger/membership/region-roles.ts";
 import type { RuleBook } from "../../protocol/ledger/rules-by-version.ts";
+import type { Roles } from "../../protocol/ledger/state/membership/region-roles.ts";
 import type { Layout } from "./links/other-chains.ts";
 import type { SimClockOptions } from "./ports/sim-clock.ts";
 import type { Strategy } from "./strategies/strategy.ts";

@@ -3,7 +3,7 @@
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { hashEntry } from "../../protocol/codec/payment-bundle.ts";
 import { entryLength, messageHash, messageHeaderLength } from "../../protocol/codec/payment-message.ts";
-import { dateAt } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { dateAt } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import { newestWriters, tokenOf } from "../../protocol/netting/fence.ts";
 import type { SubmitResult } from "../driver/service-interfaces.ts";
 import { defaultLifetimeMs, type MessageOptions } from "../driver/testing/payment-messages.ts";

@@ -1,7 +1,7 @@
 /** Builds the world of a scenario: drivers on simulated ports, strategies around the faulty ones, all recorded. */
 
 import { type GovernanceTransaction, seatIndex } from "../../protocol/consensus/types.ts";
-import type { GenesisDocument } from "../../protocol/ledger/genesis.ts";
+import type { GenesisDocument } from "../../protocol/ledger/state/genesis.ts";
 import type { MessageOptions } from "../driver/testing/payment-messages.ts";
 import { createSwarm, type Swarm, type SwarmOptions } from "../driver/testing/swarm.ts";
 import { type ChainTip, createChainObserver } from "./chain-observer.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { createRandom } from "../../lib/random.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
-import { findPayment } from "../../protocol/ledger/payments/keys.ts";
+import { findPayment } from "../../protocol/ledger/state/executed-keys/payment-keys.ts";
 import { batchOf, message, testChain } from "../../protocol/ledger/testing/chain.ts";
 import { receiveKeys } from "../driver/catch-up/executed-key-receiver.ts";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";

@@ -1,8 +1,8 @@
 /** Writes the trails of two members of a long chain. Only some finalizations have real signatures: `verify` checks no others. */
 
-import { encodeRecord } from "../../protocol/audit/record.ts";
 import { createFirstRecord, createTrailBuilder, type TrailBuilder } from "../../protocol/audit/testing/trails.ts";
 import { sizeOf, type TrailFile } from "../../protocol/audit/trail/builder.ts";
+import { encodeRecord } from "../../protocol/audit/trail/record.ts";
 import type { NoteSigner } from "../../protocol/audit/trail/signed-checkpoint.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { sealBlock } from "../../protocol/codec/block.ts";

@@ -1,7 +1,7 @@
 /** Trails of a simulated swarm, anchored in its chain. */
 
-import { createActionRecord } from "../../protocol/audit/record.ts";
 import type { Files } from "../../protocol/audit/testing/trails.ts";
+import { createActionRecord } from "../../protocol/audit/trail/record.ts";
 import { privateAccessAct } from "../../protocol/audit/zone-holders.ts";
 import { canonicalJson } from "../../protocol/ledger/canonical-json.ts";
 import { createSwarm, type Swarm } from "../../validator/driver/testing/swarm.ts";

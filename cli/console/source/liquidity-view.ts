@@ -2,7 +2,7 @@
 import { formatDate } from "../../../gateway/iso20022/field-validation.ts";
 import { formatMinorUnits } from "../../../gateway/iso20022/money.ts";
 import { sleep } from "../../../lib/async/sleep.ts";
-import { currencyOf } from "../../../protocol/ledger/accounts/currencies.ts";
+import { currencyOf } from "../../../protocol/ledger/state/accounts/currencies.ts";
 import type { AccountState } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import type { LiveSwarm } from "../../live/observer.ts";
 import type { ValidatorLink } from "../../live/validator-status-stream.ts";

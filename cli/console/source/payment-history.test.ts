@@ -2,7 +2,7 @@ import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
 import { testDirectory } from "../../../gateway/testing/directory-fixture.ts";
 import { entryLength, writeRecord } from "../../../protocol/codec/payment-message.ts";
-import { receiptCode } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { SettledBlockSchema } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import type { ValidatorLink } from "../../live/validator-status-stream.ts";
 import { createPaymentHistory, maxPayments } from "./payment-history.ts";

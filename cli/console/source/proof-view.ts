@@ -1,9 +1,9 @@
 import { type TrustedChain, trustAnchorFile, verifyOffline } from "../../../client/trusted-chain.ts";
 import { formatMinorUnits } from "../../../gateway/iso20022/money.ts";
 import { readRecord } from "../../../protocol/codec/payment-message.ts";
-import { currencyByNumber } from "../../../protocol/ledger/accounts/currencies.ts";
-import { parseHandoverSet } from "../../../protocol/ledger/membership/validator-set-handover.ts";
 import { bicsOf, decodeProof, type Proof } from "../../../protocol/ledger/proofs/settlement-proof.ts";
+import { parseHandoverSet } from "../../../protocol/ledger/proofs/validator-set-handover.ts";
+import { currencyByNumber } from "../../../protocol/ledger/state/accounts/currencies.ts";
 import { fetchProof } from "../../client/fetch-payment-proof.ts";
 import { groupThousands } from "../../client/terminal-formatting.ts";
 import type { LiveSwarm } from "../../live/observer.ts";

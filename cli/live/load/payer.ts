@@ -1,6 +1,6 @@
 /** Chooses who pays a load. A site of a consortium has only its own banks' keys, and a chain may have any currencies. */
 import { parseReference } from "../../../lib/keys/key-reference-parser.ts";
-import { type Currency, currencyOf } from "../../../protocol/ledger/accounts/currencies.ts";
+import { type Currency, currencyOf } from "../../../protocol/ledger/state/accounts/currencies.ts";
 import type { GetDirectoryResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { money } from "../../output/money.ts";
 import type { LiveSwarm } from "../observer.ts";

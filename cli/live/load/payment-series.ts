@@ -9,7 +9,7 @@ import {
   writeRecord,
 } from "../../../protocol/codec/payment-message.ts";
 import { digest } from "../../../protocol/consensus/types.ts";
-import { dateAt } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { dateAt } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import { chooseLink, type LoadTarget, loadAmount, type Payer } from "./payer.ts";
 
 /** The payer pays each of its creditors in turn. */

@@ -2,7 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { shortId } from "../../../protocol/ledger/governance/transaction.ts";
+import { shortId } from "../../../protocol/ledger/state/governance/transaction.ts";
 import { startPartitions } from "../../../testkit/partitions.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { takeCheckpoint } from "../../../testkit/swarm/checkpoints.ts";

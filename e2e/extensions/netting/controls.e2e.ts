@@ -3,7 +3,7 @@ import { expect } from "vitest";
 import { keyFileSigner } from "../../../lib/keys/hybrid.ts";
 import { secrets } from "../../../operator/kube/kinds.ts";
 import { digest } from "../../../protocol/consensus/types.ts";
-import { buildInstitutionTransaction } from "../../../protocol/ledger/governance/transaction.ts";
+import { buildInstitutionTransaction } from "../../../protocol/ledger/state/governance/transaction.ts";
 import { hpkeKey } from "../../../protocol/ledger/testing/netting.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { govern, publicKeyOf } from "../../../testkit/swarm/governance.ts";

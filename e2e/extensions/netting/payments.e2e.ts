@@ -20,9 +20,9 @@ import {
   writeRecord,
 } from "../../../protocol/codec/payment-message.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
-import { receiptOf } from "../../../protocol/ledger/payments/receipt-codes.ts";
 import { decodeRange } from "../../../protocol/ledger/proofs/block-range-codec.ts";
 import { newestEpoch } from "../../../protocol/ledger/proofs/settlement-proof-codec.ts";
+import { receiptOf } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { tokenOf } from "../../../protocol/netting/fence.ts";
 import { lastCycle } from "../../../protocol/netting/group.ts";
 import { Feed } from "../../../protocol/proto/gateway/v1/gateway_pb.js";

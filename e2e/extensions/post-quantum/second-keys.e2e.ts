@@ -14,9 +14,9 @@ import { buildMessage, creditBundle, creditTransfer, recordLength } from "../../
 import { missingSecondSignature, secondPartLength } from "../../../protocol/codec/signature.ts";
 import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import { digest } from "../../../protocol/consensus/types.ts";
-import { maxGovernanceKeys } from "../../../protocol/ledger/genesis.ts";
-import { buildInstitutionTransaction } from "../../../protocol/ledger/governance/transaction.ts";
 import { decodeProof } from "../../../protocol/ledger/proofs/settlement-proof.ts";
+import { maxGovernanceKeys } from "../../../protocol/ledger/state/genesis.ts";
+import { buildInstitutionTransaction } from "../../../protocol/ledger/state/governance/transaction.ts";
 import { scenario, useSwarm } from "../../../testkit/scenario.ts";
 import { isLong } from "../../../testkit/size.ts";
 import { signChange } from "../../../testkit/swarm/governance.ts";

@@ -12,8 +12,8 @@ import {
   modelKey,
 } from "../../../operator/testing/model-validators.ts";
 import { verifyBls, verifyPossession } from "../../../protocol/crypto/bls.ts";
-import { trustedSetOf } from "../../../protocol/ledger/membership/validator-set-handover.ts";
 import { encodeAnchor } from "../../../protocol/ledger/proofs/trust-anchor.ts";
+import { trustedSetOf } from "../../../protocol/ledger/proofs/validator-set-handover.ts";
 import { type TestChain, testChain } from "../../../protocol/ledger/testing/chain.ts";
 
 const crypto = { verifyEd25519, verifySignature, verifyBls, provesPossession: verifyPossession };

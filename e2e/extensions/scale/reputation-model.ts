@@ -9,7 +9,7 @@ import {
   initialReputation,
   isDemotionDue,
   scoreTurn,
-} from "../../../protocol/ledger/membership/leader-reputation.ts";
+} from "../../../protocol/ledger/state/membership/leader-reputation.ts";
 
 const viewMs = 125;
 

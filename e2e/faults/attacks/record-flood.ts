@@ -8,7 +8,7 @@ import type { PaymentRecord } from "../../../protocol/codec/payment-message.ts";
 import { recordTypes } from "../../../protocol/codec/record-types.ts";
 import { messageWith, packRecords } from "../../../protocol/codec/testing/builders.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
-import { dateAt, dayMs } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { dateAt, dayMs } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import type { Swarm } from "../../../testkit/swarm.ts";
 
 /** Banks are indexes, and bank n has account n. */

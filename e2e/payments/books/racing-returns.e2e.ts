@@ -2,8 +2,8 @@
 import { expect } from "vitest";
 import { newId, writeReturn } from "../../../gateway/testing/follow-up-documents.ts";
 import { utcDayOf } from "../../../lib/utc-day.ts";
-import { dayMs } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
-import { eraBlocks } from "../../../protocol/ledger/proofs/receipt-history-tree.ts";
+import { dayMs } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { eraBlocks } from "../../../protocol/ledger/trees/receipt-history-tree.ts";
 import { euros, OwnBooks, sumOf } from "../../../testkit/bank/own-books.ts";
 import { expectNoFaults, step } from "../../../testkit/scenario.ts";
 import { frankfurt, newYork, stockholm } from "../../../testkit/swarm/manifests.ts";

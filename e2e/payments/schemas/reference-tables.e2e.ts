@@ -7,8 +7,8 @@ import { isCountry } from "../../../gateway/iso20022/field-validation.ts";
 import { STRUCTURES } from "../../../gateway/iso20022/iban.ts";
 import { REASONS } from "../../../gateway/iso20022/reason-codes.ts";
 import { followUpCodes } from "../../../protocol/codec/follow-up.ts";
-import { currencies } from "../../../protocol/ledger/accounts/currencies.ts";
-import { receiptTable } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { currencies } from "../../../protocol/ledger/state/accounts/currencies.ts";
+import { receiptTable } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { install } from "../../../testkit/programs.ts";
 
 function codeSet(name: string): ReadonlySet<string> {

@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { calendars } from "../../../cli/governance/holidays.ts";
-import { resolveGridlock } from "../../../protocol/ledger/pending/gridlock.ts";
+import { resolveGridlock } from "../../../protocol/ledger/payments/pending/gridlock.ts";
 import { runPython } from "./python.ts";
 
 test("gridlock resolution equals OR-Tools CP-SAT on 1,000 sets of queues", () => {

@@ -2,10 +2,10 @@
 import { linkSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { openTrailFolder } from "../../../cli/audit/trail-folders.ts";
-import { encodeRecord } from "../../../protocol/audit/record.ts";
 import { createTrailBuilder } from "../../../protocol/audit/testing/trails.ts";
 import { decodeHead, type TrailFile } from "../../../protocol/audit/trail/builder.ts";
 import { decodeEntryBundle, encodeEntryBundle } from "../../../protocol/audit/trail/entry-bundle.ts";
+import { encodeRecord } from "../../../protocol/audit/trail/record.ts";
 import { bundlePath } from "../../../protocol/audit/trail/tiled-merkle-tree.ts";
 import { readRecords } from "../../../protocol/audit/trail/verification.ts";
 import { fullPaths } from "../../../validator/storage/audit-trail/files.ts";

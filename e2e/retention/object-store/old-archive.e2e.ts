@@ -7,7 +7,7 @@ import { type AddressInfo, connect, createServer } from "node:net";
 import { expect, onTestFinished } from "vitest";
 import { scaledNow } from "../../../lib/testing/cpu-speed-clock.ts";
 import { timelessClock } from "../../../protocol/crypto/followed-chain.ts";
-import { eraBlocks } from "../../../protocol/ledger/proofs/receipt-history-tree.ts";
+import { eraBlocks } from "../../../protocol/ledger/trees/receipt-history-tree.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { createBlobReader, createPack, uniqueKey } from "../../../validator/archive/blobs.ts";
 import { loadHead, openHeads } from "../../../validator/archive/head.ts";

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { expect, onTestFinished } from "vitest";
 import { timelessClock } from "../../../protocol/crypto/followed-chain.ts";
-import { eraBlocks } from "../../../protocol/ledger/proofs/receipt-history-tree.ts";
+import { eraBlocks } from "../../../protocol/ledger/trees/receipt-history-tree.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { loadHead } from "../../../validator/archive/head.ts";

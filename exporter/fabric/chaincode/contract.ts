@@ -2,7 +2,7 @@
 
 import { hash } from "node:crypto";
 import { fromBinary } from "@bufbuild/protobuf";
-import type { Booking } from "../../../protocol/ledger/payments/bookings.ts";
+import type { Booking } from "../../../protocol/ledger/bookings.ts";
 import { maxRangeBytes } from "../../../protocol/ledger/proofs/block-range-codec.ts";
 import { GetBlockRangeResponseSchema } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import type { ExportedChain } from "../../chain.ts";

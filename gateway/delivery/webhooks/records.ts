@@ -7,7 +7,7 @@ import { readFile } from "node:fs/promises";
 import { z } from "zod";
 import { replaceFile } from "../../../lib/fs/durable-files.ts";
 import { tryParseJson } from "../../../lib/json.ts";
-import { hubName } from "../../../protocol/ledger/links/peer.ts";
+import { hubName } from "../../../protocol/ledger/state/links/peer.ts";
 import { CURSOR_FORM, withoutLanes } from "../feed-cursor.ts";
 
 const time = z.iso.datetime();

@@ -1,6 +1,6 @@
 /** pacs.002 as a notice: what became of a payment that its receiver had accepted without posting it. */
 import { hash } from "node:crypto";
-import { dateAt } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { dateAt } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import { routePayment } from "../agent-routing.ts";
 import type { BankProfile } from "../bank-profiles.ts";
 import { agentXml, deriveMessageId, messageIdXml } from "../envelope.ts";

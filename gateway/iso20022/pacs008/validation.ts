@@ -7,7 +7,7 @@ import { runToCompletion } from "../../../lib/async/cooperative-scheduler.ts";
 import { mapSliced, type Work } from "../../../lib/async/slices.ts";
 import type { FollowUpSequence } from "../../../protocol/codec/follow-up.ts";
 import type { RecordTerms } from "../../../protocol/codec/record-types.ts";
-import { type Currency, currencyOf } from "../../../protocol/ledger/accounts/currencies.ts";
+import { type Currency, currencyOf } from "../../../protocol/ledger/state/accounts/currencies.ts";
 import { checkHeaderSender, type Participants } from "../agent-routing.ts";
 import { parseDate, parseDateTime } from "../field-validation.ts";
 import { checkMarket } from "../market-profiles.ts";

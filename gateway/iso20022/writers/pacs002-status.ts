@@ -1,6 +1,6 @@
 /** Status reports: pacs.002 for a file and its payments. */
 
-import { dateAt } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { dateAt } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import type { BankProfile, Recipient } from "../bank-profiles.ts";
 import { agentXml, bodyOf, messageIdXml } from "../envelope.ts";
 import { escapeXml, optionalXml, xmlText } from "../escape.ts";

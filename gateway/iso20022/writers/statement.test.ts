@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { SaxesParser } from "saxes";
 import { expect, test } from "vitest";
-import { currencyOf } from "../../../protocol/ledger/accounts/currencies.ts";
+import { currencyOf } from "../../../protocol/ledger/state/accounts/currencies.ts";
 import type { PrivateFields } from "../private-fields.ts";
 import { amountXml } from "./delivery.ts";
 import { writeStatementEntry, writeStatementFrame } from "./statement.ts";

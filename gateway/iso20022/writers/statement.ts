@@ -2,7 +2,7 @@
  * Writes camt.052, .053 and .054 in version 08. Many readers get other valid shapes wrong without an error, so read
  * docs/integration/statements.md before changing this one.
  */
-import type { Currency } from "../../../protocol/ledger/accounts/currencies.ts";
+import type { Currency } from "../../../protocol/ledger/state/accounts/currencies.ts";
 import { escapeXml, unescapeXml, xmlText } from "../escape.ts";
 import { formatDate, formatTime } from "../field-validation.ts";
 import { formatMinorUnits } from "../money.ts";

@@ -4,7 +4,7 @@
  */
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { messageKey } from "../../../protocol/codec/payment-message.ts";
-import { isPending, isRejection, receiptCode } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { isPending, isRejection, receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { isMessageKnown, readSettledMessage } from "../../chain/message-lookup.ts";
 import { HELD, isAllRejected, UNDER_REVIEW } from "../../chain/message-outcome.ts";
 import { readExecutedHeights } from "../../chain/payment-lookup.ts";

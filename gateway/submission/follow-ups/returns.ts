@@ -1,6 +1,6 @@
 /** Judges the returns of a file. The ledger cannot: they come long after it has forgotten their payments. */
-import { currencyByNumber } from "../../../protocol/ledger/accounts/currencies.ts";
-import { isPending, isRejection } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { currencyByNumber } from "../../../protocol/ledger/state/accounts/currencies.ts";
+import { isPending, isRejection } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { formatMinorUnits } from "../../iso20022/money.ts";
 import { type Payment, pathOf } from "../../iso20022/pacs008/validation.ts";
 import type { Finding } from "../../iso20022/reason-codes.ts";

@@ -6,7 +6,7 @@
 
 import { crc32 } from "node:zlib";
 import { codeIndexOf, referenceOfNumber } from "../../../protocol/codec/follow-up.ts";
-import { isRejection } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { isRejection } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { unavailable } from "../../chain/chains.ts";
 import { readExecutedHeights } from "../../chain/payment-lookup.ts";
 import { parseDate } from "../../iso20022/field-validation.ts";

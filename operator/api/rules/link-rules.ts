@@ -1,5 +1,5 @@
 /** Rules about partitions and homes. */
-import { hubName } from "../../../protocol/ledger/links/peer.ts";
+import { hubName } from "../../../protocol/ledger/state/links/peer.ts";
 import type { ValidatorSwarmSpec } from "../spec/spec.ts";
 import type { Rule } from "./rule.ts";
 

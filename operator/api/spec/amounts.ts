@@ -1,5 +1,5 @@
 /** Amounts of money in a spec, in a currency's major unit, with the limits of what a chain can count. */
-import { currencies, currencyOf } from "../../../protocol/ledger/accounts/currencies.ts";
+import { currencies, currencyOf } from "../../../protocol/ledger/state/accounts/currencies.ts";
 import { type CrdMeta, celText, text } from "./schema-field-builders.ts";
 
 const amountPattern = /^[0-9]{1,15}(\.[0-9]{1,3})?$/;

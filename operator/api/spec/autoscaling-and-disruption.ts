@@ -1,6 +1,6 @@
 /** Limits on what the operator may do by itself, and when. */
 import { z } from "zod";
-import { maxMembers } from "../../../protocol/ledger/membership/seat-limits.ts";
+import { maxMembers } from "../../../protocol/ledger/state/membership/seat-limits.ts";
 import { integer, listMap } from "./schema-field-builders.ts";
 import { cronSchedule } from "./storage.ts";
 

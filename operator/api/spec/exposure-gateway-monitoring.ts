@@ -1,6 +1,6 @@
 /** Access to the swarm: seats' addresses, gateways, monitoring, certificates. */
 import { z } from "zod";
-import { maxMembers } from "../../../protocol/ledger/membership/seat-limits.ts";
+import { maxMembers } from "../../../protocol/ledger/state/membership/seat-limits.ts";
 import { profileNames, schemeReleases } from "../../../protocol/schemes/releases.ts";
 import { nettingWriter } from "../netting/writer.ts";
 import { podTemplate } from "./pod-template.ts";

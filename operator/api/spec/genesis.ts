@@ -1,8 +1,8 @@
 /** The start of a chain: institutions, accounts and governance. */
 import { z } from "zod";
-import { currencies } from "../../../protocol/ledger/accounts/currencies.ts";
-import { leiPattern } from "../../../protocol/ledger/accounts/lei.ts";
-import { secondReferences } from "../../../protocol/ledger/payments/second-reference.ts";
+import { currencies } from "../../../protocol/ledger/state/accounts/currencies.ts";
+import { leiPattern } from "../../../protocol/ledger/state/institutions/lei.ts";
+import { secondReferences } from "../../../protocol/ledger/state/institutions/second-reference.ts";
 import { amount, amountValidations, findInvalidAmounts } from "./amounts.ts";
 import {
   anyText,

@@ -1,7 +1,7 @@
 /** `spec.links`, and what the status says of links. */
 import { z } from "zod";
 import { linkStates, maxMessageLength } from "../../../client/relay-status.ts";
-import { maxLinks } from "../../../protocol/ledger/links/state.ts";
+import { maxLinks } from "../../../protocol/ledger/state/links/state.ts";
 import { anyText, listMap, shortName } from "./schema-field-builders.ts";
 
 const link = z.strictObject({

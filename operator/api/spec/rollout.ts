@@ -1,6 +1,6 @@
 /** How a new image or configuration reaches the seats, and what stops it. */
 import { z } from "zod";
-import { maxMembers } from "../../../protocol/ledger/membership/seat-limits.ts";
+import { maxMembers } from "../../../protocol/ledger/state/membership/seat-limits.ts";
 import { timeoutPolicy } from "./consensus.ts";
 import { image } from "./pods.ts";
 import { anyText, integer, listMap } from "./schema-field-builders.ts";

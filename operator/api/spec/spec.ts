@@ -1,7 +1,7 @@
 /** `spec` of a ValidatorSwarm, with its parts in reading order. */
 
 import { z } from "zod";
-import { maxMembers } from "../../../protocol/ledger/membership/seat-limits.ts";
+import { maxMembers } from "../../../protocol/ledger/state/membership/seat-limits.ts";
 import { archive } from "./archive.ts";
 import { autoscaling, disruption } from "./autoscaling-and-disruption.ts";
 import { consensus } from "./consensus.ts";

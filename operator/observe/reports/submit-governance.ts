@@ -1,7 +1,7 @@
 /** Submits a governance transaction to validators, and weighs their answers. A refusal comes without proof. */
 import { Code, ConnectError } from "@connectrpc/connect";
 import { sanitizeText } from "../../../client/sanitize-text.ts";
-import { executedReason, supersededReason } from "../../../protocol/ledger/governance/admission.ts";
+import { executedReason, supersededReason } from "../../../protocol/ledger/governance-admission.ts";
 import type { Connection } from "./connection.ts";
 
 export type SubmissionResult =

@@ -1,8 +1,9 @@
 /** Converts a proven validator set for the planner. */
-import type { ProvableState } from "../../../protocol/ledger/chain-state.ts";
-import { preferredSeats } from "../../../protocol/ledger/membership/region-roles.ts";
-import type { TrustedSet } from "../../../protocol/ledger/membership/validator-set-handover.ts";
-import { checkDeclared } from "../../../protocol/ledger/protocol-version.ts";
+
+import type { TrustedSet } from "../../../protocol/ledger/proofs/validator-set-handover.ts";
+import type { ProvableState } from "../../../protocol/ledger/state/chain-state.ts";
+import { preferredSeats } from "../../../protocol/ledger/state/membership/region-roles.ts";
+import { checkDeclared } from "../../../protocol/ledger/state/protocol-version.ts";
 import type { CertifiedSets, ValidatorSet } from "../../plan/observed-state-types.ts";
 
 interface ProvenState extends Pick<ProvableState, "set" | "coverage"> {

@@ -6,7 +6,7 @@
 
 import { defaultParameters, livenessWindowViews, tickMs } from "../../../protocol/consensus/parameters.ts";
 import { coversResidency } from "../../../protocol/consensus/voting-power.ts";
-import { weightOf } from "../../../protocol/ledger/sites/site.ts";
+import { weightOf } from "../../../protocol/ledger/state/membership/site.ts";
 import { type Chain, freshReports } from "../chain-state.ts";
 import type { Facts } from "../derived-facts.ts";
 import type { SetMember } from "../observed-state-types.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { approvalOf, type KeyApproval, siteSchema } from "../../../protocol/ledger/sites/site.ts";
+import { approvalOf, type KeyApproval, siteSchema } from "../../../protocol/ledger/state/membership/site.ts";
 import { toStatus } from "../api-conversion.ts";
 import { planFor } from "../model-checker/operator.ts";
 import { findScenario, runningWorld, specOf } from "../model-checker/scenarios.ts";

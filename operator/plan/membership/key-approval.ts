@@ -1,6 +1,6 @@
 /** Holds back changes that the chain would refuse until the site's owner approves their keys. */
-import { chargeUnapproved, isApproved } from "../../../protocol/ledger/sites/key-approval.ts";
-import { maxKeysPerApproval } from "../../../protocol/ledger/sites/site.ts";
+import { chargeUnapproved, isApproved } from "../../../protocol/ledger/governance/sites/key-approval.ts";
+import { maxKeysPerApproval } from "../../../protocol/ledger/state/membership/site.ts";
 import type { Facts } from "../derived-facts.ts";
 import type { TransactionBody } from "../governance-transaction-types.ts";
 import type { SetMember } from "../observed-state-types.ts";

@@ -3,7 +3,7 @@
  * responding members support it and no gateway of another release is left. Learners' rehearsals of it can only block
  * it. One of several sites only publishes the version that it knows, under the same conditions.
  */
-import { awaitedSites } from "../../../protocol/ledger/protocol-version.ts";
+import { awaitedSites } from "../../../protocol/ledger/state/protocol-version.ts";
 import { type Chain, freshReports, provesKey } from "../chain-state.ts";
 import type { Facts } from "../derived-facts.ts";
 import { membershipClaim, waitIfChainBusy } from "../membership/governed-changes.ts";

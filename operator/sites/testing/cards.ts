@@ -3,7 +3,7 @@ import { hash } from "node:crypto";
 import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { blsSigner } from "../../../protocol/crypto/bls.ts";
-import { provePeerKey } from "../../../protocol/ledger/membership/peer-proof.ts";
+import { provePeerKey } from "../../../protocol/ledger/state/membership/peer-proof.ts";
 import { readSites } from "../../api/testing/samples.ts";
 import { parseValidatorSwarm } from "../../api/validator-swarm.ts";
 import type { Invalid } from "../../genesis-document.ts";

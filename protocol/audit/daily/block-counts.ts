@@ -4,8 +4,8 @@
  */
 import { decodeGossip } from "../../codec/gossip.ts";
 import type { Digest, Header } from "../../consensus/types.ts";
-import { anchorHash } from "../../ledger/genesis-parent-hash.ts";
-import { type AuditRecord, isProposal } from "../record.ts";
+import { anchorHash } from "../../ledger/state/genesis-parent-hash.ts";
+import { type AuditRecord, isProposal } from "../trail/record.ts";
 import type { DailySnapshot } from "./snapshot-schema.ts";
 
 export type DayCounts = { readonly blocks: NonNullable<DailySnapshot["blocks"]> };

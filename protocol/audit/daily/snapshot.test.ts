@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { encodeHeader } from "../../codec/block.ts";
 import { anchoringBlock, emptyBlock } from "../../codec/testing/samples.ts";
-import { createAccounts } from "../../ledger/accounts/accounts.ts";
-import type { ChainState } from "../../ledger/chain-state.ts";
+import { createAccounts } from "../../ledger/state/accounts/accounts.ts";
+import type { ChainState } from "../../ledger/state/chain-state.ts";
 import { renderSignedDay } from "./signed-day-html.ts";
 import { buildDailySnapshot, collectTrailHeads, type DailySnapshot } from "./snapshot.ts";
 

@@ -3,11 +3,11 @@
  */
 import { utcDayOf } from "../../../lib/utc-day.ts";
 import { decodeHeader } from "../../codec/block.ts";
-import { currencyByNumber } from "../../ledger/accounts/currencies.ts";
 import type { SettlementLedger } from "../../ledger/block-execution.ts";
 import { dayOf } from "../../ledger/payments/open-days.ts";
 import { type FinalityDocument, verifyFinality } from "../../ledger/proofs/finality-proof.ts";
 import type { TrustAnchor } from "../../ledger/proofs/settlement-proof.ts";
+import { currencyByNumber } from "../../ledger/state/accounts/currencies.ts";
 import { type DailySnapshot, dailySnapshotSchema } from "./snapshot-schema.ts";
 
 export type { DailySnapshot };

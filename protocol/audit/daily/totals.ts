@@ -1,12 +1,12 @@
 /** Adds up what verified blocks settled. */
 
 import { authorityOf, isEvidence } from "../../consensus/governance/transaction-header.ts";
-import { currencyByNumber } from "../../ledger/accounts/currencies.ts";
+import { settledPayments } from "../../ledger/bookings.ts";
 import { canonicalJson } from "../../ledger/canonical-json.ts";
-import { parseTransaction } from "../../ledger/governance/transaction.ts";
-import { settledPayments } from "../../ledger/payments/bookings.ts";
 import type { RangeBlock } from "../../ledger/proofs/block-range-codec.ts";
 import type { ProvenDirectory } from "../../ledger/proofs/proven-directory.ts";
+import { currencyByNumber } from "../../ledger/state/accounts/currencies.ts";
+import { parseTransaction } from "../../ledger/state/governance/transaction.ts";
 import type { Day } from "./signed-day.ts";
 
 export interface DailyTotals {

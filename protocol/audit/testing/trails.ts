@@ -3,10 +3,10 @@
 import { ed25519Signer, verifyEd25519 } from "../../../lib/keys/ed25519.ts";
 import { publicWrappingKeys } from "../../../lib/keys/wrapping.ts";
 import { messageHeaderLength } from "../../codec/payment-message.ts";
-import { type AuditRecord, createActionRecord, encodeRecord, parseAction } from "../record.ts";
 import { appendEntries, encodeHead, newTrail, publishTrail, type Trail, type TrailFile } from "../trail/builder.ts";
 import { keyFingerprint } from "../trail/bundle-hmac-seal.ts";
 import { encodeEntryBundle } from "../trail/entry-bundle.ts";
+import { type AuditRecord, createActionRecord, encodeRecord, parseAction } from "../trail/record.ts";
 import { type NoteSigner, verifierKey } from "../trail/signed-checkpoint.ts";
 import { type TrailVerdict, verifyTrail } from "../trail/verification.ts";
 import { unwrapFirstKey, wrapFirstKey } from "../trail/wrapped-first-key.ts";

@@ -1,9 +1,9 @@
 import { hash } from "node:crypto";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { createActionRecord, encodeRecord } from "../record.ts";
 import { buildTrail, type Files, origin, sampleRecord, signer, verifyFiles } from "../testing/trails.ts";
 import { decodeEntryBundle, encodeEntryBundle, leafHashes } from "./entry-bundle.ts";
+import { createActionRecord, encodeRecord } from "./record.ts";
 import { signCheckpoint, verifierKey } from "./signed-checkpoint.ts";
 import { bundlePath, rootOf, tilePath } from "./tiled-merkle-tree.ts";
 import { iterateRecords, iterateRecordsBetween } from "./verification.ts";

@@ -4,7 +4,7 @@
  * machine therefore cannot forge seals of earlier bundles.
  */
 import { createHmac, createSecretKey, hash } from "node:crypto";
-import { entryKind } from "../record.ts";
+import { entryKind } from "./record.ts";
 
 export const keyLength = 32;
 const step = "next segment";

@@ -8,7 +8,6 @@ import { sealBlock } from "../../codec/block.ts";
 import { encodeGossip, type Gossip } from "../../codec/gossip.ts";
 import type { Block } from "../../consensus/types.ts";
 import { createDayBlocks, type DayCounts } from "../daily/block-counts.ts";
-import type { AuditRecord } from "../record.ts";
 import { buildTrail, type Files, verifyFiles } from "../testing/trails.ts";
 import { createUnconfirmedBlocks } from "../unconfirmed-blocks.ts";
 import { createAnchorCheck } from "./anchor-check.ts";
@@ -19,6 +18,7 @@ import {
   createChainReader,
   maxHeaders,
 } from "./final-blocks.ts";
+import type { AuditRecord } from "./record.ts";
 
 let recorded: RecordedTrails;
 beforeAll(async () => {

@@ -8,10 +8,10 @@ import { createCache } from "../../../lib/cache.ts";
 import { decodeHeader } from "../../codec/block.ts";
 import { decodeCertificate, voteKindCode } from "../../codec/certificate.ts";
 import type { EpochConfig, Header, TrailHead } from "../../consensus/types.ts";
-import { finalizes, type TrustAnchor, verifyHandover } from "../../ledger/membership/validator-set-handover.ts";
 import { decodeHandover } from "../../ledger/proofs/settlement-proof-codec.ts";
+import { finalizes, type TrustAnchor, verifyHandover } from "../../ledger/proofs/validator-set-handover.ts";
 import { BroadcastSchema } from "../../proto/validator/v1/peer_pb.js";
-import { type AuditAction, type AuditRecord, isProposal, parseAction } from "../record.ts";
+import { type AuditAction, type AuditRecord, isProposal, parseAction } from "./record.ts";
 
 /** The head of a trail, as named in a final header. */
 export interface AnchoredHead extends TrailHead {

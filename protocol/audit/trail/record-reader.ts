@@ -1,5 +1,5 @@
 /** Reads records from a trail's entries, and tracks the trail's own metadata records. */
-import { type AuditRecord, decodeRecord, entryKind, parseAction } from "../record.ts";
+import { type AuditRecord, decodeRecord, entryKind, parseAction } from "./record.ts";
 import { tileWidth } from "./tiled-merkle-tree.ts";
 
 /** The first difference from what was written. */

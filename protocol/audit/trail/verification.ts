@@ -3,10 +3,10 @@
  * exact record, the seals prove it to anyone with the first key, and the signed checkpoint fixes size and root.
  */
 
-import { type AuditRecord, timeOf } from "../record.ts";
 import { decodeHead, type StoredHead } from "./builder.ts";
 import { computeSeal, keyFingerprint, nextKey } from "./bundle-hmac-seal.ts";
 import { decodeEntryBundle, leafHashes } from "./entry-bundle.ts";
+import { type AuditRecord, timeOf } from "./record.ts";
 import { createReader, type Gap, readAll, type TrailRecord, type TrailViolation } from "./record-reader.ts";
 import { openCheckpoint, parseVerifier, type TrailCheckpoint, type Verify } from "./signed-checkpoint.ts";
 import { bundlePath, hashLength, rootOf, rootOfTiles, tilePath, tileWidth } from "./tiled-merkle-tree.ts";

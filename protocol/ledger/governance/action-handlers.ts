@@ -1,15 +1,21 @@
 /** Executes governance actions. Each is granted, or refused with a reason; both give a receipt. */
 
-import { type AccountFields, type Accounts, maxBalance } from "../accounts/accounts.ts";
-import { currencyOf } from "../accounts/currencies.ts";
-import { changeInstitutionKeys, type KeyChange } from "../accounts/institution-keys.ts";
-import { findAccount, findInstitution } from "../accounts/lookup.ts";
-import { checkSecondKeys } from "../accounts/second-keys.ts";
-import { recordStop } from "../accounts/stops.ts";
-import { type ChainState, type InstitutionState, labelsOf, type ValidatorSet } from "../chain-state.ts";
-import { isExtensionAction } from "../extensions/actions.ts";
-import { type ExtensionCrypto, extensionRules } from "../extensions/rules.ts";
-import { type Genesis, maxAccounts, maxInstitutions, maxReachableParties, parametersSchema } from "../genesis.ts";
+import { type ExtensionCrypto, extensionRules } from "../extension-rules.ts";
+import { dayOf } from "../payments/open-days.ts";
+import { type AccountFields, type Accounts, maxBalance } from "../state/accounts/accounts.ts";
+import { currencyOf } from "../state/accounts/currencies.ts";
+import { planDays } from "../state/business-days.ts";
+import { type ChainState, type InstitutionState, labelsOf, type ValidatorSet } from "../state/chain-state.ts";
+import { type Genesis, maxAccounts, maxInstitutions, maxReachableParties, parametersSchema } from "../state/genesis.ts";
+import { isExtensionAction } from "../state/governance/extension-actions.ts";
+import { type CardCrypto, checkCard } from "../state/governance/site-card.ts";
+import type { Action, ActionOf, Authority, SiteRole } from "../state/governance/transaction.ts";
+import { recordStop } from "../state/institutions/stops.ts";
+import { findAccount, findInstitution } from "../state/lookup.ts";
+import { approveVersion } from "../state/protocol-version.ts";
+import { checkSecondKeys } from "../state/second-keys.ts";
+import { checkReferenceUnused, recordReference } from "./funding-references.ts";
+import { changeInstitutionKeys, type KeyChange } from "./institution-keys.ts";
 import {
   type ActionResult,
   changeLearners,
@@ -17,17 +23,11 @@ import {
   refuse,
   rotateSeat,
   setLearners,
-} from "../membership/validator-set-changes.ts";
-import { planDays } from "../payments/business-days.ts";
-import { dayOf } from "../payments/open-days.ts";
-import { approveVersion } from "../protocol-version.ts";
-import { changeShares } from "../shares/changes.ts";
-import { admitSite } from "../sites/admission.ts";
-import { type CardCrypto, checkCard } from "../sites/card.ts";
-import { changeSite, expelSite, setMembersAndWeights, setSeats, updateSite } from "../sites/changes.ts";
-import { approveKeys } from "../sites/key-approval.ts";
-import { checkReferenceUnused, recordReference } from "./funding-references.ts";
-import type { Action, ActionOf, Authority, SiteRole } from "./transaction.ts";
+} from "./membership/validator-set-changes.ts";
+import { changeShares } from "./share-changes.ts";
+import { admitSite } from "./sites/admission.ts";
+import { changeSite, expelSite, setMembersAndWeights, setSeats, updateSite } from "./sites/changes.ts";
+import { approveKeys } from "./sites/key-approval.ts";
 import { cancelProposal, withdrawApproval } from "./undo.ts";
 
 /** The block's height and time (ms), and the authority that asks. */

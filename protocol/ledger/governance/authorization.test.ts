@@ -2,12 +2,8 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 import { describe, expect, test } from "vitest";
 import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
 import { verifySignature } from "../../../lib/keys/hybrid.ts";
-import type { GenesisDocument } from "../genesis.ts";
-import { peerOf } from "../links/peer.ts";
 import { ruleBook } from "../rules-by-version.ts";
-import { decisionOf, type TestChain, testChain, testGenesis } from "../testing/chain.ts";
-import { hpkeKey, nettingChain, opening } from "../testing/netting.ts";
-import { inSites } from "../testing/sites.ts";
+import type { GenesisDocument } from "../state/genesis.ts";
 import {
   type Action,
   type ActionDocument,
@@ -15,7 +11,11 @@ import {
   buildInstitutionTransaction,
   buildSiteTransaction,
   closesEpoch,
-} from "./transaction.ts";
+} from "../state/governance/transaction.ts";
+import { peerOf } from "../state/links/peer.ts";
+import { decisionOf, type TestChain, testChain, testGenesis } from "../testing/chain.ts";
+import { hpkeKey, nettingChain, opening } from "../testing/netting.ts";
+import { inSites } from "../testing/sites.ts";
 
 const signerOf = (fill: number) => ed25519Signer(new Uint8Array(32).fill(fill));
 const keyOf = (fill: number) => bytesToHex(signerOf(fill).publicKey);

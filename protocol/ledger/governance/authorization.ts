@@ -3,13 +3,9 @@
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { missingSecondSignature, signatureLengthOf } from "../../codec/signature.ts";
 import type { Digest } from "../../consensus/types.ts";
-import type { InstitutionState, ValidatorSet } from "../chain-state.ts";
-import { checkAgentAuthority, isAgentAction, isExtensionOrder } from "../extensions/actions.ts";
-import { agentKeyOf, type Sections } from "../extensions/sections.ts";
-import { checkSiteLimits } from "../sites/limits.ts";
-import { soleSite } from "../sites/site.ts";
-import { findDecision, findOpen, isWithdrawn, lapsedReason, newApprovals } from "./proposals.ts";
-import { limitsOf, roleOf } from "./requester-roles.ts";
+import type { InstitutionState, ValidatorSet } from "../state/chain-state.ts";
+import { agentKeyOf, type Sections } from "../state/extension-sections.ts";
+import { checkAgentAuthority, isAgentAction, isExtensionOrder } from "../state/governance/extension-actions.ts";
 import {
   type Action,
   type Governance,
@@ -17,7 +13,11 @@ import {
   isProposal,
   type ParsedTransaction,
   parseTransaction,
-} from "./transaction.ts";
+} from "../state/governance/transaction.ts";
+import { soleSite } from "../state/membership/site.ts";
+import { findDecision, findOpen, isWithdrawn, lapsedReason, newApprovals } from "./proposals.ts";
+import { limitsOf, roleOf } from "./requester-roles.ts";
+import { checkSiteLimits } from "./sites/limits.ts";
 
 /** The part of chain state on which authority depends. The sections are known together with `institutions`. */
 export interface Authorities extends Sections {

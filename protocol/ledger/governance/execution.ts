@@ -3,22 +3,22 @@
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { isEvidence } from "../../consensus/governance/transaction-header.ts";
 import type { Digest, GovernanceTransaction, Header } from "../../consensus/types.ts";
-import type { Accounts } from "../accounts/accounts.ts";
-import type { ChainState, ValidatorSet } from "../chain-state.ts";
-import type { ExtensionCrypto } from "../extensions/rules.ts";
-import { convict } from "../membership/accountability.ts";
-import type { EvidenceCrypto } from "../membership/equivocation-evidence.ts";
-import { checkEvidence, parseEvidence } from "../membership/equivocation-evidence.ts";
-import { checkLiveQuorum, liveKeysOf, waivesLiveQuorum } from "../membership/live-quorum.ts";
-import type { ProvesPossession } from "../membership/validator-set-changes.ts";
-import { type ActionResult, refuse } from "../membership/validator-set-changes.ts";
-import type { SignatureChecks } from "../membership/validator-set-handover.ts";
-import type { GovernanceReceipt } from "../proofs/receipt-tree.ts";
+import type { ExtensionCrypto } from "../extension-rules.ts";
+import type { SignatureChecks } from "../proofs/validator-set-handover.ts";
 import type { Rules } from "../rules-by-version.ts";
+import type { Accounts } from "../state/accounts/accounts.ts";
+import type { ChainState, ValidatorSet } from "../state/chain-state.ts";
+import { closesEpoch, isProposal, parseTransaction, transactionHash } from "../state/governance/transaction.ts";
+import type { GovernanceReceipt } from "../trees/receipt-tree.ts";
 import { checkAuthorization, checkTurn, signersOf } from "./authorization.ts";
+import { convict } from "./membership/accountability.ts";
+import type { EvidenceCrypto } from "./membership/equivocation-evidence.ts";
+import { checkEvidence, parseEvidence } from "./membership/equivocation-evidence.ts";
+import { checkLiveQuorum, liveKeysOf, waivesLiveQuorum } from "./membership/live-quorum.ts";
+import type { ProvesPossession } from "./membership/validator-set-changes.ts";
+import { type ActionResult, refuse } from "./membership/validator-set-changes.ts";
 import { checkNotWithdrawn, checkUndecided, recordApprovals, recordClosing, recordDecision } from "./proposals.ts";
 import { updateRoles } from "./requester-roles.ts";
-import { closesEpoch, isProposal, parseTransaction, transactionHash } from "./transaction.ts";
 
 /** Signature checks from `crypto/`. The ledger is pure and decides only what the results mean. */
 export interface LedgerCrypto extends ExtensionCrypto {

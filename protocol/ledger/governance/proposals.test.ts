@@ -2,10 +2,6 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { unwrap } from "../../codec/testing/unwrap.ts";
 import { restoreLedger } from "../block-execution.ts";
-import { ledgerOptionsOf } from "../testing/chain.ts";
-import { cardOf, foundConsortium, keyOf, signerOf } from "../testing/consortium.ts";
-import { agent, hpkeKey, memberTerms } from "../testing/netting.ts";
-import { decidedReason, dueDecisions, maxDecisions } from "./proposals.ts";
 import {
   type ActionDocument,
   buildProposalTransaction,
@@ -13,7 +9,11 @@ import {
   governorsDigest,
   proposalId,
   shortId,
-} from "./transaction.ts";
+} from "../state/governance/transaction.ts";
+import { ledgerOptionsOf } from "../testing/chain.ts";
+import { cardOf, foundConsortium, keyOf, signerOf } from "../testing/consortium.ts";
+import { agent, hpkeKey, memberTerms } from "../testing/netting.ts";
+import { decidedReason, dueDecisions, maxDecisions } from "./proposals.ts";
 import { maxWithdrawalsPerKey } from "./undo.ts";
 
 const fund = (amount: number, reference = `T2-${amount}`): ActionDocument => ({

@@ -7,8 +7,8 @@ import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { hasSecondKey } from "../../codec/signature.ts";
 import type { GovernanceTransaction } from "../../consensus/types.ts";
 import { canonicalJson } from "../canonical-json.ts";
-import type { ChainState } from "../chain-state.ts";
-import { maxProposalLifetimeMs, remember, remembers } from "./memory.ts";
+import type { ChainState } from "../state/chain-state.ts";
+import { maxProposalLifetimeMs, remember, remembers } from "../state/governance/memory.ts";
 import {
   buildProposalTransaction,
   type Decision,
@@ -17,8 +17,8 @@ import {
   type OpenProposal,
   type ProposalTransaction,
   shortId,
-} from "./transaction.ts";
-import { isUrgentAction } from "./urgency.ts";
+} from "../state/governance/transaction.ts";
+import { isUrgentAction } from "../state/governance/urgency.ts";
 
 /** Pools open no proposal that ends sooner. A key could otherwise reuse its room as fast as blocks come. */
 export const minProposalLifetimeMs = 10 * 60_000;

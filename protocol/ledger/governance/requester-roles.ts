@@ -3,10 +3,10 @@
  * protection and rate limit, so that no key can use up another's. They change only with an epoch's last block, which
  * lets every member judge a block by them.
  */
-import type { ChainState, Requester, ValidatorSet } from "../chain-state.ts";
-import { soleSite } from "../sites/site.ts";
+import type { ChainState, Requester, ValidatorSet } from "../state/chain-state.ts";
+import { type ParsedTransaction, siteRoles } from "../state/governance/transaction.ts";
+import { soleSite } from "../state/membership/site.ts";
 import { nextRequestTime, requestRates } from "./request-rate-limit.ts";
-import { type ParsedTransaction, siteRoles } from "./transaction.ts";
 
 /** Returns the role that the transaction claims, as a key of `ValidatorSet.requesters`; "" if it claims none. */
 export const roleOf = (transaction: ParsedTransaction): string =>

@@ -2,11 +2,11 @@
  * Taking proposals back. A signature is public and never becomes invalid, so the chain remembers what was withdrawn or
  * cancelled, also for a proposal that it has not seen yet.
  */
-import type { ChainState } from "../chain-state.ts";
-import { type ActionResult, grant, refuse } from "../membership/validator-set-changes.ts";
-import { maxProposalLifetimeMs } from "./memory.ts";
+import type { ChainState } from "../state/chain-state.ts";
+import { maxProposalLifetimeMs } from "../state/governance/memory.ts";
+import { type ActionOf, shortId } from "../state/governance/transaction.ts";
+import { type ActionResult, grant, refuse } from "./membership/validator-set-changes.ts";
 import { checkNotEnded, checkUndecided, endProposal, findOpen, isWithdrawn } from "./proposals.ts";
-import { type ActionOf, shortId } from "./transaction.ts";
 
 /** Within a week. One key alone adds them to the state that all operators read. */
 export const maxWithdrawalsPerKey = 128;

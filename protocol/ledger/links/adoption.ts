@@ -1,14 +1,15 @@
 /** Makes a partition's banks, accounts, calendars and governors those of the hub's directory. */
-import type { Accounts } from "../accounts/accounts.ts";
-import { currencyOf } from "../accounts/currencies.ts";
-import { findInstitution } from "../accounts/lookup.ts";
-import { type ChainState, type InstitutionState, labelsOf } from "../chain-state.ts";
+
 import { buildAccountFields, resetDelegated } from "../governance/action-handlers.ts";
 import { endProposal } from "../governance/proposals.ts";
-import { governorsDigest } from "../governance/transaction.ts";
-import { businessDayAt, planDays } from "../payments/business-days.ts";
+import type { Accounts } from "../state/accounts/accounts.ts";
+import { currencyOf } from "../state/accounts/currencies.ts";
+import { businessDayAt, planDays } from "../state/business-days.ts";
+import { type ChainState, type InstitutionState, labelsOf } from "../state/chain-state.ts";
+import { governorsDigest } from "../state/governance/transaction.ts";
+import { type Links, maxLinkedAccounts, maxLinkedInstitutions } from "../state/links/state.ts";
+import { findInstitution } from "../state/lookup.ts";
 import { accountRowOf, isPlanned, ownerOf, type Page } from "./directory.ts";
-import { type Links, maxLinkedAccounts, maxLinkedInstitutions } from "./state.ts";
 
 export type LinkedState = ChainState & { readonly links: Links };
 type PageOf<Kind> = Extract<Page, { kind: Kind }>;

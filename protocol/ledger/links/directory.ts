@@ -5,14 +5,14 @@
 import { z } from "zod";
 import { toHex } from "../../codec/binary-reader-writer.ts";
 import { flatHash } from "../../codec/flat-hash.ts";
-import type { Accounts } from "../accounts/accounts.ts";
-import { currencyByNumber } from "../accounts/currencies.ts";
 import { canonicalJson, parseCanonicalJson } from "../canonical-json.ts";
-import type { ChainState } from "../chain-state.ts";
-import { accountSchema, genesisSchema } from "../genesis.ts";
-import { plannedDaysSchema } from "../payments/business-days.ts";
-import { institutionStateSchema } from "../state-schema.ts";
-import { encodeJson, governorsSchema, hashSchema } from "./state.ts";
+import type { Accounts } from "../state/accounts/accounts.ts";
+import { currencyByNumber } from "../state/accounts/currencies.ts";
+import { plannedDaysSchema } from "../state/business-days.ts";
+import type { ChainState } from "../state/chain-state.ts";
+import { accountSchema, genesisSchema } from "../state/genesis.ts";
+import { encodeJson, governorsSchema, hashSchema } from "../state/links/state.ts";
+import { institutionStateSchema } from "../state/state-schema.ts";
 
 const first = z.int().nonnegative();
 const { expiryWindow, duplicateWindow } = genesisSchema.shape;

@@ -1,22 +1,22 @@
 /** The part of links in a block: packets are judged among its messages, and take effect after its last payment. */
 import type { PaymentMessage } from "../../codec/payment-message.ts";
 import type { Header } from "../../consensus/types.ts";
-import type { Accounts } from "../accounts/accounts.ts";
 import { canonicalJson } from "../canonical-json.ts";
-import type { Sweep } from "../chain-receipts.ts";
-import type { ChainState } from "../chain-state.ts";
-import { refuse, type SignatureChecks } from "../membership/validator-set-handover.ts";
-import { receiptCode } from "../payments/receipt-codes.ts";
-import { followGovernance } from "../pending/execution.ts";
-import type { PendingTable } from "../pending/table.ts";
+import { followGovernance } from "../payments/pending/execution.ts";
+import { refuse, type SignatureChecks } from "../proofs/validator-set-handover.ts";
+import type { Accounts } from "../state/accounts/accounts.ts";
+import type { ChainState } from "../state/chain-state.ts";
+import { isMoving, nameOf, recentHomeOf } from "../state/links/homes.ts";
+import { type Departures, encodeJson, type Link, type Outbox, withLink } from "../state/links/state.ts";
+import { sweepIntervalMs } from "../state/links/timing.ts";
+import { decodeTotals, encodeTotals } from "../state/links/totals.ts";
+import type { PendingTable } from "../state/pending/table.ts";
+import { receiptCode } from "../state/receipt-codes.ts";
+import type { Sweep } from "../trees/chain-receipts.ts";
 import { adoptPage, type LinkedState, tightenCaps } from "./adoption.ts";
 import { accountRowOf, buildDirectory, type Directory, hashOf, ownerOf } from "./directory.ts";
-import { isMoving, nameOf, recentHomeOf } from "./homes.ts";
 import { judgePacket, type PacketVerdict, type Receiver, type TakenPacket } from "./judgement.ts";
-import { type Departures, encodeJson, type Link, type Outbox, withLink } from "./state.ts";
 import { coverDebitCaps, credit, findDebtors, SweepBook, sweep, takeBack } from "./sweeps.ts";
-import { sweepIntervalMs } from "./timing.ts";
-import { decodeTotals, encodeTotals } from "./totals.ts";
 
 /** BLS checks, and packets taken or refused, that one block pays for together. Further packets are stale. */
 export const maxChecksPerBlock = 256;

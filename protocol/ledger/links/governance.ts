@@ -1,12 +1,12 @@
 /** Executes the actions of links, and says which other actions a linked chain refuses. */
-import type { Accounts } from "../accounts/accounts.ts";
-import { findInstitution } from "../accounts/lookup.ts";
-import type { ChainState, InstitutionState } from "../chain-state.ts";
-import type { Action } from "../governance/transaction.ts";
-import { type ActionResult, grant, refuse } from "../membership/validator-set-changes.ts";
-import type { SetHome, SetLink } from "./actions.ts";
-import { homeOf, isMoving, nameOf, recentHomeOf } from "./homes.ts";
-import { hubName } from "./peer.ts";
+
+import { type ActionResult, grant, refuse } from "../governance/membership/validator-set-changes.ts";
+import type { Accounts } from "../state/accounts/accounts.ts";
+import type { ChainState, InstitutionState } from "../state/chain-state.ts";
+import type { SetHome, SetLink } from "../state/governance/link-actions.ts";
+import type { Action } from "../state/governance/transaction.ts";
+import { homeOf, isMoving, nameOf, recentHomeOf } from "../state/links/homes.ts";
+import { hubName } from "../state/links/peer.ts";
 import {
   findLink,
   maxLinkedAccounts,
@@ -16,7 +16,8 @@ import {
   newLink,
   noLinks,
   withLink,
-} from "./state.ts";
+} from "../state/links/state.ts";
+import { findInstitution } from "../state/lookup.ts";
 
 /** `time`: the block's, ms. */
 export const applyLinkAction = (state: ChainState, action: SetLink | SetHome, time: number): ActionResult =>

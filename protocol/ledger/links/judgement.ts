@@ -2,12 +2,12 @@
 import { toHex } from "../../codec/binary-reader-writer.ts";
 import { packetOf } from "../../codec/link-packet.ts";
 import type { PaymentMessage } from "../../codec/payment-message.ts";
-import type { Accounts } from "../accounts/accounts.ts";
-import { type Refused, refuse, type SignatureChecks } from "../membership/validator-set-handover.ts";
+import { type Refused, refuse, type SignatureChecks } from "../proofs/validator-set-handover.ts";
+import type { Accounts } from "../state/accounts/accounts.ts";
+import { findLink, type Link, type Outbox } from "../state/links/state.ts";
 import { checkPages, type LinkedState } from "./adoption.ts";
 import { decodeIndex, decodePage, hashOf, type Page, pagesDue } from "./directory.ts";
 import { type Packet, readPacket, verifyPacket } from "./packet.ts";
-import { findLink, type Link, type Outbox } from "./state.ts";
 
 export interface TakenPacket {
   readonly kind: "taken";

@@ -5,16 +5,18 @@ import { checkMessage, type PaymentMessage } from "../../codec/payment-message.t
 import { idOf, readPending } from "../../codec/pending-payment.ts";
 import { unwrap } from "../../codec/testing/unwrap.ts";
 import { restoreLedger } from "../block-execution.ts";
-import { dayMs } from "../executed-keys/duplicate-window.ts";
-import { createMemoryKeys } from "../executed-keys/in-memory.ts";
-import { extensionRules } from "../extensions/rules.ts";
-import type { ActionDocument } from "../governance/transaction.ts";
-import { bookRange } from "../payments/bookings.ts";
-import { receiptOf } from "../payments/receipt-codes.ts";
+import { bookRange } from "../bookings.ts";
+import { extensionRules } from "../extension-rules.ts";
 import { verifyRange } from "../proofs/block-range.ts";
 import { encodeRange } from "../proofs/block-range-codec.ts";
 import { largeHub } from "../recent-states.ts";
-import { sharedCapacity } from "../shares/allocation.ts";
+import { dayMs } from "../state/executed-keys/duplicate-window.ts";
+import { createMemoryKeys } from "../state/executed-keys/in-memory.ts";
+import type { ActionDocument } from "../state/governance/transaction.ts";
+import { maxLinkedInstitutions, maxLinkedParties } from "../state/links/state.ts";
+import { decodeTotals, encodeTotals, unwrapTotal } from "../state/links/totals.ts";
+import { receiptOf } from "../state/receipt-codes.ts";
+import { sharedCapacity } from "../state/shares/allocation.ts";
 import {
   acceptingCrypto,
   bundle,
@@ -27,8 +29,6 @@ import {
 import { banksAt, bicOf, LinkedChains } from "../testing/linked-chains.ts";
 import { createSignedChain, memberNamed } from "../testing/signed-chain.ts";
 import { maxChecksPerBlock, maxChecksPerPacket } from "./execution.ts";
-import { maxLinkedInstitutions, maxLinkedParties } from "./state.ts";
-import { decodeTotals, encodeTotals, unwrapTotal } from "./totals.ts";
 
 let sent = 0;
 

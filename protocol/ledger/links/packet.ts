@@ -6,14 +6,22 @@ import { merklePath, verifyMerklePath } from "../../codec/merkle.ts";
 import { defaultParameters } from "../../consensus/parameters.ts";
 import { type EpochConfig, power } from "../../consensus/types.ts";
 import { parseCanonicalJson } from "../canonical-json.ts";
-import { refuse, type SignatureChecks, trustedSetOf } from "../membership/validator-set-handover.ts";
 import { decodeRangeProof, encodeRangeProof, type RangeProof } from "../proofs/block-range-codec.ts";
 import { verifySettledHeader } from "../proofs/settlement-proof.ts";
 import { decodeHandover, type Handover, writeSized } from "../proofs/settlement-proof-codec.ts";
-import { accountsHeadLength, coverageLeaf, provesComponent } from "../state-root.ts";
+import { refuse, type SignatureChecks, trustedSetOf } from "../proofs/validator-set-handover.ts";
+import { type Peer, peerOf } from "../state/links/peer.ts";
+import {
+  encodeJson,
+  type Links,
+  linkLeaf,
+  linksTree,
+  type Outbox,
+  outboxSchema,
+  privateHash,
+} from "../state/links/state.ts";
+import { accountsHeadLength, coverageLeaf, provesComponent } from "../trees/state-root.ts";
 import { type Directory, decodePage, pagesDue } from "./directory.ts";
-import { type Peer, peerOf } from "./peer.ts";
-import { encodeJson, type Links, linkLeaf, linksTree, type Outbox, outboxSchema, privateHash } from "./state.ts";
 
 const parts = ["outbox", "rest", "place", "path", "accounts", "accountsPath", "index"] as const;
 

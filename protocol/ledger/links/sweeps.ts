@@ -1,11 +1,11 @@
 /** Moves money between accounts and the running totals of links. Amounts are minor units. */
-import { type Accounts, maxBalance } from "../accounts/accounts.ts";
-import { currencyByNumber } from "../accounts/currencies.ts";
-import type { Sweep } from "../chain-receipts.ts";
+import { type Accounts, maxBalance } from "../state/accounts/accounts.ts";
+import { currencyByNumber } from "../state/accounts/currencies.ts";
+import { homeOf, nameOf } from "../state/links/homes.ts";
+import type { Link, Links, Outbox } from "../state/links/state.ts";
+import { decodeTotals, encodeTotals, unwrapTotal } from "../state/links/totals.ts";
+import type { Sweep } from "../trees/chain-receipts.ts";
 import type { LinkedState } from "./adoption.ts";
-import { homeOf, nameOf } from "./homes.ts";
-import type { Link, Links, Outbox } from "./state.ts";
-import { decodeTotals, encodeTotals, unwrapTotal } from "./totals.ts";
 
 /** Books one block's sweeps against the outside, like funding. */
 export class SweepBook {

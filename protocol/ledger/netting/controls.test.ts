@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import type { SettleCycle } from "../../netting/actions.ts";
 import { aboveDayLimit, statementOf } from "../../netting/cycle-settlement.ts";
 import { needsWriter, totalAfter } from "../../netting/group.ts";
-import { buildInstitutionTransaction } from "../governance/transaction.ts";
-import { receiptOf } from "../payments/receipt-codes.ts";
+import { buildInstitutionTransaction } from "../state/governance/transaction.ts";
+import { receiptOf } from "../state/receipt-codes.ts";
 import { batchOf, message } from "../testing/chain.ts";
 import {
   banks,

@@ -3,12 +3,12 @@ import { aboveDayLimit } from "../../netting/cycle-settlement.ts";
 import { renewed, stopMember, stopped } from "../../netting/generations.ts";
 import type { NettingGroup, NettingMember } from "../../netting/group.ts";
 import type { AccountOf } from "../../netting/notices.ts";
-import { type Accounts, maxBalance } from "../accounts/accounts.ts";
-import { findAccount, findInstitution } from "../accounts/lookup.ts";
-import { isStoppedBetween } from "../accounts/stops.ts";
-import type { ChainState } from "../chain-state.ts";
 import { checkControls, noLimit, spentOn } from "../payments/controls.ts";
-import { receiptCode } from "../payments/receipt-codes.ts";
+import { type Accounts, maxBalance } from "../state/accounts/accounts.ts";
+import type { ChainState } from "../state/chain-state.ts";
+import { isStoppedBetween } from "../state/institutions/stops.ts";
+import { findAccount, findInstitution } from "../state/lookup.ts";
+import { receiptCode } from "../state/receipt-codes.ts";
 
 function paymentLimitAt({ columns }: Accounts, account: number): number | undefined {
   const limit = columns.perPaymentLimit[account];

@@ -6,11 +6,10 @@ import { settledCycleDigest } from "../../netting/digests.ts";
 import { fenceGraceMs, newestWriters, tokenOf } from "../../netting/fence.ts";
 import { loadProofVerifier } from "../../netting/groth16.ts";
 import { maxGroups, recentCycles } from "../../netting/group.ts";
-import { noChainReceipts } from "../chain-receipts.ts";
-import { supersededReason } from "../governance/admission.ts";
-import { buildAgentTransaction } from "../governance/transaction.ts";
-import { bookBlock } from "../payments/bookings.ts";
-import { receiptOf } from "../payments/receipt-codes.ts";
+import { bookBlock } from "../bookings.ts";
+import { supersededReason } from "../governance-admission.ts";
+import { buildAgentTransaction } from "../state/governance/transaction.ts";
+import { receiptOf } from "../state/receipt-codes.ts";
 import { batchOf, bundle, delegating, message } from "../testing/chain.ts";
 import {
   agent,
@@ -26,6 +25,7 @@ import {
 } from "../testing/netting.ts";
 import { testFrauds } from "../testing/netting-frauds.ts";
 import { createSignedChain, restorePoint } from "../testing/signed-chain.ts";
+import { noChainReceipts } from "../trees/chain-receipts.ts";
 
 const { verifyingKey, proofs } = JSON.parse(
   readFileSync(new URL("../golden/netting-proofs.json", import.meta.url), "utf8"),

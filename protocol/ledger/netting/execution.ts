@@ -16,15 +16,15 @@ import {
   type NettingMember,
 } from "../../netting/group.ts";
 import { matureNotices, membersUnder, releaseRetired } from "../../netting/notices.ts";
-import { type Accounts, maxBalance } from "../accounts/accounts.ts";
-import type { ChainState } from "../chain-state.ts";
-import { dayMs } from "../executed-keys/duplicate-window.ts";
+import { type ActionResult, grant, refuse } from "../governance/membership/validator-set-changes.ts";
 import { nextRequestTime, requestRates } from "../governance/request-rate-limit.ts";
-import type { ActionOf, Authority } from "../governance/transaction.ts";
-import { type ActionResult, grant, refuse } from "../membership/validator-set-changes.ts";
 import { countOn } from "../payments/controls.ts";
 import { dayOf } from "../payments/open-days.ts";
-import type { PendingTable } from "../pending/table.ts";
+import { type Accounts, maxBalance } from "../state/accounts/accounts.ts";
+import type { ChainState } from "../state/chain-state.ts";
+import { dayMs } from "../state/executed-keys/duplicate-window.ts";
+import type { ActionOf, Authority } from "../state/governance/transaction.ts";
+import type { PendingTable } from "../state/pending/table.ts";
 import { checkDebit, mainAccounts } from "./controls.ts";
 
 export interface NettingCrypto {

@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 import { toHex } from "../../codec/binary-reader-writer.ts";
 import { hashEntry } from "../../codec/payment-bundle.ts";
 import { decodeOutcome, encodeOutcome } from "../block-outcome.ts";
+import { type ReceiptName, receiptOf } from "../state/receipt-codes.ts";
 import {
   batchOf,
   bundle,
@@ -15,7 +16,6 @@ import {
   testChain,
 } from "../testing/chain.ts";
 import { outcomesOf } from "./bundle-execution.ts";
-import { type ReceiptName, receiptOf } from "./receipt-codes.ts";
 
 const names = (codes: Uint8Array | undefined) => [...(codes ?? [])].map((code) => receiptOf(code)?.name);
 const executeEntries = (chain: TestChain, ...entries: readonly EntryFields[]) =>

@@ -8,20 +8,17 @@ import { copyWords, matchesAt, toHex, viewOf } from "../../codec/binary-reader-w
 import { entryOffset, readEntry, readEntryFields } from "../../codec/payment-bundle.ts";
 import { creditTransfer, entryLength, multipleInstitutions, type PaymentMessage } from "../../codec/payment-message.ts";
 import { type Fence, isFenced } from "../../netting/fence.ts";
-import { currencyOf } from "../accounts/currencies.ts";
-import { applyTransfer, findDuplicate, recordWords, type TransferContext } from "../accounts/transfers.ts";
-import type { InstitutionState } from "../chain-state.ts";
-import type { KeptIds } from "../executed-keys/kept-ids.ts";
-import { messageKeyKind } from "../executed-keys/kinds.ts";
-import { openKeyColumn } from "../executed-keys/lookup.ts";
-import { admitPending, applyDecision } from "../pending/execution.ts";
-import { recordsOfEntry } from "../shares/demand.ts";
-import type { ShareMeter } from "../shares/meter.ts";
+import { currencyOf } from "../state/accounts/currencies.ts";
+import type { InstitutionState } from "../state/chain-state.ts";
+import { usesOnlyNumber } from "../state/executed-keys/follow-up-numbers.ts";
+import type { KeptIds } from "../state/executed-keys/kept-ids.ts";
+import { messageKeyKind } from "../state/executed-keys/kinds.ts";
+import { openKeyColumn } from "../state/executed-keys/lookup.ts";
+import { openPaymentColumns, type PaymentColumns } from "../state/executed-keys/payment-keys.ts";
+import { consumesMessageId, consumesNoKey, isPending, isReceived, receiptCode } from "../state/receipt-codes.ts";
 import type { ColumnKeys, ExecutedKeys, MessageOutcome } from "../types.ts";
-import { usesOnlyNumber } from "./follow-up-numbers.ts";
 import { beyondHorizon, keptDateOf } from "./id-lifetime.ts";
-import { openPaymentColumns, type PaymentColumns } from "./keys.ts";
-import { consumesMessageId, consumesNoKey, isPending, isReceived, receiptCode } from "./receipt-codes.ts";
+import { admitPending, applyDecision } from "./pending/execution.ts";
 import {
   amountAt,
   creditorAt,
@@ -33,7 +30,10 @@ import {
   type ValidationInputs,
   validatePayment,
 } from "./rules.ts";
+import { recordsOfEntry } from "./shares/demand.ts";
+import type { ShareMeter } from "./shares/meter.ts";
 import { hasTakenNumber } from "./taken-numbers.ts";
+import { applyTransfer, findDuplicate, recordWords, type TransferContext } from "./transfers.ts";
 
 const settled = receiptCode("settled");
 const unknownInstitution = receiptCode("unknown-institution");

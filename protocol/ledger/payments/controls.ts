@@ -2,8 +2,8 @@
  * Suspension and limits: one rule for every route. The ledger applies it to records and to the sums of cycles, and a
  * bank's gateway to the payments that the ledger never sees. Amounts: minor units.
  */
-import type { AccountColumns } from "../accounts/accounts.ts";
-import { receiptCode } from "./receipt-codes.ts";
+import type { AccountColumns } from "../state/accounts/accounts.ts";
+import { receiptCode } from "../state/receipt-codes.ts";
 
 const suspended = receiptCode("suspended");
 const paymentLimit = receiptCode("payment-limit");

@@ -4,10 +4,10 @@ import { toHex } from "../../codec/binary-reader-writer.ts";
 import { pendingId } from "../../codec/pending-payment.ts";
 import { unwrap } from "../../codec/testing/unwrap.ts";
 import { openLedger } from "../block-execution.ts";
-import { dateAt, dayMs } from "../executed-keys/duplicate-window.ts";
-import { KeptIds } from "../executed-keys/kept-ids.ts";
-import { eraBlocks } from "../proofs/receipt-history-tree.ts";
 import { decodeSnapshot } from "../snapshot-codec.ts";
+import { dateAt, dayMs } from "../state/executed-keys/duplicate-window.ts";
+import { KeptIds } from "../state/executed-keys/kept-ids.ts";
+import { receiptOf } from "../state/receipt-codes.ts";
 import {
   batchOf,
   bundle,
@@ -18,8 +18,8 @@ import {
   signAction,
   testChain,
 } from "../testing/chain.ts";
+import { eraBlocks } from "../trees/receipt-history-tree.ts";
 import { outcomesOf } from "./bundle-execution.ts";
-import { receiptOf } from "./receipt-codes.ts";
 
 const routes = ["message", "bundle"] as const;
 type Route = (typeof routes)[number];

@@ -1,7 +1,7 @@
 /** How long a message's id must be remembered, so that no copy of the message is valid afterwards. */
 import { wordsPerRecord } from "../../codec/payment-message.ts";
 import { recordFlag } from "../../codec/record-types.ts";
-import { dateAt, dayMs, earliestZoneMs, maxScheduleMs } from "../executed-keys/duplicate-window.ts";
+import { dateAt, dayMs, earliestZoneMs, maxScheduleMs } from "../state/executed-keys/duplicate-window.ts";
 import { dateWord, flagsAt, isDecisionAt, type ValidationInputs } from "./rules.ts";
 
 /** Stands for a date so far ahead that a rejection could not be remembered until then. */

@@ -1,13 +1,13 @@
 /** Applies the currencies' calendars to a block: which business days it closes, and which are open in it. */
 
 import type { PaymentRecord } from "../../codec/payment-message.ts";
-import type { Accounts } from "../accounts/accounts.ts";
-import { currencyByNumber, currencyOf } from "../accounts/currencies.ts";
-import type { Closing } from "../chain-receipts.ts";
-import type { ChainState } from "../chain-state.ts";
-import { type BlockTime, dayMs, earliestZoneMs } from "../executed-keys/duplicate-window.ts";
-import { decodeTotals } from "../links/totals.ts";
-import { businessDayAt, type Calendar, closeDay, midnightOf, opensAt, plannedDateAt } from "./business-days.ts";
+import type { Accounts } from "../state/accounts/accounts.ts";
+import { currencyByNumber, currencyOf } from "../state/accounts/currencies.ts";
+import { businessDayAt, type Calendar, closeDay, midnightOf, opensAt, plannedDateAt } from "../state/business-days.ts";
+import type { ChainState } from "../state/chain-state.ts";
+import { type BlockTime, dayMs, earliestZoneMs } from "../state/executed-keys/duplicate-window.ts";
+import { decodeTotals } from "../state/links/totals.ts";
+import type { Closing } from "../trees/chain-receipts.ts";
 
 type Calendars = ChainState["calendars"];
 

@@ -6,12 +6,12 @@
 import { assert } from "../../../lib/assert.ts";
 import { type PaymentRecord, readRecord, recordLength } from "../../codec/payment-message.ts";
 import { accountMask, recordFlag, recordTypes } from "../../codec/record-types.ts";
-import { type AccountColumns, maxBalance } from "../accounts/accounts.ts";
-import { dayMs, maxScheduleMs, type OpenDates } from "../executed-keys/duplicate-window.ts";
-import type { Lane, PendingTable } from "../pending/table.ts";
+import { type AccountColumns, maxBalance } from "../state/accounts/accounts.ts";
+import { dayMs, maxScheduleMs, type OpenDates } from "../state/executed-keys/duplicate-window.ts";
+import type { Lane, PendingTable } from "../state/pending/table.ts";
+import { receiptCode } from "../state/receipt-codes.ts";
 import { checkControls, countOn, noLimit, spentOn } from "./controls.ts";
 import { type OpenDays, openingOf } from "./open-days.ts";
-import { receiptCode } from "./receipt-codes.ts";
 
 const settled = receiptCode("settled");
 const unknownDebtor = receiptCode("unknown-debtor");

@@ -1,11 +1,11 @@
 /** Finds the messages that have lost the race for a follow-up's number. */
 import { toHex } from "../../codec/binary-reader-writer.ts";
 import { creditTransfer, recordOffset } from "../../codec/payment-message.ts";
-import { referenceKind } from "../executed-keys/kinds.ts";
-import type { PendingTable } from "../pending/table.ts";
+import { claimsNumber } from "../state/executed-keys/follow-up-numbers.ts";
+import { referenceKind } from "../state/executed-keys/kinds.ts";
+import type { PaymentColumns } from "../state/executed-keys/payment-keys.ts";
+import type { PendingTable } from "../state/pending/table.ts";
 import type { ExecutedKeys } from "../types.ts";
-import { claimsNumber } from "./follow-up-numbers.ts";
-import type { PaymentColumns } from "./keys.ts";
 
 /** Returns whether one of the sender's records, from `first` to before `end`, claims a number that is not free. */
 export function hasTakenNumber(

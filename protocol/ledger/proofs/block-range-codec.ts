@@ -4,11 +4,16 @@ import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { bytesEqual, createReader, createWriter, type Reader } from "../../codec/binary-reader-writer.ts";
 import { type Decoded, decoded, refused } from "../../codec/decode-result.ts";
 import { checkMessage, type PaymentMessage } from "../../codec/payment-message.ts";
-import { type ChainReceipts, chainReceiptsLength, readChainReceipts, writeChainReceipts } from "../chain-receipts.ts";
-import { componentPathLength, decodeCoverage, encodeCoverage } from "../state-root.ts";
-import { eraDepth } from "./era-length.ts";
-import { eraEndOf } from "./receipt-history-tree.ts";
-import type { ReceiptBlock } from "./receipt-tree.ts";
+import { eraDepth } from "../state/era-length.ts";
+import {
+  type ChainReceipts,
+  chainReceiptsLength,
+  readChainReceipts,
+  writeChainReceipts,
+} from "../trees/chain-receipts.ts";
+import { eraEndOf } from "../trees/receipt-history-tree.ts";
+import type { ReceiptBlock } from "../trees/receipt-tree.ts";
+import { componentPathLength, decodeCoverage, encodeCoverage } from "../trees/state-root.ts";
 import {
   decodeHandover,
   encodeHandover,

@@ -2,12 +2,12 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { concat, toHex } from "../../codec/binary-reader-writer.ts";
 import type { SettlementLedger } from "../block-execution.ts";
-import { type Books, bookRange } from "../payments/bookings.ts";
+import { type Books, bookRange } from "../bookings.ts";
 import { bundle, message } from "../testing/chain.ts";
 import { createSignedChain, restorePoint, type SignedChain } from "../testing/signed-chain.ts";
+import { eraBlocks, eraEndOf } from "../trees/receipt-history-tree.ts";
 import { rangeLeaves, verifyRange } from "./block-range.ts";
 import { encodeRange } from "./block-range-codec.ts";
-import { eraBlocks, eraEndOf } from "./receipt-history-tree.ts";
 import { defaultTrustingPeriod } from "./trusting-period.ts";
 
 const fund = {

@@ -4,15 +4,15 @@ import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesEqual, toHex } from "../../codec/binary-reader-writer.ts";
 import { spanPaths } from "../../codec/merkle.ts";
 import { messageHash } from "../../codec/payment-message.ts";
-import { chainSources, noChainReceipts } from "../chain-receipts.ts";
-import { transactionHash } from "../governance/transaction.ts";
-import { type Refused, refuse, type TrustedSet } from "../membership/validator-set-handover.ts";
+import { transactionHash } from "../state/governance/transaction.ts";
+import { chainSources, noChainReceipts } from "../trees/chain-receipts.ts";
+import { historyLeaf, indexInEra } from "../trees/receipt-history-tree.ts";
+import { keysDigest, receiptLeaves, receiptSource, receiptsRoot } from "../trees/receipt-tree.ts";
 import { type BlockRange, decodeRange, type RangeBlock } from "./block-range-codec.ts";
-import { historyLeaf, indexInEra } from "./receipt-history-tree.ts";
-import { keysDigest, receiptLeaves, receiptSource, receiptsRoot } from "./receipt-tree.ts";
 import { checkStateProof, type TrustAnchor, verifySettledHeader } from "./settlement-proof.ts";
 import type { Handover } from "./settlement-proof-codec.ts";
 import type { VerifierClock } from "./trust-anchor.ts";
+import { type Refused, refuse, type TrustedSet } from "./validator-set-handover.ts";
 
 /** Returns the data from which a block's receipts are computed. */
 export function receiptsOf({ height, time, messages, governance, ...made }: RangeBlock) {

@@ -10,18 +10,9 @@ import { decodeCertificate } from "../../codec/certificate.ts";
 import { buildMerkleTree, merklePath, mixedRoot, rootFromPath, verifyMerklePath } from "../../codec/merkle.ts";
 import type { Certificate, CoverageState, Header } from "../../consensus/types.ts";
 import { parseCanonicalJson } from "../canonical-json.ts";
-import type { Governance } from "../governance/transaction.ts";
-import {
-  finalizes,
-  type Refused,
-  refuse,
-  type SignatureChecks,
-  type TrustedSet,
-  verifyHandover,
-} from "../membership/validator-set-handover.ts";
-import { type Component, componentPathLength, coverageLeaf, decodeCoverage, provesComponent } from "../state-root.ts";
-import { governanceState } from "../state-schema.ts";
-import { type HistoryPath, historyLeaf, historyRootOf } from "./receipt-history-tree.ts";
+import type { Governance } from "../state/governance/transaction.ts";
+import { governanceState } from "../state/state-schema.ts";
+import { type HistoryPath, historyLeaf, historyRootOf } from "../trees/receipt-history-tree.ts";
 import {
   type GovernanceReceipt,
   governanceLeaf,
@@ -29,7 +20,14 @@ import {
   type ReceiptBlock,
   type ReceiptSource,
   receiptLeaves,
-} from "./receipt-tree.ts";
+} from "../trees/receipt-tree.ts";
+import {
+  type Component,
+  componentPathLength,
+  coverageLeaf,
+  decodeCoverage,
+  provesComponent,
+} from "../trees/state-root.ts";
 import {
   decodeHandover,
   encodeHandover,
@@ -38,6 +36,14 @@ import {
   writeHistory,
   writePath,
 } from "./settlement-proof-codec.ts";
+import {
+  finalizes,
+  type Refused,
+  refuse,
+  type SignatureChecks,
+  type TrustedSet,
+  verifyHandover,
+} from "./validator-set-handover.ts";
 
 /** Components of the state, with their paths to its root. */
 export interface CertifiedComponents {

@@ -4,6 +4,7 @@ import { z } from "zod";
 import { blockHash, decodeHeader, encodeHeader, headerLength } from "../../codec/block.ts";
 import { decodeCertificate, encodeCertificate } from "../../codec/certificate.ts";
 import type { Certificate, EpochConfig, Header } from "../../consensus/types.ts";
+import { decodeHandover } from "./settlement-proof-codec.ts";
 import {
   finalizes,
   provenSet,
@@ -12,8 +13,7 @@ import {
   type TrustAnchor,
   verifyFromAnchor,
   verifyOtherSet,
-} from "../membership/validator-set-handover.ts";
-import { decodeHandover } from "./settlement-proof-codec.ts";
+} from "./validator-set-handover.ts";
 
 export interface FinalityProof {
   /** Headers of the block and of those after it up to the certified one, each the parent of the next. */

@@ -3,17 +3,17 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { bytesEqual, createReader, createWriter } from "../../codec/binary-reader-writer.ts";
-import { accountLength, createAccounts, readAccount } from "../accounts/accounts.ts";
-import { currencyByNumber } from "../accounts/currencies.ts";
 import { parseCanonicalJson } from "../canonical-json.ts";
-import type { ChainState } from "../chain-state.ts";
-import { refuse } from "../membership/validator-set-handover.ts";
-import { coverageLeaf, provesComponent } from "../state-root.ts";
+import { accountLength, createAccounts, readAccount } from "../state/accounts/accounts.ts";
+import { currencyByNumber } from "../state/accounts/currencies.ts";
+import type { ChainState } from "../state/chain-state.ts";
+import { coverageLeaf, provesComponent } from "../trees/state-root.ts";
 import { decodeRangeProof, encodeRangeProof, type RangeProof } from "./block-range-codec.ts";
 import { decodeDirectory } from "./proven-directory.ts";
 import { type TrustAnchor, verifySettledHeader } from "./settlement-proof.ts";
 import { type Handover, writeSized } from "./settlement-proof-codec.ts";
 import type { VerifierClock } from "./trust-anchor.ts";
+import { refuse } from "./validator-set-handover.ts";
 
 const parts = [
   "position",

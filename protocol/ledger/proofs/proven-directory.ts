@@ -1,11 +1,11 @@
 /** The institutions and the owners of accounts, as a component under a state root (docs/reference/formats.md, Block range). */
 
 import { z } from "zod";
-import { createAccountOwners } from "../accounts/owners.ts";
 import { parseCanonicalJson } from "../canonical-json.ts";
-import type { InstitutionState } from "../chain-state.ts";
-import { maxAccounts } from "../genesis.ts";
-import { institutionsDigest, institutionsLeaf } from "../state-root.ts";
+import type { InstitutionState } from "../state/chain-state.ts";
+import { maxAccounts } from "../state/genesis.ts";
+import { createAccountOwners } from "../trees/account-owners.ts";
+import { institutionsDigest, institutionsLeaf } from "../trees/state-root.ts";
 import type { Parties, PartiesProof } from "./settlement-proof-codec.ts";
 
 export interface ProvenDirectory {

@@ -6,10 +6,10 @@ import { decodeCertificate, encodeCertificate } from "../../codec/certificate.ts
 import { type Decoded, decoded, refused } from "../../codec/decode-result.ts";
 import { type PaymentRecord, strideOf } from "../../codec/payment-message.ts";
 import type { Certificate, Header } from "../../consensus/types.ts";
-import { type AccountOwner, bicLength } from "../accounts/owners.ts";
-import { componentPathLength, decodeCoverage, encodeCoverage, type ProvenCoverage } from "../state-root.ts";
-import type { HistoryPath } from "./receipt-history-tree.ts";
-import type { ReceiptContext } from "./receipt-tree.ts";
+import { type AccountOwner, bicLength } from "../trees/account-owners.ts";
+import type { HistoryPath } from "../trees/receipt-history-tree.ts";
+import type { ReceiptContext } from "../trees/receipt-tree.ts";
+import { componentPathLength, decodeCoverage, encodeCoverage, type ProvenCoverage } from "../trees/state-root.ts";
 
 /** The path from a block's history leaf to a later state root, with coverage and validator set under that root. */
 export interface StateProof extends ProvenCoverage {

@@ -8,9 +8,8 @@ import { memberKeys, verifyPossession } from "../../crypto/bls.ts";
 import { verifyCertificate } from "../../crypto/quorum-certificate-verification.ts";
 import { signatureChecks } from "../../crypto/set-signature-checks.ts";
 import { openLedger } from "../block-execution.ts";
-import type { GenesisDocument } from "../genesis.ts";
-import { parseHandoverSet, selectHandoverPath, trustedSetOf } from "../membership/validator-set-handover.ts";
 import { decodeSnapshot } from "../snapshot-codec.ts";
+import type { GenesisDocument } from "../state/genesis.ts";
 import {
   batchOf,
   bundle,
@@ -23,8 +22,8 @@ import {
   testChain,
 } from "../testing/chain.ts";
 import { finalizationOf, memberNamed } from "../testing/signed-chain.ts";
+import { type ReceiptSource, receiptSource } from "../trees/receipt-tree.ts";
 import type { ExecutedBlock } from "../types.ts";
-import { type ReceiptSource, receiptSource } from "./receipt-tree.ts";
 import {
   checkPaths,
   decodeProof,
@@ -37,6 +36,7 @@ import {
   verifyProof as verifyAt,
 } from "./settlement-proof.ts";
 import { decodeHandover, encodeHandover, maxHandovers } from "./settlement-proof-codec.ts";
+import { parseHandoverSet, selectHandoverPath, trustedSetOf } from "./validator-set-handover.ts";
 
 /** The verifier's time, and that of the proofs' headers: a day after genesis. */
 const now = 1_767_312_000_000;

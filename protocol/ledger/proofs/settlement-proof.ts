@@ -19,16 +19,8 @@ import {
 } from "../../codec/payment-message.ts";
 import { uncoveredRegions } from "../../consensus/regions/coverage.ts";
 import type { EpochConfig, SeatIndex } from "../../consensus/types.ts";
-import { ownersRootOf } from "../accounts/owners.ts";
-import {
-  provenSet,
-  type Refused,
-  refuse,
-  type TrustAnchor,
-  verifyFromAnchor,
-} from "../membership/validator-set-handover.ts";
-import { coverageLeaf, institutionsLeaf, type ProvenCoverage, provesComponent } from "../state-root.ts";
-import { historyLeaf, historyRootOf } from "./receipt-history-tree.ts";
+import { ownersRootOf } from "../trees/account-owners.ts";
+import { historyLeaf, historyRootOf } from "../trees/receipt-history-tree.ts";
 import {
   codeLeaves,
   type GovernanceReceipt,
@@ -37,7 +29,8 @@ import {
   type ReceiptSource,
   receiptLeaves,
   receiptsRoot,
-} from "./receipt-tree.ts";
+} from "../trees/receipt-tree.ts";
+import { coverageLeaf, institutionsLeaf, type ProvenCoverage, provesComponent } from "../trees/state-root.ts";
 import {
   decodeProof,
   type Handover,
@@ -46,9 +39,10 @@ import {
   type StateProof,
 } from "./settlement-proof-codec.ts";
 import { checkExpiry, checkHeaderTime, type VerifierClock } from "./trust-anchor.ts";
+import { provenSet, type Refused, refuse, type TrustAnchor, verifyFromAnchor } from "./validator-set-handover.ts";
 
-export { genesisAnchor, type TrustAnchor } from "../membership/validator-set-handover.ts";
 export { decodeProof, encodeProof, type Handover, type Proof } from "./settlement-proof-codec.ts";
+export { genesisAnchor, type TrustAnchor } from "./validator-set-handover.ts";
 
 interface ProofSource {
   /** Height of the payment's block. */

@@ -7,10 +7,10 @@ import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
 import { z } from "zod";
 import { digest, type EpochConfig, type Header } from "../../consensus/types.ts";
 import { canonicalJson } from "../canonical-json.ts";
-import { genesisSchema } from "../genesis.ts";
-import { type Refused, refuse, type TrustedSet, trustedSetOf } from "../membership/validator-set-handover.ts";
-import { parseValidatorSet } from "../state-schema.ts";
+import { genesisSchema } from "../state/genesis.ts";
+import { parseValidatorSet } from "../state/state-schema.ts";
 import { defaultTrustingPeriod } from "./trusting-period.ts";
+import { type Refused, refuse, type TrustedSet, trustedSetOf } from "./validator-set-handover.ts";
 
 /** How far a header may be ahead of the verifier's clock, ms. Verifiers' clocks are less exact than validators'. */
 const maxClockLag = 300_000;

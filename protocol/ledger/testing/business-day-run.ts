@@ -5,11 +5,11 @@ import { createReader, createWriter, toHex } from "../../codec/binary-reader-wri
 import { entryHashesOf, messageHash, type PaymentMessage } from "../../codec/payment-message.ts";
 import { idOf, pendingId } from "../../codec/pending-payment.ts";
 import { recordTypes } from "../../codec/record-types.ts";
-import { readChainReceipts, writeChainReceipts } from "../chain-receipts.ts";
-import { dateAt, dayMs } from "../executed-keys/duplicate-window.ts";
-import type { ActionDocument } from "../governance/transaction.ts";
-import { bookBlock } from "../payments/bookings.ts";
-import { receiptOf } from "../payments/receipt-codes.ts";
+import { bookBlock } from "../bookings.ts";
+import { dateAt, dayMs } from "../state/executed-keys/duplicate-window.ts";
+import type { ActionDocument } from "../state/governance/transaction.ts";
+import { receiptOf } from "../state/receipt-codes.ts";
+import { readChainReceipts, writeChainReceipts } from "../trees/chain-receipts.ts";
 import type { ExecutedBlock } from "../types.ts";
 import {
   batchOf,

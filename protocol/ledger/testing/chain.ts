@@ -16,7 +16,6 @@ import {
 import { blockWith, messageWith } from "../../codec/testing/builders.ts";
 import { unwrap } from "../../codec/testing/unwrap.ts";
 import { type Block, type Body, type Digest, epoch, height, view } from "../../consensus/types.ts";
-import { transferAll } from "../accounts/transfers.ts";
 import {
   createLedger,
   type LedgerOptions,
@@ -24,13 +23,14 @@ import {
   restoreLedger,
   type SettlementLedger,
 } from "../block-execution.ts";
-import { createMemoryKeys } from "../executed-keys/in-memory.ts";
-import { type Genesis, type GenesisDocument, parseGenesis } from "../genesis.ts";
 import type { LedgerCrypto } from "../governance/execution.ts";
-import { type ActionDocument, buildProposalTransaction, type Signer } from "../governance/transaction.ts";
-import { createHistory, eraBlocks } from "../proofs/receipt-history-tree.ts";
+import { transferAll } from "../payments/transfers.ts";
 import { type RuleBook, ruleBook } from "../rules-by-version.ts";
 import { decodeSnapshot } from "../snapshot-codec.ts";
+import { createMemoryKeys } from "../state/executed-keys/in-memory.ts";
+import { type Genesis, type GenesisDocument, parseGenesis } from "../state/genesis.ts";
+import { type ActionDocument, buildProposalTransaction, type Signer } from "../state/governance/transaction.ts";
+import { createHistory, eraBlocks } from "../trees/receipt-history-tree.ts";
 import type { ExecutedBlock, ExecutedKeys } from "../types.ts";
 
 const bics = ["QSWADEFFXXX", "QSWBUS33XXX", "QSWCSGSGXXX", "QSWDSESSXXX"] as const;

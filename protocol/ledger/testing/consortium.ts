@@ -3,11 +3,11 @@ import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { bytesEqual, concat } from "../../codec/binary-reader-writer.ts";
 import type { GovernanceTransaction } from "../../consensus/types.ts";
-import { type ActionDocument, buildSiteTransaction, type SiteRole } from "../governance/transaction.ts";
-import { provePeerKey } from "../membership/peer-proof.ts";
-import { diffSeats, seatDocuments } from "../membership/seat-changes.ts";
-import { type Card, cardBytes, cardContentSchema } from "../sites/card.ts";
-import { powerIn, regionsOf, seatsOfSite } from "../sites/site.ts";
+import { diffSeats, seatDocuments } from "../state/governance/seat-changes.ts";
+import { type Card, cardBytes, cardContentSchema } from "../state/governance/site-card.ts";
+import { type ActionDocument, buildSiteTransaction, type SiteRole } from "../state/governance/transaction.ts";
+import { provePeerKey } from "../state/membership/peer-proof.ts";
+import { powerIn, regionsOf, seatsOfSite } from "../state/membership/site.ts";
 import { acceptingCrypto, decisionOf, testChain, testGenesis } from "./chain.ts";
 import { inSites } from "./sites.ts";
 

@@ -3,12 +3,12 @@ import { buildPacketMessage } from "../../codec/link-packet.ts";
 import { checkMessage, type PaymentMessage } from "../../codec/payment-message.ts";
 import { unwrap } from "../../codec/testing/unwrap.ts";
 import type { SettlementLedger } from "../block-execution.ts";
-import type { GenesisDocument } from "../genesis.ts";
-import type { ActionDocument } from "../governance/transaction.ts";
 import { encodePacket } from "../links/packet.ts";
-import { hubName, peerOf } from "../links/peer.ts";
-import { sweepIntervalMs } from "../links/timing.ts";
-import { receiptOf } from "../payments/receipt-codes.ts";
+import type { GenesisDocument } from "../state/genesis.ts";
+import type { ActionDocument } from "../state/governance/transaction.ts";
+import { hubName, peerOf } from "../state/links/peer.ts";
+import { sweepIntervalMs } from "../state/links/timing.ts";
+import { receiptOf } from "../state/receipt-codes.ts";
 import { testGenesis } from "./chain.ts";
 import { createSignedChain, membersNamed, proveHeight, restorePoint, type SignedChain } from "./signed-chain.ts";
 

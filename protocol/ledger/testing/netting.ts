@@ -13,7 +13,7 @@ import {
   type ActionOf,
   buildAgentTransaction,
   buildInstitutionTransaction,
-} from "../governance/transaction.ts";
+} from "../state/governance/transaction.ts";
 import { acceptingCrypto, signAction, testChain } from "./chain.ts";
 import type { SignedChain } from "./signed-chain.ts";
 

@@ -3,7 +3,7 @@
  * It knows no bounds, no atomic messages and no delegate limits.
  */
 import type { PaymentRecord } from "../../codec/payment-message.ts";
-import type { ReceiptName } from "../payments/receipt-codes.ts";
+import type { ReceiptName } from "../state/receipt-codes.ts";
 
 const day = 86_400_000;
 const startOf = (date: number) => Date.parse(String(date).replace(/(....)(..)(..)/, "$1-$2-$3"));

@@ -5,8 +5,8 @@ import { messageHash, type PaymentMessage, readRecord } from "../../codec/paymen
 import { pendingId } from "../../codec/pending-payment.ts";
 import type { Verdict } from "../../codec/record-types.ts";
 import { receiptsOf } from "../proofs/block-range.ts";
-import { codeLeaves, keysDigest, receiptLeaves, receiptsRoot } from "../proofs/receipt-tree.ts";
 import { type Proof, proveReceipt } from "../proofs/settlement-proof.ts";
+import { codeLeaves, keysDigest, receiptLeaves, receiptsRoot } from "../trees/receipt-tree.ts";
 import { message, type PaymentFields, testGenesis } from "./chain.ts";
 import { createSignedChain, memberNamed, type SignedChain } from "./signed-chain.ts";
 

@@ -1,6 +1,6 @@
 /** Builds the sites of a test genesis. */
-import type { GenesisDocument } from "../genesis.ts";
-import { regionsOf, type Site } from "../sites/site.ts";
+import type { GenesisDocument } from "../state/genesis.ts";
+import { regionsOf, type Site } from "../state/membership/site.ts";
 
 export type SiteKeys = Pick<Site, "name" | "owner" | "operator">;
 

@@ -2,11 +2,11 @@
 import { randomFillSync } from "node:crypto";
 import { viewOf } from "../../codec/binary-reader-writer.ts";
 import { creditTransfer } from "../../codec/payment-message.ts";
-import { messageKeyKind, receiptsRootKind, referenceKind } from "../executed-keys/kinds.ts";
-import { heightWord, placeWord, tagOf, tagWord } from "../executed-keys/layout.ts";
-import { exportedKeyBytes } from "../executed-keys/verification.ts";
-import { historyLeaf } from "../proofs/receipt-history-tree.ts";
-import { keyListDigest, listKey, openKeyList } from "../proofs/receipt-tree.ts";
+import { exportedKeyBytes } from "../proofs/executed-keys-verification.ts";
+import { messageKeyKind, receiptsRootKind, referenceKind } from "../state/executed-keys/kinds.ts";
+import { heightWord, placeWord, tagOf, tagWord } from "../state/executed-keys/layout.ts";
+import { historyLeaf } from "../trees/receipt-history-tree.ts";
+import { keyListDigest, listKey, openKeyList } from "../trees/receipt-tree.ts";
 
 /** The keys of a single payment, in the order of their execution. */
 const kinds = [creditTransfer, creditTransfer | referenceKind, creditTransfer | messageKeyKind];

@@ -1,9 +1,9 @@
 /** The seal of a netted payment's proof. The cycle names its banks itself, so only its block must be under the root. */
 import { hexToBytes } from "@noble/hashes/utils.js";
-import { refuse, type TrustAnchor } from "../../ledger/membership/validator-set-handover.ts";
-import { parseNettedProof, verifyNettedProof } from "../../ledger/netting/proof.ts";
-import { historyLeaf } from "../../ledger/proofs/receipt-history-tree.ts";
+import { parseNettedProof, verifyNettedProof } from "../../ledger/proofs/netting-proof.ts";
 import type { VerifierClock } from "../../ledger/proofs/trust-anchor.ts";
+import { refuse, type TrustAnchor } from "../../ledger/proofs/validator-set-handover.ts";
+import { historyLeaf } from "../../ledger/trees/receipt-history-tree.ts";
 import { verifySeals } from "../seal.ts";
 import { decodeSealedRoot, isUnderSeal } from "../sealed-proof.ts";
 

@@ -4,7 +4,7 @@ import {
   decodeFetchCheckpoint,
   encodeCheckpointPart,
 } from "../../../protocol/codec/peer-requests.ts";
-import { exportedKeyBytes, keysPerPart } from "../../../protocol/ledger/executed-keys/verification.ts";
+import { exportedKeyBytes, keysPerPart } from "../../../protocol/ledger/proofs/executed-keys-verification.ts";
 import type { SimNetworkPort } from "../../simulator/ports/sim-network.ts";
 import type { StagedKeys, StagedRange } from "../../storage/executed-keys/staging.ts";
 import type { Network } from "../io-interfaces.ts";

@@ -8,7 +8,7 @@ import {
 import type { Block, Certificate, Height, Verified } from "../../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import { verifyFinalization } from "../../../protocol/crypto/quorum-certificate-verification.ts";
-import { exportedKeyBytes, keysPerPart } from "../../../protocol/ledger/executed-keys/verification.ts";
+import { exportedKeyBytes, keysPerPart } from "../../../protocol/ledger/proofs/executed-keys-verification.ts";
 import type { StagedKeys } from "../../storage/executed-keys/staging.ts";
 import { baseHeight } from "../execution/open-ledger.ts";
 import { saveEra } from "../execution/receipt-history-store.ts";

@@ -7,12 +7,12 @@ import type { MemberKeys } from "../../../protocol/crypto/bls.ts";
 import { verifyFinalization } from "../../../protocol/crypto/quorum-certificate-verification.ts";
 import { signatureChecks } from "../../../protocol/crypto/set-signature-checks.ts";
 import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
+import { decodeHandover } from "../../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import {
   type Refused,
   type TrustedSet,
   verifyFromAnchor,
-} from "../../../protocol/ledger/membership/validator-set-handover.ts";
-import { decodeHandover } from "../../../protocol/ledger/proofs/settlement-proof-codec.ts";
+} from "../../../protocol/ledger/proofs/validator-set-handover.ts";
 import type { Checkpoint, Store } from "../../storage/types.ts";
 import { type Chain, ledgerFromCheckpoint } from "../execution/open-ledger.ts";
 import { receiveKeys } from "./executed-key-receiver.ts";

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import { height } from "../../../protocol/consensus/types.ts";
-import { eraBlocks } from "../../../protocol/ledger/proofs/receipt-history-tree.ts";
 import { decodeProof, type Proof, verifyProof } from "../../../protocol/ledger/proofs/settlement-proof.ts";
+import { eraBlocks } from "../../../protocol/ledger/trees/receipt-history-tree.ts";
 import { dayMs, startHistory } from "../testing/retired-keys.ts";
 import { awaitResult, tamperWithReplies } from "../testing/swarm-helpers.ts";
 

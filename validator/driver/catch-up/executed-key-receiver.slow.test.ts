@@ -1,9 +1,9 @@
 import { beforeAll, expect, test } from "vitest";
 import { createRandom } from "../../../lib/random.ts";
-import { exportedKeyBytes } from "../../../protocol/ledger/executed-keys/verification.ts";
-import { createHistory, eraBlocks } from "../../../protocol/ledger/proofs/receipt-history-tree.ts";
+import { exportedKeyBytes } from "../../../protocol/ledger/proofs/executed-keys-verification.ts";
 import { testChain } from "../../../protocol/ledger/testing/chain.ts";
 import { syntheticBlocks } from "../../../protocol/ledger/testing/synthetic-blocks.ts";
+import { createHistory, eraBlocks } from "../../../protocol/ledger/trees/receipt-history-tree.ts";
 import { createSimDisk, type SimDisk } from "../../simulator/ports/sim-disk.ts";
 import { type DurableExecutedKeys, openExecutedKeys } from "../../storage/executed-keys/executed-keys.ts";
 import type { KeyExport } from "../../storage/executed-keys/export.ts";

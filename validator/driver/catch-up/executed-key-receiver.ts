@@ -4,8 +4,8 @@ import {
   createKeyChecker,
   type KeyCursor,
   type KeysCheck,
-} from "../../../protocol/ledger/executed-keys/verification.ts";
-import { eraBlocks, type History } from "../../../protocol/ledger/proofs/receipt-history-tree.ts";
+} from "../../../protocol/ledger/proofs/executed-keys-verification.ts";
+import { eraBlocks, type History } from "../../../protocol/ledger/trees/receipt-history-tree.ts";
 import type { StagedKeys } from "../../storage/executed-keys/staging.ts";
 
 /** Both functions return why the keys are wrong, or undefined. They reject with `StorageFaultError`. */

@@ -4,8 +4,8 @@ import type { FetchCheckpointReply } from "../../../protocol/codec/peer-requests
 import type { EpochConfig } from "../../../protocol/consensus/types.ts";
 import { type MemberKeys, memberKeys } from "../../../protocol/crypto/bls.ts";
 import { signatureChecks } from "../../../protocol/crypto/set-signature-checks.ts";
-import { selectHandoverPath, verifyHandover } from "../../../protocol/ledger/membership/validator-set-handover.ts";
 import { decodeHandover, encodeHandover } from "../../../protocol/ledger/proofs/settlement-proof-codec.ts";
+import { selectHandoverPath, verifyHandover } from "../../../protocol/ledger/proofs/validator-set-handover.ts";
 
 /** The handover to an epoch's set, as stored. */
 export interface StoredHandover {

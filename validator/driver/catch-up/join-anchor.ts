@@ -1,7 +1,7 @@
 /** Decides whether a starting validator may still believe the validator set on its volume, or that of genesis. */
 import type { EpochConfig } from "../../../protocol/consensus/types.ts";
-import type { TrustedSet } from "../../../protocol/ledger/membership/validator-set-handover.ts";
 import { checkExpiry, fingerprintOf } from "../../../protocol/ledger/proofs/trust-anchor.ts";
+import type { TrustedSet } from "../../../protocol/ledger/proofs/validator-set-handover.ts";
 import type { DriverOptions } from "../options.ts";
 
 /**

@@ -20,11 +20,11 @@ import {
   encodeOutcome,
   receiversOf,
 } from "../../../protocol/ledger/block-outcome.ts";
-import { chainSources } from "../../../protocol/ledger/chain-receipts.ts";
-import { transactionHash } from "../../../protocol/ledger/governance/transaction.ts";
 import { encodeEntryOutcomes } from "../../../protocol/ledger/payments/bundle-execution.ts";
-import { isReceived } from "../../../protocol/ledger/payments/receipt-codes.ts";
-import { historyLeaf } from "../../../protocol/ledger/proofs/receipt-history-tree.ts";
+import { transactionHash } from "../../../protocol/ledger/state/governance/transaction.ts";
+import { isReceived } from "../../../protocol/ledger/state/receipt-codes.ts";
+import { chainSources } from "../../../protocol/ledger/trees/chain-receipts.ts";
+import { historyLeaf } from "../../../protocol/ledger/trees/receipt-history-tree.ts";
 import {
   countUnsettled,
   keysDigest,
@@ -32,7 +32,7 @@ import {
   receiptLeaves,
   receiptSource,
   receiptsRoot,
-} from "../../../protocol/ledger/proofs/receipt-tree.ts";
+} from "../../../protocol/ledger/trees/receipt-tree.ts";
 import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
 
 /**

@@ -11,9 +11,9 @@ import {
   type Recovery,
   type RestoredState,
   restoredState,
-} from "../../../protocol/ledger/disaster-recovery.ts";
-import type { RestorePoint } from "../../../protocol/ledger/genesis.ts";
+} from "../../../protocol/ledger/restore/disaster-recovery.ts";
 import { decodeSnapshot, encodeSnapshot, type SnapshotContent } from "../../../protocol/ledger/snapshot-codec.ts";
+import type { RestorePoint } from "../../../protocol/ledger/state/genesis.ts";
 import type { Store } from "../../storage/types.ts";
 import { type Chain, openFork } from "../execution/open-ledger.ts";
 import { maxStateBytes } from "./checkpoint-verification.ts";

@@ -5,7 +5,7 @@
  */
 import type { Block, Certificate, Height, Parameters } from "../../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
-import { extensionRules } from "../../../protocol/ledger/extensions/rules.ts";
+import { extensionRules } from "../../../protocol/ledger/extension-rules.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { Checkpoint, Entry, Store } from "../../storage/types.ts";
 import type { DriverContext } from "../options.ts";

@@ -4,7 +4,7 @@
  */
 
 import type { Block, Certificate, Digest, Header, Height } from "../../../protocol/consensus/types.ts";
-import { isOfPacket } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { isOfPacket } from "../../../protocol/ledger/state/receipt-codes.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 
 /** A block whose computed and certified roots differ. */

@@ -1,7 +1,7 @@
 /** Tracks the messages whose private payloads are needed for longer than their blocks may be kept. */
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import type { PendingPayment, Resolution } from "../../../protocol/codec/pending-payment.ts";
-import { receiptCode } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
 import type { PayloadOrigin } from "../../storage/history/retained-payload-store.ts";
 
 /** The blocks of a payment that ends sooner than this, ms, leave the history at about the same time. */

@@ -6,12 +6,12 @@ import type { Block, Digest, GovernanceTransaction } from "../../../protocol/con
 import { verifyBls } from "../../../protocol/crypto/bls.ts";
 import { signatureChecks } from "../../../protocol/crypto/set-signature-checks.ts";
 import { createLedger, openLedger, type SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
-import type { Genesis } from "../../../protocol/ledger/genesis.ts";
 import type { LedgerCrypto } from "../../../protocol/ledger/governance/execution.ts";
-import { parseTransaction } from "../../../protocol/ledger/governance/transaction.ts";
-import type { TrustedSet } from "../../../protocol/ledger/membership/validator-set-handover.ts";
+import type { TrustedSet } from "../../../protocol/ledger/proofs/validator-set-handover.ts";
 import type { RuleBook } from "../../../protocol/ledger/rules-by-version.ts";
 import { decodeSnapshot, type SnapshotContent } from "../../../protocol/ledger/snapshot-codec.ts";
+import type { Genesis } from "../../../protocol/ledger/state/genesis.ts";
+import { parseTransaction } from "../../../protocol/ledger/state/governance/transaction.ts";
 import type { ExecutedKeys } from "../../../protocol/ledger/types.ts";
 import { loadProofVerifier, verifyCycleProof } from "../../../protocol/netting/groth16.ts";
 

@@ -7,8 +7,8 @@
 import { runToCompletion } from "../../../lib/async/cooperative-scheduler.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
 import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
-import { createMemoryKeys } from "../../../protocol/ledger/executed-keys/in-memory.ts";
 import { decodeSnapshot } from "../../../protocol/ledger/snapshot-codec.ts";
+import { createMemoryKeys } from "../../../protocol/ledger/state/executed-keys/in-memory.ts";
 import type { ExecutedKeys, Ledger } from "../../../protocol/ledger/types.ts";
 import type { Store } from "../../storage/types.ts";
 import type { Limits } from "../limits.ts";

@@ -6,7 +6,7 @@
 import { createReader } from "../../../protocol/codec/binary-reader-writer.ts";
 import type { Height } from "../../../protocol/consensus/types.ts";
 import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
-import { eraBlocks } from "../../../protocol/ledger/proofs/receipt-history-tree.ts";
+import { eraBlocks } from "../../../protocol/ledger/trees/receipt-history-tree.ts";
 import type { Store } from "../../storage/types.ts";
 
 /**

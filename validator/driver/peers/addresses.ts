@@ -1,6 +1,6 @@
 /** Finds the addresses that sites have published for their seats. */
-import type { ChainState } from "../../../protocol/ledger/chain-state.ts";
-import { siteOfSeat } from "../../../protocol/ledger/sites/site.ts";
+import type { ChainState } from "../../../protocol/ledger/state/chain-state.ts";
+import { siteOfSeat } from "../../../protocol/ledger/state/membership/site.ts";
 
 /**
  * Returns the multiaddresses of a member or learner. Only its own site's profile counts. A learner has its seat's

@@ -1,6 +1,6 @@
 /** Dials members and learners, and reports their connections to the other components. */
 import type { SeatIndex } from "../../../protocol/consensus/types.ts";
-import type { Learner } from "../../../protocol/ledger/chain-state.ts";
+import type { Learner } from "../../../protocol/ledger/state/chain-state.ts";
 import type { Network, PeerAddress, PeerName } from "../io-interfaces.ts";
 import type { DriverContext } from "../options.ts";
 import type { Status } from "../queries/validator-status.ts";

@@ -3,7 +3,6 @@
 import { createMutex } from "../../../lib/async/mutex.ts";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
-import { encodeGenesis } from "../../../protocol/ledger/genesis.ts";
 import {
   encodedLength,
   encodeRange,
@@ -11,8 +10,9 @@ import {
   type RangeBlock,
 } from "../../../protocol/ledger/proofs/block-range-codec.ts";
 import { encodeBalances } from "../../../protocol/ledger/proofs/proven-balances.ts";
-import { eraEndOf } from "../../../protocol/ledger/proofs/receipt-history-tree.ts";
 import { encodeHandover } from "../../../protocol/ledger/proofs/settlement-proof-codec.ts";
+import { encodeGenesis } from "../../../protocol/ledger/state/genesis.ts";
+import { eraEndOf } from "../../../protocol/ledger/trees/receipt-history-tree.ts";
 import { baseHeight } from "../execution/open-ledger.ts";
 import { readEraLeaves } from "../execution/receipt-history-store.ts";
 import type { DriverContext } from "../options.ts";

@@ -11,7 +11,7 @@ import {
   recordOffset,
   strideOf,
 } from "../../../protocol/codec/payment-message.ts";
-import type { PaymentKeys } from "../../../protocol/ledger/payments/keys.ts";
+import type { PaymentKeys } from "../../../protocol/ledger/state/executed-keys/payment-keys.ts";
 import type { Clock } from "../io-interfaces.ts";
 import type { BatchStore } from "../mempool/batches/store.ts";
 

@@ -2,13 +2,13 @@ import { hexToBytes } from "@noble/hashes/utils.js";
 import { expect, test } from "vitest";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { signatureChecks } from "../../../protocol/crypto/set-signature-checks.ts";
-import { genesisAnchor, type TrustedSet } from "../../../protocol/ledger/membership/validator-set-handover.ts";
 import {
   advanceTrust,
   provenCoverage,
   provenGovernance,
   provesOutcome,
 } from "../../../protocol/ledger/proofs/chain-report-verification.ts";
+import { genesisAnchor, type TrustedSet } from "../../../protocol/ledger/proofs/validator-set-handover.ts";
 import type { ChainReport } from "../service-interfaces.ts";
 import { startSwarm } from "../testing/swarm.ts";
 import { submitUntilAccepted } from "../testing/swarm-helpers.ts";

@@ -4,12 +4,16 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 import { createCache } from "../../../lib/cache.ts";
 import { bytesEqual } from "../../../protocol/codec/binary-reader-writer.ts";
 import type { Block, Height } from "../../../protocol/consensus/types.ts";
-import { isExtensionAction } from "../../../protocol/ledger/extensions/actions.ts";
-import { executedReason, supersededReason } from "../../../protocol/ledger/governance/admission.ts";
 import { decidedReason } from "../../../protocol/ledger/governance/proposals.ts";
-import { isProposal, parseTransaction, transactionHash } from "../../../protocol/ledger/governance/transaction.ts";
+import { executedReason, supersededReason } from "../../../protocol/ledger/governance-admission.ts";
 import { buildGovernanceReceipt } from "../../../protocol/ledger/proofs/chain-report-verification.ts";
-import type { GovernanceReceipt } from "../../../protocol/ledger/proofs/receipt-tree.ts";
+import { isExtensionAction } from "../../../protocol/ledger/state/governance/extension-actions.ts";
+import {
+  isProposal,
+  parseTransaction,
+  transactionHash,
+} from "../../../protocol/ledger/state/governance/transaction.ts";
+import type { GovernanceReceipt } from "../../../protocol/ledger/trees/receipt-tree.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { Store } from "../../storage/types.ts";
 import type { DivergenceDetector } from "../execution/divergence-detector.ts";

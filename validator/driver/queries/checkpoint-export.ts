@@ -3,7 +3,7 @@
  * can go on from it.
  */
 import { type Block, type Certificate, type Height, height as toHeight } from "../../../protocol/consensus/types.ts";
-import { encodeGenesis } from "../../../protocol/ledger/genesis.ts";
+import { encodeGenesis } from "../../../protocol/ledger/state/genesis.ts";
 import { encodeSeals } from "../../../protocol/seals/seal.ts";
 import type { HeldCheckpoint } from "../../storage/types.ts";
 import type { DriverContext } from "../options.ts";

@@ -2,8 +2,8 @@
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { buildPacketMessage } from "../../../protocol/codec/link-packet.ts";
 import { encodePacket } from "../../../protocol/ledger/links/packet.ts";
-import { findLink, outboxHash } from "../../../protocol/ledger/links/state.ts";
 import { encodeHandover } from "../../../protocol/ledger/proofs/settlement-proof-codec.ts";
+import { findLink, outboxHash } from "../../../protocol/ledger/state/links/state.ts";
 import type { DriverContext } from "../options.ts";
 import type { ValidatorServices } from "../service-interfaces.ts";
 import type { Proofs } from "./settlement-proofs.ts";

@@ -3,9 +3,9 @@
 import { createMutex } from "../../../lib/async/mutex.ts";
 import { readEntry } from "../../../protocol/codec/payment-bundle.ts";
 import { creditBundle, type PaymentMessage, readRecord, strideOf } from "../../../protocol/codec/payment-message.ts";
-import { noticeBit } from "../../../protocol/ledger/executed-keys/layout.ts";
-import { findPayment, type PaymentKeys } from "../../../protocol/ledger/payments/keys.ts";
-import { receiptCode } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { noticeBit } from "../../../protocol/ledger/state/executed-keys/layout.ts";
+import { findPayment, type PaymentKeys } from "../../../protocol/ledger/state/executed-keys/payment-keys.ts";
+import { receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
 import type { ReceivedPayment, ReceivedQuery, ValidatorServices } from "../service-interfaces.ts";
 import { hasKey } from "./cached-payment-lookup.ts";
 import { lookupsPerSlice, type Queries, type QueriesOptions } from "./payment-queries.ts";

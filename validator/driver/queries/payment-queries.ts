@@ -16,11 +16,15 @@ import type { Height } from "../../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import type { BlockOutcome } from "../../../protocol/ledger/block-outcome.ts";
 import { payloadReaders } from "../../../protocol/ledger/block-outcome.ts";
-import { messageKeyKind } from "../../../protocol/ledger/executed-keys/kinds.ts";
-import { noticeBit } from "../../../protocol/ledger/executed-keys/layout.ts";
 import { findEntryOutcome, isUndecided, readEntryOutcome } from "../../../protocol/ledger/payments/bundle-execution.ts";
-import { findPayment, findResolution, type PaymentKeys } from "../../../protocol/ledger/payments/keys.ts";
-import { isPending, receiptCode } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { messageKeyKind } from "../../../protocol/ledger/state/executed-keys/kinds.ts";
+import { noticeBit } from "../../../protocol/ledger/state/executed-keys/layout.ts";
+import {
+  findPayment,
+  findResolution,
+  type PaymentKeys,
+} from "../../../protocol/ledger/state/executed-keys/payment-keys.ts";
+import { isPending, receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
 import type { KeyLocation, MessageOutcome } from "../../../protocol/ledger/types.ts";
 import type { ChainView } from "../executed-state-view.ts";
 import type { Settlement } from "../execution/settled-block-tracker.ts";

@@ -16,7 +16,7 @@ import {
 import type { Block, Certificate, Digest, Height } from "../../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
-import type { KeyCursor } from "../../../protocol/ledger/executed-keys/verification.ts";
+import type { KeyCursor } from "../../../protocol/ledger/proofs/executed-keys-verification.ts";
 import type { HeldCheckpoint } from "../../storage/types.ts";
 import { encodeHandovers, handoversPart } from "../catch-up/handover-transfer.ts";
 import { serveOutcome } from "../catch-up/outcome-transfer.ts";

@@ -3,7 +3,7 @@
 import { recordLength, writeRecord } from "../../../protocol/codec/payment-message.ts";
 import { type PendingPayment, type Resolution, readPending } from "../../../protocol/codec/pending-payment.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
-import { findResolution } from "../../../protocol/ledger/payments/keys.ts";
+import { findResolution } from "../../../protocol/ledger/state/executed-keys/payment-keys.ts";
 import type { Settlement } from "../execution/settled-block-tracker.ts";
 import type { DriverContext } from "../options.ts";
 import type { PaymentState, PendingState, ValidatorServices } from "../service-interfaces.ts";

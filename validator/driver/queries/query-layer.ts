@@ -8,7 +8,7 @@
 import { gatherMs } from "../../../protocol/consensus/pacing.ts";
 import { isCoveredBy } from "../../../protocol/consensus/time-gap.ts";
 import type { Height } from "../../../protocol/consensus/types.ts";
-import { sectionNames } from "../../../protocol/ledger/extensions/sections.ts";
+import { sectionNames } from "../../../protocol/ledger/state/extension-sections.ts";
 import { type BlockDemand, createBlockDemand } from "../block-demand.ts";
 import type { Execution } from "../execution/execution.ts";
 import type { Mempool } from "../mempool/mempool.ts";

@@ -8,16 +8,7 @@ import { creditTransfer, readRecord } from "../../../protocol/codec/payment-mess
 import type { Block, Certificate, Digest, Header } from "../../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import { type BlockOutcome, createOutcomeMatcher } from "../../../protocol/ledger/block-outcome.ts";
-import { type ChainReceipts, chainSources } from "../../../protocol/ledger/chain-receipts.ts";
-import { transactionHash } from "../../../protocol/ledger/governance/transaction.ts";
-import { parseHandoverSet, selectHandoverPath } from "../../../protocol/ledger/membership/validator-set-handover.ts";
 import type { RangeMessage } from "../../../protocol/ledger/proofs/block-range-codec.ts";
-import type { HistoryPath } from "../../../protocol/ledger/proofs/receipt-history-tree.ts";
-import {
-  type GovernanceReceipt,
-  type ReceiptSource,
-  receiptSource,
-} from "../../../protocol/ledger/proofs/receipt-tree.ts";
 import { checkPaths, proveReceipt, satisfiesCoverage } from "../../../protocol/ledger/proofs/settlement-proof.ts";
 import {
   decodeHandover,
@@ -29,6 +20,15 @@ import {
   type Proof,
   type ReceiptProof,
 } from "../../../protocol/ledger/proofs/settlement-proof-codec.ts";
+import { parseHandoverSet, selectHandoverPath } from "../../../protocol/ledger/proofs/validator-set-handover.ts";
+import { transactionHash } from "../../../protocol/ledger/state/governance/transaction.ts";
+import { type ChainReceipts, chainSources } from "../../../protocol/ledger/trees/chain-receipts.ts";
+import type { HistoryPath } from "../../../protocol/ledger/trees/receipt-history-tree.ts";
+import {
+  type GovernanceReceipt,
+  type ReceiptSource,
+  receiptSource,
+} from "../../../protocol/ledger/trees/receipt-tree.ts";
 import type { AuditLogger } from "../audit-logger.ts";
 import { readEraLeaves } from "../execution/receipt-history-store.ts";
 import type { Settlement } from "../execution/settled-block-tracker.ts";

@@ -7,7 +7,7 @@ import { findDateProblem } from "../../../protocol/consensus/time-gap.ts";
 import type { Block, DateProblem, Digest, Height } from "../../../protocol/consensus/types.ts";
 import { zeroDigest } from "../../../protocol/consensus/types.ts";
 import { powerOf } from "../../../protocol/consensus/voting-power.ts";
-import { currentStandings } from "../../../protocol/ledger/membership/leader-reputation.ts";
+import { currentStandings } from "../../../protocol/ledger/state/membership/leader-reputation.ts";
 import type { Settlement } from "../execution/settled-block-tracker.ts";
 import type { PeerName } from "../io-interfaces.ts";
 import type { SubmissionQueue } from "../mempool/submission/queue.ts";

@@ -1,7 +1,7 @@
 /** Keeps a seal for each change of the seal keys or powers, and fetches from peers those that this process missed. */
 import { createMutex } from "../../../lib/async/mutex.ts";
 import { createReader, createWriter } from "../../../protocol/codec/binary-reader-writer.ts";
-import { initialChainState, type ValidatorSet } from "../../../protocol/ledger/chain-state.ts";
+import { initialChainState, type ValidatorSet } from "../../../protocol/ledger/state/chain-state.ts";
 import {
   checkSigners,
   decodeSeals,

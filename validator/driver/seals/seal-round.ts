@@ -2,7 +2,7 @@
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { createMutex } from "../../../lib/async/mutex.ts";
 import { blockHash } from "../../../protocol/codec/block.ts";
-import { sealKeysOf } from "../../../protocol/ledger/chain-state.ts";
+import { sealKeysOf } from "../../../protocol/ledger/state/chain-state.ts";
 import {
   hasQuorum,
   type Seal,

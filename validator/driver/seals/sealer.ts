@@ -5,10 +5,10 @@
  */
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { type Header, height as toHeight } from "../../../protocol/consensus/types.ts";
-import { provenSet } from "../../../protocol/ledger/membership/validator-set-handover.ts";
 import { sealIntervalMs } from "../../../protocol/ledger/next-block.ts";
 import { decodeDirectory, type ProvenDirectory } from "../../../protocol/ledger/proofs/proven-directory.ts";
 import { defaultTrustingPeriod } from "../../../protocol/ledger/proofs/trusting-period.ts";
+import { provenSet } from "../../../protocol/ledger/proofs/validator-set-handover.ts";
 import { canSeal, type Seal } from "../../../protocol/seals/seal.ts";
 import type { SealedRoot } from "../../../protocol/seals/sealed-proof.ts";
 import { readEraLeaves } from "../execution/receipt-history-store.ts";

@@ -8,7 +8,7 @@ import { startEpoch } from "../../../protocol/consensus/state-machine-step.ts";
 import type { Statement, VoteKind } from "../../../protocol/consensus/types.ts";
 import { digest, epoch, seatIndex, view, zeroDigest } from "../../../protocol/consensus/types.ts";
 import { memberKeys } from "../../../protocol/crypto/bls.ts";
-import { createMemoryKeys } from "../../../protocol/ledger/executed-keys/in-memory.ts";
+import { createMemoryKeys } from "../../../protocol/ledger/state/executed-keys/in-memory.ts";
 import { alterProposal, type Strategy, sendVote } from "../../simulator/strategies/strategy.ts";
 import { ledgerFromGenesis } from "../execution/open-ledger.ts";
 import { createByzantineSwarm } from "../testing/byzantine.ts";

@@ -21,7 +21,10 @@ import type {
 } from "../../../protocol/consensus/types.ts";
 import type { MemberKeys } from "../../../protocol/crypto/bls.ts";
 import { verifyStatement } from "../../../protocol/crypto/proposal-verification.ts";
-import { areContradictory, statementOfProposal } from "../../../protocol/ledger/membership/equivocation-evidence.ts";
+import {
+  areContradictory,
+  statementOfProposal,
+} from "../../../protocol/ledger/governance/membership/equivocation-evidence.ts";
 import type { Clock, PeerName } from "../io-interfaces.ts";
 import type { Outbox } from "./vote-signing-queue.ts";
 

@@ -6,7 +6,10 @@ import type {
   Member,
   SeatIndex,
 } from "../../../protocol/consensus/types.ts";
-import { buildEvidence, evidenceTransaction } from "../../../protocol/ledger/membership/equivocation-evidence.ts";
+import {
+  buildEvidence,
+  evidenceTransaction,
+} from "../../../protocol/ledger/governance/membership/equivocation-evidence.ts";
 import type { Membership } from "../peers/seat-mapping.ts";
 import type { Observer } from "../service-interfaces.ts";
 import type { Equivocation } from "./equivocation-detector.ts";

@@ -4,7 +4,7 @@ import { isVouchedFor } from "../../../protocol/consensus/member-activity.ts";
 import { proposalIgnoreReason } from "../../../protocol/consensus/state-machine-step.ts";
 import type { Digest, SeatIndex } from "../../../protocol/consensus/types.ts";
 import { verifyProposal } from "../../../protocol/crypto/proposal-verification.ts";
-import { statementOfProposal } from "../../../protocol/ledger/membership/equivocation-evidence.ts";
+import { statementOfProposal } from "../../../protocol/ledger/governance/membership/equivocation-evidence.ts";
 import type { AuditLogger } from "../audit-logger.ts";
 import type { PeerName } from "../io-interfaces.ts";
 import type { DriverContext } from "../options.ts";

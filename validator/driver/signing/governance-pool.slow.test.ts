@@ -2,7 +2,7 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 import { expect, test } from "vitest";
 import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
 import { encodeGossip } from "../../../protocol/codec/gossip.ts";
-import { buildInstitutionTransaction } from "../../../protocol/ledger/governance/transaction.ts";
+import { buildInstitutionTransaction } from "../../../protocol/ledger/state/governance/transaction.ts";
 import { epochEnding } from "../../simulator/strategies/epoch-change-replay.ts";
 import { createByzantineSwarm } from "../testing/byzantine.ts";
 import { buildKeyRotation, evidenceAgainst, seatRotation } from "../testing/governance-transactions.ts";

@@ -11,11 +11,15 @@ import { isEvidence, sameBytes } from "../../../protocol/consensus/governance/tr
 import { ImmutableBoundedMap } from "../../../protocol/consensus/immutable-bounded-map.ts";
 import type { State } from "../../../protocol/consensus/state.ts";
 import type { Block, GovernanceTransaction, Member } from "../../../protocol/consensus/types.ts";
-import { accountableKeys } from "../../../protocol/ledger/chain-state.ts";
-import { type AdmissionStatus, isSlashedOrRemoved, offenderOf } from "../../../protocol/ledger/governance/admission.ts";
+import { parseEvidence } from "../../../protocol/ledger/governance/membership/equivocation-evidence.ts";
 import { dueDecisions } from "../../../protocol/ledger/governance/proposals.ts";
-import { closesEpoch, parseTransaction, transactionHash } from "../../../protocol/ledger/governance/transaction.ts";
-import { parseEvidence } from "../../../protocol/ledger/membership/equivocation-evidence.ts";
+import { type AdmissionStatus, isSlashedOrRemoved, offenderOf } from "../../../protocol/ledger/governance-admission.ts";
+import { accountableKeys } from "../../../protocol/ledger/state/chain-state.ts";
+import {
+  closesEpoch,
+  parseTransaction,
+  transactionHash,
+} from "../../../protocol/ledger/state/governance/transaction.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { AuditLogger } from "../audit-logger.ts";
 import type { Network, PeerName } from "../io-interfaces.ts";

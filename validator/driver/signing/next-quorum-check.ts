@@ -13,7 +13,7 @@ import {
   type SeatIndex,
   seatIndex,
 } from "../../../protocol/consensus/types.ts";
-import { liveKeysOf } from "../../../protocol/ledger/membership/live-quorum.ts";
+import { liveKeysOf } from "../../../protocol/ledger/governance/membership/live-quorum.ts";
 import type { DriverContext } from "../options.ts";
 import { createLivenessTracker } from "./liveness-tracker.ts";
 

@@ -5,10 +5,13 @@ import type { Digest, GovernanceTransaction } from "../../../protocol/consensus/
 import { digest, epoch, seatIndex, view } from "../../../protocol/consensus/types.ts";
 import type { BlsSigner } from "../../../protocol/crypto/bls.ts";
 import type { Signers } from "../../../protocol/crypto/quorum-certificate-verification.ts";
-import { type ActionDocument, buildInstitutionTransaction } from "../../../protocol/ledger/governance/transaction.ts";
-import { buildEvidence } from "../../../protocol/ledger/membership/equivocation-evidence.ts";
-import { type PeerPlace, provePeerKey } from "../../../protocol/ledger/membership/peer-proof.ts";
+import { buildEvidence } from "../../../protocol/ledger/governance/membership/equivocation-evidence.ts";
 import { provenGovernance } from "../../../protocol/ledger/proofs/chain-report-verification.ts";
+import {
+  type ActionDocument,
+  buildInstitutionTransaction,
+} from "../../../protocol/ledger/state/governance/transaction.ts";
+import { type PeerPlace, provePeerKey } from "../../../protocol/ledger/state/membership/peer-proof.ts";
 import { possessionOf } from "../../../protocol/seals/seal.ts";
 import { seeded } from "./payment-messages.ts";
 import type { Swarm } from "./swarm.ts";

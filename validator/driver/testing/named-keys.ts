@@ -5,7 +5,7 @@ import {
   type ActionDocument,
   buildInstitutionTransaction,
   buildSiteTransaction,
-} from "../../../protocol/ledger/governance/transaction.ts";
+} from "../../../protocol/ledger/state/governance/transaction.ts";
 import { signerNamed } from "./payment-messages.ts";
 
 export const keyNamed = (name: string): string => bytesToHex(signerNamed(name).publicKey);

@@ -15,7 +15,7 @@ import { messageWith } from "../../../protocol/codec/testing/builders.ts";
 import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
-import { dateAt } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { dateAt } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 
 export const seeded = (name: string) => sha256(new TextEncoder().encode(name));
 export const signerNamed = (name: string) => ed25519Signer(seeded(name));

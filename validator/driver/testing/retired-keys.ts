@@ -1,12 +1,12 @@
 /** Two histories of one genesis: in the real one every seat gets new keys, and three retired keys forge the other. */
 import { expect } from "vitest";
 import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
+import { decodeProof } from "../../../protocol/ledger/proofs/settlement-proof.ts";
 import {
   parseHandoverSet,
   type TrustAnchor,
   trustedSetOf,
-} from "../../../protocol/ledger/membership/validator-set-handover.ts";
-import { decodeProof } from "../../../protocol/ledger/proofs/settlement-proof.ts";
+} from "../../../protocol/ledger/proofs/validator-set-handover.ts";
 import { seatRotation } from "./governance-transactions.ts";
 import { createSwarm, type SwarmOptions } from "./swarm.ts";
 import { allMembers, awaitResult, submitUntilAccepted } from "./swarm-helpers.ts";

@@ -1,6 +1,6 @@
 /** Records administrative calls in the audit trail: caller, method and result. */
 import type { HandlerContext } from "@connectrpc/connect";
-import type { AuditAction } from "../../../protocol/audit/record.ts";
+import type { AuditAction } from "../../../protocol/audit/trail/record.ts";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { callerKey, partyOf } from "./authorization.ts";

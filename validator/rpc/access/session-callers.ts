@@ -10,7 +10,7 @@ import {
   subjectOf,
   validClientPath,
 } from "../../../lib/net/site-tls.ts";
-import type { Site } from "../../../protocol/ledger/sites/site.ts";
+import type { Site } from "../../../protocol/ledger/state/membership/site.ts";
 import type { Caller } from "./authorization.ts";
 import { siteRightsOf } from "./site-rights.ts";
 

@@ -12,7 +12,7 @@ import {
   issueCertificate,
   makeAuthority,
 } from "../../../lib/testing/certificates.ts";
-import { readerEntry, type Site } from "../../../protocol/ledger/sites/site.ts";
+import { readerEntry, type Site } from "../../../protocol/ledger/state/membership/site.ts";
 import { AdminService, SettlementService } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { allInstitutions } from "../services/settlement.ts";
 import { createClients, paymentBundle, paymentMessage, scriptedServices, startTlsServer } from "../testing/servers.ts";

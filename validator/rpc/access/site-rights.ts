@@ -1,7 +1,7 @@
 /** The rights of other sites' clients. They follow the key that signed a certificate, whatever its subject says. */
 import type { X509Certificate } from "node:crypto";
 import { leadsTo, parseCertificates, subjectOf } from "../../../lib/net/site-tls.ts";
-import { readerEntry, type Site } from "../../../protocol/ledger/sites/site.ts";
+import { readerEntry, type Site } from "../../../protocol/ledger/state/membership/site.ts";
 
 export interface SiteRights {
   /** Name of the site; several joined by `+` if they publish the same authority and subject. */

@@ -1,7 +1,7 @@
 /** Passes every event of the driver to the metrics, the log and the settlement statistics. */
 
 import type { VoteKind } from "../../../protocol/consensus/types.ts";
-import { receiptOf } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { receiptOf } from "../../../protocol/ledger/state/receipt-codes.ts";
 import type { DriverEvent, Observer } from "../../driver/service-interfaces.ts";
 import { describeStatement } from "../../signing/signing-record.ts";
 import type { Recovered, Store } from "../../storage/types.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Standing } from "../../../protocol/ledger/membership/leader-reputation.ts";
+import type { Standing } from "../../../protocol/ledger/state/membership/leader-reputation.ts";
 import { createMetrics } from "./metrics.ts";
 import { publishReputation } from "./reputation-metrics.ts";
 

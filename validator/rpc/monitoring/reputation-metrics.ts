@@ -1,5 +1,5 @@
 /** Exports leader reputation. Each validator exports only its own score, so that series grow linearly with seats. */
-import { maxScore, type Standing } from "../../../protocol/ledger/membership/leader-reputation.ts";
+import { maxScore, type Standing } from "../../../protocol/ledger/state/membership/leader-reputation.ts";
 import type { ValidatorStatus } from "../../driver/service-interfaces.ts";
 import type { Metrics } from "./metrics.ts";
 

@@ -2,7 +2,7 @@
 import { Code, type ConnectRouter } from "@connectrpc/connect";
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { canonicalJson } from "../../../protocol/ledger/canonical-json.ts";
-import { isProposal, parseTransaction } from "../../../protocol/ledger/governance/transaction.ts";
+import { isProposal, parseTransaction } from "../../../protocol/ledger/state/governance/transaction.ts";
 import { isNettingAction } from "../../../protocol/netting/actions.ts";
 import type { NettingGroup } from "../../../protocol/netting/group.ts";
 import { SettlementService } from "../../../protocol/proto/validator/v1/validator_pb.js";

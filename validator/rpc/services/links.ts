@@ -1,7 +1,7 @@
 /** The settlement service's calls for relayers, and for the tools that manage links. */
 import { Code, type ConnectRouter, type HandlerContext } from "@connectrpc/connect";
 import { canonicalJson } from "../../../protocol/ledger/canonical-json.ts";
-import { relayIntervalMs } from "../../../protocol/ledger/links/timing.ts";
+import { relayIntervalMs } from "../../../protocol/ledger/state/links/timing.ts";
 import { SettlementService } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { callerKey, mayOperate } from "../access/authorization.ts";
 import { forbidden, retryLater } from "../errors.ts";

@@ -10,7 +10,7 @@ import { readPending } from "../../../protocol/codec/pending-payment.ts";
 import { bytesOf, someDigest } from "../../../protocol/codec/testing/arbitraries.ts";
 import { epoch, height, view } from "../../../protocol/consensus/types.ts";
 import { entryOutcomeLength, outcomesOf } from "../../../protocol/ledger/payments/bundle-execution.ts";
-import { isReceived, receiptCode, receiptTable } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { isReceived, receiptCode, receiptTable } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { SettledBlockSchema } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { scriptedHost, scriptedServices, startTestServer } from "../testing/servers.ts";
 import { encodeResolutionFields } from "./resolution-encoding.ts";

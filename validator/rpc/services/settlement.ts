@@ -22,7 +22,7 @@ import { maxFollowUps } from "../../../protocol/codec/record-types.ts";
 import { secondPartLength } from "../../../protocol/codec/signature.ts";
 import { type Height, height as toHeight } from "../../../protocol/consensus/types.ts";
 import { readEntryOutcome } from "../../../protocol/ledger/payments/bundle-execution.ts";
-import type { PaymentKeys } from "../../../protocol/ledger/payments/keys.ts";
+import type { PaymentKeys } from "../../../protocol/ledger/state/executed-keys/payment-keys.ts";
 import {
   type GetPrivateRequest,
   HorizonSchema,

@@ -1,5 +1,5 @@
 /** Checks a client's view: every accepted payment settles, exactly once. */
-import { isRejection, type ReceiptName } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { isRejection, type ReceiptName } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { bicOf } from "../parties.ts";
 import {
   type Fact,

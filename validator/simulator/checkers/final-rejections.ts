@@ -1,5 +1,5 @@
 /** Checks that a bank can rely on a rejection. */
-import { receiptOf } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { receiptOf } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { type History, listReceipts, shortHash, type Violation } from "../run-history-types.ts";
 
 /** These have a reason code, but tell the bank that the payment may be paid. */

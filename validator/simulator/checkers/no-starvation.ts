@@ -1,5 +1,5 @@
 /** Checks that no party can use up what the others need. */
-import { receiptOf } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { receiptOf } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { bicOf, troubledBanks } from "../parties.ts";
 import { type History, listReceipts, type Violation } from "../run-history-types.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type ReceiptName, receiptCode } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { type ReceiptName, receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { checkNumberedOnce, checkPaidOnce } from "./paid-once.ts";
 import { type Event, history, sent as message } from "./testing/histories.ts";
 

@@ -1,5 +1,5 @@
 /** Checks payments by their keys, in whichever message or bundle a bank sends them again. */
-import { consumesMessageId, receiptOf } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { consumesMessageId, receiptOf } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { type History, settledBlocks, shortHash, type Violation } from "../run-history-types.ts";
 
 /**

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { receiptCode } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { accountNamed, bicOf } from "../parties.ts";
 import { checkControls, checkUndoing } from "./decisions-hold.ts";
 import { checkFinalRejections } from "./final-rejections.ts";

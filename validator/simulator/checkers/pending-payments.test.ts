@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type ReceiptName, receiptCode } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { type ReceiptName, receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { simEpochMs } from "../ports/sim-clock.ts";
 import type { Fact } from "../run-history-types.ts";
 import { checkPendingPayments } from "./pending-payments.ts";

@@ -1,5 +1,5 @@
 /** Checks the life of held, queued and scheduled payments. */
-import { isPending, receiptCode } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { isPending, receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { simEpochMs } from "../ports/sim-clock.ts";
 import { type History, settledBlocks, shortHash, type Violation } from "../run-history-types.ts";
 import { listBookingsWithSweeps } from "./governed-money.ts";

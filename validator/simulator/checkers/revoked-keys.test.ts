@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { receiptCode } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { bicOf } from "../parties.ts";
 import { checkRevokedKeys } from "./revoked-keys.ts";
 import { type Event, governed, history, resolved, settled } from "./testing/histories.ts";

@@ -1,7 +1,7 @@
 /** Governance admits the newcomer's site. Its owner joins the governors, and its learner takes a seat. */
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
-import { cardBytes, cardContentSchema } from "../../../protocol/ledger/sites/card.ts";
-import { regionsOf } from "../../../protocol/ledger/sites/site.ts";
+import { cardBytes, cardContentSchema } from "../../../protocol/ledger/state/governance/site-card.ts";
+import { regionsOf } from "../../../protocol/ledger/state/membership/site.ts";
 import { publicKeysOf } from "../../driver/testing/governance-transactions.ts";
 import type { Motion } from "../council.ts";
 import { nodeOfSeat, siteOf } from "../parties.ts";

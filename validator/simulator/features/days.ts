@@ -2,8 +2,8 @@
  * Hours and days pass between rounds. In the healed world about twelve more follow: at each step a member restarts, the
  * other features play a round, and a bank resends what it has paid and asks about it.
  */
-import { dateAt, dayMs, isRemembered } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
-import { receiptOf } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { dateAt, dayMs, isRemembered } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { receiptOf } from "../../../protocol/ledger/state/receipt-codes.ts";
 import type { MessageOptions } from "../../driver/testing/payment-messages.ts";
 import { trueTime } from "../../driver/testing/swarm.ts";
 import { eraDepth } from "../short-eras.ts";

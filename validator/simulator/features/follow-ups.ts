@@ -2,7 +2,7 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { referenceOfNumber } from "../../../protocol/codec/follow-up.ts";
-import { receiptCode } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { defaultLifetimeMs, type MessageOptions } from "../../driver/testing/payment-messages.ts";
 import { pendingAccountOf } from "../../driver/testing/swarm.ts";
 import { banks } from "../parties.ts";

@@ -1,5 +1,5 @@
 /** Governance lowers and raises the limits of accounts while their payments are on their way or waiting. */
-import { receiptCode } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { pendingAccountOf } from "../../driver/testing/swarm.ts";
 import { accountNamed, troubledBanks } from "../parties.ts";
 import { type Feature, hasReceipt } from "./feature.ts";

@@ -2,10 +2,10 @@
  * The validators run a hub or a partition, and bare ledgers the other chains. Bank 1 pays elsewhere, and a troubled bank
  * moves in or out. Relayers lose, delay, replay and forge, and one partition invents money. `checkers/links.ts` judges.
  */
-import { dateAt } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
-import { isMoving } from "../../../protocol/ledger/links/homes.ts";
-import { hubName } from "../../../protocol/ledger/links/peer.ts";
-import { findLink } from "../../../protocol/ledger/links/state.ts";
+import { dateAt } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { isMoving } from "../../../protocol/ledger/state/links/homes.ts";
+import { hubName } from "../../../protocol/ledger/state/links/peer.ts";
+import { findLink } from "../../../protocol/ledger/state/links/state.ts";
 import { message } from "../../../protocol/ledger/testing/chain.ts";
 import { trueTime } from "../../driver/testing/swarm.ts";
 import { creditsUpTo } from "../checkers/links.ts";

@@ -1,7 +1,10 @@
 /** Three banks net their payments: they prefund, start writers, give notice, and co-sign the agent's cycles. */
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import type { GovernanceTransaction } from "../../../protocol/consensus/types.ts";
-import { buildAgentTransaction, buildInstitutionTransaction } from "../../../protocol/ledger/governance/transaction.ts";
+import {
+  buildAgentTransaction,
+  buildInstitutionTransaction,
+} from "../../../protocol/ledger/state/governance/transaction.ts";
 import { entry, hpkeKey, netIn, signCycle } from "../../../protocol/ledger/testing/netting.ts";
 import { seeded } from "../../driver/testing/payment-messages.ts";
 import { bicOf, type NamedSigner, troubledBanks } from "../parties.ts";

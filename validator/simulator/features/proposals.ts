@@ -6,7 +6,7 @@ import {
   buildProposalTransaction,
   buildWithdrawal,
   proposalId,
-} from "../../../protocol/ledger/governance/transaction.ts";
+} from "../../../protocol/ledger/state/governance/transaction.ts";
 import { accountNamed, bicOf } from "../parties.ts";
 import type { HostileWorld } from "../world.ts";
 import type { Feature } from "./feature.ts";

@@ -1,5 +1,5 @@
 /** A primary region that leads most views, often through a faulty member that censors. Governance may move the roles. */
-import type { Roles } from "../../../protocol/ledger/membership/region-roles.ts";
+import type { Roles } from "../../../protocol/ledger/state/membership/region-roles.ts";
 import type { Motion } from "../council.ts";
 import type { Dice } from "../dice.ts";
 import { censoringLeader } from "../strategies/censoring-leader.ts";

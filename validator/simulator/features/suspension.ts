@@ -1,5 +1,5 @@
 /** Governance suspends a bank and lets it resume, while it and the others go on paying each other. */
-import { receiptCode } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
 import type { Motion } from "../council.ts";
 import { bicOf, troubledBanks } from "../parties.ts";
 import type { HostileWorld } from "../world.ts";

@@ -7,7 +7,7 @@ import {
   buildInstitutionTransaction,
   buildSiteTransaction,
   type SiteRole,
-} from "../../../protocol/ledger/governance/transaction.ts";
+} from "../../../protocol/ledger/state/governance/transaction.ts";
 import { trueTime } from "../../driver/testing/swarm.ts";
 import { bicOf, siteOf, troubledBanks } from "../parties.ts";
 import type { HostileWorld } from "../world.ts";

@@ -1,6 +1,7 @@
 /** Governance activates an invented next protocol version, which comes into force during the faults. */
-import { activationDelayBlocks } from "../../../protocol/ledger/protocol-version.ts";
+
 import { type Rules, ruleBook } from "../../../protocol/ledger/rules-by-version.ts";
+import { activationDelayBlocks } from "../../../protocol/ledger/state/protocol-version.ts";
 import type { Feature } from "./feature.ts";
 
 const first = ruleBook.get(1)!;

@@ -3,7 +3,7 @@
  * bank gets a share that the volumes cannot hold and fills them through a member with more room, and governance must
  * still be able to suspend it. All the while the volumes are scrubbed, and no correct one may seem damaged.
  */
-import { dateAt, dayMs } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { dateAt, dayMs } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import type { SubmitResult } from "../../driver/service-interfaces.ts";
 import type { MessageOptions } from "../../driver/testing/payment-messages.ts";
 import { pendingAccountOf, trueTime } from "../../driver/testing/swarm.ts";

@@ -10,7 +10,7 @@ const urlOf = (path: string) => new URL(path, import.meta.url).href;
 const replacements = new Map([
   [urlOf("../../../lib/keys/ed25519.ts"), urlOf("ed25519.ts")],
   [urlOf("../../../lib/keys/ml-dsa.ts"), urlOf("ml-dsa.ts")],
-  [urlOf("../../../protocol/ledger/proofs/era-length.ts"), urlOf("../short-eras.ts")],
+  [urlOf("../../../protocol/ledger/state/era-length.ts"), urlOf("../short-eras.ts")],
 ]);
 
 registerHooks({

@@ -7,13 +7,6 @@
 import { createMutex } from "../../../lib/async/mutex.ts";
 import type { WrappingKey } from "../../../lib/keys/wrapping.ts";
 import {
-  type AuditAction,
-  type AuditRecord,
-  createActionRecord,
-  encodeRecord,
-  timeOf,
-} from "../../../protocol/audit/record.ts";
-import {
   appendEntries,
   encodeHead,
   type Head,
@@ -22,6 +15,13 @@ import {
   type TrailFile,
 } from "../../../protocol/audit/trail/builder.ts";
 import { countEntries, encodeEntryBundle } from "../../../protocol/audit/trail/entry-bundle.ts";
+import {
+  type AuditAction,
+  type AuditRecord,
+  createActionRecord,
+  encodeRecord,
+  timeOf,
+} from "../../../protocol/audit/trail/record.ts";
 import { type NoteSigner, verifierKey } from "../../../protocol/audit/trail/signed-checkpoint.ts";
 import { tileWidth } from "../../../protocol/audit/trail/tiled-merkle-tree.ts";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";

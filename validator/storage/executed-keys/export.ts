@@ -1,7 +1,11 @@
 /** Reads the executed keys of a checkpoint in block order, for a peer or a backup. */
 import { concat } from "../../../protocol/codec/binary-reader-writer.ts";
-import { exportedKeyBytes, type KeyCursor, keysPerPart } from "../../../protocol/ledger/executed-keys/verification.ts";
-import { eraBlocks } from "../../../protocol/ledger/proofs/receipt-history-tree.ts";
+import {
+  exportedKeyBytes,
+  type KeyCursor,
+  keysPerPart,
+} from "../../../protocol/ledger/proofs/executed-keys-verification.ts";
+import { eraBlocks } from "../../../protocol/ledger/trees/receipt-history-tree.ts";
 import type { Disk } from "../disk-interface.ts";
 import { withFile } from "../file-helpers.ts";
 import type { KeyManifest } from "./manifest.ts";

@@ -2,7 +2,7 @@
  * The files that hold a range of blocks' executed keys: appends to them, merges them, trims both ends and makes them
  * durable. Calls on one set must not overlap. All reject with `DiskError` and `StorageFaultError`.
  */
-import { fullHeight, heightWord } from "../../../protocol/ledger/executed-keys/layout.ts";
+import { fullHeight, heightWord } from "../../../protocol/ledger/state/executed-keys/layout.ts";
 import type { ScrubbedFile } from "../scrubber.ts";
 import type { KeyFiles, NewKeyFile } from "./file-tracker.ts";
 import { dropOldest, type KeyTable } from "./hash-table.ts";

@@ -9,7 +9,7 @@ import {
   positionIn,
   tagOf,
   tagWord,
-} from "../../../protocol/ledger/executed-keys/layout.ts";
+} from "../../../protocol/ledger/state/executed-keys/layout.ts";
 import type { KeyLocation } from "../../../protocol/ledger/types.ts";
 import { entryWords, indexWords } from "./pages.ts";
 

@@ -10,7 +10,7 @@ import { StorageFaultError } from "../storage-errors.ts";
 
 export const pageBytes = 4096;
 const pageWords = pageBytes / 4;
-/** Words of an entry (`protocol/ledger/executed-keys/layout.ts`). */
+/** Words of an entry (`protocol/ledger/state/executed-keys/layout.ts`). */
 export const entryWords = 7;
 /** Words of an index row: the key's two hashes, and the number of its entry. */
 export const indexWords = 3;

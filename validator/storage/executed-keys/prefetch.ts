@@ -4,7 +4,7 @@
  * under way, and leaves what the lookups need in the processor's cache.
  */
 import { viewOf } from "../../../protocol/codec/binary-reader-writer.ts";
-import { tagOf } from "../../../protocol/ledger/executed-keys/layout.ts";
+import { tagOf } from "../../../protocol/ledger/state/executed-keys/layout.ts";
 import type { KeyColumn } from "../../../protocol/ledger/types.ts";
 import { type HashSeed, hashKey, type KeyTable, prefetchSlots, secondaryHash } from "./hash-table.ts";
 import { prefetchBuckets } from "./run-table.ts";

@@ -3,7 +3,7 @@
  * that the store takes over without a copy. Certified eras are named by a manifest of their own, so they survive a
  * failed transfer and a crash, and any peer can continue from there.
  */
-import { eraBlocks } from "../../../protocol/ledger/proofs/receipt-history-tree.ts";
+import { eraBlocks } from "../../../protocol/ledger/trees/receipt-history-tree.ts";
 import type { Disk } from "../disk-interface.ts";
 import { readChecksummed, writeChecksummed } from "../file-helpers.ts";
 import { asStorageFault } from "../storage-errors.ts";

@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
 import { epoch, seatIndex, zeroDigest } from "../../../protocol/consensus/types.ts";
-import { initialChainState } from "../../../protocol/ledger/chain-state.ts";
-import { selectHandoverPath } from "../../../protocol/ledger/membership/validator-set-handover.ts";
 import {
   decodeHandover,
   encodeHandover,
   type Handover,
 } from "../../../protocol/ledger/proofs/settlement-proof-codec.ts";
-import { encodeSet } from "../../../protocol/ledger/state-root.ts";
+import { selectHandoverPath } from "../../../protocol/ledger/proofs/validator-set-handover.ts";
+import { initialChainState } from "../../../protocol/ledger/state/chain-state.ts";
 import { testGenesis } from "../../../protocol/ledger/testing/chain.ts";
+import { encodeSet } from "../../../protocol/ledger/trees/state-root.ts";
 import { createSimDisk } from "../../simulator/ports/sim-disk.ts";
 import { testBlock, testCertificate } from "../testing.ts";
 import { type Handovers, openHandovers } from "./epoch-handover-store.ts";

@@ -3,8 +3,8 @@
  * anchors need them.
  */
 
-import { parseHandoverSet, selectHandoverPath } from "../../../protocol/ledger/membership/validator-set-handover.ts";
 import { decodeHandover } from "../../../protocol/ledger/proofs/settlement-proof-codec.ts";
+import { parseHandoverSet, selectHandoverPath } from "../../../protocol/ledger/proofs/validator-set-handover.ts";
 import type { Disk } from "../disk-interface.ts";
 import { readChecksummed, writeChecksummed } from "../file-helpers.ts";
 import { StorageFaultError } from "../storage-errors.ts";

@@ -1,5 +1,5 @@
 /** Stores the leaves of the receipt history's closed eras, one file for each, named by the era's last height. */
-import { eraBlocks } from "../../../protocol/ledger/proofs/receipt-history-tree.ts";
+import { eraBlocks } from "../../../protocol/ledger/trees/receipt-history-tree.ts";
 import type { Disk } from "../disk-interface.ts";
 import { readChecksummed, writeChecksummed } from "../file-helpers.ts";
 import { rethrowAsFault } from "../storage-errors.ts";

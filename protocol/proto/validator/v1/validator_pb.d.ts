@@ -49,7 +49,7 @@ export declare type GetLinksResponse = Message<"validator.v1.GetLinksResponse"> 
   chainId: string;
 
   /**
-   * Canonical JSON (protocol/ledger/links/state.ts); empty if the chain has no links.
+   * Canonical JSON (protocol/ledger/state/links/state.ts); empty if the chain has no links.
    *
    * @generated from field: string links = 2;
    */
@@ -765,7 +765,7 @@ export declare type MessageOutcome = Message<"validator.v1.MessageOutcome"> & {
   rejected: number;
 
   /**
-   * One reason byte per payment in order (protocol/ledger/payments/receipt-codes.ts; 0 = settled); empty when all are settled.
+   * One reason byte per payment in order (protocol/ledger/state/receipt-codes.ts; 0 = settled); empty when all are settled.
    *
    * @generated from field: bytes reasons = 6;
    */
@@ -1667,7 +1667,7 @@ export declare type Calendar = Message<"validator.v1.Calendar"> & {
   currency: string;
 
   /**
-   * Closed days, then the open and planned ones (protocol/ledger/payments/business-days.ts).
+   * Closed days, then the open and planned ones (protocol/ledger/state/business-days.ts).
    *
    * @generated from field: repeated validator.v1.BusinessDay days = 2;
    */
@@ -1836,7 +1836,7 @@ export declare type Institution = Message<"validator.v1.Institution"> & {
   secondReference?: string | undefined;
 
   /**
-   * The partition in which it pays; absent or "hub": the hub (protocol/ledger/links/homes.ts).
+   * The partition in which it pays; absent or "hub": the hub (protocol/ledger/state/links/homes.ts).
    *
    * @generated from field: optional string home = 10;
    */
@@ -2907,7 +2907,7 @@ export declare const GovernanceOutcomeSchema: GenMessage<GovernanceOutcome>;
  */
 export declare type ProvideGenesisRequest = Message<"validator.v1.ProvideGenesisRequest"> & {
   /**
-   * Canonical JSON (protocol/ledger/genesis.ts).
+   * Canonical JSON (protocol/ledger/state/genesis.ts).
    *
    * @generated from field: bytes genesis = 1;
    */

@@ -1,7 +1,7 @@
 /** Measures the useful and wasted bytes in an executed block's batches, for their senders' quotas. */
 import type { PaymentMessage } from "../../../../protocol/codec/payment-message.ts";
 import { createOutcomeMatcher } from "../../../../protocol/ledger/block-outcome.ts";
-import { consumesNoKey, receiptCode } from "../../../../protocol/ledger/payments/receipt-codes.ts";
+import { consumesNoKey, receiptCode } from "../../../../protocol/ledger/state/receipt-codes.ts";
 import type { MessageOutcome } from "../../../../protocol/ledger/types.ts";
 import { isForged } from "../message-signatures.ts";
 import type { StoredBatch } from "./cache.ts";

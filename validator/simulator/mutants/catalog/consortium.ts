@@ -2,8 +2,8 @@
 import type { Mutant } from "../types.ts";
 
 const inLedger = (file: string) => `protocol/ledger/${file}.ts`;
-const hostile = { file: inLedger("sites/hostile-site.test"), title: "a hostile site" };
-const sites = (title: string) => ({ file: inLedger("sites/sites.test"), title });
+const hostile = { file: inLedger("governance/sites/hostile-site.test"), title: "a hostile site" };
+const sites = (title: string) => ({ file: inLedger("governance/sites/sites.test"), title });
 const proposals = (title: string) => ({ file: inLedger("governance/proposals.test"), title });
 const edit = (file: string, search: string, replace = "false") => [{ file: inLedger(file), search, replace }];
 
@@ -11,89 +11,89 @@ export const consortiumMutants: readonly Mutant[] = [
   {
     name: "site lowers its power",
     breaks: "a site's power moves only towards its weight",
-    edits: edit("sites/limits", "to < Math.min(from, weight)"),
+    edits: edit("governance/sites/limits", "to < Math.min(from, weight)"),
     test: hostile,
     failsWith: "Property failed",
   },
   {
     name: "site acts for another",
     breaks: "a site changes only itself",
-    edits: edit("sites/limits", "action.site !== site.name"),
+    edits: edit("governance/sites/limits", "action.site !== site.name"),
     test: hostile,
     failsWith: "Property failed",
   },
   {
     name: "site takes another's seat",
     breaks: "seats and their names belong to one site",
-    edits: edit("sites/limits", "siteOfSeat(sites, set, seat) !== site"),
+    edits: edit("governance/sites/limits", "siteOfSeat(sites, set, seat) !== site"),
     test: hostile,
     failsWith: "Property failed",
   },
   {
     name: "site enters a zone",
     breaks: "zones need governance",
-    edits: edit("sites/limits", "!sameZones(seat.zones, zones)"),
+    edits: edit("governance/sites/limits", "!sameZones(seat.zones, zones)"),
     test: hostile,
     failsWith: "Property failed",
   },
   {
     name: "site regains slashed power",
     breaks: "slashing lowers a site's weight",
-    edits: edit("sites/changes", "region.weight - lost", "region.weight"),
+    edits: edit("governance/sites/changes", "region.weight - lost", "region.weight"),
     test: sites("that was slashed"),
   },
   {
     name: "site outruns evidence",
     breaks: "a site answers for the power that a key held",
-    edits: edit("membership/accountability", "powerIn(liable) < liability.power"),
-    test: { file: inLedger("membership/accountability.test"), title: "however it moves its weight" },
+    edits: edit("governance/membership/accountability", "powerIn(liable) < liability.power"),
+    test: { file: inLedger("governance/membership/accountability.test"), title: "however it moves its weight" },
     failsWith: "Property failed",
   },
   {
     name: "site pushes out a misused key",
     breaks: "former keys are not forgotten early",
-    edits: edit("membership/accountability", "own.length > most"),
-    test: { file: inLedger("membership/accountability.test"), title: "cannot push" },
+    edits: edit("governance/membership/accountability", "own.length > most"),
+    test: { file: inLedger("governance/membership/accountability.test"), title: "cannot push" },
   },
   {
     name: "site sheds its demotion",
     breaks: "scores follow a site's weight",
     edits: edit(
-      "membership/set-change-rules",
+      "governance/set-change-rules",
       "inheritStandings(to.reputation, from.set, set, isShared)",
       "to.reputation",
     ),
-    test: { file: inLedger("membership/accountability.test"), title: "keeps its demotion" },
+    test: { file: inLedger("governance/membership/accountability.test"), title: "keeps its demotion" },
     failsWith: "Property failed",
   },
   {
     name: "operator rotates every seat unapproved",
     breaks: "more than F a day needs the owner",
-    edits: edit("sites/key-approval", "recent <= fault", "true"),
-    test: { file: inLedger("sites/key-approval.test"), title: "at most F power in a day" },
+    edits: edit("governance/sites/key-approval", "recent <= fault", "true"),
+    test: { file: inLedger("governance/sites/key-approval.test"), title: "at most F power in a day" },
   },
   {
     name: "operator frames approved seats",
     breaks: "an unapproved key convicts only itself",
-    edits: edit("membership/set-change-rules", "isApproved(sole.keyApproval, keys)", "true"),
-    test: { file: inLedger("membership/accountability.test"), title: "framed by a thief" },
+    edits: edit("governance/set-change-rules", "isApproved(sole.keyApproval, keys)", "true"),
+    test: { file: inLedger("governance/membership/accountability.test"), title: "framed by a thief" },
   },
   {
     name: "site card replayed",
     breaks: "a card admits once",
-    edits: edit("sites/admission", "usedCards.includes(id)"),
+    edits: edit("governance/sites/admission", "usedCards.includes(id)"),
     test: sites("is not replayed"),
   },
   {
     name: "site expelled without a handover",
     breaks: "more than F of the old set sign for the next",
-    edits: edit("sites/changes", "quorum <= fault"),
+    edits: edit("governance/sites/changes", "quorum <= fault"),
     test: sites("readers of proofs"),
   },
   {
     name: "site left behind unasked",
     breaks: "a version waits for the sites",
-    edits: edit("protocol-version", "awaitedSites(protocol, sites).length === 0", "true"),
+    edits: edit("state/protocol-version", "awaitedSites(protocol, sites).length === 0", "true"),
     test: sites("version 9"),
   },
   {
@@ -130,7 +130,7 @@ export const consortiumMutants: readonly Mutant[] = [
     name: "execution ignores silent seats",
     breaks: "a change of the set leaves a live quorum",
     edits: edit("governance/execution", "!waivesLiveQuorum(action)"),
-    test: { file: "protocol/ledger/membership/live-quorum.test.ts", title: "while a site is silent" },
+    test: { file: "protocol/ledger/governance/membership/live-quorum.test.ts", title: "while a site is silent" },
   },
   {
     name: "leader's report believed",
@@ -147,8 +147,8 @@ export const consortiumMutants: readonly Mutant[] = [
   {
     name: "revocation limited to F",
     breaks: "governance can revoke any validator's key",
-    edits: edit("membership/validator-set-changes", "if (isRevocation &&", "if (false &&"),
-    test: { file: "protocol/ledger/membership/live-quorum.test.ts", title: "three sites revoke" },
+    edits: edit("governance/membership/validator-set-changes", "if (isRevocation &&", "if (false &&"),
+    test: { file: "protocol/ledger/governance/membership/live-quorum.test.ts", title: "three sites revoke" },
   },
   {
     name: "proposal room unlimited",

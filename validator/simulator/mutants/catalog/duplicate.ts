@@ -5,21 +5,27 @@ export const duplicateMutants: readonly Mutant[] = [
   {
     name: "second reference ignored",
     breaks: "either key makes a duplicate",
-    edits: [{ file: "protocol/ledger/payments/keys.ts", search: "references.find(i) !== undefined", replace: "false" }],
-    test: { file: "protocol/ledger/executed-keys/duplicate-window.test.ts", title: "either key makes" },
+    edits: [
+      {
+        file: "protocol/ledger/state/executed-keys/payment-keys.ts",
+        search: "references.find(i) !== undefined",
+        replace: "false",
+      },
+    ],
+    test: { file: "protocol/ledger/state/executed-keys/duplicate-window.test.ts", title: "either key makes" },
   },
   {
     name: "funds before duplicates",
     breaks: "a settled payment is never reported as unfunded",
     edits: [
       {
-        file: "protocol/ledger/accounts/transfers.ts",
+        file: "protocol/ledger/payments/transfers.ts",
         search: ": findDuplicate(context, payments, institution, i) ||",
         replace:
           ": validatePayment(rules, institution, record, at, false) || findDuplicate(context, payments, institution, i) ||",
       },
     ],
-    test: { file: "protocol/ledger/executed-keys/duplicate-window.test.ts", title: "a duplicate before funds" },
+    test: { file: "protocol/ledger/state/executed-keys/duplicate-window.test.ts", title: "a duplicate before funds" },
   },
   {
     name: "rejected entry leaves its id free",
@@ -83,37 +89,41 @@ export const duplicateMutants: readonly Mutant[] = [
     name: "future dates accepted",
     breaks: "no payment settles before its date opens",
     edits: [{ file: "protocol/ledger/payments/rules.ts", search: " && date <= (openDate || dates.last)", replace: "" }],
-    test: { file: "protocol/ledger/executed-keys/duplicate-window.test.ts", title: "before its date" },
+    test: { file: "protocol/ledger/state/executed-keys/duplicate-window.test.ts", title: "before its date" },
   },
   {
     name: "keys kept for the expiry window",
     breaks: "keys are kept for the duplicate window",
     edits: [
       {
-        file: "protocol/ledger/executed-keys/duplicate-window.ts",
+        file: "protocol/ledger/state/executed-keys/duplicate-window.ts",
         search: "Math.max(windows.duplicateWindow, windows.expiryWindow)",
         replace: "windows.expiryWindow",
       },
     ],
-    test: { file: "protocol/ledger/executed-keys/duplicate-window.test.ts", title: "for five days" },
+    test: { file: "protocol/ledger/state/executed-keys/duplicate-window.test.ts", title: "for five days" },
   },
   {
     name: "raised window reopens dates",
     breaks: "a longer window does not bring keys back",
     edits: [
       {
-        file: "protocol/ledger/executed-keys/duplicate-window.ts",
+        file: "protocol/ledger/state/executed-keys/duplicate-window.ts",
         search: "Math.max(time - window, forgottenUntil)",
         replace: "time - window",
       },
     ],
-    test: { file: "protocol/ledger/executed-keys/duplicate-window.test.ts", title: "for five days" },
+    test: { file: "protocol/ledger/state/executed-keys/duplicate-window.test.ts", title: "for five days" },
   },
   {
     name: "heights of 32 bits",
     breaks: "a key has its full height",
     edits: [
-      { file: "protocol/ledger/executed-keys/layout.ts", search: "newest - ((newest - low) >>> 0)", replace: "low" },
+      {
+        file: "protocol/ledger/state/executed-keys/layout.ts",
+        search: "newest - ((newest - low) >>> 0)",
+        replace: "low",
+      },
     ],
     test: { file: "validator/storage/large-heights.test.ts", title: "settles once around" },
   },

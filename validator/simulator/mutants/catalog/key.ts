@@ -5,7 +5,7 @@ export const keyMutants: readonly Mutant[] = [
   {
     name: "delegate survives revocation",
     breaks: "a revoked bank key's delegate keeps paying",
-    edits: [{ file: "protocol/ledger/accounts/institution-keys.ts", search: "delegate: undefined, ", replace: "" }],
+    edits: [{ file: "protocol/ledger/governance/institution-keys.ts", search: "delegate: undefined, ", replace: "" }],
     scenario: "stolen-bank-key",
     seeds: 1,
     violates: ["revocation"],
@@ -15,7 +15,7 @@ export const keyMutants: readonly Mutant[] = [
     breaks: "a thief who names governance's new key first keeps the stolen one",
     edits: [
       {
-        file: "protocol/ledger/accounts/institution-keys.ts",
+        file: "protocol/ledger/governance/institution-keys.ts",
         search: "institution.selfRotated === true",
         replace: "false",
       },
@@ -29,18 +29,22 @@ export const keyMutants: readonly Mutant[] = [
     breaks: "an overlap that the thief chose outlasts the revocation",
     edits: [
       {
-        file: "protocol/ledger/accounts/institution-keys.ts",
+        file: "protocol/ledger/governance/institution-keys.ts",
         search: "Math.min(each.until, ",
         replace: "Math.max(each.until, ",
       },
     ],
-    test: { file: "protocol/ledger/accounts/key-revocation.test.ts", title: "cannot prevent its revocation" },
+    test: { file: "protocol/ledger/governance/key-revocation.test.ts", title: "cannot prevent its revocation" },
   },
   {
     name: "revoked key stays valid",
     breaks: "a revoked key signs no more payments",
     edits: [
-      { file: "protocol/ledger/accounts/institution-keys.ts", search: "1_000 * overlapSeconds", replace: "86_400_000" },
+      {
+        file: "protocol/ledger/governance/institution-keys.ts",
+        search: "1_000 * overlapSeconds",
+        replace: "86_400_000",
+      },
     ],
     scenario: "world with theft",
     seeds: 4,
@@ -49,13 +53,18 @@ export const keyMutants: readonly Mutant[] = [
   {
     name: "undeclared version activated",
     breaks: "the chain activates a version that no quorum knows",
-    edits: [{ file: "protocol/ledger/protocol-version.ts", search: "power >= quorum", replace: "true" }],
-    test: { file: "protocol/ledger/protocol-version.test.ts", title: "a version needs the declarations of a quorum" },
+    edits: [{ file: "protocol/ledger/state/protocol-version.ts", search: "power >= quorum", replace: "true" }],
+    test: {
+      file: "protocol/ledger/state/protocol-version.test.ts",
+      title: "a version needs the declarations of a quorum",
+    },
   },
   {
     name: "operator sets any parameter",
     breaks: "an online key chooses parameters that flood or stall the chain",
-    edits: [{ file: "protocol/ledger/sites/limits.ts", search: "value < min || value > max", replace: "false" }],
+    edits: [
+      { file: "protocol/ledger/governance/sites/limits.ts", search: "value < min || value > max", replace: "false" },
+    ],
     scenario: "stolen-operator-key",
     seeds: 1,
     violates: ["no key ends the chain"],
@@ -63,7 +72,9 @@ export const keyMutants: readonly Mutant[] = [
   {
     name: "seats given to dead keys",
     breaks: "one key rotates seats until those that vote are no quorum",
-    edits: [{ file: "protocol/ledger/membership/live-quorum.ts", search: "voting >= quorum", replace: "true" }],
+    edits: [
+      { file: "protocol/ledger/governance/membership/live-quorum.ts", search: "voting >= quorum", replace: "true" },
+    ],
     scenario: "stolen-operator-key",
     seeds: 1,
     violates: ["no key ends the chain"],
@@ -99,7 +110,7 @@ export const keyMutants: readonly Mutant[] = [
       { file: "protocol/ledger/governance/requester-roles.ts", search: "!orphans.includes(peerKey)", replace: "true" },
     ],
     test: {
-      file: "protocol/ledger/accounts/key-revocation.test.ts",
+      file: "protocol/ledger/governance/key-revocation.test.ts",
       title: "takes its learners and open requests along",
     },
   },
@@ -108,12 +119,12 @@ export const keyMutants: readonly Mutant[] = [
     breaks: "a thief's certificate outlasts the stolen key",
     edits: [
       {
-        file: "protocol/ledger/accounts/institution-keys.ts",
+        file: "protocol/ledger/governance/institution-keys.ts",
         search: "isOwn && certificateSubject",
         replace: "false && certificateSubject",
       },
     ],
-    test: { file: "protocol/ledger/accounts/key-revocation.test.ts", title: "cannot name a certificate" },
+    test: { file: "protocol/ledger/governance/key-revocation.test.ts", title: "cannot name a certificate" },
   },
   {
     name: "delegates share a day limit",
@@ -125,25 +136,30 @@ export const keyMutants: readonly Mutant[] = [
         replace: "",
       },
     ],
-    test: { file: "protocol/ledger/accounts/key-revocation.test.ts", title: "does not use up the day's limit" },
+    test: { file: "protocol/ledger/governance/key-revocation.test.ts", title: "does not use up the day's limit" },
   },
   {
     name: "learner key taken",
     breaks: "an owner takes the key that another seat is about to get",
-    edits: [{ file: "protocol/ledger/membership/set-change-rules.ts", search: 'unproven !== ""', replace: "false" }],
-    test: { file: "protocol/ledger/membership/peer-proof.test.ts", title: "needs the key's own proof" },
+    edits: [{ file: "protocol/ledger/governance/set-change-rules.ts", search: 'unproven !== ""', replace: "false" }],
+    test: { file: "protocol/ledger/state/membership/peer-proof.test.ts", title: "needs the key's own proof" },
   },
   {
     name: "granted version never lapses",
     breaks: "a version comes into force after members went back to another release",
-    edits: [{ file: "protocol/ledger/protocol-version.ts", search: "next && !lapses", replace: "next" }],
-    test: { file: "protocol/ledger/protocol-version.test.ts", title: "a version needs the declarations of a quorum" },
+    edits: [{ file: "protocol/ledger/state/protocol-version.ts", search: "next && !lapses", replace: "next" }],
+    test: {
+      file: "protocol/ledger/state/protocol-version.test.ts",
+      title: "a version needs the declarations of a quorum",
+    },
     failsWith: "are not known to this release",
   },
   {
     name: "operator outgrows the owners",
     breaks: "an operator adds seats until the others are no quorum",
-    edits: [{ file: "protocol/ledger/sites/limits.ts", search: "to > Math.max(from, weight)", replace: "false" }],
+    edits: [
+      { file: "protocol/ledger/governance/sites/limits.ts", search: "to > Math.max(from, weight)", replace: "false" },
+    ],
     scenario: "operator-among-owners",
     seeds: 1,
     violates: ["no key ends the chain"],
@@ -158,7 +174,7 @@ export const keyMutants: readonly Mutant[] = [
         replace: "false",
       },
     ],
-    test: { file: "protocol/ledger/accounts/key-revocation.test.ts", title: "is held to its rate" },
+    test: { file: "protocol/ledger/governance/key-revocation.test.ts", title: "is held to its rate" },
   },
   {
     name: "thief's payments always count",
@@ -170,32 +186,35 @@ export const keyMutants: readonly Mutant[] = [
         replace: "",
       },
     ],
-    test: { file: "protocol/ledger/accounts/key-revocation.test.ts", title: "governance exempts" },
+    test: { file: "protocol/ledger/governance/key-revocation.test.ts", title: "governance exempts" },
   },
   {
     name: "revoked validator keys convict",
     breaks: "a thief convicts the seat after governance replaced its keys",
     edits: [
       {
-        file: "protocol/ledger/membership/accountability.ts",
+        file: "protocol/ledger/governance/membership/accountability.ts",
         search: "if (isRevoked)",
         replace: "if (false)",
       },
     ],
-    test: { file: "protocol/ledger/membership/equivocation-evidence.test.ts", title: "keys that governance revoked" },
+    test: {
+      file: "protocol/ledger/governance/membership/equivocation-evidence.test.ts",
+      title: "keys that governance revoked",
+    },
   },
   {
     name: "former keys convict for ever",
     breaks: "a discarded volume convicts its seat a month later",
     edits: [
       {
-        file: "protocol/ledger/membership/accountability.ts",
+        file: "protocol/ledger/governance/membership/accountability.ts",
         search: "time < until",
         replace: "true",
       },
     ],
     test: {
-      file: "protocol/ledger/membership/equivocation-evidence.test.ts",
+      file: "protocol/ledger/governance/membership/equivocation-evidence.test.ts",
       title: "former keys convict for a limited time",
     },
   },

@@ -157,7 +157,7 @@ export const peerMutants: readonly Mutant[] = [
     breaks: "a member that has the signature of a suspected region shows it",
     edits: [
       {
-        file: "protocol/consensus/regions/liveness-votes.ts",
+        file: "protocol/consensus/region-votes.ts",
         search: "if (proof) rebroadcast",
         replace: "if (false) rebroadcast",
       },

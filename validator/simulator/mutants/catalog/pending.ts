@@ -1,7 +1,7 @@
 /** Mutants of the rules for held, queued and scheduled payments. */
 import type { Mutant } from "../types.ts";
 
-const file = "protocol/ledger/pending/execution.slow.test.ts";
+const file = "protocol/ledger/payments/pending/execution.slow.test.ts";
 
 export const pendingMutants: readonly Mutant[] = [
   {
@@ -17,7 +17,11 @@ export const pendingMutants: readonly Mutant[] = [
     name: "late accept settles",
     breaks: "no hold settles at or after its deadline",
     edits: [
-      { file: "protocol/ledger/pending/execution.ts", search: "!isCancel && entry.deadline <= time", replace: "false" },
+      {
+        file: "protocol/ledger/payments/pending/execution.ts",
+        search: "!isCancel && entry.deadline <= time",
+        replace: "false",
+      },
     ],
     test: { file, title: "checks the deadline itself" },
   },
@@ -26,7 +30,7 @@ export const pendingMutants: readonly Mutant[] = [
     breaks: "only the creditor's bank accepts",
     edits: [
       {
-        file: "protocol/ledger/pending/execution.ts",
+        file: "protocol/ledger/payments/pending/execution.ts",
         search: "institution !== decider",
         replace: "false",
       },
@@ -38,7 +42,7 @@ export const pendingMutants: readonly Mutant[] = [
     breaks: "the debtor's bank cannot take a hold back",
     edits: [
       {
-        file: "protocol/ledger/pending/execution.ts",
+        file: "protocol/ledger/payments/pending/execution.ts",
         search: "isCancel === awaitsAnswer",
         replace: "!isCancel && entry.reason !== held && !isReview",
       },
@@ -50,7 +54,7 @@ export const pendingMutants: readonly Mutant[] = [
     breaks: "a copy of a pending payment is not paid",
     edits: [
       {
-        file: "protocol/ledger/accounts/transfers.ts",
+        file: "protocol/ledger/payments/transfers.ts",
         search: "if (!entry) return 0;",
         replace: "if (!entry || table.has(entry)) return 0;",
       },
@@ -61,7 +65,11 @@ export const pendingMutants: readonly Mutant[] = [
     name: "limits not given back",
     breaks: "a rejected payment counts against no limit",
     edits: [
-      { file: "protocol/ledger/pending/execution.ts", search: "  restoreLimits(context, payment);\n", replace: "" },
+      {
+        file: "protocol/ledger/payments/pending/execution.ts",
+        search: "  restoreLimits(context, payment);\n",
+        replace: "",
+      },
     ],
     test: { file, title: "gets its limit back" },
   },
@@ -96,7 +104,7 @@ export const pendingMutants: readonly Mutant[] = [
     breaks: "a revocation ends the key's pending payments",
     edits: [
       {
-        file: "protocol/ledger/pending/execution.ts",
+        file: "protocol/ledger/payments/pending/execution.ts",
         search: 'if (isKeyRevoked || isStoppedBetween(was, institution, "delegate"))',
         replace: "if (false)",
       },
@@ -107,7 +115,7 @@ export const pendingMutants: readonly Mutant[] = [
     name: "pending payments outside the root",
     breaks: "the state root covers pending payments",
     edits: [
-      { file: "protocol/ledger/state-root.ts", search: "[accountsRoot, pendingRoot,", replace: "[accountsRoot," },
+      { file: "protocol/ledger/trees/state-root.ts", search: "[accountsRoot, pendingRoot,", replace: "[accountsRoot," },
     ],
     test: { file, title: "every byte of a pending payment" },
   },
@@ -128,7 +136,7 @@ export const pendingMutants: readonly Mutant[] = [
     breaks: "only an executed proposal moves money",
     edits: [
       {
-        file: "protocol/ledger/payments/bookings.ts",
+        file: "protocol/ledger/bookings.ts",
         search: 'if (parsed.value.authority !== "approval") ',
         replace: "",
       },

@@ -8,19 +8,19 @@ export const reputationMutants: readonly Mutant[] = [
     edits: [
       { file: "protocol/consensus/leader-election.ts", search: "demotionFactor = 32", replace: "demotionFactor = 1" },
     ],
-    test: { file: "protocol/ledger/membership/leader-reputation.test.ts", title: "one view in 97" },
+    test: { file: "protocol/ledger/state/membership/leader-reputation.test.ts", title: "one view in 97" },
   },
   {
     name: "primary blames the others",
     breaks: "Leaders: a primary prevents its demotion by false reports",
     edits: [
       {
-        file: "protocol/ledger/membership/leader-reputation.ts",
+        file: "protocol/ledger/state/membership/leader-reputation.ts",
         search: "fault && isPreferred(config, header.proposer)",
         replace: "false",
       },
     ],
-    test: { file: "protocol/ledger/membership/region-roles.test.ts", title: "blames all others" },
+    test: { file: "protocol/ledger/state/membership/region-roles.test.ts", title: "blames all others" },
   },
   {
     name: "failed turn goes on",
@@ -78,71 +78,83 @@ export const reputationMutants: readonly Mutant[] = [
     name: "demotion beyond F",
     breaks: "Leaders: any power is demoted",
     edits: [
-      { file: "protocol/ledger/membership/leader-reputation.ts", search: "if (power > room) continue;", replace: "" },
+      {
+        file: "protocol/ledger/state/membership/leader-reputation.ts",
+        search: "if (power > room) continue;",
+        replace: "",
+      },
     ],
-    test: { file: "protocol/ledger/membership/leader-reputation.test.ts", title: "at most F power" },
+    test: { file: "protocol/ledger/state/membership/leader-reputation.test.ts", title: "at most F power" },
   },
   {
     name: "demotion never ends",
     breaks: "Leaders: no seat recovers",
     edits: [
       {
-        file: "protocol/ledger/membership/leader-reputation.ts",
+        file: "protocol/ledger/state/membership/leader-reputation.ts",
         search: "(fault ? -step : step)",
         replace: "(fault ? -step : 0)",
       },
     ],
-    test: { file: "protocol/ledger/membership/leader-reputation.test.ts", title: "and recovers" },
+    test: { file: "protocol/ledger/state/membership/leader-reputation.test.ts", title: "and recovers" },
   },
   {
     name: "leader scores itself",
     breaks: "Leaders: own reports count",
     edits: [
       {
-        file: "protocol/ledger/membership/leader-reputation.ts",
+        file: "protocol/ledger/state/membership/leader-reputation.ts",
         search: "leader === header.proposer",
         replace: "false",
       },
     ],
-    test: { file: "protocol/ledger/membership/leader-reputation.test.ts", title: "reports on itself" },
+    test: { file: "protocol/ledger/state/membership/leader-reputation.test.ts", title: "reports on itself" },
   },
   {
     name: "demotions without a pause",
     breaks: "Leaders: every change ends an epoch",
     edits: [
-      { file: "protocol/ledger/membership/leader-reputation.ts", search: ">= minChangeIntervalMs", replace: ">= 0" },
+      {
+        file: "protocol/ledger/state/membership/leader-reputation.ts",
+        search: ">= minChangeIntervalMs",
+        replace: ">= 0",
+      },
     ],
-    test: { file: "protocol/ledger/membership/leader-reputation.test.ts", title: "rate-limited" },
+    test: { file: "protocol/ledger/state/membership/leader-reputation.test.ts", title: "rate-limited" },
   },
   {
     name: "demotion under overload",
     breaks: "Leaders: a seat is demoted when all are slow",
     edits: [
       {
-        file: "protocol/ledger/membership/leader-reputation.ts",
+        file: "protocol/ledger/state/membership/leader-reputation.ts",
         search: " && isMajorityGood(reputation, config)",
         replace: "",
       },
     ],
-    test: { file: "protocol/ledger/membership/leader-reputation.test.ts", title: "when all are slow" },
+    test: { file: "protocol/ledger/state/membership/leader-reputation.test.ts", title: "when all are slow" },
   },
   {
     name: "demotion outlasts its switch",
     breaks: "Leaders: governance cannot end it",
     edits: [
       {
-        file: "protocol/ledger/membership/leader-reputation.ts",
+        file: "protocol/ledger/state/membership/leader-reputation.ts",
         search: "set.parameters.reputationMargin > 0",
         replace: "true",
       },
     ],
-    test: { file: "protocol/ledger/membership/leader-reputation.test.ts", title: "turns reputation off" },
+    test: { file: "protocol/ledger/state/membership/leader-reputation.test.ts", title: "turns reputation off" },
   },
   {
     name: "scores outside the root",
     breaks: "Leaders: a checkpoint can forge them",
     edits: [
-      { file: "protocol/ledger/state-root.ts", search: "hashOf(state.reputation)", replace: "hashOf(state.beacon)" },
+      {
+        file: "protocol/ledger/trees/state-root.ts",
+        search: "hashOf(state.reputation)",
+        replace: "hashOf(state.beacon)",
+      },
     ],
     test: { file: "protocol/ledger/snapshot-codec.slow.test.ts", title: "commits to every kind of state" },
   },

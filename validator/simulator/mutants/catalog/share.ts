@@ -1,7 +1,7 @@
 /** Mutants of the rules that keep one bank from using up what all share. */
 import type { Mutant } from "../types.ts";
 
-const file = "protocol/ledger/shares/shares.test.ts";
+const file = "protocol/ledger/payments/shares/shares.test.ts";
 
 export const shareMutants: readonly Mutant[] = [
   {
@@ -27,13 +27,13 @@ export const shareMutants: readonly Mutant[] = [
   {
     name: "receiver pays for holds",
     breaks: "no bank uses another's share",
-    edits: [{ file: "protocol/ledger/shares/meter.ts", search: "entry.reason !== held", replace: "true" }],
+    edits: [{ file: "protocol/ledger/payments/shares/meter.ts", search: "entry.reason !== held", replace: "true" }],
     test: { file, title: "holds cost their receiver nothing" },
   },
   {
     name: "free decisions",
     breaks: "only a decision with an effect passes a full share",
-    edits: [{ file: "protocol/ledger/shares/meter.ts", search: "this.isPaidFor(records)", replace: "true" }],
+    edits: [{ file: "protocol/ledger/payments/shares/meter.ts", search: "this.isPaidFor(records)", replace: "true" }],
     test: { file, title: "no useless decision" },
   },
   {
@@ -41,7 +41,7 @@ export const shareMutants: readonly Mutant[] = [
     breaks: "a gridlock does not depend on other queues",
     edits: [
       {
-        file: "protocol/ledger/pending/queue-release.ts",
+        file: "protocol/ledger/payments/pending/queue-release.ts",
         search: "!.gridlock)",
         replace: "!.gridlock / table.queueing.size | 0)",
       },
@@ -51,7 +51,7 @@ export const shareMutants: readonly Mutant[] = [
   {
     name: "one bank fills a small volume",
     breaks: "a volume that is too small for the shares keeps room for the other banks",
-    edits: [{ file: "protocol/ledger/shares/queries.ts", search: "freeKeys >= unusedKeys", replace: "true" }],
+    edits: [{ file: "protocol/ledger/payments/share-queries.ts", search: "freeKeys >= unusedKeys", replace: "true" }],
     test: { file: "validator/driver/flooded-volumes.slow.test.ts", title: "leave room for the others" },
   },
   {

@@ -115,7 +115,7 @@ export const singleMemberMutants: readonly Mutant[] = [
     breaks: "Governance in blocks: a bank's signature is not checked",
     edits: [
       {
-        file: "protocol/ledger/governance/admission.ts",
+        file: "protocol/ledger/governance-admission.ts",
         search: 'parsed.value.authority !== "institution") return false',
         replace: "true) return false",
       },
@@ -127,7 +127,7 @@ export const singleMemberMutants: readonly Mutant[] = [
     breaks: "Governance in blocks: a leader repeats orders at will",
     edits: [
       {
-        file: "protocol/consensus/governance/selection.ts",
+        file: "protocol/consensus/governance-selection.ts",
         search: "used < orderQuotaBytes",
         replace: "true",
       },
@@ -143,7 +143,7 @@ export const singleMemberMutants: readonly Mutant[] = [
   {
     name: "regions in any number of lists",
     breaks: "Silent regions: a member's votes are unbounded",
-    edits: [{ file: "protocol/consensus/regions/liveness-votes.ts", search: "regions.length > 1", replace: "false" }],
+    edits: [{ file: "protocol/consensus/region-votes.ts", search: "regions.length > 1", replace: "false" }],
     test: { file: "protocol/consensus/regions/many-regions.test.ts", title: "every subset" },
   },
   {
@@ -156,7 +156,11 @@ export const singleMemberMutants: readonly Mutant[] = [
     name: "conviction leaves no tolerance",
     breaks: "Convictions: three seats of four are left",
     edits: [
-      { file: "protocol/ledger/membership/validator-set-changes.ts", search: "if (isNeeded || ", replace: "if (" },
+      {
+        file: "protocol/ledger/governance/membership/validator-set-changes.ts",
+        search: "if (isNeeded || ",
+        replace: "if (",
+      },
     ],
     test: { file: "validator/driver/conviction.slow.test.ts", title: "that equivocates" },
   },
@@ -165,12 +169,12 @@ export const singleMemberMutants: readonly Mutant[] = [
     breaks: "Convictions: old evidence ends further epochs",
     edits: [
       {
-        file: "protocol/ledger/governance/admission.ts",
+        file: "protocol/ledger/governance-admission.ts",
         search: "if (isSlashedOrRemoved(evidence.value.blsKey, now))",
         replace: "if (false)",
       },
     ],
-    test: { file: "protocol/ledger/membership/equivocation-evidence.test.ts", title: "counts once" },
+    test: { file: "protocol/ledger/governance/membership/equivocation-evidence.test.ts", title: "counts once" },
   },
   {
     name: "forged votes count as life",

@@ -27,7 +27,7 @@ export const trustMutants: readonly Mutant[] = [
     breaks: "more than F power of the trusted set must have signed, in earlier epochs too",
     edits: [
       {
-        file: "protocol/ledger/membership/validator-set-handover.ts",
+        file: "protocol/ledger/proofs/validator-set-handover.ts",
         search: "if (signed <= trustThreshold(trusted))",
         replace: "if (signed <= trustThreshold(trusted) && header.epoch > trusted.epoch)",
       },
@@ -39,7 +39,7 @@ export const trustMutants: readonly Mutant[] = [
     breaks: "a trusted member counts once",
     edits: [
       {
-        file: "protocol/ledger/membership/validator-set-handover.ts",
+        file: "protocol/ledger/proofs/validator-set-handover.ts",
         search: ".size < set.members.length",
         replace: ".size < 0",
       },

@@ -32,11 +32,11 @@ export const worldMutants: readonly Mutant[] = [
     3,
     "banks have no shares, of the ledger or of a volume",
     {
-      file: "protocol/ledger/shares/meter.ts",
+      file: "protocol/ledger/payments/shares/meter.ts",
       search: "const { sender, count } = records;",
       replace: "return undefined;",
     },
-    { file: "protocol/ledger/shares/queries.ts", search: "freeKeys >= unusedKeys", replace: "true" },
+    { file: "protocol/ledger/payments/share-queries.ts", search: "freeKeys >= unusedKeys", replace: "true" },
   ),
   foundBy("governance can act", "volumes", 3, "volumes have no reserve", {
     file: "validator/storage/store.ts",
@@ -44,7 +44,7 @@ export const worldMutants: readonly Mutant[] = [
     replace: "0",
   }),
   foundBy("governance can act", "expulsion", 3, "an expulsion needs no live quorum", {
-    file: "protocol/ledger/membership/live-quorum.ts",
+    file: "protocol/ledger/governance/membership/live-quorum.ts",
     search: "voting >= quorum",
     replace: "true",
   }),
@@ -54,7 +54,7 @@ export const worldMutants: readonly Mutant[] = [
     replace: "false",
   }),
   foundBy("revocation", "theft,restore", 6, "a restore revives a stolen key", {
-    file: "protocol/ledger/restore-corrections.ts",
+    file: "protocol/ledger/restore/corrections.ts",
     search: "actions.length === 0",
     replace: "true",
   }),
@@ -74,7 +74,7 @@ export const worldMutants: readonly Mutant[] = [
     replace: "Math.min(due, ",
   }),
   foundBy("pays at home", "links,funding", 1, "links: a bank pays on any chain", {
-    file: "protocol/ledger/links/homes.ts",
+    file: "protocol/ledger/state/links/homes.ts",
     search: "homeOf(bank) === nameOf(chain) && ",
     replace: "",
   }),

@@ -1,0 +1,55 @@
+/** The points at which extensions take part in executing a block, in the order of execution, and in pooling requests. */
+
+import { applyLinkAction, checkLinkedSize, checkWithLinks } from "./links/governance.ts";
+import { followControls } from "./netting/controls.ts";
+import {
+  applyNettingAction,
+  earliestNettingTime,
+  holdPrefunding,
+  isSupersededNetting,
+  matureNetting,
+  type NettingCrypto,
+  nextMaturity,
+} from "./netting/execution.ts";
+import type { ChainState } from "./state/chain-state.ts";
+import { type ExtensionAction, isExtensionAction } from "./state/governance/extension-actions.ts";
+import { isLinkAction } from "./state/governance/link-actions.ts";
+import type { Action } from "./state/governance/transaction.ts";
+import { nextSweep } from "./state/links/timing.ts";
+import type { PendingTable } from "./state/pending/table.ts";
+
+/** The checks of signatures and proofs that extensions need. */
+export type ExtensionCrypto = NettingCrypto;
+
+const exclusiveReason = "a chain cannot have both links and netting groups";
+
+export const extensionRules = {
+  /** Returns the state after what is due at the block's time. Runs before its transactions, and adjusts holds itself. */
+  beginBlock: matureNetting,
+  /** Returns the first block time at which `beginBlock` has work that must not wait for a payment, ms. */
+  nextDue: (state: ChainState, time: number): number => Math.min(nextMaturity(state), nextSweep(state.links, time)),
+  /** Returns why the sections rule out an action of any kind; "" if they do not. */
+  checkAction(state: ChainState, action: Action): string {
+    const isExclusive = isLinkAction(action) ? state.netting : isExtensionAction(action) && state.links;
+    return isExclusive ? exclusiveReason : checkWithLinks(state, action);
+  },
+  /** Returns why the state after a granted action is too large for the sections; "" if it is not. */
+  checkSize: checkLinkedSize,
+  /** Executes an authorized action of an extension. */
+  apply: (action: ExtensionAction, context: Parameters<typeof applyNettingAction>[1]) =>
+    isLinkAction(action) ? applyLinkAction(context.state, action, context.time) : applyNettingAction(action, context),
+  /** Returns the state with the effects that a granted action of any kind has on the sections. */
+  followAction: followControls,
+  /** Makes the accounts' holds follow a change of the sections. `before`: undefined for a table without their holds. */
+  followHolds(table: PendingTable, before: ChainState | undefined, after: ChainState): void {
+    holdPrefunding(table, before?.netting, after.netting);
+  },
+  /** Returns whether the sections need the epoch to close. */
+  closesEpoch: ({ links }: ChainState): boolean => links?.governors !== undefined,
+  /** Returns the height of the newest block for whose checkpoint something waits; 0 if there is none. */
+  awaitedHeight: ({ links }: ChainState): number => links?.movedAt ?? 0,
+  /** Returns whether an institution's or agent's request was executed, or another in its place. */
+  isSuperseded: isSupersededNetting,
+  /** Returns the block time from which such a request may execute, or why it would be refused. */
+  earliestTime: earliestNettingTime,
+} as const;

@@ -1,0 +1,87 @@
+/** Changes an institution's key and delegate. Nothing that a key has done keeps the governance set from revoking it. */
+
+import type { InstitutionState } from "../state/chain-state.ts";
+import { maxRetiredKeys } from "../state/genesis.ts";
+import type { Action, Authority } from "../state/governance/transaction.ts";
+import { recordStop } from "../state/institutions/stops.ts";
+import { hasWeakerDelegate } from "../state/second-keys.ts";
+import { nextRequestTime, requestRates } from "./request-rate-limit.ts";
+
+type Rotation = Extract<Action, { kind: "rotate-institution" }>;
+type Delegation = Extract<Action, { kind: "delegate-institution" }>;
+export type KeyChange = Rotation | Delegation;
+
+export const isKeyChange = (action: Action): action is KeyChange =>
+  action.kind === "rotate-institution" || action.kind === "delegate-institution";
+
+/** Time for which an institution's order about its delegate is valid, and how far ahead its clock may be, ms. */
+const delegationValidityMs = 86_400_000;
+const maxClockSkewMs = 60_000;
+/** Earlier keys that may be valid at once. A forged message costs every validator one signature check for each. */
+const maxOverlappingKeys = 2;
+
+/** Returns the institution after an authorized change at this block time (ms), or why the change is refused. */
+export function changeInstitutionKeys(
+  institution: InstitutionState,
+  action: KeyChange,
+  authority: Authority,
+  time: number,
+): InstitutionState | string {
+  const isOwn = authority === "institution";
+  const changed =
+    action.kind === "rotate-institution"
+      ? rotate(institution, action, isOwn, time)
+      : delegate(institution, action, time);
+  if (typeof changed === "string") return changed;
+  return {
+    ...changed,
+    notBefore: isOwn ? nextRequestTime(requestRates[authority], time, institution.notBefore) : undefined,
+  };
+}
+
+function rotate(
+  institution: InstitutionState,
+  action: Rotation,
+  isOwn: boolean,
+  time: number,
+): InstitutionState | string {
+  const { certificateSubject = institution.certificateSubject, key, overlapSeconds } = action;
+  // Gateways sign with the institution's next key for any client whose certificate has this subject.
+  if (isOwn && certificateSubject !== institution.certificateSubject)
+    return "only the governance set changes the certificate's subject";
+  // A thief who sees the revocation coming can name its key first, with a long overlap for the stolen one.
+  const confirms = !isOwn && institution.selfRotated === true && key === institution.key;
+  const until = time + 1_000 * overlapSeconds;
+  const earlier = [...(institution.retired ?? []), ...(confirms ? [] : [{ key: institution.key, until }])];
+  if (earlier.some((each) => each.key === key)) return "a key is never used again";
+  const retired = earlier
+    .map((each, i) => ({
+      ...each,
+      until: Math.min(each.until, i < earlier.length - maxOverlappingKeys ? time : until),
+    }))
+    .slice(-maxRetiredKeys);
+  const hasOverlap = retired.some((each) => each.until > time);
+  const stoppedAt = hasOverlap ? institution.stoppedAt : recordStop(institution, "key", time);
+  const rotated = { ...institution, key, certificateSubject, retired, stoppedAt, selfRotated: isOwn || undefined };
+  const isRevocation = !isOwn || overlapSeconds === 0;
+  if (!isRevocation) return hasWeakerDelegate(rotated) ? { ...rotated, delegate: undefined } : rotated;
+  // An order that the revoked key dated ahead must not hold up its successor's.
+  return { ...rotated, delegate: undefined, delegatedAt: Math.min(institution.delegatedAt ?? 0, time) };
+}
+
+function delegate(institution: InstitutionState, action: Delegation, time: number): InstitutionState | string {
+  const { signedAt = time } = action;
+  if (signedAt < time - delegationValidityMs) return "it was signed more than a day ago";
+  // A time in the future would block further orders of the institution until then.
+  if (signedAt > time + maxClockSkewMs) return "it was signed by a clock that is ahead";
+  const delegatedAt = Math.max(signedAt, institution.delegatedAt ?? 0);
+  // Also without a delegate: a rotation with an overlap may have dropped it, and left its pending payments.
+  const stoppedAt = action.delegate ? institution.stoppedAt : recordStop(institution, "delegate", time);
+  return { ...institution, delegate: action.delegate, delegatedAt, stoppedAt };
+}
+
+/** Returns whether the institution's own request was executed, or a later one was. */
+export function isSupersededKeyChange({ retired = [], delegatedAt = 0 }: InstitutionState, action: KeyChange): boolean {
+  if (action.kind === "rotate-institution") return retired.some(({ key }) => key === action.currentKey);
+  return action.signedAt !== undefined && action.signedAt <= delegatedAt;
+}

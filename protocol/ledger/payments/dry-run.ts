@@ -1,0 +1,53 @@
+/** Predicts the result of payments with the rules that execute them, on accounts as known outside the ledger. */
+import type { PaymentMessage } from "../../codec/payment-message.ts";
+import { messageHash, recordLength } from "../../codec/payment-message.ts";
+import { type AccountFields, createAccounts } from "../state/accounts/accounts.ts";
+import type { ChainState } from "../state/chain-state.ts";
+import { dayMs, duplicateWindowDays, openDates } from "../state/executed-keys/duplicate-window.ts";
+import { createMemoryKeys } from "../state/executed-keys/in-memory.ts";
+import { PendingTable } from "../state/pending/table.ts";
+import { dayOf, openDaysAt } from "./open-days.ts";
+import { recordWords, transferAll, transferEach } from "./transfers.ts";
+
+export { dayOf };
+
+export interface DryRun {
+  /**
+   * Returns a receipt code for each payment of the next message, which runs on the accounts as earlier messages left
+   * them. `isExecuted` returns whether the payment at a position was executed before, by either of its keys.
+   */
+  execute(message: PaymentMessage, isExecuted: (payment: number) => boolean): Uint8Array;
+}
+
+/**
+ * `fields`: the accounts by index, with held money taken off their balances. `suspended`: 1 for each suspended
+ * institution, by index. `time`: the next block's, ms. Payments that are pending on the chain are not known here.
+ */
+export function createDryRun(
+  fields: readonly AccountFields[],
+  suspended: Uint8Array,
+  time: number,
+  dates = openDates(time, duplicateWindowDays.default * dayMs, 0),
+  calendars: ChainState["calendars"] = {},
+): DryRun {
+  const keys = createMemoryKeys();
+  const accounts = createAccounts(fields);
+  const days = openDaysAt(calendars, time);
+  const table = new PendingTable(accounts);
+  const rules = { count: accounts.count, columns: accounts.columns, suspended, time, days, dates, table };
+  const credited = new Uint8Array(suspended.length);
+  const context = { rules, accounts, keys, height: 0, institutions: [], restoredHeight: 0, ended: [], credited };
+  let position = 0;
+  return {
+    execute(message, isExecuted) {
+      const { kind, institution, count, atomic } = message.header;
+      const codes = new Uint8Array(count);
+      for (let at = 0; at < count; at++)
+        if (isExecuted(at)) keys.add(kind, institution, message.records, at * recordLength, 0, 0);
+      const transfer = atomic ? transferAll : transferEach;
+      transfer({ ...context, messageHash: messageHash(message.bytes) }, message, recordWords(message), position, codes);
+      position += count;
+      return codes;
+    },
+  };
+}

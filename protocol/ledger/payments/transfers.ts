@@ -1,0 +1,178 @@
+/**
+ * Executes the records of a message, on words read in place. This is the hot path and allocates nothing for a payment
+ * that settles at once.
+ */
+import { type PaymentMessage, wordsPerRecord } from "../../codec/payment-message.ts";
+import { recordFlag, termsOffset } from "../../codec/record-types.ts";
+import type { AccountFields, Accounts } from "../state/accounts/accounts.ts";
+import { usesOnlyNumber } from "../state/executed-keys/follow-up-numbers.ts";
+import { createMemoryKeys } from "../state/executed-keys/in-memory.ts";
+import { openPaymentColumns, type PaymentColumns } from "../state/executed-keys/payment-keys.ts";
+import { isPending, isReceived, receiptCode } from "../state/receipt-codes.ts";
+import { admitPending, applyDecision, type BlockContext } from "./pending/execution.ts";
+import {
+  amountAt,
+  countToday,
+  creditorAt,
+  debtorAt,
+  decodeAt,
+  isCustomerTransferAt,
+  isDecisionAt,
+  isOwnTransferAt,
+  moveMoney,
+  validatePayment,
+} from "./rules.ts";
+
+const settled = receiptCode("settled");
+const duplicatePayment = receiptCode("duplicate-payment");
+const duplicatePending = receiptCode("duplicate-pending");
+const repeatedInMessage = receiptCode("repeated-in-message");
+const atomicAbort = receiptCode("atomic-abort");
+
+export interface TransferContext extends BlockContext {
+  readonly messageHash: Uint8Array;
+  /** Marks institutions that the message credits or gives a notice: set to 1 by index. */
+  readonly credited: Uint8Array;
+}
+
+/** Returns the message's records as words in place, or copied once if they are not aligned. */
+export function recordWords({ records }: PaymentMessage): Uint32Array {
+  // `slice()` would not do: a Buffer's shares its memory and stays unaligned.
+  const aligned = records.byteOffset % 4 === 0 ? records : new Uint8Array(records);
+  return new Uint32Array(aligned.buffer, aligned.byteOffset, aligned.byteLength / 4);
+}
+
+/** Returns the code of a duplicate if a settled or pending payment has a key of payment `i`; otherwise 0. */
+export function findDuplicate(
+  { rules: { table } }: BlockContext,
+  payments: PaymentColumns,
+  sender: number,
+  i: number,
+): number {
+  // A refusal may stand for a whole file, so its keys say nothing.
+  if (payments.view.getUint8(i * payments.stride + termsOffset.flags) & recordFlag.refused) return 0;
+  if (payments.isUsed(i)) return duplicatePayment;
+  const entry = table.index.byRecord(sender, payments.view, i * payments.stride);
+  if (!entry) return 0;
+  // One that settled earlier in this block gets its executed keys at the block's end.
+  return table.has(entry) ? duplicatePending : duplicatePayment;
+}
+
+/** Applies a record whose code is `settled` or `delivered`. */
+export function applyTransfer(
+  { rules, accounts, credited }: TransferContext,
+  record: Uint32Array,
+  at: number,
+  code: number,
+): void {
+  const debtor = debtorAt(record, at);
+  const creditor = creditorAt(record, at);
+  credited[rules.columns.institution[creditor] as number] = 1;
+  if (code !== settled) return;
+  const amount = amountAt(record, at);
+  moveMoney(rules.columns, debtor, creditor, amount);
+  countToday(rules, debtor, isOwnTransferAt(record, at) ? 0 : amount);
+  accounts.touch(debtor);
+  accounts.touch(creditor);
+}
+
+/** Only customer transfers can also settle outside the ledger, so other messages need no fence (`isFenced`). */
+export function hasCustomerTransfer(message: PaymentMessage): boolean {
+  const record = recordWords(message);
+  for (let at = 0; at < record.length; at += wordsPerRecord) if (isCustomerTransferAt(record, at)) return true;
+  return false;
+}
+
+/**
+ * Executes the payments one by one, independently, and writes a code for each. `position`: position of the first
+ * payment in its block.
+ */
+export function transferEach(
+  context: TransferContext,
+  message: PaymentMessage,
+  record: Uint32Array,
+  position: number,
+  codes: Uint8Array,
+): void {
+  const { height, rules } = context;
+  const { institution, count, messageKey, expiry, zone } = message.header;
+  const payments = openPaymentColumns(context.keys, message);
+  for (let i = 0; i < count; i++) {
+    const at = i * wordsPerRecord;
+    const code = isDecisionAt(record, at)
+      ? applyDecision(context, institution, decodeAt(record, at))
+      : findDuplicate(context, payments, institution, i) || validatePayment(rules, institution, record, at, false);
+    codes[i] = code;
+    if (isReceived(code)) {
+      payments.use(i, height, position + i, code);
+      applyTransfer(context, record, at, code);
+    } else if (isPending(code))
+      codes[i] = admitPending(context, decodeAt(record, at), code, {
+        sender: institution,
+        messageKey,
+        expiry,
+        zone,
+        delegated: false,
+        message: context.messageHash,
+        index: i,
+        position: position + i,
+      });
+    if (usesOnlyNumber(payments.view, i * payments.stride, codes[i]!)) payments.useNumber(i, height, position + i);
+  }
+}
+
+/**
+ * Executes all payments or none: after a failure it reverts the accounts, and uses up only numbers. Each payment that fails
+ * gets its own reason, so that one which settled earlier is never reported as aborted.
+ */
+export function transferAll(
+  context: TransferContext,
+  message: PaymentMessage,
+  record: Uint32Array,
+  position: number,
+  codes: Uint8Array,
+): void {
+  const { accounts, height, rules } = context;
+  const { institution, count } = message.header;
+  const payments = openPaymentColumns(context.keys, message);
+  const before = snapshotOf(accounts, record, count);
+  const credited = context.credited.slice();
+  const seen = openPaymentColumns(createMemoryKeys(), message);
+  for (let i = 0; i < count; i++) {
+    const code =
+      findDuplicate(context, payments, institution, i) ||
+      (seen.isUsed(i) ? repeatedInMessage : validatePayment(rules, institution, record, i * wordsPerRecord, true));
+    codes[i] = code;
+    if (!isReceived(code)) continue;
+    seen.use(i, height, i, code);
+    applyTransfer(context, record, i * wordsPerRecord, code);
+  }
+  if (codes.every(isReceived)) {
+    for (let i = 0; i < count; i++) payments.use(i, height, position + i, codes[i] as number);
+    return;
+  }
+  for (let i = 0; i < count; i++) {
+    if (isReceived(codes[i] as number)) codes[i] = atomicAbort;
+    if (usesOnlyNumber(payments.view, i * payments.stride, codes[i]!)) payments.useNumber(i, height, position + i);
+  }
+  for (const [index, { balance, day, dayTotal, dayDelegated }] of before) {
+    accounts.columns.balance[index] = balance;
+    accounts.columns.day[index] = day;
+    accounts.columns.dayTotal[index] = dayTotal;
+    accounts.columns.dayDelegated[index] = dayDelegated;
+  }
+  context.credited.set(credited);
+}
+
+function snapshotOf(
+  accounts: Accounts,
+  record: Uint32Array,
+  count: number,
+): readonly (readonly [number, AccountFields])[] {
+  const touched = new Set<number>();
+  for (let i = 0; i < count; i++)
+    touched.add(debtorAt(record, i * wordsPerRecord)).add(creditorAt(record, i * wordsPerRecord));
+  return [...touched]
+    .filter((index) => index < accounts.count)
+    .map((index) => [index, accounts.fields(index)] as const);
+}

@@ -1,0 +1,40 @@
+/** The governance actions of links. */
+import { z } from "zod";
+import { accountSchema, institutionSchema } from "../genesis.ts";
+import { homeNameSchema, partitionNameSchema, peerSchema } from "../links/peer.ts";
+
+/** Opens one end of a link, or renews it after expiry or a restore. Its totals stay. */
+const setLink = z.strictObject({
+  kind: z.literal("set-link"),
+  name: partitionNameSchema,
+  peer: peerSchema,
+  /** Minor units that the partition may take out beyond what it was given. At least its banks' debit caps. */
+  credit: z.record(accountSchema.shape.currency, z.int().nonnegative()).optional(),
+});
+
+/** Moves banks in two steps: first with `moving`, which stops their payments, and then without. */
+const setHome = z.strictObject({
+  kind: z.literal("set-home"),
+  bics: z.array(institutionSchema.shape.bic).min(1).max(1_024),
+  home: homeNameSchema,
+  moving: z.literal(true).optional(),
+});
+
+export const linkActions = [setLink, setHome] as const;
+export type SetLink = z.output<typeof setLink>;
+export type SetHome = z.output<typeof setHome>;
+
+export const linkRows = {
+  "set-link": {
+    signer: "governance",
+    summary: ({ name, peer }: SetLink) => `Trust chain ${peer.chainId.slice(0, 16)} on the link ${name}`,
+  },
+  "set-home": {
+    signer: "governance",
+    summary: ({ bics, home, moving }: SetHome) =>
+      `${moving ? "Begin" : "Finish"} the move of ${bics.length === 1 ? bics[0] : `${bics.length} banks`} to ${home}`,
+  },
+} as const;
+
+export const isLinkAction = (action: { readonly kind: string }): action is SetLink | SetHome =>
+  Object.hasOwn(linkRows, action.kind);

@@ -1,0 +1,141 @@
+/** The section of chain state that a hub or a partition has, and its place under the state root (docs/internals/links.md). */
+import { utf8ToBytes } from "@noble/hashes/utils.js";
+import { z } from "zod";
+import { concat } from "../../../codec/binary-reader-writer.ts";
+import { flatHash } from "../../../codec/flat-hash.ts";
+import { buildMerkleTree, hashChunks, type MerkleTree, mixedRoot, treeRoot } from "../../../codec/merkle.ts";
+import { canonicalJson } from "../../canonical-json.ts";
+import { type Partition, type Peer, partitionNameSchema, peerSchema } from "./peer.ts";
+
+/** Bounds of a linked chain. With them a packet fits a batch. */
+export const maxLinks = 256;
+export const maxLinkedInstitutions = 4_096;
+export const maxLinkedAccounts = 8_192;
+export const maxLinkedParties = 4_096;
+
+const count = z.int().nonnegative();
+const index = z.string().regex(/^\d{1,7}$/);
+export const hashSchema = z.string().regex(/^[0-9a-f]{64}$/);
+/** As `encodeTotals` returns them. */
+const totals = z.string().max(4 * Math.ceil((8 * maxLinkedAccounts) / 3));
+const currency = z.string().regex(/^[A-Z]{3}$/);
+
+/** Banks that have left this chain and have nothing pending here, by index: their `moves` then, and the first such height. */
+const departures = z
+  .record(index, z.strictObject({ moves: count, height: count }))
+  .refine((banks) => Object.keys(banks).length <= maxLinkedInstitutions);
+export type Departures = z.output<typeof departures>;
+
+export const governorsSchema = z.strictObject({
+  threshold: z.int().min(1),
+  keys: z.array(hashSchema),
+});
+
+/** What the other end reads. It is state, not a log: the newest replaces all others. */
+export const outboxSchema = z.strictObject({
+  name: partitionNameSchema,
+  /** The receiver's chain id. */
+  to: hashSchema,
+  /** Money ever sent. */
+  totals,
+  /** From the hub: the hash of its directory's index. */
+  directory: hashSchema.optional(),
+  /** From a partition: how many accounts it has, and the hash of whose they are. */
+  accounts: z.strictObject({ count, owners: hashSchema }).optional(),
+  departures: departures.optional(),
+});
+export type Outbox = z.output<typeof outboxSchema>;
+
+const linkSchema = z.strictObject({
+  /** The partition's name, at both ends. */
+  name: partitionNameSchema,
+  peer: peerSchema,
+  /** Height of the peer's state in the newest packet taken, and that packet's time in ms; 0 before the first. */
+  height: count,
+  time: count,
+  /** Money ever credited. */
+  received: totals,
+  /** At the hub, by currency: money sent minus money credited, and how far that may fall below zero. */
+  given: z.record(currency, z.int()),
+  credit: z.record(currency, count),
+  /** Present if the newest packet asked for more than was credited. */
+  withheld: z.literal(true).optional(),
+  /** As of the newest packet. */
+  departures: departures.optional(),
+  outbox: outboxSchema,
+});
+export type Link = z.output<typeof linkSchema>;
+
+export const linksSchema = z.strictObject({
+  /** This chain's name; absent at the hub. */
+  partition: partitionNameSchema.optional(),
+  /** A partition has one. */
+  all: z.array(linkSchema).min(1).max(maxLinks),
+  /** Money credited minus money sent, over all links. A balance without it is what this chain's payments have made. */
+  swept: totals,
+  /** Block time of the last sweep, ms. */
+  sweptAt: count,
+  /** Present if a block since then may have left something to sweep. */
+  unswept: z.literal(true).optional(),
+  departures,
+  /** Height of the newest block that began a move or added a departure. The move waits for a checkpoint with it. */
+  movedAt: count.optional(),
+  /** At a partition: the hashes of the directory's pages that it has adopted. */
+  pages: z.array(hashSchema).optional(),
+  /** Debit caps, by account, that the hub has lowered below an overdraft. They tighten as it is paid off. */
+  caps: z.record(index, count).optional(),
+  /** The hub's new governors, who take over when the epoch closes. */
+  governors: governorsSchema.optional(),
+  /** Present after a restore, until the hub has said which banks still pay here. */
+  awaitsHub: z.literal(true).optional(),
+});
+export type Links = z.output<typeof linksSchema>;
+
+export function newLink(name: string, peer: Peer): Link {
+  const outbox = { name, to: peer.chainId, totals: "" };
+  return { name, peer, height: 0, time: 0, received: "", given: {}, credit: {}, outbox };
+}
+
+export const noLinks: Links = { all: [], swept: "", sweptAt: 0, departures: {} };
+
+export const linksOfPartition = ({ name, hub }: Partition): Links => ({
+  ...noLinks,
+  partition: name,
+  all: [newLink(name, hub)],
+});
+
+/** A restored partition reads the whole directory again, because a correction may have changed its copy. */
+export const restoredLinks = (links: Links): Links =>
+  links.partition ? { ...links, awaitsHub: true, pages: undefined, governors: undefined } : links;
+
+export const findLink = (links: Links | undefined, name: string): Link | undefined =>
+  links?.all.find((link) => link.name === name);
+
+/** Replaces the link of that name, or adds it. */
+export function withLink(links: Links, link: Link): Links {
+  const at = links.all.findIndex(({ name }) => name === link.name);
+  return { ...links, all: at < 0 ? [...links.all, link] : links.all.with(at, link) };
+}
+
+export const encodeJson = (value: unknown): Uint8Array => utf8ToBytes(canonicalJson(value));
+
+function memoize<Key extends object, Value>(compute: (key: Key) => Value): (key: Key) => Value {
+  const known = new WeakMap<Key, Value>();
+  return (key) => known.get(key) ?? known.set(key, compute(key)).get(key)!;
+}
+
+export const outboxHash = memoize((outbox: Outbox) => flatHash(encodeJson(outbox)));
+
+/** A packet discloses no more than this hash of the link's other fields. */
+export const privateHash = memoize((link: Link) => flatHash(encodeJson({ ...link, outbox: undefined })));
+
+export const linkLeaf = (outbox: Uint8Array, rest: Uint8Array): Uint8Array => hashChunks(concat(outbox, rest));
+
+const leafOf = memoize((link: Link) => linkLeaf(outboxHash(link.outbox), privateHash(link)));
+
+/** Returns the tree with a leaf for each link, and a last one for the section's other fields. */
+export const linksTree: (links: Links) => MerkleTree = memoize((links: Links) =>
+  buildMerkleTree(concat(...links.all.map(leafOf), flatHash(encodeJson({ ...links, all: undefined })))),
+);
+
+export const linksRoot = (links: Links): Uint8Array => mixedRoot(treeRoot(linksTree(links)), links.all.length + 1);

@@ -26,7 +26,7 @@ import { type Connections, connectValidators } from "./chain/validator-client.ts
 import { createFeedReader } from "./delivery/feed.ts";
 import { Webhooks } from "./delivery/webhooks/service.ts";
 import { createRulebook } from "./iso20022/rulebook.ts";
-import { asOffLedger, closeFile } from "./netting/books.ts";
+import { closeFile, createNettingAccess } from "./netting/books.ts";
 import { pushesNettingFeed, withNettingFeed } from "./netting/feed.ts";
 import { Netting } from "./netting/netting.ts";
 import type { GatewayConfig } from "./runtime/config.ts";
@@ -238,25 +238,25 @@ function assembleChain(name: string, reach: Reach, common: Common, hub: Running 
   const directory = () => watch.served;
   const scopeOf = (institution: number) => ({ validators, archives, directory: watch.newest!, institution, timeoutMs });
   const shared = { scopeOf, recent, metrics, log, now, signal, config, institutions };
-  const netting: Netting = new Netting({
+  const writers: Netting = new Netting({
     ...shared,
     closeFile: (bic, file, token) => closeFile(senderOf(submission, institutions.get(bic)!), file, token),
   });
-  const offLedger = asOffLedger(netting, scopeOf);
+  const netting = createNettingAccess(writers, scopeOf);
   const tracing = spans && createTracing(spans, shared);
-  const parts = { ...shared, chains, validators, archives, directory, store, offLedger, tracing };
+  const parts = { ...shared, chains, validators, archives, directory, store, netting, tracing };
   const decider = new Decider({ scopeOf, recent, metrics, now, signal, delegate: keys.delegate });
   const submission = createSubmission(parts, keys, decider, watch.refresh, () => gateway.includedUpTo);
   const sentEntries = submission.resubmitter.entries;
   const feedSources = { ...parts, chainName: name, sentEntries, otherHomesOf: otherHomesOf.bind(null, submission) };
-  const readFeed = withNettingFeed(createFeedReader(feedSources, signal), netting, feedSources);
-  const offLedgerFeeds = pushesNettingFeed(config) ? (["netting"] as const) : [];
+  const readFeed = withNettingFeed(createFeedReader(feedSources, signal), writers, feedSources);
+  const nettingFeeds = pushesNettingFeed(config) ? (["netting"] as const) : [];
   const whenReady = async (task: (running: Running) => Promise<unknown>): Promise<void> => {
     while (watch.newest === undefined && !signal.aborted) await sleep(10, signal);
     if (!signal.aborted) await task(gateway);
   };
-  const webhooks = hub?.webhooks ?? new Webhooks({ ...shared, offLedgerFeeds, chainNames: () => chains.names() });
-  const once = hub ? [] : [webhooks.run(), whenReady(() => netting.run()), watchDesks(parts)];
+  const webhooks = hub?.webhooks ?? new Webhooks({ ...shared, nettingFeeds, chainNames: () => chains.names() });
+  const once = hub ? [] : [webhooks.run(), whenReady(() => writers.run()), watchDesks(parts)];
   const tasks = [watch.running, whenReady(followChain), whenReady(webhooksOn(() => watch.isReachable)), ...once];
   const gateway: Running = {
     ...feedSources,
@@ -271,7 +271,7 @@ function assembleChain(name: string, reach: Reach, common: Common, hub: Running 
     decider,
     readFeed,
     webhooks,
-    proveOffLedger: (bic, uetr, fromEpoch) => netting.of(bic).prove({ uetr, fromEpoch }),
+    proveNetted: (bic, uetr, fromEpoch) => writers.of(bic).prove({ uetr, fromEpoch }),
     notReady: () => {
       if (directory() === undefined)
         return store.failure ?? "the gateway does not know the participants yet; try again";
@@ -306,7 +306,7 @@ type SubmissionParts = Pick<
   | "directory"
   | "store"
   | "recent"
-  | "offLedger"
+  | "netting"
   | "metrics"
   | "tracing"
   | "now"

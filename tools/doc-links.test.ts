@@ -34,6 +34,18 @@ test("links between pages lead to a page, and to a section that it has", () => {
   expect(broken).toEqual([]);
 });
 
+test("links lead from the README to every page", () => {
+  const pages = files.filter((file) => file.endsWith(".md") && existsSync(join(root, file)));
+  const reached = new Set(["README.md"]);
+  // The loop also visits the pages that it adds.
+  for (const page of reached)
+    for (const [, path = ""] of read(page).matchAll(/\]\(([\w./-]+\.md)[#)]/g)) {
+      const target = join(dirname(page), path);
+      if (pages.includes(target)) reached.add(target);
+    }
+  expect(pages.filter((page) => !reached.has(page))).toEqual([]);
+});
+
 test("pages that the code refers to exist", () => {
   const missing = files
     .filter((file) => /\.(ts|proto)$/.test(file) && !file.endsWith(".test.ts") && existsSync(join(root, file)))

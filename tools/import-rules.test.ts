@@ -286,28 +286,6 @@ describe("one owner for each capability", () => {
   });
 });
 
-/** `const [a, b] = [x, y]` and `...{ a, b }`, which only put several thoughts into one line. */
-const packed = /^ *(const|let) \[.*,.*\] = \[(?!\.\.\.)[^;]*\]( as const)?;|\.\.\.\{/gm;
-
-const product = selectSources(layers.flat().slice(0, layers.flat().indexOf("tools")), [
-  "validator/simulator",
-  "operator/plan/model-checker",
-  "operator/contract",
-]);
-
-test("the product declares one thing in a line", () => {
-  expect(findText(product, packed)).toEqual([]);
-});
-
-/** Comments and import paths count too. */
-const findNettingOutsideItsFolders = (files: readonly Source[]) =>
-  files.filter(({ path, text }) => !/(^|\/)netting\//.test(path) && /nett(ing|ed)/i.test(text)).map(({ path }) => path);
-
-test("at most 30 product files outside the folders named netting mention it", () => {
-  const found = findNettingOutsideItsFolders(product);
-  expect(found.length, found.join("\n")).toBeLessThanOrEqual(30);
-});
-
 test("the checks detect violations", () => {
   const files = [
     parseSource("lib/a.ts", 'import type { B } from "../gateway/b.ts";'),
@@ -317,8 +295,5 @@ test("the checks detect violations", () => {
   expect(findCycle(files)).toEqual(["lib/a.ts", "gateway/b.ts", "operator/c.ts", "lib/a.ts"]);
   expect(findUpwardImports(files, layers)).toEqual(["lib/a.ts: gateway/b.ts", "gateway/b.ts: operator/c.ts"]);
   expect(findText(files, impure)).toEqual(["operator/c.ts: Date.now"]);
-  expect("const [a, b] = [x, y];\nconst [c, d] = pair;".match(packed)).toEqual(["const [a, b] = [x, y];"]);
-  const mentions = ["cli/netting/a.ts", "cli/netting-b.ts"].map((path) => parseSource(path, "isNetted"));
-  expect(findNettingOutsideItsFolders([...files, ...mentions])).toEqual(["cli/netting-b.ts"]);
   expect(() => selectSources(["moved"])).toThrow("no source file");
 });

@@ -1,6 +1,6 @@
 /** `swarm netting verify FILE`: works offline, with only a trust anchor. */
 import { verifyNettedProof } from "../../protocol/ledger/proofs/netting-proof.ts";
-import { verifySealedNettedProof } from "../../protocol/seals/netting/sealed-cycle.ts";
+import { verifySealedNettedProof } from "../../protocol/seals/sealed-cycle.ts";
 import { readInput } from "../client/read-file.ts";
 import { green, red } from "../client/terminal-formatting.ts";
 import type { OpenAccess } from "../cluster/find-swarm-endpoints.ts";

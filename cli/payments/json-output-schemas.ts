@@ -137,7 +137,7 @@ export const paymentsResultSchema = z.object({
         creditorStatus: optional("`ACWP` if its receiver accepted it without posting it."),
         date: optional("Business date of its status."),
         settlementDate: optional("Business date on which it was booked."),
-        cycle: optional("The cycle that settled it off the ledger."),
+        cycle: optional("The netting cycle that settled it."),
         original: optional("Key of the payment that it returns or recalls."),
         returnReason: optional("Reason of a return."),
         followUps: z.array(followUp).optional().meta({ description: "Its history; absent if that is not known." }),

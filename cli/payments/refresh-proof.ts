@@ -10,7 +10,7 @@ import { parseNettedProof, verifyNettedProof } from "../../protocol/ledger/proof
 import { checkPaths, decodeProof, encodeProof } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import type { RefreshProofResponse } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { verifySealedNettedProof } from "../../protocol/seals/netting/sealed-cycle.ts";
+import { verifySealedNettedProof } from "../../protocol/seals/sealed-cycle.ts";
 import { isSealedProof, withoutSeal } from "../../protocol/seals/sealed-proof.ts";
 import { tryReadFile } from "../client/read-file.ts";
 import { tryReplaceFile } from "../client/replace-file.ts";

@@ -38,8 +38,8 @@ export interface GatewayContext extends FeedSources {
   readonly decider: Decider;
   readonly readFeed: ReadFeed;
   readonly webhooks: Webhooks;
-  /** Resolves with the proof, in JSON, of a bank's payment that settled off the ledger; null if none is kept. */
-  readonly proveOffLedger: (bic: string, uetr: string, fromEpoch: number) => Promise<string | null>;
+  /** Resolves with the proof, in JSON, of a bank's netted payment; null if none is kept. */
+  readonly proveNetted: (bic: string, uetr: string, fromEpoch: number) => Promise<string | null>;
   readonly validators: readonly Validator[];
   readonly directory: () => Directory | undefined;
   /** Returns the block time up to which the directory, which is polled, is complete; ms since the Unix epoch. */
@@ -54,11 +54,11 @@ export function searchScopeFor(
   gateway: GatewayContext,
   { index, institution }: { readonly index: number; readonly institution: ClientInstitution },
 ) {
-  const { store, recent, offLedger } = gateway;
+  const { store, recent, netting } = gateway;
   const scope = gateway.scopeOf(index);
   const to = recipientOf(institution, scope.directory);
   const otherHomes = otherHomesOf(gateway.submission, index);
   const sender = { options: gateway.submission, client: institution, directory: scope.directory, institution: index };
   const linked = linkedScopesOf(sender);
-  return { ...scope, linked, store, recent, books: offLedger.booksOf(index), otherHomes, to, terms: institution };
+  return { ...scope, linked, store, recent, books: netting.booksOf(index), otherHomes, to, terms: institution };
 }

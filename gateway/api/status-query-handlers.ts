@@ -30,7 +30,7 @@ import type { FilePayment, FileRecord, FileState } from "../store/file-record.ts
 import { matchesQuery } from "../store/file-record.ts";
 import type { Store } from "../store/idempotency-store.ts";
 import { hasLapsed } from "../store/message-state.ts";
-import type { OffLedgerBooks, OffLedgerPayments } from "../submission/attempt.ts";
+import type { NettedOutcomes, NettingBooks } from "../submission/attempt.ts";
 import {
   askOtherHomes,
   type IdempotencyScope,
@@ -61,7 +61,7 @@ const QUERY_TIMEOUT_MS = 2_000;
 /** One institution's request for a status. */
 export interface StatusQuery extends SearchScope {
   readonly store: Store;
-  readonly books: OffLedgerBooks | undefined;
+  readonly books: NettingBooks | undefined;
   readonly otherHomes?: IdempotencyScope["otherHomes"];
   /** The chain has never been the bank's home, so it is asked only what the bank has received. */
   readonly isAway?: boolean;
@@ -132,7 +132,7 @@ interface Found extends Pick<RebuiltFile, "record" | "parts"> {
   /** Present once its pending payments are up to date. */
   readonly states?: ResolvedReport["states"];
   readonly timeline?: readonly TimelineStep[];
-  /** For off-ledger payments, which have no parts. */
+  /** For netted payments, which have no parts. */
   readonly heights?: readonly number[];
 }
 
@@ -142,8 +142,7 @@ export async function getFileStatus(query: StatusQuery, messageId: string): Prom
   if (query.isAway) return notFound(query, {}, FILE);
   const booked = await query.books?.findFile(messageId);
   const mayBeBooked = query.books !== undefined && booked === undefined;
-  if (booked?.file)
-    return booked.payments.length < booked.file.total ? NOT_ACCEPTED_YET : respondOffLedger(query, booked);
+  if (booked?.file) return booked.payments.length < booked.file.total ? NOT_ACCEPTED_YET : respondNetted(query, booked);
   const own = await reportOnStored(query, await store.find(institution, messageId));
   if (own && "status" in own) return own;
   // Validators also refuse the copy of a file that has settled through another gateway, if its block is gone.
@@ -151,7 +150,7 @@ export async function getFileStatus(query: StatusQuery, messageId: string): Prom
   const file = await rebuildFile(query, messageId, reserveCapacity);
   if (file === "full") return TOO_MANY_UNREAD;
   if (file === "missing") return TRY_AGAIN;
-  if (file && hidesOffLedgerFile(query, file)) return mayBeBooked ? TRY_AGAIN : OUTCOMES_GONE;
+  if (file && hidesNettedFile(query, file)) return mayBeBooked ? TRY_AGAIN : OUTCOMES_GONE;
   if (file === undefined) store.reopen(institution, messageId);
   // Validators may hold some messages of a file whose others they have not accepted.
   const isUndecided = file === undefined || file.parts.some(({ kind }) => kind === "pending");
@@ -166,10 +165,10 @@ export async function getFileStatus(query: StatusQuery, messageId: string): Prom
 const FILE = "file of yours with this message id";
 const OUTCOMES_GONE = problem(410, "this message id is used up, and the outcomes of its payments are no longer known");
 
-/** Without its private payload, the record that closes an off-ledger file reads like the refusal of all its payments. */
-function hidesOffLedgerFile({ books }: StatusQuery, { isOffLedger, total, parts: [first] }: RebuiltFile): boolean {
+/** Without its private payload, the record that closes a netted file reads like the refusal of all its payments. */
+function hidesNettedFile({ books }: StatusQuery, { isNetted, total, parts: [first] }: RebuiltFile): boolean {
   const isUnreadable = total === undefined && first?.kind === "settled" && isRefusal(first);
-  return isOffLedger ?? (isUnreadable && books !== undefined);
+  return isNetted ?? (isUnreadable && books !== undefined);
 }
 
 /** Finds this gateway's record of a refused file, which lists the payments that the chain's refusal does not. */
@@ -181,7 +180,7 @@ async function findRefusal({ store, institution }: StatusQuery, messageId: strin
   return (await store.search(institution, { messageId })).find(({ file }) => isWanted(file))?.file;
 }
 
-async function respondOffLedger(query: StatusQuery, found: OffLedgerPayments, more = {}): Promise<HttpResponse> {
+async function respondNetted(query: StatusQuery, found: NettedOutcomes, more = {}): Promise<HttpResponse> {
   if (!query.reserveCapacity(found.payments.length)) return TOO_MANY_UNREAD;
   return respond(query, { ...(await runCooperatively(found.report())), parts: [] }, more);
 }
@@ -206,11 +205,11 @@ export async function getPaymentStatus(scope: StatusQuery, asked: FilePayment, i
   const mayBeBooked = query.books !== undefined && booked === undefined;
   const { state, references = {} } = booked?.payments[0] ?? {};
   const isWanted = state !== undefined && (uetr !== undefined || matchesQuery(wanted, references));
-  if (isWanted && (state === "open" || state === "settled")) return respondOffLedger(query, booked!, { uetr });
-  // An off-ledger attempt that did not pay must not hide an ordinary one.
+  if (isWanted && (state === "open" || state === "settled")) return respondNetted(query, booked!, { uetr });
+  // A netted attempt that did not pay must not hide an ordinary one.
   const answer = await getOrdinaryStatus(query, wanted, isOwn || (isWanted && state !== "received"), mayBeBooked);
   if (!isDenial(answer)) return answer;
-  return isWanted && !(isOwn && state === "received") ? respondOffLedger(query, booked!, { uetr }) : answer;
+  return isWanted && !(isOwn && state === "received") ? respondNetted(query, booked!, { uetr }) : answer;
 }
 
 async function getOrdinaryStatus(

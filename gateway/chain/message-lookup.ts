@@ -69,14 +69,14 @@ export type PriorSubmission =
     }
   /** A gateway's refusal of all these payments. */
   | ({ readonly kind: "refused" } & StatusReason)
-  /** Another file, or this one with another cut or earlier dates. An off-ledger file may be this one. */
-  | { readonly kind: "other"; readonly isSameFile: boolean; readonly lastDate: number; readonly isOffLedger?: true }
+  /** Another file, or this one with another cut or earlier dates. A netted file may be this one. */
+  | { readonly kind: "other"; readonly isSameFile: boolean; readonly lastDate: number; readonly isNetted?: true }
   /** Something settled under the id, and validators no longer serve it. */
   | { readonly kind: "forgotten" }
   /** The message has not settled yet, or too few validators agree on it. */
   | { readonly kind: "unknown" };
 
-export const OFF_LEDGER_FILE = { kind: "other", isSameFile: true, lastDate: 0, isOffLedger: true } as const;
+export const NETTED_FILE = { kind: "other", isSameFile: true, lastDate: 0, isNetted: true } as const;
 
 interface Copy extends Pick<MessageSummary, "fingerprint"> {
   /** Of its whole file, yyyymmdd. */
@@ -109,7 +109,7 @@ export async function compareExecuted(
 function* compare({ height, outcome }: SettledOutcome, { message, items }: MessageWithPayload, copy: Copy) {
   const fieldsAt = (at: number) => items?.[at] && readPrivateFields(items[at].content);
   const { reason, standsFor, closed } = fieldsAt(0) ?? {};
-  if (closed) return OFF_LEDGER_FILE;
+  if (closed) return NETTED_FILE;
   const executed = fingerprintIn(items?.[0]);
   const isSameFile = isOfSameFile(executed, copy.fingerprint);
   const refusals: Record<number, StatusReason> = {};

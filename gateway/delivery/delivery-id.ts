@@ -39,7 +39,7 @@ export const withoutRange = (text: string | undefined): string | undefined => te
 export interface Delivered {
   /** The MsgId under which its receiver gets it. */
   readonly deliveryId?: string | undefined;
-  /** Its number among those of its message that the block has booked. Absent off the ledger. */
+  /** Its number among those of its message that the block has booked. Absent for a netted payment. */
   readonly deliveryIndex?: number | undefined;
 }
 

@@ -19,7 +19,7 @@ import { runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-schedule
 import type { Metrics } from "../runtime/metrics.ts";
 import type { FilePart } from "../store/file-record.ts";
 import type { Store } from "../store/idempotency-store.ts";
-import type { ClientInstitution, OffLedger } from "../submission/attempt.ts";
+import type { ClientInstitution, NettingAccess } from "../submission/attempt.ts";
 import { type IdempotencyScope, reviewReport } from "../submission/idempotency.ts";
 import { rebuildRecord, sliceRecord } from "../submission/rebuild-file-from-chain.ts";
 import type { SentEntry } from "../submission/resubmission.ts";
@@ -40,7 +40,7 @@ export interface FeedSources {
   readonly scopeOf: (institution: number) => LookupScope;
   readonly recent: RecentBlocks;
   readonly store: Store;
-  readonly offLedger: OffLedger;
+  readonly netting: NettingAccess;
   readonly metrics: Metrics;
   readonly tracing?: Tracing | undefined;
   /** By BIC. */
@@ -397,7 +397,7 @@ export function bankOf(
 
 /** The ledger never judged an expired message, whose payments may be copies of settled ones. Waits for a verdict. */
 async function reviewLocalReport(reader: Reader, report: PlacedReport) {
-  const { institution, store, offLedger, scopeOf, signal } = reader;
+  const { institution, store, netting, scopeOf, signal } = reader;
   const none = { steps: [] };
   const part = await store.part(institution, report.key);
   // Another file may have the message id by now.
@@ -406,7 +406,7 @@ async function reviewLocalReport(reader: Reader, report: PlacedReport) {
   const built = await runCooperatively(buildStatusReport(file, { parts: [report.state] }, "now"));
   for (; !signal.aborted; await sleep(RETRY_MS, signal)) {
     const otherHomes = reader.otherHomesOf(institution);
-    const scope = { ...scopeOf(institution), store, books: offLedger.booksOf(institution), otherHomes };
+    const scope = { ...scopeOf(institution), store, books: netting.booksOf(institution), otherHomes };
     const reviewed = await reviewReport(scope, { ...file, received: report.time }, built);
     const bank = bankOf(reader, scope.directory);
     if (reviewed) return buildLocalEntries(bank, report, file, reviewed, reader.after);

@@ -152,7 +152,7 @@ export async function listVerdicts({ gateway, caller }: Exchange, query: Payment
   const stores = homes.flatMap((home) => (isUnavailable(home) ? [] : [home.store]));
   if (stores.length < homes.length) return UNKNOWN;
   const found = (await Promise.all(stores.map((store) => store.search(caller.index, query)))).flat();
-  const books = query.uetr ? gateway.offLedger.booksOf(caller.index) : undefined;
+  const books = query.uetr ? gateway.netting.booksOf(caller.index) : undefined;
   const booked = await books?.findPayment({ uetr: query.uetr });
   const attempts = found.map(({ file, at }) => ({ ...file.payments[at]!, received: file.received }));
   if (booked?.file) attempts.push({ ...booked.payments[0]!.references, received: booked.file.received });

@@ -15,7 +15,7 @@ import { findOnAnyRoute } from "../search/originals.ts";
 import { lookUpAll } from "../submission/reconciliation.ts";
 import { SEARCH_PLACE, type SearchQuery } from "./search-schemas.ts";
 
-const NO_SOURCE = retryLater(503, 1_000, "validators, the archive or your other books do not answer; try again");
+const NO_SOURCE = retryLater(503, 1_000, "validators, the archive or your netting books do not answer; try again");
 const GAPS = "older blocks or references are no longer kept, so they were not searched";
 
 export async function getSearchResponse(exchange: Exchange, query: SearchQuery): Promise<HttpResponse> {

@@ -40,7 +40,7 @@ const schema = z.object({
   reason: z.object({ code: z.string().regex(/^[A-Z0-9]{4}$/), message: z.string() }).optional(),
   /** For a refused record that replaces a whole message or file: the number of payments that it stands for. */
   standsFor: z.int().nonnegative().optional(),
-  /** The record only uses up the id of a file that is settled outside the ledger's messages. */
+  /** The record only uses up the id of a file that is settled by netting. */
   closed: z.literal(true).optional(),
 });
 

@@ -8,8 +8,8 @@ import type { PaymentKeys } from "../iso20022/payment-keys.ts";
 import { orUnknown } from "../store/database.ts";
 import type {
   FencedMessage,
-  OffLedger,
-  OffLedgerBooks,
+  NettingAccess,
+  NettingBooks,
   PreparedFile,
   Sender,
   SubmissionAttempt,
@@ -33,7 +33,10 @@ import {
   WriterUnavailable,
 } from "./writer-api.ts";
 
-export const asOffLedger = (netting: Netting, scopeOf: (institution: number) => LookupScope): OffLedger => ({
+export const createNettingAccess = (
+  netting: Netting,
+  scopeOf: (institution: number) => LookupScope,
+): NettingAccess => ({
   routeOf({ group: { clearingSystem = "" } }) {
     const group = /^\s*NG\/(.*)/is.exec(clearingSystem)?.[1];
     return group === undefined ? undefined : createNettingRoute(group.trim().toLowerCase(), (bic) => netting.of(bic));
@@ -44,7 +47,7 @@ export const asOffLedger = (netting: Netting, scopeOf: (institution: number) => 
   },
 });
 
-function booksOf(writer: WriterApi, scope: LookupScope): OffLedgerBooks {
+function booksOf(writer: WriterApi, scope: LookupScope): NettingBooks {
   const withReport = (found: NettedPayments) => ({ ...found, report: () => buildNettedReport(found, scope) });
   return {
     checkKeys: (payments) => orUnknown(checkKeys(writer, payments)),
@@ -130,6 +133,6 @@ export async function closeFile(
   );
   if (first.kind === "busy") throw new WriterUnavailable("the validators are busy");
   if (first.kind === "unavailable") throw new WriterUnavailable(first.reason);
-  const isCopy = first.kind === "settled" || (first.kind === "other" && first.isSameFile && !first.isOffLedger);
+  const isCopy = first.kind === "settled" || (first.kind === "other" && first.isSameFile && !first.isNetted);
   return isCopy ? "overtaken" : "closed";
 }

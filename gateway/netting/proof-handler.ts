@@ -7,7 +7,7 @@ export async function getNettedProof(exchange: Exchange, asked: string, fromEpoc
   if (!uetr) return problem(400, "this is not a UETR");
   // Building a cycle's tree costs as much as a large file.
   if (!exchange.takeFile(Number.POSITIVE_INFINITY)) return retryLater(429, 1000, "too many proofs are being built");
-  const proof = await exchange.gateway.proveOffLedger(exchange.caller.institution.bic, uetr, fromEpoch);
+  const proof = await exchange.gateway.proveNetted(exchange.caller.institution.bic, uetr, fromEpoch);
   if (proof === null) return problem(404, "no proof of a netted payment with this UETR is kept: ask for its status");
   return { status: 200, type: "application/json", body: `${proof}\n` };
 }

@@ -6,7 +6,7 @@ import type { LookupScope } from "../chain/message-lookup.ts";
 import { HELD, REFUSED } from "../chain/message-outcome.ts";
 import { readReceivedFields } from "../iso20022/received-fields.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
-import { type BooksQuery, type KnownPayment, OFF_LEDGER_POSITION } from "../search/known-payment.ts";
+import { type BooksQuery, type KnownPayment, NETTED_POSITION } from "../search/known-payment.ts";
 import type { Statement } from "../store/database.ts";
 import type { Journal } from "./journal.ts";
 import { outcomeOf } from "./report.ts";
@@ -36,7 +36,7 @@ function conditionsOf(journals: readonly Journal[], query: BooksQuery) {
   if (side) conditions.push([`state ${side === "received" ? "=" : "!="} 'received'`]);
   if (heights) conditions.push(["height BETWEEN ? AND ?", ...heights]);
   if (heights && lastPosition !== undefined)
-    conditions.push(["height < ? OR id <= ?", heights[1], lastPosition - OFF_LEDGER_POSITION]);
+    conditions.push(["height < ? OR id <= ?", heights[1], lastPosition - NETTED_POSITION]);
   if (amounts)
     conditions.push([
       `(refs ->> 'currency') || '/' || amount IN ${LISTED}`,
@@ -67,7 +67,7 @@ export async function searchPayments(tables: WriterTables, journals: readonly Jo
     const members = journals.find(({ name }) => name === row.journal)?.group.members;
     const counterparty = members?.[row.state === "received" ? row.debtor : row.creditor]?.bic;
     const content = row.details ? tables.decrypt(row)?.content : undefined;
-    const position = OFF_LEDGER_POSITION + row.id;
+    const position = NETTED_POSITION + row.id;
     return { ...toNettedPayment(row), position, messageId: row.file, counterparty, amount: row.amount ?? 0, content };
   });
 }

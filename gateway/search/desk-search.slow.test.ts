@@ -11,7 +11,7 @@ import { dateAt } from "../../protocol/ledger/state/executed-keys/duplicate-wind
 import { failWith } from "../../testkit/virtual-time/lying-proxy.ts";
 import { cursorOf } from "../delivery/feed-cursor.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
-import { asOffLedger } from "../netting/books.ts";
+import { createNettingAccess } from "../netting/books.ts";
 import type { Netting } from "../netting/netting.ts";
 import { searchPayments } from "../netting/search.ts";
 import { WriterTables } from "../netting/tables.ts";
@@ -162,8 +162,8 @@ async function addNetted(prunedHeight = 0): Promise<void> {
     checkKeys: async ({ keys }) => keys.map(() => "not-settled"),
     readFeed: async () => ({ entries: [], prunedUntil: `${cursorOf({ height: prunedHeight, position: 0 })}` }),
   };
-  const { booksOf } = asOffLedger({ ofMember: () => writer } as unknown as Netting, it.gateway.scopeOf);
-  vi.spyOn(it.gateway.offLedger, "booksOf").mockImplementation(booksOf);
+  const { booksOf } = createNettingAccess({ ofMember: () => writer } as unknown as Netting, it.gateway.scopeOf);
+  vi.spyOn(it.gateway.netting, "booksOf").mockImplementation(booksOf);
 }
 
 test("pages list each netted payment once, open ones too, and a settled one names its cycle", async () => {

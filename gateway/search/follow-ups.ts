@@ -14,7 +14,7 @@ import { withRetries } from "../submission/idempotency.ts";
 import { type AskForRecord, readRecordByKey } from "./by-key.ts";
 import { foundOn, homesOf, type KnownPayment, ownerOf, type SearchScope } from "./known-payment.ts";
 
-/** A payment off the ledger has no date of its own. It has its cycle's block, but only once it can be returned. */
+/** A netted payment has no date of its own. It has its cycle's block, but only once it can be returned. */
 function occurrenceOf({ record, height, messageKey }: KnownPayment, kind: FollowUpKind): number {
   if (messageKey !== undefined) return record.valueDate % occurrences;
   return kind === "return" ? height % occurrences : 0;

@@ -27,7 +27,7 @@ function amountOf({ record }: KnownPayment) {
   return currency && { amount: formatMinorUnits(BigInt(record.amount), currency.digits), currency: currency.code };
 }
 
-/** Returns the business date, YYYY-MM-DD, of the payment's newest receipt or, off the ledger, its last change. */
+/** Returns the business date, YYYY-MM-DD, of the payment's newest receipt or, if it is netted, its last change. */
 export const dateOf = ({ directory }: SearchScope, payment: KnownPayment): string | undefined =>
   settlementDateOf(directory, payment.record.currency, payment);
 
@@ -65,7 +65,7 @@ export async function describePayment(scope: SearchScope, payment: KnownPayment)
   const bicOf = (institution = -1) => scope.directory.institutions.get(institution)?.bic;
   const { uetr, original, returnReason } = identityOf(record);
   const stated = [uuidFromBytes(uetr), fields?.statedUetr ?? ""].find(isUetr);
-  // The recall of a payment that is held, or open off the ledger, is forwarded too.
+  // The recall of a payment that is held, or open in netting, is forwarded too.
   const mayHaveFollowUps = isTransfer(record) && (code === 0 || code === HELD || pending?.reason === HELD);
   return {
     direction: sender === scope.institution ? "sent" : "received",

@@ -27,18 +27,18 @@ export interface KnownPayment extends Delivered {
   readonly partition?: string | undefined;
   /** Orders a bank's payments of one height. Absent if a key of the ledger has found it. */
   readonly position?: number | undefined;
-  /** Absent off the ledger. */
+  /** Absent for a netted payment. */
   readonly messageKey?: Uint8Array | undefined;
   /** Present while it waits in the ledger, and if that is where it ended. */
   readonly pending?: PendingPayment | undefined;
   /** Absent until they are fetched, and once they are erased. */
   readonly fields?: PrivateFields | undefined;
-  /** Off the ledger, where the receipt code only says whether it is paid, open or unpaid. */
+  /** For a netted payment, whose receipt code only says whether it is paid, open or unpaid. */
   readonly outcome?: Outcome | undefined;
 }
 
-/** Payments off the ledger have the positions from here on, which no block reaches. */
-export const OFF_LEDGER_POSITION = 100_000_000;
+/** Netted payments have the positions from here on, which no block reaches. */
+export const NETTED_POSITION = 100_000_000;
 
 /** Selects the payments that meet every given condition, newest first. */
 export interface BooksQuery {

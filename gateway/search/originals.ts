@@ -186,7 +186,7 @@ interface Pass {
   readonly needed: readonly Quote[];
 }
 
-/** Returns each quote's payment among those in the blocks of a span, and off the ledger. One scan serves all. */
+/** Returns each quote's payment among those in the blocks of a span, and the netted ones. One scan serves all. */
 async function findByScan(
   scope: SearchScope,
   side: Side,

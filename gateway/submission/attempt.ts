@@ -73,7 +73,7 @@ export interface SubmissionOptions {
   readonly metrics: Metrics;
   readonly tracing?: Tracing | undefined;
   readonly bundles: Bundles;
-  readonly offLedger: OffLedger;
+  readonly netting: NettingAccess;
   readonly resubmitter: Resubmitter;
   /** Submits an institution's large messages one at a time, so that others can pay while validators check one. */
   readonly withLargeMessageLock: KeyedMutex;
@@ -105,8 +105,8 @@ export interface SubmissionAttempt extends Sender {
   readonly lastDate: number | undefined;
   /** Spreads first submissions over the validators. */
   readonly turn: number;
-  /** Present if the file asks to be settled off the ledger. */
-  readonly offLedgerRoute: Route | undefined;
+  /** Present if the file asks to be netted. */
+  readonly nettingRoute: Route | undefined;
   /** Present if this attempt is traced. */
   readonly span?: FileSpan | undefined;
   /** By position in the file, once it has been screened. */
@@ -119,7 +119,7 @@ export interface PreparedFile {
   readonly checked: CheckedFile;
   /** ms since the Unix epoch. */
   readonly expiry: number;
-  /** Present once the bank's other books have reserved the file's id and keys. */
+  /** Present once the bank's netting books have reserved the file's id and keys. */
   readonly fencingToken?: number;
   /** Record of an earlier attempt that got no answer. */
   readonly record: FileState | undefined;
@@ -128,7 +128,7 @@ export interface PreparedFile {
 type Stage<Kind> = { readonly kind: Kind };
 
 /**
- * A way into settlement: under the bank's own signature, in its delegate's bundle, or off the ledger. A step that returns a
+ * A way into settlement: under the bank's own signature, in its delegate's bundle, or by netting. A step that returns a
  * `FileResult` ends the attempt with it. Steps throw a `StorageError` while their store cannot be used.
  */
 export interface Route<Signed extends Stage<"signed"> = Stage<"signed">, Recorded = Stage<"recorded">> {
@@ -143,11 +143,11 @@ export interface Route<Signed extends Stage<"signed"> = Stage<"signed">, Recorde
   report(attempt: SubmissionAttempt, recorded: Recorded): Task<FileResult>;
 }
 
-/** Payments that settle outside the ledger's messages, so that the ledger knows neither their keys nor their outcomes. */
-export interface OffLedger {
+/** What submission needs of netting. The ledger knows neither the ids nor the outcomes of netted payments. */
+export interface NettingAccess {
   routeOf(transfer: CreditTransfer): Route | undefined;
   /** Undefined for a bank that has no such payments. */
-  booksOf(institution: number): OffLedgerBooks | undefined;
+  booksOf(institution: number): NettingBooks | undefined;
 }
 
 /** A message that is signed outside its file's submission. `expiry`: ms since the Unix epoch. */
@@ -157,18 +157,18 @@ export interface FencedMessage extends Pick<FileRecord, "messageId" | "version" 
 }
 
 /** One bank's. While they cannot answer, claims reject with a `StorageError`, and lookups resolve with undefined. */
-export interface OffLedgerBooks extends SearchableBooks {
+export interface NettingBooks extends SearchableBooks {
   /** Reserves a file's id and keys until it expires. Returns it with the payments refused that the books have. */
   claimKeys(attempt: SubmissionAttempt, prepared: PreparedFile): Promise<PreparedFile | FileResult>;
   /** The same for one message. Returns its fencing token: 0 if it needs none, undefined if the books have its id or keys. */
   claimToken(message: FencedMessage): Promise<number | undefined>;
-  findFile(messageId: string): Promise<OffLedgerPayments | undefined>;
+  findFile(messageId: string): Promise<NettedOutcomes | undefined>;
   /** Finds one payment by its UETR, or else its second reference. */
-  findPayment(keys: PaymentKeys): Promise<OffLedgerPayments | undefined>;
+  findPayment(keys: PaymentKeys): Promise<NettedOutcomes | undefined>;
 }
 
 /** Some or all payments of a file. A received payment has no file. */
-export interface OffLedgerPayments {
+export interface NettedOutcomes {
   readonly file?: { readonly total: number; readonly received: number } | undefined;
   readonly payments: readonly {
     readonly state: "refused" | "open" | "settled" | "void" | "received";
@@ -213,15 +213,15 @@ export function otherHomesOf(options: SubmissionOptions, institution: number): I
 }
 
 export function lookupScopeOf({ options, directory, institution }: Sender): IdempotencyScope {
-  const { validators, archives, store, offLedger, submitTimeoutMs: timeoutMs } = options;
-  const books = offLedger.booksOf(institution);
+  const { validators, archives, store, netting, submitTimeoutMs: timeoutMs } = options;
+  const books = netting.booksOf(institution);
   const otherHomes = otherHomesOf(options, institution);
   return { validators, archives, directory, institution, timeoutMs, store, books, otherHomes };
 }
 
 export function searchScopeOf(sender: Sender): SearchScope {
   const { options, client, directory, institution } = sender;
-  const books = options.offLedger.booksOf(institution);
+  const books = options.netting.booksOf(institution);
   const to = recipientOf(client, directory);
   return { ...lookupScopeOf(sender), books, recent: options.recent, to, terms: client, linked: linkedScopesOf(sender) };
 }
@@ -249,9 +249,9 @@ export function linkedScopesOf({
   };
 }
 
-/** See `OffLedgerBooks.claimToken`. */
+/** See `NettingBooks.claimToken`. */
 export const claimToken = async ({ options, institution }: Sender, message: FencedMessage) =>
-  options.offLedger.booksOf(institution)?.claimToken(message) ?? 0;
+  options.netting.booksOf(institution)?.claimToken(message) ?? 0;
 
 /** Returns the keys, the one registered on chain first: the key file may name the next key already, or an old one. */
 export function signingKeysOf({ client, directory, institution }: Omit<Sender, "options">): readonly InstitutionKey[] {

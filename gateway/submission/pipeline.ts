@@ -35,9 +35,9 @@ import { countFile, declineUsedId, type FileResult, ID_IN_USE } from "./submissi
 
 /** `trace`: for a document about earlier payments. */
 function* acceptFile(attempt: SubmissionAttempt, trace?: Trace): Task<FileResult> {
-  const { client, file, offLedgerRoute } = attempt;
+  const { client, file, nettingRoute } = attempt;
 
-  const admitted = (offLedgerRoute?.admit && (yield* offLedgerRoute.admit(attempt))) ?? (yield* admitFile(attempt));
+  const admitted = (nettingRoute?.admit && (yield* nettingRoute.admit(attempt))) ?? (yield* admitFile(attempt));
   if (admitted.kind !== "admitted") return admitted;
 
   const checked = yield* validateFile(attempt, admitted.record);
@@ -48,13 +48,13 @@ function* acceptFile(attempt: SubmissionAttempt, trace?: Trace): Task<FileResult
       : traced;
   if (valid.kind !== "prepared") return valid;
   if (file.isDryRun)
-    return yield* offLedgerRoute ? send(attempt, valid, offLedgerRoute) : wait(predictFile(attempt, valid));
+    return yield* nettingRoute ? send(attempt, valid, nettingRoute) : wait(predictFile(attempt, valid));
 
   // The verdicts of an earlier attempt stand, even if the service has been removed since.
   const screened = client.screening || valid.record ? yield* wait(screenFile(attempt, valid)) : valid;
   if (screened.kind !== "prepared") return screened;
 
-  return yield* send(attempt, screened, offLedgerRoute ?? ledgerRouteOf(attempt, screened));
+  return yield* send(attempt, screened, nettingRoute ?? ledgerRouteOf(attempt, screened));
 }
 
 function ledgerRouteOf(attempt: SubmissionAttempt, { checked }: PreparedFile): Route {
@@ -172,7 +172,7 @@ export function createPipeline(options: SubmissionOptions, clients: ReadonlyMap<
         file,
         lastDate,
         turn: file.isDryRun ? 0 : turns++,
-        offLedgerRoute: options.offLedger.routeOf(transfer),
+        nettingRoute: options.netting.routeOf(transfer),
         span,
       };
       return file.isDryRun ? answer(attempt) : within(span, answerOnce(attempt, startedAt));

@@ -101,7 +101,7 @@ export interface RebuiltFile {
   /** Number of the file's payments, also those in no message; undefined if validators serve none of its messages. */
   readonly total?: number | undefined;
   /** The chain has only its id. */
-  readonly isOffLedger?: true;
+  readonly isNetted?: true;
   /** Payments that refusals stand for without listing them, and why the whole file was refused, if it was. */
   readonly refused?: { readonly count: number; readonly reason: StatusReason | undefined };
 }
@@ -121,7 +121,7 @@ export async function rebuildSettledMessage(
   const record = opened && (await runCooperatively(rebuildRecord(opened, toHex(agreed.outcome.message))));
   const parts = [{ kind: "settled", height: Number(known.height), time: 0, reasons }] as const;
   const { standsFor = 1, reason, closed } = (opened?.items?.[0] && readPrivateFields(opened.items[0].content)) ?? {};
-  if (closed) return { record: EMPTY_RECORD, parts, unlisted: [], total: 0, isOffLedger: true };
+  if (closed) return { record: EMPTY_RECORD, parts, unlisted: [], total: 0, isNetted: true };
   if (record && standsFor !== 1) {
     const empty = { ...record, payments: [], messages: [{ ...record.messages[0]!, count: 0 }] };
     const refused = { count: standsFor, reason: standsFor === record.total ? reason : undefined };
@@ -184,7 +184,7 @@ async function collectMessages(
     listed += settled?.refused?.count ?? settled?.record.payments.length ?? 0;
   }
   const [first] = found;
-  if (first === undefined || first.isOffLedger) return first;
+  if (first === undefined || first.isNetted) return first;
   const records = found.map(({ record }) => record);
   const payments = records.flatMap((one) => one.payments);
   const messages = records.flatMap((one) => one.messages);

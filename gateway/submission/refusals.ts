@@ -9,7 +9,7 @@ import { messageKey } from "../../protocol/codec/payment-message.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import { dateAt } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import { unavailable } from "../chain/chains.ts";
-import { findPriorSubmission, isMessageKnown, OFF_LEDGER_FILE, type PriorSubmission } from "../chain/message-lookup.ts";
+import { findPriorSubmission, isMessageKnown, NETTED_FILE, type PriorSubmission } from "../chain/message-lookup.ts";
 import { missingZoneError } from "../chain/participant-directory.ts";
 import { hasClosed } from "../chain/settlement-date.ts";
 import {
@@ -56,7 +56,7 @@ async function signRefusal(sender: Sender, file: FileRecord, part: number, reaso
   const { messageId, version } = file;
   const expiry = refusalExpiryOf(sender);
   const fencingToken = await claimToken(sender, { messageId, version, payments: [], expiry });
-  if (fencingToken === undefined) return OFF_LEDGER_FILE;
+  if (fencingToken === undefined) return NETTED_FILE;
   const refusal = {
     key: messageKey(messageId, part + 1, sha256),
     payments: part === 0 ? file.payments : paymentsOf(file, part),
@@ -103,7 +103,7 @@ async function submitRefusal(sender: Sender, refusal: Submittable): Promise<Retr
 
 /**
  * Asks the ledger to reject a whole file, and waits for the block. Returns `final` once no copy of it can settle, or else
- * what has used up its id first. Rejects with a `StorageError` while the bank's other books cannot answer.
+ * what has used up its id first. Rejects with a `StorageError` while the bank's netting books cannot answer.
  */
 export const proposeRefusal = (sender: Sender, file: FileRecord, reason: StatusReason): Promise<Decided | Retry> =>
   useUpId(sender, file, () => signRefusal(sender, file, 0, reason));
@@ -141,8 +141,8 @@ export async function useUpId(
 async function proposeExpiry(sender: Sender, part: FilePart): Promise<void> {
   const refusal = await orUnknown(signRefusal(sender, part.file, part.part, { code: "AB03", message: REASONS.AB03 }));
   const state = stateOf(part);
-  // The bank's other books answer for this id from now on.
-  if (refusal === OFF_LEDGER_FILE) sender.options.store.apply(part, { kind: "lapsed" });
+  // The bank's netting books answer for this id from now on.
+  if (refusal === NETTED_FILE) sender.options.store.apply(part, { kind: "lapsed" });
   if (refusal === undefined || "kind" in refusal || state.kind !== "pending") return;
   sender.options.store.apply(part, { ...state, refusal: toHex(refusal.hash) });
   await submitRefusal(sender, refusal);

@@ -18,8 +18,8 @@ type Results = readonly (ScreeningResult | undefined)[];
 
 const NO_SERVICE = unavailable("your screening service gives no verdict: send the document again");
 
-const mayWait = ({ file, offLedgerRoute }: SubmissionAttempt, { instant }: Payment) =>
-  !instant && !file.atomic && offLedgerRoute === undefined;
+const mayWait = ({ file, nettingRoute }: SubmissionAttempt, { instant }: Payment) =>
+  !instant && !file.atomic && nettingRoute === undefined;
 
 /** Returns the file with its refused and held payments marked, or its result if nothing is to be paid. */
 export async function screenFile(

@@ -16,11 +16,11 @@ import { createMiddleware } from "./middleware.ts";
 import type { Log } from "./monitoring/logging.ts";
 import type { Metrics } from "./monitoring/metrics.ts";
 import type { Telemetry } from "./monitoring/payment-tracing.ts";
-import { routeNetting } from "./netting/service.ts";
 import { type AdminOptions, routeAdmin } from "./services/admin.ts";
 import { routeArchive } from "./services/archive.ts";
 import { routeBackup } from "./services/backup.ts";
 import { routeLinks } from "./services/links.ts";
+import { routeNetting } from "./services/netting.ts";
 import { maxPaymentMessageBytes, maxPrivateRequestBytes, routeSettlement } from "./services/settlement.ts";
 
 export interface RpcOptions {

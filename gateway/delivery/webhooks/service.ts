@@ -40,7 +40,7 @@ interface WebhookOptions extends Pick<FeedSources, "metrics"> {
   /** Returns the hub and all partitions, also those that this gateway cannot read. */
   readonly chainNames: () => readonly string[];
   /** Pushed beside those of the chain. */
-  readonly offLedgerFeeds: readonly PushedFeed[];
+  readonly nettingFeeds: readonly PushedFeed[];
   readonly log: Logger;
   readonly signal: AbortSignal;
 }
@@ -71,7 +71,7 @@ export class Webhooks {
     const client = config.webhookLease && createLeaseClient(config.webhookLease);
     this.options = options;
     this.banks = banksOf(config);
-    this.sharedFeeds = ["feed", "chain-reports", ...options.offLedgerFeeds];
+    this.sharedFeeds = ["feed", "chain-reports", ...options.nettingFeeds];
     this.shared = new RecordFile(join(config.dataDir, "webhook-cursors.json"));
     this.local = new RecordFile(join(config.dataDir, "local-webhook-cursors.json"));
     this.lease =

@@ -41,7 +41,7 @@ export interface TransactionStatus {
   readonly settlementDate?: string | undefined;
   /** The payment has settled, but its receiver has not posted it. XML has this in place of the status. */
   readonly creditorStatus?: "ACWP" | undefined;
-  /** `GROUP/NUMBER` of the cycle that settled it off the ledger. */
+  /** `GROUP/NUMBER` of the netting cycle that settled it. */
   readonly cycle?: string | undefined;
   /** In the response to a recall: what its document says about the original. */
   readonly recalled?: OriginalPayment & Readonly<Record<"creationTime" | "caseId" | "assigner", string | undefined>>;

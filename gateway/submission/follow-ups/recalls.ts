@@ -47,7 +47,7 @@ const UNDER_REVIEW_DECLINE = {
   description: "nothing was executed: only your compliance desk can end a payment under review",
 };
 
-/** A hold is the other bank's to decide, as is an open payment off the ledger. */
+/** A hold is the other bank's to decide, as is an open netted payment. */
 const mayBeCancelled = (found: Original): found is KnownPayment =>
   typeof found === "object" && found.pending !== undefined && isPending(found.code) && found.code !== HELD;
 

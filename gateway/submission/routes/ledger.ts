@@ -46,7 +46,7 @@ export function* signFile<Message>(
   sign: (message: UnsignedMessage, key: InstitutionKey) => Message | Promise<Message | undefined>,
 ): Task<SignedFile<Message> | FileResult> {
   const { options, client, directory, institution, transfer, file } = attempt;
-  const books = screened.fencingToken === undefined && options.offLedger.booksOf(institution);
+  const books = screened.fencingToken === undefined && options.netting.booksOf(institution);
   const prepared = books ? yield* wait(books.claimKeys(attempt, screened)) : screened;
   if (prepared.kind !== "prepared") return prepared;
   if (client.zone !== undefined && validatorsFor(options, client, directory).length === 0)

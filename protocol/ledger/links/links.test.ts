@@ -138,6 +138,17 @@ describe("payments", () => {
     expect(total).toBe(207);
   });
 
+  test("a hub with many links keeps fewer of their states", () => {
+    const linked = new LinkedChains([], banksAt(["hub"], 100));
+    const actions = Array.from({ length: largeHub.fromLinks }, (_, i) => linked.create(`p${i}`));
+    linked.execute("hub", [], actions);
+    const { height } = linked.ledger("hub").executed;
+    for (let i = 1; i < largeHub.recentStates; i++) linked.execute("hub");
+    expect(linked.ledger("hub").outboxProof("p0", height, [])).toBeDefined();
+    linked.execute("hub");
+    expect(linked.ledger("hub").stateAt(height)).toBeUndefined();
+  });
+
   test("a snapshot of either end has its root", () => {
     const linked = twoPartitions();
     pay(linked, "p", 0, 1, 30);
@@ -669,15 +680,4 @@ describe("restores", () => {
     linked.relayAll();
     expect(linked.balance("q", 2)).toBe(30);
   });
-});
-
-test("a hub with many links keeps fewer of their states", () => {
-  const linked = new LinkedChains([], banksAt(["hub"], 100));
-  const actions = Array.from({ length: largeHub.fromLinks }, (_, i) => linked.create(`p${i}`));
-  linked.execute("hub", [], actions);
-  const { height } = linked.ledger("hub").executed;
-  for (let i = 1; i < largeHub.recentStates; i++) linked.execute("hub");
-  expect(linked.ledger("hub").outboxProof("p0", height, [])).toBeDefined();
-  linked.execute("hub");
-  expect(linked.ledger("hub").stateAt(height)).toBeUndefined();
 });

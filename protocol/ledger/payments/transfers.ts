@@ -76,7 +76,7 @@ export function applyTransfer(
   accounts.touch(creditor);
 }
 
-/** Only customer transfers can also settle outside the ledger, so other messages need no fence (`isFenced`). */
+/** Only customer transfers can also be netted, so other messages need no fence (`isFenced`). */
 export function hasCustomerTransfer(message: PaymentMessage): boolean {
   const record = recordWords(message);
   for (let at = 0; at < record.length; at += wordsPerRecord) if (isCustomerTransferAt(record, at)) return true;

@@ -39,7 +39,7 @@ const cycleProofSchema = z.strictObject({
   /** From the block to a settled header, as in a block range. */
   block: bytes,
   handovers: z.array(bytes),
-  /** A sealed root with the path of the block (`seals/netting/sealed-cycle.ts`). */
+  /** A sealed root with the path of the block (`seals/sealed-cycle.ts`). */
   seal: bytes.optional(),
 });
 /** Plain JSON, with bytes in hexadecimal. It reveals nothing else of the cycle's block. */

@@ -121,7 +121,8 @@ export function createSettlement(options: SettlementOptions): Settlement {
       payments = sum;
       settledBy.delete(at);
       observe({ kind: "block-settled", height: at });
-      for (const { submission, acceptedAt } of done.filter((each) => !isPacket(each.submission.message))) {
+      for (const { submission, acceptedAt } of done) {
+        if (isPacket(submission.message)) continue;
         const milliseconds = clock.now().monotonic - (acceptedAt ?? clock.now().monotonic);
         observe({ kind: "message-settled", payments: submission.message.header.count, milliseconds });
       }

@@ -270,7 +270,7 @@ export declare type FeedEntry = Message<"gateway.v1.FeedEntry"> & {
   deadline: string;
 
   /**
-   * For payments that settled off the ledger: their cycle, as GROUP/NUMBER.
+   * For netted payments: their cycle, as GROUP/NUMBER.
    *
    * @generated from field: string cycle = 11;
    */

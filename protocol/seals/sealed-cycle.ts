@@ -1,11 +1,11 @@
 /** The seal of a netted payment's proof. The cycle names its banks itself, so only its block must be under the root. */
 import { hexToBytes } from "@noble/hashes/utils.js";
-import { parseNettedProof, verifyNettedProof } from "../../ledger/proofs/netting-proof.ts";
-import type { VerifierClock } from "../../ledger/proofs/trust-anchor.ts";
-import { refuse, type TrustAnchor } from "../../ledger/proofs/validator-set-handover.ts";
-import { historyLeaf } from "../../ledger/trees/receipt-history-tree.ts";
-import { verifySeals } from "../seal.ts";
-import { decodeSealedRoot, isUnderSeal } from "../sealed-proof.ts";
+import { parseNettedProof, verifyNettedProof } from "../ledger/proofs/netting-proof.ts";
+import type { VerifierClock } from "../ledger/proofs/trust-anchor.ts";
+import { refuse, type TrustAnchor } from "../ledger/proofs/validator-set-handover.ts";
+import { historyLeaf } from "../ledger/trees/receipt-history-tree.ts";
+import { verifySeals } from "./seal.ts";
+import { decodeSealedRoot, isUnderSeal } from "./sealed-proof.ts";
 
 /** Like `verifyNettedProof`, and also requires seals from the anchor to the cycle's block. */
 export function verifySealedNettedProof(text: string, anchor: TrustAnchor, clock: VerifierClock) {

@@ -8,7 +8,7 @@ import type { NettingGroup } from "../../../protocol/netting/group.ts";
 import { SettlementService } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { type Caller, callerKey, mayActFor, mayOperate, siteOf } from "../access/authorization.ts";
 import { invalid, retryLater } from "../errors.ts";
-import type { SettlementOptions } from "../services/settlement.ts";
+import type { SettlementOptions } from "./settlement.ts";
 
 type Options = Pick<SettlementOptions, "services" | "calls" | "readers" | "gateways" | "operators">;
 

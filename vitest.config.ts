@@ -4,7 +4,7 @@ import { hostSpeed } from "./lib/testing/cpu-speed.ts";
 import { isLong } from "./testkit/size.ts";
 
 const folders =
-  "{lib,protocol,validator,gateway,exporter,netting,operator,cli,examples,tools,devnet,chaos,client,testkit,bench,e2e}";
+  "{lib,protocol,validator,archive,gateway,exporter,netting,operator,cli,examples,tools,devnet,chaos,client,testkit,bench,e2e}";
 const slowTests = `${folders}/**/*.slow.test.ts`;
 
 // Workers and the programs that they start inherit it, so each file is stripped of its types and compiled once.
@@ -22,7 +22,7 @@ export default defineConfig({
     setupFiles: ["./lib/testing/setup.ts"],
     coverage: {
       provider: "v8",
-      include: ["{lib,protocol,client,validator,gateway,exporter,netting,operator,cli}/**/*.ts"],
+      include: ["{lib,protocol,client,validator,archive,gateway,exporter,netting,operator,cli}/**/*.ts"],
       exclude: ["**/testing/**", "**/*.{test,bench,d}.ts"],
       reporter: ["text-summary", "lcov"],
       reportsDirectory: ".cache/coverage",

@@ -12,7 +12,18 @@ const names = ["validator", "gateway", "checkpoint", "archiver", "exporter", "ne
 export type Programs = Readonly<Record<(typeof names)[number], string>>;
 
 const root = join(import.meta.dirname, "..");
-const folders = ["lib", "examples", "protocol", "client", "validator", "gateway", "exporter", "netting", "operator"];
+const folders = [
+  "lib",
+  "examples",
+  "protocol",
+  "client",
+  "validator",
+  "archive",
+  "gateway",
+  "exporter",
+  "netting",
+  "operator",
+];
 const packages = ["package.json", "package-lock.json", "node_modules/.package-lock.json"];
 /** Everything that the programs contain, and what decides how they are bundled. */
 const inputs = [...folders, "cli", "devnet", ...packages, "tsconfig.json", "tools/image/bundle.ts"];

@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { createServer } from "node:http2";
 import { PGlite } from "@electric-sql/pglite";
 import { afterAll, expect, onTestFinished, test, vi } from "vitest";
+import { runArchiver, type ServedChain, serveChain, settingsFor } from "../archive/archiver/testing/archive-fixture.ts";
 import { listenLocally } from "../lib/testing/free-port.ts";
 import { temporaryFolder } from "../lib/testing/temporary-folder.ts";
 import { codeIndexOf, referenceOfNumber } from "../protocol/codec/follow-up.ts";
@@ -13,12 +14,6 @@ import { banksAt, bicOf, LinkedChains } from "../protocol/ledger/testing/linked-
 import { settleFirstCycle } from "../protocol/ledger/testing/netting.ts";
 import { createSignedChain, restorePoint } from "../protocol/ledger/testing/signed-chain.ts";
 import { serveSwarm } from "../testkit/virtual-time/validators.ts";
-import {
-  runArchiver,
-  type ServedChain,
-  serveChain,
-  settingsFor,
-} from "../validator/archive/testing/archive-fixture.ts";
 import { BlockPrunedError } from "../validator/driver/service-interfaces.ts";
 import { signerNamed } from "../validator/driver/testing/payment-messages.ts";
 import { createSwarm } from "../validator/driver/testing/swarm.ts";

@@ -13,6 +13,7 @@ const layers: Layers = [
   ["protocol"],
   ["client"],
   ["validator", "gateway", "exporter", "netting", "operator"],
+  ["archive"],
   ["cli"],
   ["tools"],
   ["devnet"],
@@ -131,10 +132,8 @@ describe("layers", () => {
     expect(findUpwardImports(selectSources(gatewayLayers.flat()), gatewayLayers)).toEqual([]);
   });
 
-  test("of the validator, the CLI and the devnet import only the checkpoint program and the archiver", () => {
-    const isInternal = (name: string) =>
-      isUnder(name, ["validator"]) && !isUnder(name, ["validator/checkpoint", "validator/archive"]);
-    expect(findImports(selectSources(["cli", "devnet"]), isInternal)).toEqual([]);
+  test("the CLI and the devnet import nothing from the validator", () => {
+    expect(findImports(selectSources(["cli", "devnet"]), (name) => isUnder(name, ["validator"]))).toEqual([]);
   });
 
   test("no suite imports from another suite's folder", () => {
@@ -244,7 +243,7 @@ describe("one owner for each capability", () => {
     expect(all.filter(({ text }) => creates.test(text)).map(({ path }) => path)).toEqual(["client/connect.ts"]);
   });
 
-  const servers = ["lib", "client", "validator", "gateway", "exporter", "netting", "operator"];
+  const servers = ["lib", "client", "validator", "archive", "gateway", "exporter", "netting", "operator"];
   test.each([
     {
       owner: "lib/service/probes.ts",
@@ -268,7 +267,7 @@ describe("one owner for each capability", () => {
   const validatorExcept = (...parts: string[]) =>
     selectSources(
       ["validator"],
-      ["archive", "checkpoint", ...parts].map((part) => `validator/${part}`),
+      parts.map((part) => `validator/${part}`),
     );
 
   test("in the validator only storage/ opens files, apart from the configuration", () => {

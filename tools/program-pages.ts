@@ -1,5 +1,7 @@
 /** Generates the reference of what all servers share, and of each one's configuration and metrics. */
 
+import { archiverProgram } from "../archive/archiver/config.ts";
+import { checkpointProgram } from "../archive/checkpoint/config.ts";
 import { exporterProgram } from "../exporter/config.ts";
 import { metricTable as exporterMetrics, relayMetricTable } from "../exporter/metrics-table.ts";
 import { gatewayProgram } from "../gateway/runtime/config.ts";
@@ -10,8 +12,6 @@ import { commonEnvironment, configFields, usageLine } from "../lib/service/help.
 import { describeLabels, type MetricDefinition } from "../lib/service/metrics.ts";
 import { agentProgram } from "../netting/config.ts";
 import { metricTable as agentMetrics } from "../netting/metrics-table.ts";
-import { archiverProgram } from "../validator/archive/config.ts";
-import { checkpointProgram } from "../validator/checkpoint/config.ts";
 import { validatorProgram } from "../validator/config.ts";
 import { metricsDocument } from "../validator/rpc/monitoring/metrics-table.ts";
 

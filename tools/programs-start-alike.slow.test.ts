@@ -68,7 +68,7 @@ const programs: readonly Program[] = [
     }),
   },
   {
-    folder: "validator/archive",
+    folder: "archive/archiver",
     unreadable: [{ tls: absentTls }],
     valid: (healthPort) => ({
       genesis,
@@ -116,7 +116,7 @@ const programs: readonly Program[] = [
     valid: () => genesis,
     hasProbes: false,
   },
-  { folder: "validator/checkpoint", args: (file) => ["list", "--config", file] },
+  { folder: "archive/checkpoint", args: (file) => ["list", "--config", file] },
 ];
 
 describe.each(programs)("$folder", (program) => {

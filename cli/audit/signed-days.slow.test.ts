@@ -5,14 +5,14 @@
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { runArchiver, serveChain, settingsFor } from "../../archive/archiver/testing/archive-fixture.ts";
+import { openDirectoryStore } from "../../archive/stores/directory-store.ts";
 import { trustGenesis } from "../../client/trusted-chain.ts";
 import { decodeSignedDay, type SignedDay } from "../../protocol/audit/daily/signed-day.ts";
 import { encodeAnchor } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import { dayMs } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import { encodeGenesis } from "../../protocol/ledger/state/genesis.ts";
 import { storeSwarm } from "../../testkit/virtual-time/validators.ts";
-import { runArchiver, serveChain, settingsFor } from "../../validator/archive/testing/archive-fixture.ts";
-import { openDirectoryStore } from "../../validator/checkpoint/directory-store.ts";
 import { outputSchemas } from "../output/schemas.ts";
 import { failure, parseDocumentedOutput } from "../testing/api-server-fixture.ts";
 import { createHome, type Home } from "../testing/run-cli-process.ts";

@@ -1,10 +1,10 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { archiveFolder } from "../../archive/archiver/head.ts";
+import { runArchiver, serveChain, settingsFor } from "../../archive/archiver/testing/archive-fixture.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { archiveFolder } from "../../validator/archive/head.ts";
-import { runArchiver, serveChain, settingsFor } from "../../validator/archive/testing/archive-fixture.ts";
 import { createClients, scriptedHost, scriptedServices, startTestServer } from "../../validator/rpc/testing/servers.ts";
 import { fetchProofWithArchives } from "./fetch-payment-proof.ts";
 

@@ -1,6 +1,10 @@
 /** Sources of a chain's final blocks: the validators of a swarm, and checkpoints. */
 import { readFileSync, statSync } from "node:fs";
 import { z } from "zod";
+import { openManifest, readChunk } from "../../archive/checkpoint/verify.ts";
+import { destinationSchema, openDestination } from "../../archive/stores/destination.ts";
+import { openDirectoryStore } from "../../archive/stores/directory-store.ts";
+import type { ObjectStore } from "../../archive/stores/object-store.ts";
 import { tryParseJson } from "../../lib/json.ts";
 import { blocksOf, type Holder } from "../../operator/fork/bisect.ts";
 import { type Comparison, createHttpMember, type Member } from "../../operator/fork/compare-chains.ts";
@@ -9,11 +13,6 @@ import { pathOf } from "../../operator/kube/object-types-and-accessors.ts";
 import { chainManifestPrefix } from "../../protocol/checkpoint/manifest.ts";
 import { verifyFinality } from "../../protocol/ledger/proofs/finality-proof.ts";
 import type { TrustAnchor } from "../../protocol/ledger/proofs/settlement-proof.ts";
-import { destinationSchema } from "../../validator/checkpoint/config.ts";
-import { openDirectoryStore } from "../../validator/checkpoint/directory-store.ts";
-import type { ObjectStore } from "../../validator/checkpoint/object-store.ts";
-import { openDestination } from "../../validator/checkpoint/object-store-factory.ts";
-import { openManifest, readChunk } from "../../validator/checkpoint/verify.ts";
 import type { Failed } from "../cluster/api-error-messages.ts";
 import { listObjects, noSignal } from "../cluster/api-reads.ts";
 import { findSwarm } from "../cluster/find-swarm-endpoints.ts";

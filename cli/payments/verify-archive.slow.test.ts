@@ -1,12 +1,12 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { headKey, loadHead, openHeads } from "../../archive/archiver/head.ts";
+import { runArchiver, serveChain, settingsFor } from "../../archive/archiver/testing/archive-fixture.ts";
+import { verifyArchive } from "../../archive/archiver/verify.ts";
+import { openDirectoryStore } from "../../archive/stores/directory-store.ts";
 import { timelessClock } from "../../protocol/crypto/followed-chain.ts";
 import { encodeAnchor } from "../../protocol/ledger/proofs/trust-anchor.ts";
-import { headKey, loadHead, openHeads } from "../../validator/archive/head.ts";
-import { runArchiver, serveChain, settingsFor } from "../../validator/archive/testing/archive-fixture.ts";
-import { verifyArchive } from "../../validator/archive/verify.ts";
-import { openDirectoryStore } from "../../validator/checkpoint/directory-store.ts";
 import { createHome } from "../testing/run-cli-process.ts";
 
 test("an archive is compared with what validators were told: a forged and a lost newest head are found", async () => {

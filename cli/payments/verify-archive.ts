@@ -1,10 +1,10 @@
 /** `swarm archive verify LOCATION` */
 
+import { type ArchiveVerdict, verifyArchive } from "../../archive/archiver/verify.ts";
+import type { ObjectStore } from "../../archive/stores/object-store.ts";
 import { agreedHeight, isBelieved } from "../../client/trust.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
-import { type ArchiveVerdict, verifyArchive } from "../../validator/archive/verify.ts";
-import type { ObjectStore } from "../../validator/checkpoint/object-store.ts";
 import type { OpenAccess, ValidatorOptions } from "../cluster/find-swarm-endpoints.ts";
 import { loadTrust, remedies, type TrustOptions } from "../cluster/trusted-chain.ts";
 import { connectValidators, trustIn } from "../cluster/validator-client.ts";

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { DeleteObjectCommand, S3Client } from "@aws-sdk/client-s3";
 import { expect, onTestFinished } from "vitest";
+import { openS3Store } from "../../archive/stores/s3/store.ts";
 import { startLoad } from "../../cli/live/load/load-generator.ts";
 import { trustGenesis, verifyOffline } from "../../client/trusted-chain.ts";
 import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
@@ -16,7 +17,6 @@ import type { Validator } from "../../testkit/swarm/pods.ts";
 import { reservePorts } from "../../testkit/swarm/ports.ts";
 import { type Swarm, startSwarm } from "../../testkit/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
-import { openS3Store } from "../../validator/checkpoint/s3/store.ts";
 import { minPaymentsPerSecond, validatorsOnly } from "./bounds.ts";
 
 const spec = { ...validatorsOnly, consensus: { checkpointInterval: 20 } };

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { parse } from "yaml";
-import { archiverSchema } from "../../validator/archive/config.ts";
+import { archiverSchema } from "../../archive/archiver/config.ts";
 import { archiverZoneOf } from "../../validator/rpc/access/authorization.ts";
 import { spec as specSchema } from "../api/spec/spec.ts";
 import { storedSwarm } from "../api/testing/quickstart.ts";

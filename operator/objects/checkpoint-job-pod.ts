@@ -53,7 +53,7 @@ export interface RunInput {
   readonly claim: string;
   /** Command of the checkpoint program. */
   readonly command: "take" | "verify" | "restore";
-  /** Further configuration: chain, height, manifest, … (validator/checkpoint/config.ts). */
+  /** Further configuration: chain, height, manifest, … (archive/checkpoint/config.ts). */
   readonly settings: JsonRecord;
   /** Identities to ask, best first. */
   readonly validators: readonly IdentityLabels[];

@@ -7,8 +7,8 @@ import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { zstdDecompressSync } from "node:zlib";
+import { keyRingName } from "../../archive/archiver/key-ring.ts";
 import { unwrapSecret, type WrappingKey, wrappingKeyOfSeed, wrappingOverhead } from "../../lib/keys/wrapping.ts";
-import { keyRingName } from "../../validator/archive/key-ring.ts";
 
 interface Cipher {
   readonly key: Uint8Array;

@@ -5,6 +5,7 @@
 
 import assert from "node:assert";
 import { onTestFinished } from "vitest";
+import { runArchiver, settingsFor } from "../../archive/archiver/testing/archive-fixture.ts";
 import { readPrivateFields } from "../../gateway/iso20022/private-fields.ts";
 import { BANKS, bankSeed, delegateSeed, testDirectory } from "../../gateway/testing/directory-fixture.ts";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
@@ -18,7 +19,6 @@ import type { ActionDocument } from "../../protocol/ledger/state/governance/tran
 import { hubName } from "../../protocol/ledger/state/links/peer.ts";
 import { sweepIntervalMs } from "../../protocol/ledger/state/links/timing.ts";
 import { newReference } from "../../protocol/ledger/testing/chain.ts";
-import { runArchiver, settingsFor } from "../../validator/archive/testing/archive-fixture.ts";
 import type { SettledBlock } from "../../validator/driver/service-interfaces.ts";
 import { createMessages } from "../../validator/driver/testing/payment-messages.ts";
 import { scriptedHost, startTestServer } from "../../validator/rpc/testing/servers.ts";

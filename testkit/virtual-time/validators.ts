@@ -8,6 +8,8 @@ import type { ServiceImpl } from "@connectrpc/connect";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { onTestFinished } from "vitest";
+import { runArchiver, settingsFor } from "../../archive/archiver/testing/archive-fixture.ts";
+import { archiveCheckpoint } from "../../archive/checkpoint/testing/recorded-checkpoint.ts";
 import { listenLocally } from "../../lib/testing/free-port.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { utcDayOf } from "../../lib/utc-day.ts";
@@ -20,8 +22,6 @@ import {
   type GetChainReportResponse,
   GetChainReportResponseSchema,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { runArchiver, settingsFor } from "../../validator/archive/testing/archive-fixture.ts";
-import { archiveCheckpoint } from "../../validator/checkpoint/testing/recorded-checkpoint.ts";
 import { createSwarm, type Swarm } from "../../validator/driver/testing/swarm.ts";
 import type { RecordAction } from "../../validator/rpc/access/call-audit.ts";
 import { chainReportMessage, statusMessage } from "../../validator/rpc/services/to-proto.ts";

@@ -7,9 +7,9 @@ export const root = join(import.meta.dirname, "../..");
 
 /** Folders of the programs that have no top-level folder of their name. */
 const nestedPrograms: Readonly<Record<string, string>> = {
-  archiver: "validator/archive",
+  archiver: "archive/archiver",
   chaincode: "exporter/fabric/chaincode",
-  checkpoint: "validator/checkpoint",
+  checkpoint: "archive/checkpoint",
   keys: "lib/keys",
 };
 

@@ -1,4 +1,5 @@
 import { expect, test, vi } from "vitest";
+import { runArchiver, settingsFor } from "../../archive/archiver/testing/archive-fixture.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { utcDayOf } from "../../lib/utc-day.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
@@ -14,7 +15,6 @@ import {
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { serveSwarm } from "../../testkit/virtual-time/validators.ts";
-import { runArchiver, settingsFor } from "../archive/testing/archive-fixture.ts";
 import { createClients } from "../rpc/testing/servers.ts";
 import type { MessageOptions } from "./testing/payment-messages.ts";
 import { createSwarm, pendingAccountOf, type Swarm, trueTime } from "./testing/swarm.ts";

@@ -3,10 +3,10 @@ import { mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, describe, expect, test } from "vitest";
+import { toSourcePart, writeParts } from "../../archive/checkpoint/testing/recorded-checkpoint.ts";
+import { openDirectoryStore } from "../../archive/stores/directory-store.ts";
 import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import { decodeProof, type TrustAnchor, verifyProof } from "../../protocol/ledger/proofs/settlement-proof.ts";
-import { openDirectoryStore } from "../checkpoint/directory-store.ts";
-import { toSourcePart, writeParts } from "../checkpoint/testing/recorded-checkpoint.ts";
 import {
   advanceToEpoch,
   dayMs,

@@ -72,7 +72,7 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "npm start --banks": "e2e/sites/banks/banks.e2e.ts",
   "npm start --file": "testkit/docs/devnet-process.ts",
   "npm start --port-base": "testkit/docs/devnet-process.ts",
-  "npx node validator/checkpoint/main.ts --config": "validator/checkpoint/main.slow.test.ts",
+  "npx node archive/checkpoint/main.ts --config": "archive/checkpoint/main.slow.test.ts",
   "npx node e2e/kubernetes/cluster/main.ts": "e2e/kubernetes/kubernetes.e2e.ts starts the same cluster",
   "npx node validator/main.ts --config": "every devnet",
   "swarm approve-keys --export": "e2e/faults/rollouts/key-approval.e2e.ts",

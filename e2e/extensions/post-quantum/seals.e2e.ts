@@ -7,6 +7,13 @@ import assert from "node:assert/strict";
 import { cpSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect } from "vitest";
+import { startArchiver } from "../../../archive/archiver/archiver.ts";
+import type { ArchiverSettings } from "../../../archive/archiver/config.ts";
+import { connectSource } from "../../../archive/archiver/sources.ts";
+import { withOpenVolume } from "../../../archive/checkpoint/restore-rehearsal.ts";
+import { createValidatorSource } from "../../../archive/checkpoint/validator-checkpoint-reader.ts";
+import { writeCheckpoint } from "../../../archive/checkpoint/write.ts";
+import { openDirectoryStore } from "../../../archive/stores/directory-store.ts";
 import { createHome } from "../../../cli/testing/run-cli-process.ts";
 import { bundledPrograms } from "../../../devnet/bundled-programs.ts";
 import { utcDayOf } from "../../../lib/utc-day.ts";
@@ -24,13 +31,6 @@ import { createIdentity, createValidator, type Validator } from "../../../testki
 import { scenario, step } from "../../../testkit/scenario.ts";
 import { reservePorts } from "../../../testkit/swarm/ports.ts";
 import { eventually } from "../../../testkit/wait.ts";
-import { startArchiver } from "../../../validator/archive/archiver.ts";
-import type { ArchiverSettings } from "../../../validator/archive/config.ts";
-import { connectSource } from "../../../validator/archive/sources.ts";
-import { openDirectoryStore } from "../../../validator/checkpoint/directory-store.ts";
-import { withOpenVolume } from "../../../validator/checkpoint/restore-rehearsal.ts";
-import { createValidatorSource } from "../../../validator/checkpoint/validator-checkpoint-reader.ts";
-import { writeCheckpoint } from "../../../validator/checkpoint/write.ts";
 import { createMessages, signerNamed } from "../../../validator/driver/testing/payment-messages.ts";
 
 const home = createHome();

@@ -4,6 +4,8 @@
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { archiveSwarmTrails } from "../../../archive/checkpoint/testing/recorded-checkpoint.ts";
+import { openDirectoryStore } from "../../../archive/stores/directory-store.ts";
 import { openTrailFolder } from "../../../cli/audit/trail-folders.ts";
 import { verifyEd25519 } from "../../../lib/keys/ed25519.ts";
 import { temporaryFolder } from "../../../lib/testing/temporary-folder.ts";
@@ -11,8 +13,6 @@ import { extractSearchFields } from "../../../protocol/audit/search-fields.ts";
 import { readRecords, verifyTrail } from "../../../protocol/audit/trail/verification.ts";
 import { canonicalJson } from "../../../protocol/ledger/canonical-json.ts";
 import { scenario } from "../../../testkit/scenario.ts";
-import { openDirectoryStore } from "../../../validator/checkpoint/directory-store.ts";
-import { archiveSwarmTrails } from "../../../validator/checkpoint/testing/recorded-checkpoint.ts";
 import { createSwarm, type Swarm } from "../../../validator/driver/testing/swarm.ts";
 import { expectVerdict } from "./verdict.ts";
 

@@ -8,14 +8,14 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { DeleteObjectCommand, PutObjectCommand, PutObjectLegalHoldCommand } from "@aws-sdk/client-s3";
 import { describe, expect } from "vitest";
+import { pruneCheckpoints } from "../../../archive/checkpoint/retention.ts";
+import { pruneGraceMs } from "../../../archive/stores/object-store.ts";
+import { openS3Store } from "../../../archive/stores/s3/store.ts";
 import { runProcess } from "../../../lib/testing/run-process.ts";
 import { StoreError } from "../../../protocol/checkpoint/errors.ts";
 import { chunkKey, sha256Hex } from "../../../protocol/checkpoint/manifest.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { isLong } from "../../../testkit/size.ts";
-import { pruneGraceMs } from "../../../validator/checkpoint/object-store.ts";
-import { pruneCheckpoints } from "../../../validator/checkpoint/retention.ts";
-import { openS3Store } from "../../../validator/checkpoint/s3/store.ts";
 import { locked, type StoreFixture, storeNames, useStore } from "./store-fixture.ts";
 
 const root = join(import.meta.dirname, "../../..");
@@ -154,7 +154,7 @@ async function testUnresponsiveStore(fixture: StoreFixture): Promise<string> {
   const s3 = { bucket, endpoint, region, credentials: directory };
   writeFileSync(config, JSON.stringify({ chainId: "ab".repeat(32), destination: { s3 }, scratch: directory }));
   const list = () =>
-    runProcess(process.execPath, [join(root, "validator/checkpoint/main.ts"), "list", "--config", config], {});
+    runProcess(process.execPath, [join(root, "archive/checkpoint/main.ts"), "list", "--config", config], {});
   signal("SIGSTOP");
   const began = performance.now();
   const stalled = await list().finally(() => signal("SIGCONT"));

@@ -5,22 +5,22 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { expect, onTestFinished } from "vitest";
-import { scaledNow } from "../../../lib/testing/cpu-speed-clock.ts";
-import { timelessClock } from "../../../protocol/crypto/followed-chain.ts";
-import { eraBlocks } from "../../../protocol/ledger/trees/receipt-history-tree.ts";
-import { scenario } from "../../../testkit/scenario.ts";
-import { createBlobReader, createPack, uniqueKey } from "../../../validator/archive/blobs.ts";
-import { loadHead, openHeads } from "../../../validator/archive/head.ts";
-import { extendIndex } from "../../../validator/archive/key-index.ts";
+import { createBlobReader, createPack, uniqueKey } from "../../../archive/archiver/blobs.ts";
+import { loadHead, openHeads } from "../../../archive/archiver/head.ts";
+import { extendIndex } from "../../../archive/archiver/key-index.ts";
 import {
   expectServed,
   runArchiver,
   serveChain,
   settingsFor,
-} from "../../../validator/archive/testing/archive-fixture.ts";
-import { verifyArchive } from "../../../validator/archive/verify.ts";
-import type { ObjectStore } from "../../../validator/checkpoint/object-store.ts";
-import { openS3Store } from "../../../validator/checkpoint/s3/store.ts";
+} from "../../../archive/archiver/testing/archive-fixture.ts";
+import { verifyArchive } from "../../../archive/archiver/verify.ts";
+import type { ObjectStore } from "../../../archive/stores/object-store.ts";
+import { openS3Store } from "../../../archive/stores/s3/store.ts";
+import { scaledNow } from "../../../lib/testing/cpu-speed-clock.ts";
+import { timelessClock } from "../../../protocol/crypto/followed-chain.ts";
+import { eraBlocks } from "../../../protocol/ledger/trees/receipt-history-tree.ts";
+import { scenario } from "../../../testkit/scenario.ts";
 import { locked, useStore } from "./store-fixture.ts";
 
 const fixture = useStore();

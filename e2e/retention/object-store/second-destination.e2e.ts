@@ -3,19 +3,19 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { expect, onTestFinished } from "vitest";
-import { timelessClock } from "../../../protocol/crypto/followed-chain.ts";
-import { eraBlocks } from "../../../protocol/ledger/trees/receipt-history-tree.ts";
-import { scenario } from "../../../testkit/scenario.ts";
-import { eventually } from "../../../testkit/wait.ts";
-import { loadHead } from "../../../validator/archive/head.ts";
+import { loadHead } from "../../../archive/archiver/head.ts";
 import {
   expectServed,
   runArchiver,
   serveChain,
   settingsFor,
-} from "../../../validator/archive/testing/archive-fixture.ts";
-import { verifyArchive } from "../../../validator/archive/verify.ts";
-import { openS3Store } from "../../../validator/checkpoint/s3/store.ts";
+} from "../../../archive/archiver/testing/archive-fixture.ts";
+import { verifyArchive } from "../../../archive/archiver/verify.ts";
+import { openS3Store } from "../../../archive/stores/s3/store.ts";
+import { timelessClock } from "../../../protocol/crypto/followed-chain.ts";
+import { eraBlocks } from "../../../protocol/ledger/trees/receipt-history-tree.ts";
+import { scenario } from "../../../testkit/scenario.ts";
+import { eventually } from "../../../testkit/wait.ts";
 import { locked, useStore } from "./store-fixture.ts";
 
 const fixture = useStore();

@@ -11,11 +11,11 @@ import {
   ListObjectVersionsCommand,
   S3Client,
 } from "@aws-sdk/client-s3";
+import type { S3Options } from "../../../archive/stores/s3/bucket.ts";
 import { temporaryFolder } from "../../../lib/testing/temporary-folder.ts";
 import { lazy, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { type ObjectStoreServer, startObjectStore } from "../../../testkit/servers/s3.ts";
 import { reservePorts } from "../../../testkit/swarm/ports.ts";
-import type { S3Options } from "../../../validator/checkpoint/s3/bucket.ts";
 import { startSeaweedfs } from "./seaweedfs.ts";
 
 /** A store that the suite did not start may lack everything but an address and a key. */

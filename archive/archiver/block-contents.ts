@@ -1,0 +1,185 @@
+/** Derives outcomes, payments and index entries from archived blocks. */
+
+import { matchesAt, viewOf } from "../../protocol/codec/binary-reader-writer.ts";
+import { entryOffset } from "../../protocol/codec/payment-bundle.ts";
+import {
+  creditBundle,
+  creditorOf,
+  entryHashesOf,
+  messageHash,
+  multipleInstitutions,
+  recordLength,
+  recordOffset,
+  strideOf,
+} from "../../protocol/codec/payment-message.ts";
+import { idOf, pendingId, type Resolution } from "../../protocol/codec/pending-payment.ts";
+import { isVerdict, recordFlag, recordTypes } from "../../protocol/codec/record-types.ts";
+import { sha256 } from "../../protocol/crypto/hash.ts";
+import { isUndecided } from "../../protocol/ledger/payments/bundle-execution.ts";
+import type { RangeBlock, RangeMessage } from "../../protocol/ledger/proofs/block-range-codec.ts";
+import type { ProvenDirectory } from "../../protocol/ledger/proofs/proven-directory.ts";
+import {
+  consumesMessageId,
+  consumesNoKey,
+  isPending,
+  isReceived,
+  receiptCode,
+} from "../../protocol/ledger/state/receipt-codes.ts";
+import { rebuildOutcome } from "../../validator/driver/catch-up/outcome-verification.ts";
+import { recordBytes } from "../../validator/driver/queries/pending-queries.ts";
+import { institutionBit } from "./catalog.ts";
+import { IndexEntries } from "./key-index.ts";
+
+/** Returns the outcomes of a block's messages, as validators report them. */
+export const blockOutcomes = ({ messages }: RangeBlock, { owners }: ProvenDirectory) =>
+  messages.map(({ signed, codes }) =>
+    rebuildOutcome(signed, messageHash(signed.bytes, sha256), codes, (account) => owners[account] ?? 0),
+  );
+
+/** A payment's place and result. It has no views of its bytes, because archiving makes one for each payment. */
+export interface DecidedPayment {
+  readonly message: RangeMessage;
+  /** Position in its message, and in its block. */
+  readonly offset: number;
+  readonly position: number;
+  /** Where its record begins in the message's records, bytes. */
+  readonly start: number;
+  readonly sender: number;
+  /** The credited account. */
+  readonly creditor: number;
+  readonly code: number;
+}
+
+/** Returns the payments whose result stands. The others may be forged copies, which say nothing about their sender. */
+export function decidedPayments({ messages }: RangeBlock): DecidedPayment[] {
+  const payments: DecidedPayment[] = [];
+  let first = 0;
+  for (const message of messages) {
+    const { signed, codes } = message;
+    const isBundle = signed.header.kind === creditBundle;
+    const isOpen = isUndecided(message);
+    const view = viewOf(signed.records);
+    for (let offset = 0; offset < codes.length; offset++) {
+      const code = codes[offset]!;
+      if (isBundle ? consumesNoKey(code) : isOpen) continue;
+      const start = offset * strideOf(signed.header.kind);
+      const sender = isBundle ? view.getUint32(start + entryOffset.institution, true) : signed.header.institution;
+      const creditor = creditorOf(view, start);
+      payments.push({ message, offset, start, position: first + offset, sender, creditor, code });
+    }
+    first += codes.length;
+  }
+  return payments;
+}
+
+/** Returns the payment's 80 bytes, as a view. */
+export const recordOf = ({ message, start }: DecidedPayment): Uint8Array =>
+  message.signed.records.subarray(start, start + recordLength);
+
+/** A receipt that names a payment: that of its message, or its resolution. */
+export interface PaymentReceipt extends Pick<DecidedPayment, "position" | "sender" | "code"> {
+  readonly messageKey: Uint8Array;
+  /** 80 bytes. */
+  readonly record: Uint8Array;
+  /** Present if the payment is or was pending. */
+  readonly id?: Uint8Array;
+  readonly resolution?: Resolution;
+}
+
+export function* paymentReceipts(block: RangeBlock): Generator<PaymentReceipt> {
+  for (const payment of decidedPayments(block)) {
+    const { message, start, position, sender, code } = payment;
+    const { header, records } = message.signed;
+    const messageKey =
+      header.kind === creditBundle
+        ? records.subarray(start + entryOffset.messageKey, start + entryOffset.institution)
+        : header.messageKey;
+    const receipt = { position, sender, code, messageKey, record: recordOf(payment) };
+    yield isPending(code) ? { ...receipt, id: pendingIdOf(payment) } : receipt;
+  }
+  let position = block.messages.reduce((sum, { codes }) => sum + codes.length, 0);
+  for (const resolution of block.resolutions) {
+    const { payment, code } = resolution;
+    const { sender, messageKey } = payment;
+    yield {
+      position: position++,
+      sender,
+      code,
+      messageKey,
+      record: recordBytes(payment),
+      id: idOf(payment),
+      resolution,
+    };
+  }
+}
+
+function pendingIdOf({ message: { signed }, offset }: DecidedPayment): Uint8Array {
+  if (signed.header.kind === creditBundle) return pendingId(entryHashesOf(signed).subarray(32 * offset), 0);
+  return pendingId(messageHash(signed.bytes, sha256), offset);
+}
+
+const refused = receiptCode("refused");
+const forgottenDate = receiptCode("forgotten-date");
+
+/** Returns whether the message may hide an earlier one with its id. A copy from before the duplicate window may not. */
+export const supersedes = (code: number): boolean => consumesMessageId(code) && code !== forgottenDate;
+
+/** Returns a block's index entries: for each payment its two keys and any pending id, and for each message its id. */
+export function indexEntriesOf(block: RangeBlock): Buffer {
+  const payments = decidedPayments(block);
+  const index = new IndexEntries(
+    block.height,
+    4 * payments.length + 3 * block.resolutions.length + block.messages.length,
+  );
+  for (const payment of payments) {
+    const { message, offset, start, sender, code } = payment;
+    const { header, records } = message.signed;
+    addPaymentKeys(index, records, start, payment, isPending(code) ? pendingIdOf(payment) : undefined);
+    if (header.kind === creditBundle)
+      index.add("message", records, start + entryOffset.messageKey, sender, supersedes(code));
+    else if (offset === 0) index.add("message", header.messageKey, 0, sender, message.codes.some(supersedes));
+  }
+  for (const { payment, code } of block.resolutions)
+    addPaymentKeys(index, recordBytes(payment), 0, { sender: payment.sender, code }, idOf(payment));
+  for (const { signed, codes } of block.messages)
+    if (signed.header.kind === creditBundle)
+      index.add("message", messageHash(signed.bytes, sha256), 0, multipleInstitutions, codes.some(supersedes));
+  return index.finish();
+}
+
+const noKey = new Uint8Array(16);
+
+/** Adds the keys of the record that begins at byte `start`. `id`: its pending id, if it is or was pending. */
+function addPaymentKeys(
+  index: IndexEntries,
+  records: Uint8Array,
+  start: number,
+  { sender, code }: Pick<DecidedPayment, "sender" | "code">,
+  id: Uint8Array | undefined,
+): void {
+  const uetr = start + recordOffset.uetr;
+  const reference = start + recordOffset.reference;
+  // A decision has no keys: its reference is a reason code, which thousands share.
+  if (isVerdict(recordTypes[records[start + recordOffset.flags]! & recordFlag.type])) return;
+  // Nor has the refusal of a whole file.
+  if (code === refused && matchesAt(records, uetr, noKey, 16)) return;
+  index.add("uetr", records, uetr, sender, isReceived(code));
+  if (!matchesAt(records, reference, noKey, 16)) index.add("reference", records, reference, sender, isReceived(code));
+  if (id) index.add("pending", id, 0, sender, !isPending(code));
+}
+
+/** Returns `HeightSpan.institutions` for these blocks. */
+export function institutionMask(blocks: readonly RangeBlock[], { owners }: ProvenDirectory): string {
+  const involved = new Set<number>();
+  for (const block of blocks) {
+    for (const { sender, creditor, code } of decidedPayments(block)) {
+      involved.add(sender);
+      if (isPending(code) || isReceived(code)) involved.add(owners[creditor] ?? 0);
+    }
+    for (const { payment } of block.resolutions) involved.add(payment.sender).add(owners[payment.record.creditor] ?? 0);
+  }
+  return involved
+    .values()
+    .reduce((mask, each) => mask | institutionBit(each), 0n)
+    .toString(16);
+}

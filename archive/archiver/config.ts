@@ -1,0 +1,124 @@
+/** The archiver's configuration: one JSON file. */
+
+import { z } from "zod";
+import { siteTrustSchema } from "../../lib/net/site-tls.ts";
+import type { Program } from "../../lib/service/config.ts";
+import { host, port, tlsFiles, url } from "../../lib/service/config-fields.ts";
+import { followedChainOf } from "../../protocol/crypto/followed-chain.ts";
+import { maxIdentities } from "../../protocol/ledger/state/membership/seat-limits.ts";
+import { destinationSchema } from "../stores/destination.ts";
+
+const subjects = z.array(z.string().min(1)).default([]).describe("Subjects of client certificates with this role.");
+const days = z.int().min(1).max(36_500);
+
+export const archiverSchema = z.strictObject({
+  genesis: z.string().describe("Text of the genesis document."),
+  anchor: z
+    .string()
+    .default("")
+    .describe('Text of a recent anchor file, so that retired keys forge nothing; "" if there is none.'),
+  zone: z
+    .string()
+    .max(63)
+    .default("")
+    .describe('Residency zone whose private payloads are stored; "" for those of no zone.'),
+  zones: z
+    .array(z.string().min(1).max(63))
+    .max(32)
+    .default([])
+    .describe("Zones that have archivers of their own. The main archiver makes validators wait for them."),
+  validators: z
+    .array(z.strictObject({ identity: z.string().min(1).max(253).describe("The validator's name."), url }))
+    .max(maxIdentities)
+    .describe("Validators to read from. Without any, the archive is only served."),
+  otherSites: z
+    .strictObject({
+      institutions: z.array(z.string()).describe("BICs of this site's institutions."),
+      validators: z
+        .array(
+          z.strictObject({
+            seat: z.string().describe("Name of its seat."),
+            url: z.url().describe("Its address."),
+            site: z.string().describe("Its site, a key of `sites`."),
+            zones: z.array(z.string()).describe("Its residency zones."),
+          }),
+        )
+        .describe("The other sites' validators."),
+      sites: z.record(z.string(), siteTrustSchema).describe("The certificates under which they count, by site."),
+    })
+    .optional()
+    .describe("Where the private payloads of this site's institutions are fetched if its own validators lack them."),
+  listen: z.strictObject({ host, port }).default({ host: "127.0.0.1", port: 0 }),
+  healthPort: port.optional().describe("Plain HTTP port for probes, which answers while the process serves calls."),
+  tls: tlsFiles
+    .extend({ operators: subjects, gateways: subjects, readers: subjects })
+    .optional()
+    .describe("PEM files, used as client and as server, and the subjects with a role as at validators."),
+  destination: destinationSchema.describe("Store for blocks and private payloads."),
+  keys: destinationSchema.describe(
+    "Store for the keys of personal data, and the key that signs heads. Erasure deletes from it, so it must have no lock.",
+  ),
+  wrappingKeyFile: z
+    .string()
+    .min(1)
+    .optional()
+    .describe("Like a validator's: it wraps `keys` in a directory. Without it, a copy reveals customer data."),
+  second: z
+    .strictObject({
+      destination: destinationSchema.describe("Like `destination`, and in the same residency zone."),
+      keys: destinationSchema.describe("Like `keys`."),
+    })
+    .optional()
+    .describe(
+      "A second complete archive. Either one lets validators delete blocks, and fills the other after an outage.",
+    ),
+  trails: destinationSchema.optional().describe("Store for the validators' audit trails; absent: they are not filed."),
+  trailBytes: z
+    .int()
+    .positive()
+    .optional()
+    .describe(
+      "Size beyond which a filed trail loses its oldest records. It must exceed the validators' `audit.bytes`.",
+    ),
+  intervalSeconds: z.number().positive().max(3_600).default(60).describe("Pause between rounds."),
+  retentionDays: days.default(3_653).describe("How long the data is kept."),
+  personalData: z
+    .strictObject({
+      retentionDays: days.default(1_827).describe("How long the data is kept."),
+      erasures: z
+        .array(
+          z.strictObject({
+            bic: z
+              .string()
+              .regex(/^[A-Z0-9]{11}$/)
+              .describe("The institution's BIC."),
+            day: z
+              .string()
+              .regex(/^\d{4}-\d\d-\d\d$/)
+              .describe("The day, YYYY-MM-DD."),
+          }),
+        )
+        .default([])
+        .describe("Personal data to erase before its time."),
+    })
+    .prefault({}),
+});
+
+export type ArchiverConfig = z.output<typeof archiverSchema>;
+export type ArchiverSettings = z.input<typeof archiverSchema>;
+
+export const archiverProgram: Program<ArchiverConfig> = {
+  name: "archiver",
+  summary:
+    "Writes settled blocks, private payloads and audit trails to an object store, and serves them. Changes to its file apply in the next round, except to stores, zone and ports.",
+  commands: {
+    "": "Archive and serve.",
+    reindex: "Discard the index and exit. The running archiver builds it again from the blocks.",
+    adopt: "After the signing key was lost: sign the newest head, whoever wrote it, discard its index and exit.",
+  },
+  schema: archiverSchema,
+  check(config) {
+    followedChainOf(config);
+    return [];
+  },
+};

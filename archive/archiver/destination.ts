@@ -1,0 +1,276 @@
+/** One destination of an archiver: a complete archive with its own heads and keys, and what is known of its state. */
+
+import { Code, ConnectError } from "@connectrpc/connect";
+import { createMutex } from "../../lib/async/mutex.ts";
+import { createWrappingKeyReader } from "../../lib/keys/wrapping-key-file.ts";
+import { type FollowedChain, timelessClock } from "../../protocol/crypto/followed-chain.ts";
+import { retryLater } from "../../validator/rpc/errors.ts";
+import type { Log } from "../../validator/rpc/monitoring/logging.ts";
+import { openDirectoryStore } from "../stores/directory-store.ts";
+import { ArchiveDamageError, createBlobReader } from "./blobs.ts";
+import type { ArchiverConfig } from "./config.ts";
+import { erasePersonalData, removeExpired } from "./expiry.ts";
+import { headKey, openHeads } from "./head.ts";
+import { KeyRing } from "./key-ring.ts";
+import { openDataKeys } from "./personal-data.ts";
+import { type ArchiveSnapshot, checkTrust, openSnapshot } from "./snapshot.ts";
+import type { KeyStore } from "./stored-secrets.ts";
+import { countRecentlyMissing, createSupplementer } from "./supplements.ts";
+import { extendArchive, type WriterContext } from "./writer.ts";
+
+/** Time for which a fault that did not stop a round is reported, ms. */
+const problemMs = 3_600_000;
+/** Time for which readers avoid a destination after a read has failed, ms. */
+const avoidMs = 60_000;
+/** Block time by which one destination may trail the other, ms. */
+const maxLagMs = 900_000;
+const retryMs = 5_000;
+
+export const textOf = (error: unknown) => (error instanceof Error ? error.message : String(error));
+
+/** The S3 client is large, so it is loaded only when needed. */
+export const openStore = async (where: ArchiverConfig["destination"], signal?: AbortSignal) =>
+  where.directory === undefined
+    ? (await import("../stores/destination.ts")).openDestination({ destination: where }, signal)
+    : openDirectoryStore(where.directory);
+
+/** Opens a store of keys in a directory. Nothing is read or written before its first use. */
+export function openKeyDirectory(directory: string, wrappingKeyFile?: string, log: Log = () => {}): Required<KeyStore> {
+  if (wrappingKeyFile === undefined) log("volume-keys-unprotected", {});
+  const store = openDirectoryStore(directory);
+  return { ...store, ring: new KeyRing(store, createWrappingKeyReader(wrappingKeyFile), log) };
+}
+
+interface Stores extends Pick<WriterContext, "blobs" | "unlocked" | "keys" | "heads"> {
+  readonly ring: KeyRing | undefined;
+}
+
+/** Opens the stores of the first destination, and of the second if there is one. */
+export function openArchiveStores(config: ArchiverConfig, signal?: AbortSignal, log?: Log): Promise<Stores[]> {
+  async function open({ destination, keys }: Pick<ArchiverConfig, "destination" | "keys">): Promise<Stores> {
+    const { s3 } = destination;
+    const store = await openStore(destination, signal);
+    const keyStore: KeyStore =
+      keys.directory === undefined
+        ? await openStore(keys, signal)
+        : openKeyDirectory(keys.directory, config.wrappingKeyFile, log);
+    return {
+      blobs: createBlobReader(store),
+      unlocked: await openStore(s3 ? { s3: { ...s3, objectLock: undefined } } : destination, signal),
+      keys: openDataKeys(keyStore),
+      heads: openHeads(store, keyStore),
+      ring: keyStore.ring,
+    };
+  }
+  return Promise.all((config.second ? [config, config.second] : [config]).map(open));
+}
+
+type Round = Pick<WriterContext, "config" | "sources" | "otherSites">;
+
+export class Destination {
+  readonly stores: Stores;
+  other: Destination | undefined;
+  /** The newest snapshot that follows from the anchor. */
+  snapshot: ArchiveSnapshot | undefined;
+  /** What validators may delete; undefined until the stores have been read. */
+  progress: (Awaited<ReturnType<typeof erasePersonalData>> & { readonly height: number }) | undefined;
+  missingPayloads = 0;
+  private readonly chain: () => FollowedChain;
+  private readonly log: Log;
+  private readonly loads = createMutex();
+  private readonly supplement = createSupplementer();
+  private whyNoSnapshot = retryLater(Code.Unavailable, "the archive has no block yet", retryMs);
+  private roundFailure = "";
+  private fault = { message: "", until: 0 };
+  private avoidedUntil = 0;
+
+  constructor(stores: Stores, chain: () => FollowedChain, log: Log) {
+    this.stores = stores;
+    this.chain = chain;
+    this.log = log;
+  }
+
+  get height(): number {
+    return this.snapshot?.head.height ?? 0;
+  }
+
+  /** False while the other destination may have earlier blocks, which an answer from this one would deny. */
+  get isComplete(): boolean {
+    const head = this.snapshot?.head;
+    return !head?.beganAlone || !this.other || head.from <= (this.other.snapshot?.head.from ?? 0);
+  }
+
+  get isLagging(): boolean {
+    const theirs = this.other?.snapshot?.head;
+    return !!theirs && this.height < theirs.height && theirs.time - (this.snapshot?.head.time ?? 0) > maxLagMs;
+  }
+
+  get isAvoided(): boolean {
+    return performance.now() < this.avoidedUntil;
+  }
+
+  /** The last round's failure, or a recent fault; "" if there is none. */
+  get problem(): string {
+    return this.roundFailure || (performance.now() < this.fault.until ? this.fault.message : "");
+  }
+
+  /** Notes a fault that does not stop the archiving. */
+  readonly onProblem = (message: string): void => {
+    this.log("archive-failed", { error: message });
+    this.fault = { message, until: performance.now() + problemMs };
+  };
+
+  /** An erasure counts as soon as either destination has carried it out. `owner`: `YYYY-MM-DD/BIC`. */
+  readonly isErased = (owner: string): boolean =>
+    [this.progress, this.other?.progress].some(
+      (each) => each && (owner < each.expiredBefore || each.erased.includes(owner)),
+    );
+
+  /** Sends readers to the other destination for a while. */
+  avoid(): void {
+    this.avoidedUntil = performance.now() + avoidMs;
+  }
+
+  /** Returns the snapshot. Throws the reason while there is none. */
+  current(): ArchiveSnapshot {
+    if (!this.snapshot) throw this.whyNoSnapshot;
+    return this.snapshot;
+  }
+
+  /** Loads the newest head. */
+  async refresh(): Promise<void> {
+    try {
+      await this.loads(() => this.load());
+    } catch (error) {
+      const code = error instanceof ArchiveDamageError ? Code.DataLoss : Code.Unavailable;
+      this.whyNoSnapshot = new ConnectError(textOf(error), code);
+      this.avoid();
+      throw error;
+    }
+  }
+
+  private async load(): Promise<void> {
+    const { chainId, anchor } = this.chain();
+    const known = this.snapshot?.head.sequence ?? -1;
+    const head = await this.stores.heads.load(chainId);
+    if ((head?.sequence ?? -1) < known) throw new ArchiveDamageError(headKey(chainId, known), "is missing");
+    const next = head && head.sequence > known && (await openSnapshot(this.stores.blobs, head));
+    if (!next) return;
+    const untrusted = checkTrust(next, anchor, timelessClock);
+    if (untrusted === undefined) this.snapshot = next;
+    else
+      this.whyNoSnapshot = retryLater(
+        Code.Unavailable,
+        `the archive's newest header is not trusted: ${untrusted}`,
+        retryMs,
+      );
+  }
+
+  /** Adds a segment, deletes what is due, and fills gaps. Returns whether more is waiting; rejects with the first failure. */
+  async step({ config, sources, otherSites }: Round): Promise<boolean> {
+    const other = this.other && { ...this.other.stores, snapshot: this.other.snapshot };
+    const context = {
+      ...this.stores,
+      chain: this.chain(),
+      config,
+      sources,
+      otherSites,
+      other,
+      onProblem: this.onProblem,
+    };
+    const failures: unknown[] = [];
+    const note = (error: unknown) => void failures.push(error);
+    let hadGaps = false;
+    const isBehind = await Promise.resolve(this.stores.ring?.refresh())
+      .then(() => this.refresh())
+      .then(() => {
+        // A gap that this step leaves has just been tried.
+        hadGaps = this.snapshot?.head.catalog.some(({ missing }) => missing > 0) ?? false;
+        return extendArchive(context);
+      })
+      .catch(note);
+    // Erasure does not wait for validators to answer.
+    await this.deleteDue(config).catch(note);
+    await this.fillGaps(context, hadGaps && !isBehind).catch(note);
+    this.roundFailure = failures.length > 0 ? textOf(failures[0]) : "";
+    if (failures.length > 0) throw failures[0];
+    return isBehind === true;
+  }
+
+  private async deleteDue({ personalData }: Round["config"]): Promise<void> {
+    const { blobs, keys } = this.stores;
+    await this.refresh();
+    const head = this.snapshot?.head;
+    if (!head) return;
+    const erased = await erasePersonalData(
+      blobs,
+      keys,
+      head,
+      personalData.erasures,
+      this.other?.progress?.erased ?? [],
+    );
+    this.progress = { ...erased, height: head.height };
+    await removeExpired(blobs, this.chain().chainId, head);
+  }
+
+  private async fillGaps(context: WriterContext, isDue: boolean): Promise<void> {
+    if (!this.snapshot) return;
+    if (isDue) {
+      // A destination that hangs must not hold up this one.
+      const other = this.other?.roundFailure === "" ? context.other : undefined;
+      const failed = await this.supplement({ ...context, other, isErased: this.isErased }, this.snapshot);
+      if (failed !== "") this.log("archive-failed", { error: `private payloads are missing (${failed})` });
+      await this.refresh();
+    }
+    this.missingPayloads = await countRecentlyMissing(this.snapshot);
+  }
+}
+
+/** Returns the destination to read from: of those that are complete, current and work, the one that has indexed most. */
+export function chooseForReading(destinations: readonly Destination[]): Destination {
+  const indexed = ({ snapshot }: Destination) => snapshot?.head.indexed ?? 0;
+  const ranked = destinations.toSorted(
+    (a, b) =>
+      Number(b.isComplete) - Number(a.isComplete) ||
+      Number(a.isLagging) - Number(b.isLagging) ||
+      Number(a.isAvoided) - Number(b.isAvoided) ||
+      indexed(b) - indexed(a),
+  );
+  return ranked[0]!;
+}
+
+function problemOf({ problem, other, stores, snapshot, height, isComplete, isLagging }: Destination): string {
+  if (!other) return problem;
+  const { name } = stores.blobs.store;
+  if (problem !== "") return problem.startsWith(name) ? problem : `${name}: ${problem}`;
+  if (!other.snapshot) return "";
+  if (!isComplete) return `${name} lacks the blocks before ${snapshot?.head.from}: give it a new prefix to copy all`;
+  return isLagging ? `${name} has reached block ${height} of ${other.height}` : "";
+}
+
+/** Returns "" unless one wrapping key is known to wrap all key rings. */
+function wrappingKeyIdOf(destinations: readonly Destination[]): string {
+  const ids = destinations.flatMap(({ stores }) => stores.ring?.wrappingKeyId ?? []);
+  return new Set(ids).size === 1 ? ids[0]! : "";
+}
+
+/** Returns what validators are told. They may delete a block as soon as one destination has it. */
+export function summarize(destinations: readonly Destination[]) {
+  const known = destinations.flatMap(({ progress }) => progress ?? []);
+  const highest = (values: readonly number[]) => BigInt(Math.max(0, ...values));
+  return {
+    height: highest(known.map(({ height }) => height)),
+    dropUpTo: highest(known.map(({ dropUpTo }) => dropUpTo)),
+    expiredBefore:
+      known
+        .map(({ expiredBefore }) => expiredBefore)
+        .sort()
+        .at(-1) ?? "",
+    erased: [...new Set(known.flatMap(({ erased }) => erased))],
+    time: highest(destinations.map(({ snapshot }) => snapshot?.head.time ?? 0)),
+    missingPayloads: BigInt(chooseForReading(destinations).missingPayloads),
+    signers: destinations.flatMap(({ stores }) => stores.heads.publicKey() ?? []),
+    wrappingKeyId: wrappingKeyIdOf(destinations),
+    problem: destinations.map(problemOf).filter(Boolean).join("; "),
+  };
+}

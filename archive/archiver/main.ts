@@ -1,0 +1,44 @@
+/** The archiver's process. It runs in a pod of its own, so that no validator has the credentials of a store. */
+
+import { fromConfigFile, type Invocation } from "../../lib/service/arguments.ts";
+import { createTableMetrics } from "../../lib/service/metrics.ts";
+import { serveProbes } from "../../lib/service/probes.ts";
+import { runService, type Service } from "../../lib/service/run.ts";
+import { followedChainOf } from "../../protocol/crypto/followed-chain.ts";
+import { createLog } from "../../validator/rpc/monitoring/logging.ts";
+import { startArchiver } from "./archiver.ts";
+import { type ArchiverConfig, archiverProgram } from "./config.ts";
+import { openArchiveStores } from "./destination.ts";
+import { adoptHead, resetIndex } from "./writer.ts";
+
+async function reindex(config: ArchiverConfig): Promise<void> {
+  const { chainId } = followedChainOf(config);
+  for (const stores of await openArchiveStores(config)) {
+    const head = await stores.heads.load(chainId);
+    if (head) await resetIndex(stores, chainId, head);
+  }
+}
+
+async function adopt(config: ArchiverConfig): Promise<void> {
+  for (const stores of await openArchiveStores(config)) await adoptHead(stores, followedChainOf(config));
+}
+
+async function run({ command, config, reload }: Invocation<ArchiverConfig>, { log, stopping }: Service): Promise<void> {
+  if (command === "reindex") return reindex(config);
+  if (command === "adopt") return adopt(config);
+  const archiver = await startArchiver(() => reload(log), createLog(log));
+  const address = config.healthPort === undefined ? undefined : { host: config.listen.host, port: config.healthPort };
+  // Readiness ignores the store: an unready pod has no DNS name, and callers would not learn the store's fault.
+  const probes = address && (await serveProbes(address, { scrape: createTableMetrics({}).scrape }));
+  log.info({ rpcPort: archiver.port, metricsPort: probes?.port }, "started");
+  await stopping;
+  await archiver.stop();
+}
+
+await runService({
+  configure: fromConfigFile(archiverProgram),
+  log: () => ({ fields: { seat: "archiver" } }),
+  // A round's buffers count as growth. With less room, each round under load would end in a full collection.
+  heapGrowthPercent: 200,
+  run,
+});

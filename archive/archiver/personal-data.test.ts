@@ -1,0 +1,33 @@
+import { randomBytes, randomUUID } from "node:crypto";
+import { expect, test } from "vitest";
+import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
+import { openDirectoryStore } from "../stores/directory-store.ts";
+import { createBlobReader } from "./blobs.ts";
+import { createPrivateWriter, type OwnedItem, openDataKeys, readPrivateChunk } from "./personal-data.ts";
+
+const owners = ["2026-01-01/QSWADEFFXXX", "2026-01-01/QSWBUS33XXX"];
+
+test("each owner's items come back in order, from chunks of at most 256 KiB unless one item is larger", async () => {
+  const store = openDirectoryStore(temporaryFolder());
+  const keys = openDataKeys(store);
+  const writer = createPrivateWriter(store, keys, randomUUID);
+  const items = Array.from({ length: 120 }, (_, at): OwnedItem => {
+    const content = randomBytes(at === 51 ? 300_000 : 170 * at);
+    return { owner: owners[at % 2]!, height: 2 ** 33 + (at >> 3), position: at, salt: randomBytes(16), content };
+  });
+  await writer.add(items.slice(0, 70));
+  await writer.add(items.slice(70));
+
+  const read: OwnedItem[] = [];
+  for (const chunk of await writer.flush()) {
+    const own = await readPrivateChunk(createBlobReader(store), (await keys.open(chunk.owner))!, chunk);
+    const bytes = own.reduce((sum, { content }) => sum + 32 + content.length, 0);
+    expect(own.length === 1 || bytes <= 256 << 10).toBe(true);
+    expect([chunk.first, chunk.last]).toEqual([own[0]!.height, own.at(-1)!.height]);
+    read.push(...own);
+  }
+  const textOf = ({ height, position, salt, content }: OwnedItem) =>
+    `${height} ${position} ${Buffer.concat([salt, content]).toString("base64")}`;
+  const of = (all: readonly OwnedItem[]) => owners.map((name) => all.filter(({ owner }) => owner === name).map(textOf));
+  expect(of(read)).toEqual(of(items));
+});

@@ -1,0 +1,226 @@
+/** Serves the archive with the validators' own read handlers, and so with the same roles and limits. */
+
+import { Code, ConnectError } from "@connectrpc/connect";
+import { hexToBytes } from "@noble/hashes/utils.js";
+import type { Vault } from "../../lib/keys/vault.ts";
+import { readTls } from "../../lib/service/tls-files.ts";
+import { StoreError } from "../../protocol/checkpoint/errors.ts";
+import type { FollowedChain } from "../../protocol/crypto/followed-chain.ts";
+import { receiptsOf } from "../../protocol/ledger/proofs/block-range.ts";
+import { proveReceipt } from "../../protocol/ledger/proofs/settlement-proof.ts";
+import { isPending, isReceived } from "../../protocol/ledger/state/receipt-codes.ts";
+import { SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { rpcLimits } from "../../validator/config.ts";
+import type { ReceivedQuery } from "../../validator/driver/service-interfaces.ts";
+import { type Caller, isKnownCaller } from "../../validator/rpc/access/authorization.ts";
+import { callerGone, invalid, retryLater } from "../../validator/rpc/errors.ts";
+import { type RpcServer, startRpcServer } from "../../validator/rpc/http2-server.ts";
+import { createWatchers } from "../../validator/rpc/limits/streams.ts";
+import { createMiddleware } from "../../validator/rpc/middleware.ts";
+import type { Log } from "../../validator/rpc/monitoring/logging.ts";
+import type { Metrics } from "../../validator/rpc/monitoring/metrics.ts";
+import { maxPrivateRequestBytes, type ReadServices, routeReads } from "../../validator/rpc/services/settlement.ts";
+import { mapConcurrently, storeConcurrency } from "../stores/object-store.ts";
+import { ArchiveDamageError, createLoader, isStoreFault } from "./blobs.ts";
+import type { ArchiverConfig } from "./config.ts";
+import type { Destination } from "./destination.ts";
+import {
+  archivedSettlements,
+  findArchivedFollowUp,
+  findArchivedMessage,
+  findArchivedPayment,
+  findArchivedPending,
+  proveArchived,
+  proveArchivedBlock,
+  readArchivedPrivate,
+  readArchivedRange,
+} from "./queries.ts";
+import { sealArchivedBlock } from "./seals.ts";
+import type { ArchiveSnapshot } from "./snapshot.ts";
+
+export interface ServedArchive {
+  readonly chain: FollowedChain;
+  /** Returns the destination to read from now. */
+  readonly serving: () => Destination;
+}
+
+/** Time for which a data key is reused, ms: one call may ask for 1,000 payloads. */
+const keyReuseMs = 1_000;
+
+function toCallError(error: unknown, destination: Destination): unknown {
+  if (!isStoreFault(error)) return error;
+  destination.avoid();
+  if (error instanceof StoreError) return retryLater(Code.Unavailable, error.message, 1_000);
+  destination.onProblem(error.message);
+  return new ConnectError(error.message, Code.DataLoss);
+}
+
+type Query<Answer> = (snapshot: ArchiveSnapshot, destination: Destination) => Promise<Answer>;
+
+function readFrom<Answer>(destination: Destination, query: Query<Answer>): Promise<Answer> {
+  const snapshot = destination.current();
+  return query(snapshot, destination)
+    .catch(async (error: unknown) => {
+      // A later commit may have deleted the object rightly.
+      if (error instanceof ArchiveDamageError) await destination.refresh();
+      if (destination.current() === snapshot) throw error;
+      return query(destination.current(), destination);
+    })
+    .catch((error: unknown) => Promise.reject(toCallError(error, destination)));
+}
+
+/** Returns a function that gives a destination's data keys, which it reuses briefly. */
+function createKeyCache() {
+  const loadKey = createLoader<{ readonly vault: Vault | undefined }>(256);
+  return ({ head }: ArchiveSnapshot, { stores, isErased }: Destination) =>
+    async (owner: string) => {
+      if (isErased(owner)) return undefined;
+      const name = `${stores.heads.publicKey()} ${owner} ${head.sequence} ${Math.floor(performance.now() / keyReuseMs)}`;
+      return (await loadKey(name, async () => ({ vault: await stores.keys.open(owner) }))).vault;
+    };
+}
+
+function createReadServices({ chain, serving }: ServedArchive): ReadServices {
+  const current = () => serving().current();
+  async function read<Answer>(query: Query<Answer>): Promise<Answer> {
+    const first = serving();
+    return readFrom(first, query).catch((error: unknown) => {
+      const next = serving();
+      // The call has relied on the first one's height.
+      if (next === first || next.height < first.height) throw error;
+      return readFrom(next, query);
+    });
+  }
+  const keysOf = createKeyCache();
+  const find = (query: ReceivedQuery, receiver?: number) =>
+    read((snapshot) => findArchivedPayment(snapshot, query, receiver));
+  return {
+    directory: () => current().directory,
+    horizon: () => current().head,
+    status: () => ({ settledHeight: current().head.height }),
+    message: (...query) => read((snapshot) => findArchivedMessage(snapshot, ...query)),
+    payment: async (sender, keys) => (await find({ ...keys, sender }))?.state ?? { kind: "unknown" },
+    followUp: (sender, reference) => read((snapshot) => findArchivedFollowUp(snapshot, sender, reference)),
+    received: (receiver, query) =>
+      find(query, receiver).then((found) => found && { sender: found.sender, state: found.state }),
+    pending: async (_, payments) => payments.map(() => false),
+    paidAt: (sender, payments, signal) =>
+      lookUpAll(payments, signal, async (keys) => {
+        const found = await find({ ...keys, sender });
+        if (!found) return { height: 0 };
+        return {
+          height: isReceived(found.code) ? found.height : 0,
+          pendingId: isPending(found.code) ? found.id : undefined,
+        };
+      }),
+    findPending: (ids, signal) => lookUpAll(ids, signal, (id) => read((snapshot) => findArchivedPending(snapshot, id))),
+    async proof(sender, uetr, from = 0) {
+      const found = await find({ sender, uetr });
+      const receipt = found && proveReceipt({ ...receiptsOf(found.block), position: found.position });
+      return read((snapshot) => proveArchived(snapshot, receipt, from));
+    },
+    seals: { cover: (...query) => read((snapshot) => sealArchivedBlock(snapshot, chain, ...query)) },
+    refreshBlockProof: ({ height }, from) => read((snapshot) => proveArchivedBlock(snapshot, height, from)),
+    refreshProof: (...query) => read((snapshot) => proveArchived(snapshot, ...query)),
+    async privatePayload(name, height) {
+      if (height === undefined) throw invalid("height", "is required by the archive");
+      return read(async (snapshot, destination) => {
+        // A call for many payloads may have begun at the other destination.
+        if (height > snapshot.head.height) throw retryLater(Code.Unavailable, `block ${height} is not here yet`, 1_000);
+        return readArchivedPrivate(snapshot, keysOf(snapshot, destination), name, height);
+      });
+    },
+    blockRange: (query) => read((snapshot) => readArchivedRange(snapshot, chain, query)),
+    async *settlements(from, _, institution) {
+      const destination = serving();
+      try {
+        yield* archivedSettlements(destination.current(), from, institution);
+      } catch (error) {
+        throw toCallError(error, destination);
+      }
+    },
+  };
+}
+
+async function lookUpAll<Key, Result>(
+  keys: readonly Key[],
+  signal: AbortSignal | undefined,
+  find: (key: Key) => Promise<Result>,
+): Promise<Result[]> {
+  const results: Result[] = [];
+  while (results.length < keys.length) {
+    if (signal?.aborted) throw callerGone();
+    results.push(...(await mapConcurrently(keys.slice(results.length, results.length + storeConcurrency), find)));
+  }
+  return results;
+}
+
+/** Validators export the archive's metrics, so that they are there when the archiver is not. */
+const noMetrics: Metrics = {
+  count() {},
+  set() {},
+  record() {},
+  clear() {},
+  beforeScrape() {},
+  scrape: async () => ({ contentType: "", text: "" }),
+};
+
+const maxBytesByMethod: Readonly<Record<string, number>> = {
+  GetPrivate: maxPrivateRequestBytes,
+  RefreshProof: 1 << 20,
+  FindPayments: 1 << 20,
+  FindPending: 1 << 20,
+};
+
+export function startArchiveServer(config: ArchiverConfig, archive: ServedArchive, log: Log): Promise<RpcServer> {
+  const { operators = [], gateways = [], readers = [] } = config.tls ?? {};
+  const limits = rpcLimits.parse({});
+  const services = createReadServices(archive);
+  const isKnown = (caller: Caller) =>
+    isKnownCaller(caller, [...operators, ...gateways, ...readers], services.directory);
+  const calls = createMiddleware({
+    metrics: noMetrics,
+    log,
+    knows: isKnown,
+    note() {},
+    chainId: archive.chain.chainId,
+  });
+  return startRpcServer({
+    ...config.listen,
+    tls: config.tls && readTls(config.tls),
+    limits,
+    metrics: noMetrics,
+    log,
+    knows(caller) {
+      try {
+        return isKnown(caller);
+      } catch {
+        // There is no directory yet. The call itself is answered with the reason.
+        return false;
+      }
+    },
+    maxRequestBytes: (method) => maxBytesByMethod[method] ?? 4 << 10,
+    shed() {},
+    routes(router) {
+      routeReads(router, {
+        services: () => services,
+        calls,
+        watchers: createWatchers(limits.watchers),
+        operators,
+        gateways,
+        readers,
+      });
+      // Only what a client needs to name a sender. The current directory is the validators'.
+      router.rpc(
+        SettlementService.method.getDirectory,
+        calls.unary(() => ({
+          chainId: hexToBytes(archive.chain.chainId),
+          institutions: archive
+            .serving()
+            .current()
+            .directory.institutions.map(({ bic }, index) => ({ index, bic })),
+        })),
+      );
+    },
+  });
+}

@@ -1,0 +1,374 @@
+/** Extends the archive by one commit: a segment of new blocks, their index entries, and what has expired. */
+
+import { utcDayOf } from "../../lib/utc-day.ts";
+import { StoreError } from "../../protocol/checkpoint/errors.ts";
+import { concat, toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { rootFromPath } from "../../protocol/codec/merkle.ts";
+import type { FollowedChain } from "../../protocol/crypto/followed-chain.ts";
+import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
+import { type BlockRange, encodeRangeProof, eraPathLength } from "../../protocol/ledger/proofs/block-range-codec.ts";
+import { encodeHandover, type Handover, newestHandovers } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
+import { fingerprintOf } from "../../protocol/ledger/proofs/trust-anchor.ts";
+import {
+  genesisAnchor,
+  parseHandoverSet,
+  selectHandoverPath,
+  trustedSetOf,
+} from "../../protocol/ledger/proofs/validator-set-handover.ts";
+import { eraEndOf, indexInEra } from "../../protocol/ledger/trees/receipt-history-tree.ts";
+import type { ObjectStore } from "../stores/object-store.ts";
+import { copyNextRange, copyPrivatePayloads, type OtherDestination } from "./backfill.ts";
+import { ArchiveDamageError, type BlobReader, createPack, isStoreFault, uniqueKey } from "./blobs.ts";
+import { indexEntriesOf, institutionMask } from "./block-contents.ts";
+import { appendToCatalog, joinSpans, type Place, type Segment } from "./catalog.ts";
+import type { ArchiverConfig } from "./config.ts";
+import { findHeightsAt, removeBelow } from "./expiry.ts";
+import { findBeginning, firstHead } from "./first-head.ts";
+import { type ArchiveHead, archiveFolder, type Heads, loadHead } from "./head.ts";
+import { extendIndex } from "./key-index.ts";
+import { createPrivateWriter, type DataKeys, type PrivateWriter } from "./personal-data.ts";
+import { fetchFromOtherSites, type OtherSites } from "./remote-payloads.ts";
+import { archiveSeal, copySeal } from "./seals.ts";
+import { type ArchiveSnapshot, openSnapshot, segmentAt } from "./snapshot.ts";
+import {
+  type ArchiveSource,
+  describeFailures,
+  type FetchedRange,
+  type FollowerState,
+  fetchFromOwnSite,
+  fetchNextRange,
+  messagesWithPayload,
+  NoSourceError,
+} from "./sources.ts";
+
+export interface WriterContext {
+  readonly chain: FollowedChain;
+  readonly config: Pick<ArchiverConfig, "zone" | "zones" | "retentionDays" | "personalData">;
+  readonly blobs: BlobReader;
+  /** The destination without Object Lock. */
+  readonly unlocked: ObjectStore;
+  readonly keys: DataKeys;
+  readonly heads: Heads;
+  readonly other?: OtherDestination | undefined;
+  readonly sources: Iterable<ArchiveSource>;
+  readonly otherSites?: OtherSites | undefined;
+  /** Called for a fault that does not stop the archiving. */
+  readonly onProblem: (message: string) => void;
+}
+
+/** A segment ends with the range that reaches one of these bounds. They also bound the index's merges. */
+const segmentBytes = 6 << 20;
+const segmentRanges = 16;
+
+/** Commits the next head, unless another instance is faster. Returns whether more work is waiting. */
+export async function extendArchive(context: WriterContext): Promise<boolean> {
+  const { chain, heads, unlocked } = context;
+  const before = await heads.load(chain.chainId);
+  if (!before) {
+    await heads.commit(chain.chainId, await firstHead(context));
+    return true;
+  }
+  const appended = await appendNext(context, { ...before, sequence: before.sequence + 1, garbage: [] });
+  const head = await applyRetention(context, await indexNextSegment(context, appended.head));
+  if (head.height === before.height && head.indexed === before.indexed) return false;
+  if (!(await heads.commit(chain.chainId, head))) return false;
+  // Readers have had one interval to leave the head before. An object that stays only takes space.
+  for (const key of before.garbage)
+    await unlocked.remove(key).catch((error: Error) => context.onProblem(error.message));
+  return appended.isBehind || (head.indexed > before.indexed && head.indexed < head.height);
+}
+
+interface Appended {
+  readonly head: ArchiveHead;
+  readonly isBehind: boolean;
+}
+
+/** Where the content of a segment comes from. */
+interface Origin {
+  /** Returns undefined if there is none yet. */
+  nextRange(state: FollowerState): Promise<FetchedRange | undefined>;
+  /** Returns the payments whose private payload it lacks. */
+  storePayloads(fetched: FetchedRange, writer: PrivateWriter): Promise<readonly Place[]>;
+  nextSeal(snapshot: ArchiveSnapshot): Promise<ArchiveHead["seal"]>;
+}
+
+const hasBlockAfter = (other: ArchiveHead, { height }: ArchiveHead) =>
+  other.from <= height + 1 && height < other.height;
+
+/** Prefers the other destination, which spares the validators. */
+async function appendNext(context: WriterContext, head: ArchiveHead): Promise<Appended> {
+  const { chain, other, onProblem } = context;
+  const theirs = other?.snapshot;
+  if (!theirs || !hasBlockAfter(theirs.head, head)) return appendFromValidators(context, head);
+  try {
+    return await appendSegment(context, head, {
+      nextRange: (state) => copyNextRange(theirs, chain, state),
+      storePayloads: ({ range }, writer) => copyPrivatePayloads(theirs, other.keys, range, writer),
+      nextSeal: (snapshot) => copySeal(chain, theirs, snapshot),
+    });
+  } catch (error) {
+    if (!isStoreFault(error)) throw error;
+    if (error instanceof ArchiveDamageError) onProblem(`while copying from the other destination: ${error.message}`);
+    return appendFromValidators(context, head).catch(() => Promise.reject(error));
+  }
+}
+
+async function appendFromValidators(context: WriterContext, head: ArchiveHead): Promise<Appended> {
+  const { chain, sources, other } = context;
+  try {
+    return await appendSegment(context, head, {
+      nextRange: (state) => fetchNextRange(sources, state, chain.anchor),
+      storePayloads: (fetched, writer) => fetchPrivatePayloads(context, fetched, writer),
+      nextSeal: (snapshot) => archiveSeal(chain, sources, snapshot),
+    });
+  } catch (error) {
+    if (!(error instanceof NoSourceError) || error.keptFrom === undefined || head.catalog.length > 0) throw error;
+    const theirs = await findBeginning(chain, other);
+    const beganAlone = theirs === "unknown";
+    if (theirs && !beganAlone && hasBlockAfter(theirs, head)) throw error;
+    // An archive that is added to an old chain begins with the oldest kept block. Later it never skips one.
+    const followsOther = theirs && !beganAlone && theirs.from > head.from;
+    // One that begins alone reports what it lacks.
+    if (!followsOther && !beganAlone) await context.heads.requireNew(chain.chainId);
+    const from = followsOther ? theirs.from : error.keptFrom;
+    return { head: { ...head, from, height: from - 1, indexed: from - 1, beganAlone }, isBehind: true };
+  }
+}
+
+function followerStateOf(
+  { genesis, chainId }: FollowedChain,
+  height: number,
+  snapshot: ArchiveSnapshot | undefined,
+): FollowerState {
+  const set = snapshot && parseHandoverSet(snapshot.newest);
+  const trusted = set ? trustedSetOf(set, snapshot.newest.header) : genesisAnchor(genesis, chainId, signatureChecks);
+  return { height, trusted, handovers: snapshot?.handovers ?? [], directory: snapshot?.directory };
+}
+
+const isCaughtUp = ({ range }: FetchedRange) => range.last === range.proof.header.rootHeight;
+
+async function fetchSegment(origin: Origin, state: FollowerState): Promise<FetchedRange[]> {
+  const fetched: FetchedRange[] = [];
+  for (let bytes = 0; bytes < segmentBytes && fetched.length < segmentRanges; ) {
+    const next = await origin.nextRange(fetched.at(-1) ?? state).catch((error: unknown) => {
+      // What was fetched is stored first, and the next segment meets the failure again.
+      if (fetched.length === 0) throw error;
+    });
+    if (!next) break;
+    fetched.push(next);
+    bytes += next.response.range.length;
+    if (isCaughtUp(next) || next.height === eraEndOf(next.height)) break;
+  }
+  return fetched;
+}
+
+async function appendSegment(context: WriterContext, head: ArchiveHead, origin: Origin): Promise<Appended> {
+  const { chain, blobs } = context;
+  const snapshot = await openSnapshot(blobs, head);
+  const state = followerStateOf(chain, head.height, snapshot);
+  const fetched = await fetchSegment(origin, state);
+  const oldest = fetched[0];
+  const newest = fetched.at(-1);
+  if (!oldest || !newest) return { head, isBehind: false };
+  const { height, range } = newest;
+  const pack = createPack(uniqueKey(`${archiveFolder(chain.chainId)}/blocks`, height));
+  const ranges = fetched.map(({ range: { first, last, blocks }, directory, response }) => ({
+    first,
+    last,
+    institutions: institutionMask(blocks, directory),
+    ref: pack.add(response.range),
+  }));
+  const era = await eraSoFar(blobs, head, oldest.range);
+  const { privates, missing } = await storePrivatePayloads(context, origin, fetched);
+  const segment: Segment = {
+    sequence: head.sequence,
+    ranges,
+    privates,
+    missingList: missing.length > 0 ? pack.addJson(missing) : undefined,
+    leaves: pack.add(concat(era.content, ...fetched.map(({ leaves }) => leaves))),
+    leavesFrom: era.leavesFrom,
+    proof: pack.add(encodeRangeProof(range.proof)),
+    eraRoot: toHex(rootFromPath(newest.leaves.subarray(-32), indexInEra(height), range.proof.history.era)),
+  };
+  // Blocks without receipts prove no time, so on an idle chain it comes from the previous commit's header.
+  const blocks = fetched.flatMap((each) => each.range.blocks);
+  const passed = snapshot && snapshot.newest.header.height <= height ? snapshot.newest.header.time : 0;
+  const founded = height >= (chain.genesis.restored?.height ?? 0) ? chain.genesis.time : 0;
+  const time = Math.max(founded, head.time, passed, blocks.at(-1)?.time ?? 0);
+  const startsLate = head.catalog.length === 0 && head.from > 1;
+  const forgottenUntil = startsLate ? (blocks[0] ?? range.proof.header).time : head.forgottenUntil;
+  const entry = { ...joinSpans(ranges, pack.addJson(segment)), level: 0, time, missing: missing.length };
+  const catalog = appendToCatalog(head.catalog, entry, pack);
+  await pack.write(blobs.store);
+  const extended = {
+    ...head,
+    height,
+    time,
+    forgottenUntil,
+    catalog,
+    ...(await storeChainState(context, head, state, fetched)),
+  };
+  // Fails if the new blocks do not continue the stored ones, as after a fork.
+  const next = await openSnapshot(blobs, extended);
+  await next?.proofAt(Math.max(head.from, head.height));
+  const seal = next && isCaughtUp(newest) ? await nextSeal(context, origin, next) : head.seal;
+  return { head: { ...extended, seal }, isBehind: !isCaughtUp(newest) };
+}
+
+/** A missing or damaged seal does not stop new blocks. */
+function nextSeal({ onProblem }: WriterContext, origin: Origin, snapshot: ArchiveSnapshot) {
+  return origin.nextSeal(snapshot).catch((error: unknown) => {
+    if (!(error instanceof ArchiveDamageError)) throw error;
+    onProblem(error.message);
+    // The next commit fetches all links again.
+    return undefined;
+  });
+}
+
+/** Returns the beginning of `Segment.leaves` for a segment that starts with this range. */
+async function eraSoFar(blobs: BlobReader, head: ArchiveHead, { first, firstPath }: BlockRange) {
+  if (first === head.from || indexInEra(first) === 0) return { leavesFrom: first, content: firstPath };
+  const { leaves, leavesFrom } = await segmentAt({ blobs, head }, head.height);
+  return { leavesFrom, content: (await blobs.bytes(leaves)).subarray(0, eraPathLength + 32 * (first - leavesFrom)) };
+}
+
+async function storePrivatePayloads(
+  { chain, blobs, keys }: WriterContext,
+  origin: Origin,
+  fetched: readonly FetchedRange[],
+) {
+  const writer = createPrivateWriter(blobs.store, keys, () =>
+    uniqueKey(`${archiveFolder(chain.chainId)}/private`, fetched.at(-1)!.height),
+  );
+  const missing: (readonly Place[])[] = [];
+  for (const each of fetched) missing.push(await origin.storePayloads(each, writer));
+  return { privates: await writer.flush(), missing: missing.flat() };
+}
+
+/**
+ * Rejects with `NoSourceError` if an own validator that did not answer may have a payload: it keeps that only until the
+ * block is archived. Other sites are not waited for, or one of them could stop all that it pays.
+ */
+async function fetchPrivatePayloads(
+  { sources, otherSites, config: { zone, zones } }: WriterContext,
+  { range: { first, last, blocks, proof }, directory }: FetchedRange,
+  writer: PrivateWriter,
+): Promise<readonly Place[]> {
+  const all = messagesWithPayload(blocks, proof.zones);
+  const ofOwnZone = all.filter((use) => use.zone === zone);
+  const own = await fetchFromOwnSite(sources, ofOwnZone, directory, writer);
+  if (own.missing.length > 0 && own.failed.size > 0)
+    throw new NoSourceError(
+      `no validator serves private payloads of blocks ${first} to ${last} (${describeFailures(own.failed)})`,
+    );
+  // The main archiver keeps what the own banks receive from zones that have no archiver at this site.
+  const elsewhere = all.filter((use) => zone === "" && use.zone !== "" && !zones.includes(use.zone));
+  // The attempt takes less time than the chain needed for these blocks.
+  const spanMs = (blocks.at(-1)?.time ?? 0) - (blocks[0]?.time ?? 0);
+  const attempt = { patienceMs: Math.min(15_000, Math.max(1_000, spanMs / 8)), failed: new Map() };
+  const missing = otherSites
+    ? await fetchFromOtherSites(otherSites, [...own.missing, ...elsewhere], directory, writer, attempt)
+    : own.missing;
+  return missing.flatMap(({ block, payments }) => payments.map(({ position }): Place => [block.height, position]));
+}
+
+/** Stores the directory and the handovers if they changed. They have objects of their own, which never expire. */
+async function storeChainState(
+  { chain, blobs }: WriterContext,
+  head: ArchiveHead,
+  before: FollowerState,
+  fetched: readonly FetchedRange[],
+) {
+  const { height, handovers, response } = fetched.at(-1)!;
+  const pack = createPack(uniqueKey(`${archiveFolder(chain.chainId)}/chain`, height));
+  const changed = fetched.findLast((each) => each.response.directory.length > 0)?.response.directory;
+  const hasNewSet = handovers.at(-1)?.header.epoch !== before.handovers.at(-1)?.header.epoch;
+  const stored = {
+    directory: { ref: changed ? pack.add(changed) : head.directory!.ref, path: toHex(response.directoryPath) },
+    handovers: hasNewSet
+      ? pack.addJson(thinHandovers(chain, handovers).map((each) => toHex(encodeHandover(each))))
+      : head.handovers,
+  };
+  if (changed || hasNewSet) await pack.write(blobs.store);
+  return stored;
+}
+
+/** An epoch ends every few hours, mostly with the same members. Only the handovers that change keys or powers stay. */
+function thinHandovers({ genesis, chainId }: FollowedChain, handovers: readonly Handover[]): readonly Handover[] {
+  const first = genesisAnchor(genesis, chainId, signatureChecks);
+  const keys = handovers.map((each) => fingerprintOf(trustedSetOf(parseHandoverSet(each)!, each.header).config));
+  const changes = handovers.filter((_, i) => keys[i] !== (keys[i - 1] ?? fingerprintOf(first.config)));
+  // Of those too old for a proof only the trust path from genesis stays, because a rollout adds one for each seat.
+  const recent = newestHandovers(changes);
+  const older = changes.slice(0, -recent.length).map((each) => () => each);
+  const path = recent[0] && selectHandoverPath(first.config, older, recent[0]);
+  return path ? [...path, ...recent] : changes;
+}
+
+/** Indexes from the store, so that rebuilding is the same as writing. A damaged index does not stop new blocks. */
+async function indexNextSegment(
+  { chain, blobs, unlocked, onProblem }: WriterContext,
+  head: ArchiveHead,
+): Promise<ArchiveHead> {
+  const snapshot = head.indexed < head.height && (await openSnapshot(blobs, head));
+  if (!snapshot) return head;
+  try {
+    const { ranges, last } = await segmentAt(snapshot, Math.max(head.from, head.indexed + 1));
+    const entries: Buffer[] = [];
+    for (const range of ranges) entries.push(Buffer.concat((await snapshot.blocksOf(range)).map(indexEntriesOf)));
+    const newKey = () => uniqueKey(`${archiveFolder(chain.chainId)}/index`, head.sequence);
+    const { index, garbage } = await extendIndex(
+      { blobs, unlocked, newKey, from: head.from },
+      head.index,
+      Buffer.concat(entries),
+    );
+    // The head of an earlier chain still names its own index.
+    return {
+      ...head,
+      index,
+      garbage: garbage.filter((key) => key.startsWith(archiveFolder(chain.chainId))),
+      indexed: last,
+    };
+  } catch (error) {
+    if (!(error instanceof ArchiveDamageError)) throw error;
+    onProblem(error.message);
+    return head;
+  }
+}
+
+/** Ages count by the chain's time, so that a wrong clock on this machine deletes nothing. */
+async function applyRetention({ blobs, config }: WriterContext, head: ArchiveHead): Promise<ArchiveHead> {
+  const ago = (days: number) => Math.max(0, head.time - days * 86_400_000);
+  const day = utcDayOf(ago(Math.min(config.personalData.retentionDays, config.retentionDays)));
+  const expiredBefore = [day, head.expiredBefore].sort()[1]!;
+  const cutoff = ago(config.retentionDays);
+  const from = (await findHeightsAt(blobs, head, cutoff))?.first ?? head.from;
+  if (from <= head.from) return { ...head, expiredBefore };
+  const catalog = head.catalog.filter(({ last }) => last >= from);
+  return { ...head, expiredBefore, from, catalog, forgottenUntil: Math.max(cutoff, head.forgottenUntil) };
+}
+
+/** Commits this head again without its index. The running archiver then builds that from the blocks. */
+export async function resetIndex(
+  { heads, unlocked }: Pick<WriterContext, "heads" | "unlocked">,
+  chainId: string,
+  head: ArchiveHead,
+): Promise<void> {
+  const reset = { ...head, sequence: head.sequence + 1, index: undefined, indexed: head.from - 1 };
+  if (!(await heads.commit(chainId, reset))) throw new StoreError("the archiver committed at the same time: try again");
+  await removeBelow(unlocked, `${archiveFolder(chainId)}/index`, reset.sequence + 1);
+}
+
+/** Signs the newest head if another key did, or that of the earlier chain if a restored one has none yet. */
+export async function adoptHead(
+  stores: Pick<WriterContext, "heads" | "unlocked">,
+  chain: FollowedChain,
+): Promise<void> {
+  const { restored } = chain.genesis;
+  const chainId = restored && !(await loadHead(stores.unlocked, chain.chainId)) ? restored.chainId : chain.chainId;
+  await stores.heads.load(chainId).catch(async (error: unknown) => {
+    const head = error instanceof ArchiveDamageError && (await loadHead(stores.unlocked, chainId));
+    if (!head) throw error;
+    await resetIndex(stores, chainId, head);
+  });
+}

@@ -222,7 +222,7 @@ describe("pure cores", () => {
       ...ledger,
     ];
     const files = selectSources(["operator/api"], ["operator/api/crd"]);
-    expect(findImportsOutside(files, [...own, "zod", "yaml", "node:util"])).toEqual([]);
+    expect(findImportsOutside(files, [...own, "zod", "yaml", "@marcbachmann/cel-js", "node:util"])).toEqual([]);
   });
 });
 

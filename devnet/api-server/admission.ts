@@ -1,6 +1,6 @@
 /**
- * Admission of the swarm's own kinds: prunes unknown fields, fills in defaults, and evaluates the rules that are CEL in
- * the CRDs, including those over the old version. A real API server takes the same decisions from the CRDs.
+ * Admission of the swarm's own kinds: prunes unknown fields, fills in defaults, and evaluates the CEL rules of the
+ * CRDs, including those over the old version. A real API server takes the same decisions from the CRDs.
  */
 import type { z } from "zod";
 import { kinds } from "../../operator/api/crd/definitions.ts";
@@ -8,18 +8,12 @@ import { type StructuralSchema, withDefaults } from "../../operator/api/crd/stru
 import { type ExtensionApi, extensionObjectRules } from "../../operator/api/extension.ts";
 import { checkpointChangeRules, checkpointRules } from "../../operator/api/rules/checkpoint-rules.ts";
 import { type ChangeRule, evaluateChangeRules, evaluateRules, type Rule } from "../../operator/api/rules/rule.ts";
-import {
-  changeRules,
-  objectChangeRules,
-  objectRules,
-  type SwarmVersion,
-  specRules,
-} from "../../operator/api/rules/swarm-rules.ts";
+import { changeRules, objectChangeRules, objectRules, specRules } from "../../operator/api/rules/swarm-rules.ts";
 import { spec as swarmSpec } from "../../operator/api/spec/spec.ts";
 import { storedStatus } from "../../operator/api/status.ts";
 import { checkpointSpec, checkpointStatus } from "../../operator/api/swarm-checkpoint.ts";
 import { issueToProblems, type Problem } from "../../operator/api/validation-errors.ts";
-import { isList, isObject, type Json, type JsonObject, listAt, objectAt, sameJson, stringAt, toJson } from "./json.ts";
+import { isList, isObject, type Json, type JsonObject, objectAt, sameJson, stringAt, toJson } from "./json.ts";
 import type { Cause } from "./responses.ts";
 
 export type AdmissionResult =
@@ -29,14 +23,14 @@ export type AdmissionResult =
 /** Decides on an object; `old` is the stored one, undefined at creation. Pure. */
 export type Admission = (object: JsonObject, old: JsonObject | undefined) => AdmissionResult;
 
-interface Rules<Spec> {
+interface Rules {
   readonly kind: string;
-  readonly spec: z.ZodType<Spec>;
+  readonly spec: z.ZodType;
   readonly status: z.ZodType;
-  readonly object: readonly Rule<{ readonly metadata: { readonly name: string }; readonly spec: Spec }>[];
-  readonly specRules: readonly Rule<Spec>[];
-  readonly changes: readonly ChangeRule<Spec>[];
-  readonly objectChanges: readonly ChangeRule<{ readonly spec: Spec; readonly status?: SwarmVersion["status"] }>[];
+  readonly object: readonly Rule[];
+  readonly specRules: readonly Rule[];
+  readonly changes: readonly ChangeRule[];
+  readonly objectChanges: readonly ChangeRule[];
 }
 
 export const admitSwarm: Admission = createAdmission({
@@ -62,7 +56,7 @@ export const admitCheckpoint: Admission = createAdmission({
 export const admitExtension = <Spec>(api: ExtensionApi<Spec>): Admission =>
   createAdmission({ ...api, object: extensionObjectRules, objectChanges: [] });
 
-function createAdmission<Spec>(rules: Rules<Spec>): Admission {
+function createAdmission(rules: Rules): Admission {
   const properties = kinds.find(({ kind }) => kind === rules.kind)?.schema.properties ?? {};
   /** Returns a part as it is stored: as written, plus the defaults of the definition. */
   const applyDefaults = (part: "spec" | "status", value: Json | undefined) =>
@@ -89,21 +83,11 @@ function createAdmission<Spec>(rules: Rules<Spec>): Admission {
     const oldSpec = before?.success ? before.data : undefined;
     const forbidden = oldSpec
       ? [
-          ...evaluateChangeRules(rules.objectChanges, { spec }, { spec: oldSpec, status: lastStatus(old) }, ""),
+          ...evaluateChangeRules(rules.objectChanges, { spec }, { spec: oldSpec, status: old?.["status"] }, ""),
           ...evaluateChangeRules(rules.changes, spec, oldSpec, "spec"),
         ]
       : [];
     return toAdmissionResult(object, problems, { spec: applyDefaults("spec", object["spec"]), status }, forbidden);
-  };
-}
-
-/** Returns the stored status that transition rules read. */
-function lastStatus(old: JsonObject | undefined): SwarmVersion["status"] {
-  const status = objectAt(old, "status");
-  const conditions = listAt(status, "conditions");
-  return {
-    chainId: stringAt(status, "chainId"),
-    conditions: conditions.map((each) => ({ type: stringAt(each, "type"), status: stringAt(each, "status") })),
   };
 }
 

@@ -6,7 +6,7 @@ import {
   memoryForKeys,
 } from "../../protocol/ledger/state/executed-keys/capacity.ts";
 import { sharedCapacity } from "../../protocol/ledger/state/shares/allocation.ts";
-import { compareQuantities } from "./rules/quantities.ts";
+import { compareQuantities } from "./cel/quantities.ts";
 import type { PodTemplate } from "./spec/pod-template.ts";
 import type { ValidatorSwarmSpec } from "./spec/spec.ts";
 import type { ValidatorSwarmStatus } from "./status.ts";

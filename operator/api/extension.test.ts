@@ -5,8 +5,8 @@ import { checkExtension, type ExtensionApi } from "./extension.ts";
 import { nettingAgentApi } from "./netting/agent.ts";
 import { evaluateChangeRules } from "./rules/rule.ts";
 import { swarmExportApi } from "./swarm-export.ts";
+import { findViolations } from "./testing/crd-violations.ts";
 import { readSample, sampleExtension } from "./testing/extensions.ts";
-import { findViolations } from "./testing/offline-cel-evaluator.ts";
 
 function byCel(document: { kind: string }, old?: object) {
   const { schema } = kinds.find(({ kind }) => kind === document.kind)!;

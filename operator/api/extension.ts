@@ -40,18 +40,17 @@ export interface ExtensionApi<Spec, Status = ExtensionStatus> {
   readonly maxPerSwarm: number;
   readonly spec: z.ZodType<Spec>;
   readonly status: z.ZodType<Status>;
-  readonly specRules: readonly Rule<Spec>[];
-  readonly changes: readonly ChangeRule<Spec>[];
+  readonly specRules: readonly Rule[];
+  readonly changes: readonly ChangeRule[];
 }
 
 /** The name becomes a label and part of other objects' names. */
 export const extensionObjectRules = [nameRule];
 
-export const swarmIsImmutable: ChangeRule<ExtensionSpec> = {
+export const swarmIsImmutable: ChangeRule = {
   field: "swarm",
   cel: "self.swarm == oldSelf.swarm",
   sentence: "This cannot change. Create another object for the other swarm.",
-  holds: (now, before) => now.swarm === before.swarm,
 };
 
 export type ExtensionResult<Spec> =
@@ -79,7 +78,7 @@ export function checkExtension<Spec>(
   if (!parsed.success) return { kind: "invalid", problems: parsed.error.issues.flatMap(issueToProblems) };
   const { spec } = parsed.data;
   const problems = [
-    ...evaluateRules(extensionObjectRules, parsed.data, ""),
+    ...evaluateRules(extensionObjectRules, { metadata: { name: parsed.data.metadata.name } }, ""),
     ...evaluateRules(api.specRules, spec, "spec"),
   ];
   return problems.length > 0 ? { kind: "invalid", problems } : { kind: "ok", spec };

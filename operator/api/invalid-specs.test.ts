@@ -1,11 +1,14 @@
-/** Every rule gives the same refusal offline and in the CRD's CEL. */
+/**
+ * Every rule refuses its cases: offline, where a spec has all its defaults, and in the generated CRD, where it has only
+ * the stored ones.
+ */
 import { describe, expect, test } from "vitest";
 import { kinds } from "./crd/definitions.ts";
 import { withDefaults } from "./crd/structural-schema.ts";
 import type { SwarmVersion } from "./rules/swarm-rules.ts";
+import { findViolations } from "./testing/crd-violations.ts";
 import type { InvalidSpec } from "./testing/invalid-spec-types.ts";
 import { invalidSpecs, withEdits } from "./testing/invalid-specs.ts";
-import { findViolations } from "./testing/offline-cel-evaluator.ts";
 import { readQuickstartDocument } from "./testing/quickstart.ts";
 import { checkChange, checkValidatorSwarm } from "./validator-swarm.ts";
 

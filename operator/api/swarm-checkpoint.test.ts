@@ -2,9 +2,9 @@ import { describe, expect, test } from "vitest";
 import { kinds } from "./crd/definitions.ts";
 import { withDefaults } from "./crd/structural-schema.ts";
 import { checkCheckpointChange, checkSwarmCheckpoint, readCheckpointStatus } from "./swarm-checkpoint.ts";
+import { findViolations } from "./testing/crd-violations.ts";
 import type { Edits } from "./testing/invalid-spec-types.ts";
 import { withEdits } from "./testing/invalid-specs.ts";
-import { findViolations } from "./testing/offline-cel-evaluator.ts";
 
 const schema = kinds[1]!.schema;
 const daily = {

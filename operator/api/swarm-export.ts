@@ -96,15 +96,13 @@ export const swarmExportApi: ExtensionApi<SwarmExportSpec, SwarmExportStatus> = 
       field: "",
       cel: "[has(self.postgres), has(self.kafka), has(self.fabric)].exists_one(set, set)",
       sentence: "Set exactly one of postgres, kafka and fabric.",
-      holds: ({ postgres, kafka, fabric }) => [postgres, kafka, fabric].filter(Boolean).length === 1,
     },
     {
       field: "credentialsSecret",
       cel: "has(self.credentialsSecret) || (has(self.kafka) && !has(self.kafka.sasl))",
       sentence: "Name the Secret with the sink's credentials. Only Kafka without SASL needs none.",
-      holds: ({ credentialsSecret, kafka }) => credentialsSecret !== undefined || (kafka !== undefined && !kafka.sasl),
     },
-    ...podTemplateRules<SwarmExportSpec>("podTemplate", (spec) => spec.podTemplate),
+    ...podTemplateRules("podTemplate"),
   ],
   changes: [swarmIsImmutable],
 };

@@ -20,6 +20,13 @@ test("the quickstart's manifest is valid, and any one of its regions may be lost
   expect(faultBudget(48, "Byzantine")).toEqual({ F: 15, Q: 33 });
 });
 
+test("a map's key may be named like a property of every JavaScript object", () => {
+  expect(problemsWith("spec.podTemplate.labels", { constructor: "a" })).toEqual([]);
+  expect(problemsWith("spec.consensus.coverage.requiredRegions", { constructor: 1 })).toEqual([
+    expect.stringContaining("No region is named constructor."),
+  ]);
+});
+
 describe("a mistake is named with its field and its fix", () => {
   test.each<[string, unknown, string]>([
     ["kind", "Swarm", "kind: Must be ValidatorSwarm."],

@@ -76,7 +76,9 @@ export function checkValidatorSwarm(document: unknown, isStored = false): ParseR
     : validatorSwarmSchema.safeParse(given, { reportInput: true });
   if (!parsed.success) return { kind: "invalid", problems: parsed.error.issues.flatMap(issueToProblems) };
   const { status: _, ...swarm } = parsed.data;
-  const refused = [...evaluateRules(objectRules, swarm, ""), ...evaluateRules(specRules, swarm.spec, "spec")];
+  // As on an API server, rules see nothing of the metadata but the name.
+  const named = { metadata: { name: swarm.metadata.name }, spec: swarm.spec };
+  const refused = [...evaluateRules(objectRules, named, ""), ...evaluateRules(specRules, swarm.spec, "spec")];
   const problems = refused.length > 0 ? refused : plannerRules.flatMap((check) => check(swarm));
   return problems.length > 0 ? { kind: "invalid", problems, swarm } : { kind: "ok", swarm };
 }

@@ -1,5 +1,5 @@
 /** Compares API objects as JSON: absent and undefined are equal, and the order of keys does not matter. */
-import { compareQuantities } from "../api/rules/quantities.ts";
+import { compareQuantities } from "../api/cel/quantities.ts";
 
 /**
  * Whether an object contains every desired field. Ignores fields added by other managers, and the API server's

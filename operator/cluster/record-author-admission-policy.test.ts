@@ -1,6 +1,6 @@
 /** What the API server records about the author of a change, and how the operator reads it. */
 import { expect, test } from "vitest";
-import { evaluate } from "../api/testing/offline-cel-evaluator.ts";
+import { evaluate } from "../api/cel/evaluate.ts";
 import type { StoredObject } from "../kube/object-types-and-accessors.ts";
 import { orderedByAnnotation, restartAnnotation, rolloutAnnotation } from "../objects/names.ts";
 import { authorOf, readUserCommands } from "../objects/user-commands.ts";

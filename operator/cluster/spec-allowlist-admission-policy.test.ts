@@ -3,11 +3,11 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
+import { evaluate } from "../api/cel/evaluate.ts";
 import { kinds } from "../api/crd/definitions.ts";
 import { fieldsOf } from "../api/crd/reference-docs.ts";
 import type { Edits } from "../api/testing/invalid-spec-types.ts";
 import { withEdits } from "../api/testing/invalid-specs.ts";
-import { evaluate } from "../api/testing/offline-cel-evaluator.ts";
 import type { allowlistValidations, allowlistVariables } from "./spec-allowlist-admission-policy.ts";
 
 const read = (file: string) => readFileSync(join(import.meta.dirname, "../../manifests", file), "utf8");

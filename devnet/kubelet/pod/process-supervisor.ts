@@ -2,7 +2,7 @@
  * Starts and terminates the processes of pods. When a process or its probes change, it updates the pod's state and
  * requeues its key.
  */
-import { toMillionths } from "../../../operator/api/rules/quantities.ts";
+import { toMillionths } from "../../../operator/api/cel/quantities.ts";
 import { readLogTail } from "../../log-tail.ts";
 import { compileCacheOf } from "../../program-cache/compiled-code.ts";
 import type { Backoff } from "../../restart-backoff.ts";

@@ -213,7 +213,7 @@ export function buildCrd({ kind, plural, shortName, description, schema, columns
   });
 }
 
-function toValidation<Subject>({ cel, sentence, field }: Rule<Subject>): Validation {
+function toValidation({ cel, sentence, field }: Rule): Validation {
   return {
     rule: cel,
     ...(typeof sentence === "string"
@@ -223,15 +223,11 @@ function toValidation<Subject>({ cel, sentence, field }: Rule<Subject>): Validat
   };
 }
 
-function toChangeValidation<Subject>({ cel, sentence, field }: ChangeRule<Subject>): Validation {
+function toChangeValidation({ cel, sentence, field }: ChangeRule): Validation {
   return { rule: cel, message: sentence, reason: "FieldValueForbidden", fieldPath: `.${field}` };
 }
 
-function withRules<Subject>(
-  schema: StructuralSchema,
-  rules: readonly Rule<Subject>[],
-  changes: readonly ChangeRule<Subject>[],
-): StructuralSchema {
+function withRules(schema: StructuralSchema, rules: readonly Rule[], changes: readonly ChangeRule[]): StructuralSchema {
   return {
     ...withDescription(schema, "Desired state."),
     "x-kubernetes-validations": [...rules.map(toValidation), ...changes.map(toChangeValidation)],

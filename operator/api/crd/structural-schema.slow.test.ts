@@ -4,9 +4,9 @@ import { withoutNulls } from "../common.ts";
 import { evaluateRules } from "../rules/rule.ts";
 import { specRules } from "../rules/swarm-rules.ts";
 import { spec } from "../spec/spec.ts";
+import { findViolations } from "../testing/crd-violations.ts";
 import { fullSpec } from "../testing/full-swarm.ts";
 import { withEdits } from "../testing/invalid-specs.ts";
-import { findViolations } from "../testing/offline-cel-evaluator.ts";
 import { findSchemaViolations } from "../testing/schema-validation.ts";
 import { issueToProblems, type Problem } from "../validation-errors.ts";
 import { kinds } from "./definitions.ts";
@@ -58,7 +58,7 @@ function valuesFor(node: StructuralSchema, value: unknown): readonly unknown[] {
   return [...otherTypes, ...numbers, ...odd, ...lists, ...quantities];
 }
 
-/** Problems that zod and the TypeScript rules find. */
+/** Problems that offline tools find: those of zod, or else those of the rules. */
 function offline(object: object): readonly Problem[] {
   const parsed = spec.safeParse(withoutNulls(object), { reportInput: true });
   return parsed.success ? evaluateRules(specRules, parsed.data, "") : parsed.error.issues.flatMap(issueToProblems);

@@ -66,14 +66,13 @@ export const nettingAgentApi: ExtensionApi<NettingAgentSpec, NettingAgentStatus>
   maxPerSwarm: 8,
   spec,
   status,
-  specRules: podTemplateRules("podTemplate", (spec) => spec.podTemplate),
+  specRules: podTemplateRules("podTemplate"),
   changes: [
     swarmIsImmutable,
     {
       field: "group",
       cel: "self.group == oldSelf.group",
       sentence: "This cannot change: the volume holds one group's cycles. Create another NettingAgent.",
-      holds: (now, before) => now.group === before.group,
     },
   ],
 };

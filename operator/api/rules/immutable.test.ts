@@ -1,4 +1,4 @@
-/** The API server and offline tools reject the same changes to each immutable field. */
+/** Rules compare some immutable fields entry by entry, so a field that is added to an entry could be forgotten. */
 import { isDeepStrictEqual } from "node:util";
 import { expect, test } from "vitest";
 import { kinds } from "../crd/definitions.ts";
@@ -6,9 +6,9 @@ import { fieldsOf } from "../crd/reference-docs.ts";
 import { type Validation, withDefaults } from "../crd/structural-schema.ts";
 import { spec as specSchema } from "../spec/spec.ts";
 import { parameterClasses } from "../spec-change-effects.ts";
+import { findViolations } from "../testing/crd-violations.ts";
 import { fullSpec } from "../testing/full-swarm.ts";
 import { withEdits } from "../testing/invalid-specs.ts";
-import { findViolations } from "../testing/offline-cel-evaluator.ts";
 import { variationsOf } from "../testing/single-field-variations.ts";
 import type { Problem } from "../validation-errors.ts";
 import { checkChange } from "../validator-swarm.ts";
@@ -60,10 +60,13 @@ const changesOnly: typeof schema = JSON.parse(
 const fixed = (problems: readonly Problem[]) =>
   problems.flatMap(({ field, message }) => (message.startsWith("This cannot change") ? [field] : []));
 
-/** Immutable fields whose change each side refuses, once the chain has started. */
+const immutable = parameterClasses.filter((row) => row.class === "immutable").map(({ field }) => `spec.${field}`);
+
+/** The immutable fields that differ, and those that the CRD and the offline tools refuse once the chain has started. */
 function refusedBy(now: typeof full, before: typeof full) {
   const [after, earlier] = [now, before].map(({ spec, status }) => ({ spec: specSchema.parse(spec), status }));
   return {
+    changed: immutable.filter((field) => !isDeepStrictEqual(valueAt(after, field), valueAt(earlier, field))),
     server: fixed(findViolations(changesOnly, withDefaults(schema, now), withDefaults(schema, before))),
     offline: fixed(checkChange(after!, earlier!)),
   };
@@ -72,27 +75,26 @@ function refusedBy(now: typeof full, before: typeof full) {
 const valueAt = (value: unknown, path: string) =>
   path.split(".").reduce<unknown>((holder, name) => Object(holder)[name], value);
 
-test("a change of each immutable field is refused by both, or by neither", () => {
-  const immutable = parameterClasses.filter((row) => row.class === "immutable").map(({ field }) => field);
+test("an edit of an immutable field is refused exactly if it changes the field's value", () => {
   const refused = new Set<string>();
   const disagreements: unknown[] = [];
-  const all = immutable.flatMap((field) => variationsOf(valueAt(full.spec, field), `spec.${field}`));
+  const all = immutable.flatMap((field) => variationsOf(valueAt(full, field), field));
   for (const { path, values } of all) {
     const versions = values
       .map((value) => withEdits(full, { [path]: value }) as typeof full)
       .filter(({ spec }) => specSchema.safeParse(spec).success);
     for (const [i, now] of versions.slice(1).entries()) {
       const before = versions[i]!;
-      const { server, offline } = refusedBy(now, before);
-      if (!isDeepStrictEqual(server, offline))
+      const { changed, server, offline } = refusedBy(now, before);
+      if (!isDeepStrictEqual([server, offline], [changed, changed]))
         disagreements.push({ path, before: valueAt(before, path), now: valueAt(now, path), server, offline });
-      if (offline.length > 0) refused.add(path.replace("spec.", "").replaceAll(/\.\d+/g, "[]"));
+      if (offline.length > 0) refused.add(path.replaceAll(/\.\d+/g, "[]"));
     }
   }
   expect(disagreements).toEqual([]);
   // Each of the fields has a change that is refused.
   const fields = fieldsOf(schema.properties!["spec"]!).flatMap((each) =>
-    each.schema.type === "object" ? [] : [each.path],
+    each.schema.type === "object" ? [] : [`spec.${each.path}`],
   );
   const covered = fields.filter((path) => immutable.some((field) => path === field || path.startsWith(`${field}.`)));
   expect(covered.length).toBeGreaterThan(20);

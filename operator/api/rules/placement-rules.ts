@@ -1,22 +1,6 @@
 /** Rules about seats, regions and voting power. */
-import type { ValidatorSwarmSpec } from "../spec/spec.ts";
 import type { Rule } from "./rule.ts";
-import { cel, faultOf, minSeatPower, powerOf, regionNames, seatsOf } from "./voting-power-formulas.ts";
-
-type Spec = ValidatorSwarmSpec;
-
-const findUnderweightRegion = ({ regions }: Spec, replicas: number) =>
-  regions
-    .map(({ name, weight }, i) => ({ name, weight, seats: seatsOf(i, replicas, regions.length) }))
-    .find(({ weight, seats }) => weight < seats);
-const canaryPower = (spec: Spec) => (spec.canary?.seats ?? 0) * minSeatPower(spec);
-const findOverweightRegion = (spec: Spec) => regionNames(spec).find((name) => powerOf(spec, name) > faultOf(spec));
-const required = ({ consensus }: Spec) => consensus.coverage.requiredRegions ?? {};
-const unknownRequired = (spec: Spec) => Object.keys(required(spec)).find((name) => !regionNames(spec).includes(name));
-const overRequired = (spec: Spec) =>
-  Object.keys(required(spec)).find(
-    (name) => regionNames(spec).includes(name) && (required(spec)[name] ?? 0) > powerOf(spec, name),
-  );
+import { cel } from "./voting-power-formulas.ts";
 
 const celUnderweight = (seats?: string) =>
   `${cel.positions}.filter(i, ${cel.weight("i")} < ${cel.seatsOf("i", seats)})`;
@@ -28,24 +12,17 @@ const celOver = `${celRequired}.filter(n, n in ${cel.regionNames} && ${celRequir
 const ifRequired = (rule: string) => `!has(${celRequired}) || ${rule}`;
 
 /** A site's spec shows only a part of the chain, so `swarm found` and the planner check such a rule instead. */
-const ofWholeChain = (rule: Rule<Spec>): Rule<Spec> => ({
-  ...rule,
-  cel: `has(self.site) || ${rule.cel}`,
-  holds: (spec) => spec.site !== undefined || rule.holds(spec),
-});
+const ofWholeChain = (rule: Rule): Rule => ({ ...rule, cel: `has(self.site) || ${rule.cel}` });
 
 /** Rules in the order in which they are reported. */
-export const placementRules: readonly Rule<Spec>[] = [
+export const placementRules: readonly Rule[] = [
   {
     field: "replicas",
     cel: "self.replicas >= size(self.regions)",
     sentence: {
       plain: "Fewer seats than regions. Raise replicas, or remove regions.",
       cel: "'%d seats cannot fill %d regions. Set replicas to at least %d, or remove regions.'.format([self.replicas, size(self.regions), size(self.regions)])",
-      of: ({ replicas, regions }) =>
-        `${replicas} seats cannot fill ${regions.length} regions. Set replicas to at least ${regions.length}, or remove regions.`,
     },
-    holds: ({ replicas, regions }) => replicas >= regions.length,
   },
   {
     field: "regions",
@@ -53,12 +30,7 @@ export const placementRules: readonly Rule<Spec>[] = [
     sentence: {
       plain: "The weight of a region is lower than its number of seats. Raise its weight, or lower replicas.",
       cel: `${celUnderweight()}.map(i, 'Weight %d cannot be split among the %d seats of %s. Set it to at least %d.'.format([${cel.weight("i")}, ${cel.seatsOf("i")}, self.regions[i].name, ${cel.seatsOf("i")}]))[0]`,
-      of: (spec) => {
-        const { weight, seats, name } = findUnderweightRegion(spec, spec.replicas) ?? {};
-        return `Weight ${weight} cannot be split among the ${seats} seats of ${name}. Set it to at least ${seats}.`;
-      },
     },
-    holds: (spec) => findUnderweightRegion(spec, spec.replicas) === undefined,
   },
   ofWholeChain({
     field: "placement.surviveRegionLoss",
@@ -67,12 +39,7 @@ export const placementRules: readonly Rule<Spec>[] = [
       plain:
         "A region holds more power than may fail. Use more regions of equal weight, or set surviveRegionLoss to false.",
       cel: `${celOverweight}.map(n, '%s holds %d power, more than F = %d: losing it would stop the swarm. Use at least %d regions of equal weight, lower its weight, or set surviveRegionLoss to false.'.format([n, ${cel.powerOf("n")}, ${cel.fault}, self.faultModel == 'Byzantine' ? 4 : 3]))[0]`,
-      of: (spec) => {
-        const name = findOverweightRegion(spec) ?? "";
-        return `${name} holds ${powerOf(spec, name)} power, more than F = ${faultOf(spec)}: losing it would stop the swarm. Use at least ${spec.faultModel === "Byzantine" ? 4 : 3} regions of equal weight, lower its weight, or set surviveRegionLoss to false.`;
-      },
     },
-    holds: (spec) => !spec.placement.surviveRegionLoss || findOverweightRegion(spec) === undefined,
   }),
   ofWholeChain({
     field: "consensus.coverage.requiredRegions",
@@ -80,10 +47,7 @@ export const placementRules: readonly Rule<Spec>[] = [
     sentence: {
       plain: "A required region does not exist. Name regions of spec.regions.",
       cel: `'No region is named %s. Use one of %s.'.format([${celUnknown}[0], self.regions.map(r, r.name)])`,
-      of: (spec) =>
-        `No region is named ${unknownRequired(spec)}. Use one of [${spec.regions.map(({ name }) => `"${name}"`).join(", ")}].`,
     },
-    holds: (spec) => unknownRequired(spec) === undefined,
   }),
   ofWholeChain({
     field: "consensus.coverage.requiredRegions",
@@ -91,20 +55,13 @@ export const placementRules: readonly Rule<Spec>[] = [
     sentence: {
       plain: "A region is required to sign with more power than it holds. Lower the requirement.",
       cel: `${celOver}.map(n, '%s holds %d power, less than the %d that are required. Lower the requirement.'.format([n, ${cel.powerOf("n")}, ${celRequired}[n]]))[0]`,
-      of: (spec) => {
-        const name = overRequired(spec) ?? "";
-        return `${name} holds ${powerOf(spec, name)} power, less than the ${required(spec)[name]} that are required. Lower the requirement.`;
-      },
     },
-    holds: (spec) => overRequired(spec) === undefined,
   }),
   {
     field: "exposure.type",
     cel: "!has(self.site) || self.exposure.type == 'LoadBalancer' || size(self.exposure.announce) >= self.replicas",
     sentence:
       "Other sites need an address for every seat. Set it to LoadBalancer, or list every seat in exposure.announce.",
-    holds: ({ site, exposure, replicas }) =>
-      !site || exposure.type === "LoadBalancer" || exposure.announce.length >= replicas,
   },
   ofWholeChain({
     field: "rollout.promotion.stepPower",
@@ -112,10 +69,7 @@ export const placementRules: readonly Rule<Spec>[] = [
     sentence: {
       plain: "A step may move at most F power. Lower it, or remove it to use F.",
       cel: `'A step of %d power is more than F = %d. Lower it, or remove it to use F.'.format([self.rollout.promotion.stepPower, ${cel.fault}])`,
-      of: (spec) =>
-        `A step of ${spec.rollout.promotion.stepPower} power is more than F = ${faultOf(spec)}. Lower it, or remove it to use F.`,
     },
-    holds: (spec) => (spec.rollout.promotion.stepPower ?? 0) <= faultOf(spec),
   }),
   ofWholeChain({
     field: "canary.seats",
@@ -123,10 +77,7 @@ export const placementRules: readonly Rule<Spec>[] = [
     sentence: {
       plain: "Canary seats may hold at most F power. Use fewer.",
       cel: `'%d canary seats hold at least %d power, more than F = %d. Use fewer, or add seats.'.format([self.canary.seats, ${celCanaryPower}, ${cel.fault}])`,
-      of: (spec) =>
-        `${spec.canary?.seats} canary seats hold at least ${canaryPower(spec)} power, more than F = ${faultOf(spec)}. Use fewer, or add seats.`,
     },
-    holds: (spec) => canaryPower(spec) <= faultOf(spec),
   }),
   {
     field: "autoscaling.maxSeats",
@@ -134,9 +85,7 @@ export const placementRules: readonly Rule<Spec>[] = [
     sentence: {
       plain: "maxSeats is below minSeats. Raise it.",
       cel: "'%d is below minSeats = %d. Raise it.'.format([self.autoscaling.maxSeats, self.autoscaling.minSeats])",
-      of: ({ autoscaling }) => `${autoscaling?.maxSeats} is below minSeats = ${autoscaling?.minSeats}. Raise it.`,
     },
-    holds: ({ autoscaling }) => !autoscaling || autoscaling.minSeats <= autoscaling.maxSeats,
   },
   {
     field: "autoscaling.maxSeats",
@@ -145,13 +94,7 @@ export const placementRules: readonly Rule<Spec>[] = [
       plain:
         "With maxSeats, the weight of a region is lower than its number of seats. Raise its weight, or lower maxSeats.",
       cel: `${celUnderweight("self.autoscaling.maxSeats")}.map(i, '%d seats put %d in %s, and its weight of %d cannot be split among them. Raise the weight, or lower maxSeats.'.format([self.autoscaling.maxSeats, ${cel.seatsOf("i", "self.autoscaling.maxSeats")}, self.regions[i].name, ${cel.weight("i")}]))[0]`,
-      of: (spec) => {
-        const seatLimit = spec.autoscaling?.maxSeats ?? 0;
-        const { weight, seats, name } = findUnderweightRegion(spec, seatLimit) ?? {};
-        return `${seatLimit} seats put ${seats} in ${name}, and its weight of ${weight} cannot be split among them. Raise the weight, or lower maxSeats.`;
-      },
     },
-    holds: (spec) => findUnderweightRegion(spec, spec.autoscaling?.maxSeats ?? 0) === undefined,
   },
   {
     field: "autoscaling.minSeats",
@@ -159,10 +102,7 @@ export const placementRules: readonly Rule<Spec>[] = [
     sentence: {
       plain: "minSeats is below the number of regions. Raise it.",
       cel: "'%d seats cannot fill %d regions. Set it to at least %d.'.format([self.autoscaling.minSeats, size(self.regions), size(self.regions)])",
-      of: ({ autoscaling, regions }) =>
-        `${autoscaling?.minSeats} seats cannot fill ${regions.length} regions. Set it to at least ${regions.length}.`,
     },
-    holds: ({ autoscaling, regions }) => !autoscaling || autoscaling.minSeats >= regions.length,
   },
   {
     field: "replicas",
@@ -170,12 +110,6 @@ export const placementRules: readonly Rule<Spec>[] = [
     sentence: {
       plain: "replicas is outside autoscaling.minSeats and maxSeats. Change one of them.",
       cel: "'%d is outside autoscaling.minSeats = %d and maxSeats = %d. Change one of them.'.format([self.replicas, self.autoscaling.minSeats, self.autoscaling.maxSeats])",
-      of: ({ replicas, autoscaling }) =>
-        `${replicas} is outside autoscaling.minSeats = ${autoscaling?.minSeats} and maxSeats = ${autoscaling?.maxSeats}. Change one of them.`,
     },
-    holds: ({ replicas, autoscaling }) =>
-      !autoscaling ||
-      autoscaling.minSeats > autoscaling.maxSeats ||
-      (replicas >= autoscaling.minSeats && replicas <= autoscaling.maxSeats),
   },
 ];

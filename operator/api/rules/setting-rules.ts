@@ -1,85 +1,51 @@
 /** Rules about parameters, storage, pods and certificates. */
-import type { ValidatorSwarmSpec } from "../spec/spec.ts";
 import { podTemplateRules, tolerationRules } from "./pod-template-rules.ts";
 import type { Rule } from "./rule.ts";
 
-type Spec = ValidatorSwarmSpec;
-
-type Bucket = { readonly endpoint?: string | undefined; readonly region: string } | undefined;
-function bucketAddressRule(field: string, optional: readonly string[], of: (spec: Spec) => Bucket): Rule<Spec> {
+function bucketAddressRule(field: string, optional: readonly string[]): Rule {
   const absent = optional.map((path) => `!has(self.${path}) || `).join("");
   return {
     field,
     cel: `${absent}has(self.${field}.endpoint) || self.${field}.region != ''`,
     sentence: "The store has no address. Set region for AWS, or endpoint for another store.",
-    holds: (spec) => {
-      const bucket = of(spec);
-      return bucket === undefined || bucket.endpoint !== undefined || bucket.region !== "";
-    },
   };
 }
 
-/** Maximum comparisons (accounts times institutions) within the API server's cost limit for a rule. */
+/**
+ * Maximum comparisons (accounts times institutions) within the API server's cost limit for a rule. In a larger genesis
+ * the planner looks for accounts without an institution.
+ */
 const maxComparisons = 500_000;
 const celCompared = `size(self.genesis.accounts) * size(self.genesis.institutions) <= ${maxComparisons}`;
 /** A list with one element, so that the institutions are read once; rules bind it to `known`. */
 const celKnown = "[self.genesis.institutions.map(i, i.bic)]";
 const celOrphaned = "self.genesis.accounts.filter(a, !(a.institution in known))";
 
-/**
- * Whether the API server checks accounts for a missing institution in a genesis of this size; in a larger one the
- * planner does.
- */
-export const isCheckedAtAdmission = ({ accounts, institutions }: Spec["genesis"]): boolean =>
-  accounts.length * institutions.length <= maxComparisons;
-
-/** Positions of accounts whose institution is missing. */
-export function findOrphanedAccounts({ accounts, institutions }: Spec["genesis"]): readonly number[] {
-  const known = new Set(institutions.map(({ bic }) => bic));
-  return accounts.flatMap(({ institution }, i) => (known.has(institution) ? [] : i));
-}
-
-export const unknownInstitutionMessage = (bic: string | undefined): string =>
+export const unknownInstitutionMessage = (bic: string): string =>
   `No institution has the BIC ${bic}. Add it under spec.genesis.institutions, or correct it.`;
 
-const emptyZoneMessage = (zone = "", bic = "") =>
-  `No seat may hold private data of ${zone}, the residency zone of ${bic}. Add the zone to a region, or correct it.`;
-
 /** Requires a seat in each institution's residency zone: with a misspelled zone, no seat would store the data. */
-function zonesHaveSeats(part: "genesis" | "gateway"): Rule<Spec> {
+function zonesHaveSeats(part: "genesis" | "gateway"): Rule {
   const celMisplaced = `self.${part}.institutions.filter(i, has(i.zone) && !self.regions.exists(s, has(s.zones) && i.zone in s.zones))`;
-  /** The first institution whose residency zone has no seat. */
-  const misplaced = (spec: Spec) => {
-    const zones = new Set(spec.regions.flatMap((each) => each.zones));
-    return [...spec[part].institutions].find(({ zone }) => zone !== undefined && !zones.has(zone));
-  };
   return {
     field: `${part}.institutions`,
     cel: `size(${celMisplaced}) == 0`,
     sentence: {
       plain: "No seat is in the residency zone of an institution. Add the zone to a region, or correct it.",
-      cel: `${celMisplaced}.map(i, '${emptyZoneMessage("%s", "%s")}'.format([i.zone, i.bic]))[0]`,
-      of: (spec) => {
-        const { zone, bic } = misplaced(spec) ?? {};
-        return emptyZoneMessage(zone, bic);
-      },
+      cel: `${celMisplaced}.map(i, 'No seat may hold private data of %s, the residency zone of %s. Add the zone to a region, or correct it.'.format([i.zone, i.bic]))[0]`,
     },
-    holds: (spec) => misplaced(spec) === undefined,
   };
 }
 
 /** Rules in the order in which they are reported. */
-export const settingRules: readonly Rule<Spec>[] = [
+export const settingRules: readonly Rule[] = [
   {
     field: "genesis.governance.threshold",
     cel: "self.genesis.governance.threshold <= (size(self.genesis.governance.keys) > 1 ? size(self.genesis.governance.keys) : 1)",
     sentence: {
       plain: "The threshold is higher than the number of keys. Lower it or add keys.",
       cel: "'The threshold of %d is higher than the number of keys (%d). Lower it or add keys.'.format([self.genesis.governance.threshold, size(self.genesis.governance.keys)])",
-      of: ({ genesis: { governance } }) =>
-        `The threshold of ${governance.threshold} is higher than the number of keys (${governance.keys.length}). Lower it or add keys.`,
     },
-    holds: ({ genesis: { governance } }) => governance.threshold <= Math.max(1, governance.keys.length),
   },
   {
     field: "genesis.accounts",
@@ -87,10 +53,7 @@ export const settingRules: readonly Rule<Spec>[] = [
     sentence: {
       plain: "The institution of an account is missing from genesis.institutions. Add it there, or correct the BIC.",
       cel: `'${unknownInstitutionMessage("%s")}'.format(${celKnown}.map(known, ${celOrphaned}[0].institution))`,
-      of: ({ genesis }) =>
-        unknownInstitutionMessage(genesis.accounts[findOrphanedAccounts(genesis)[0] ?? 0]?.institution),
     },
-    holds: ({ genesis }) => !isCheckedAtAdmission(genesis) || findOrphanedAccounts(genesis).length === 0,
   },
   zonesHaveSeats("genesis"),
   zonesHaveSeats("gateway"),
@@ -100,9 +63,7 @@ export const settingRules: readonly Rule<Spec>[] = [
     sentence: {
       plain: "maxTimeout is below minTimeout. Raise it.",
       cel: "'%d ms is below minTimeout = %d ms. Raise it.'.format([self.consensus.maxTimeout, self.consensus.minTimeout])",
-      of: ({ consensus }) => `${consensus.maxTimeout} ms is below minTimeout = ${consensus.minTimeout} ms. Raise it.`,
     },
-    holds: ({ consensus }) => consensus.minTimeout <= consensus.maxTimeout,
   },
   {
     field: "canary.overrides.minTimeout",
@@ -110,17 +71,12 @@ export const settingRules: readonly Rule<Spec>[] = [
     sentence: {
       plain: "It is above consensus.maxTimeout. Lower it.",
       cel: "'%d ms is above consensus.maxTimeout = %d ms. Lower it.'.format([self.canary.overrides.minTimeout, self.consensus.maxTimeout])",
-      of: ({ canary, consensus }) =>
-        `${canary?.overrides.minTimeout} ms is above consensus.maxTimeout = ${consensus.maxTimeout} ms. Lower it.`,
     },
-    holds: ({ canary, consensus }) => (canary?.overrides.minTimeout ?? 0) <= consensus.maxTimeout,
   },
   {
     field: "checkpoints",
     cel: "!has(self.checkpoints) || has(self.checkpoints.schedule) || has(self.checkpoints.everyBlocks)",
     sentence: "Nothing starts a checkpoint. Set schedule, everyBlocks or both.",
-    holds: ({ checkpoints }) =>
-      !checkpoints || checkpoints.schedule !== undefined || checkpoints.everyBlocks !== undefined,
   },
   {
     field: "checkpoints.everyBlocks",
@@ -128,111 +84,68 @@ export const settingRules: readonly Rule<Spec>[] = [
     sentence: {
       plain: "The chain certifies checkpoints less often. Raise it, or lower consensus.checkpointInterval.",
       cel: "'The chain certifies a checkpoint every %d blocks. Set it to at least that, or lower consensus.checkpointInterval.'.format([self.consensus.checkpointInterval])",
-      of: ({ consensus }) =>
-        `The chain certifies a checkpoint every ${consensus.checkpointInterval} blocks. Set it to at least that, or lower consensus.checkpointInterval.`,
     },
-    holds: ({ checkpoints, consensus }) =>
-      checkpoints?.everyBlocks === undefined || checkpoints.everyBlocks >= consensus.checkpointInterval,
   },
   {
     field: "checkpoints.destination",
     cel: "!has(self.checkpoints) || has(self.checkpoints.destination.pvc) != has(self.checkpoints.destination.s3)",
     sentence: "Set exactly one of pvc and s3.",
-    holds: ({ checkpoints }) =>
-      !checkpoints || (checkpoints.destination.pvc !== undefined) !== (checkpoints.destination.s3 !== undefined),
   },
-  bucketAddressRule(
-    "checkpoints.destination.s3",
-    ["checkpoints", "checkpoints.destination.s3"],
-    ({ checkpoints }) => checkpoints?.destination.s3,
-  ),
+  bucketAddressRule("checkpoints.destination.s3", ["checkpoints", "checkpoints.destination.s3"]),
   {
     field: "archive",
     cel: `!has(self.archive) || (${celUsableStores("self.archive")} && self.archive.zones.all(z, ${celUsableStores("z")}))`,
     sentence: "Set either pvc, or s3 together with keys. Each bucket needs a region or an endpoint.",
-    holds: ({ archive }) =>
-      !archive ||
-      [archive, ...archive.zones].every(
-        ({ destination: { pvc, s3 }, keys }) =>
-          (pvc ? !s3 : s3 && keys) &&
-          [s3, keys].every((bucket) => !bucket || bucket.endpoint !== undefined || bucket.region !== ""),
-      ),
   },
   {
     field: "archive",
     cel: `!has(self.archive) || (${celUsableSecond("self.archive")} && self.archive.zones.all(z, ${celUsableSecond("z")}))`,
     sentence:
       "Give second a bucket with another name than that of destination, and each of its buckets a region or an endpoint.",
-    holds: ({ archive }) =>
-      !archive ||
-      [archive, ...archive.zones].every(
-        ({ destination, second }) =>
-          !second ||
-          (second.s3.bucket !== destination.s3?.bucket &&
-            [second.s3, second.keys].every(({ endpoint, region }) => endpoint !== undefined || region !== "")),
-      ),
   },
   {
     field: "restoreFrom",
     cel: "!has(self.restoreFrom) || has(self.restoreFrom.checkpoint) != has(self.restoreFrom.s3)",
     sentence: "Set exactly one of checkpoint and s3.",
-    holds: ({ restoreFrom }) =>
-      !restoreFrom || (restoreFrom.checkpoint !== undefined) !== (restoreFrom.s3 !== undefined),
   },
-  bucketAddressRule("restoreFrom.s3", ["restoreFrom", "restoreFrom.s3"], ({ restoreFrom }) => restoreFrom?.s3),
+  bucketAddressRule("restoreFrom.s3", ["restoreFrom", "restoreFrom.s3"]),
   {
     field: "exposure.port",
     cel: "!(self.exposure.port in [7101, 7102])",
     sentence: "Validators use the ports 7101 and 7102 for requests and metrics. Use another port.",
-    holds: ({ exposure }) => ![7_101, 7_102].includes(exposure.port),
   },
   {
     field: "gateway",
     cel: "!((has(self.gateway.port) ? self.gateway.port : 8443) in [7102, has(self.gateway.grpcPort) ? self.gateway.grpcPort : 8444]) && (!has(self.gateway.grpcPort) || self.gateway.grpcPort != 7102)",
     sentence:
       "Gateways need different ports for HTTP (default 8443), gRPC (default 8444) and metrics (7102). Change gateway.port or gateway.grpcPort.",
-    holds: ({ gateway: { port = 8_443, grpcPort = 8_444 } }) => new Set([port, grpcPort, 7_102]).size === 3,
   },
-  ...tolerationRules<Spec>(
-    "regions",
-    (rule) => `self.regions.all(r, !has(r.tolerations) || r.tolerations.all(t, ${rule}))`,
-    ({ regions }) => regions.flatMap(({ tolerations }) => tolerations),
-  ),
-  ...podTemplateRules<Spec>("podTemplate", ({ podTemplate }) => podTemplate),
-  ...podTemplateRules<Spec>("gateway.podTemplate", ({ gateway }) => gateway.podTemplate),
-  ...podTemplateRules<Spec>("archive.podTemplate", ({ archive }) => archive?.podTemplate, "archive"),
-  ...podTemplateRules<Spec>("checkpoints.podTemplate", ({ checkpoints }) => checkpoints?.podTemplate, "checkpoints"),
+  ...tolerationRules("regions", (rule) => `self.regions.all(r, !has(r.tolerations) || r.tolerations.all(t, ${rule}))`),
+  ...podTemplateRules("podTemplate"),
+  ...podTemplateRules("gateway.podTemplate"),
+  ...podTemplateRules("archive.podTemplate", "archive"),
+  ...podTemplateRules("checkpoints.podTemplate", "checkpoints"),
   {
     field: "gateway.podTemplate.sidecars",
     cel: "!has(self.gateway.podTemplate.sidecars) || size(self.gateway.podTemplate.sidecars) == 0 || self.gateway.institutions.all(i, !has(i.webhook))",
     sentence: "Sidecars would get the token of the webhooks' account. Remove the sidecars or the webhooks.",
-    holds: ({ gateway }) =>
-      !gateway.podTemplate.sidecars?.length || gateway.institutions.every(({ webhook }) => webhook === undefined),
   },
   {
     field: "podTemplate.env",
     cel: "self.podTemplate.env.all(e, !e.name.matches('^(SWARM|NODE|LD|OTEL)_'))",
     sentence:
       "Names that begin with SWARM_, NODE_, LD_ and OTEL_ are reserved for the operator. Use another name, or monitoring.tracing.",
-    holds: ({ podTemplate }) => podTemplate.env.every(({ name }) => !/^(SWARM|NODE|LD|OTEL)_/.test(name)),
   },
   {
     field: "podTemplate.env",
     cel: "self.podTemplate.env.all(e, has(e.value) != has(e.valueFrom) && (!has(e.valueFrom) || has(e.valueFrom.fieldRef) != has(e.valueFrom.configMapKeyRef)))",
     sentence:
       "Each variable needs exactly one of value, valueFrom.fieldRef and valueFrom.configMapKeyRef. Remove or add one.",
-    holds: ({ podTemplate }) =>
-      podTemplate.env.every(({ value, valueFrom }) =>
-        valueFrom === undefined
-          ? value !== undefined
-          : value === undefined && (valueFrom.fieldRef === undefined) !== (valueFrom.configMapKeyRef === undefined),
-      ),
   },
   {
     field: "tls",
     cel: "!(has(self.tls.issuerRef) && has(self.tls.selfManaged))",
     sentence: "issuerRef and selfManaged exclude each other. Remove one of them.",
-    holds: ({ tls }) => tls.issuerRef === undefined || tls.selfManaged === undefined,
   },
 ];
 

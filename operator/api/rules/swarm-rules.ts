@@ -1,6 +1,5 @@
 /** All rules about several fields of a ValidatorSwarm, grouped by where they are checked. */
 
-import { isDeepStrictEqual } from "node:util";
 import { isSumRepresentable } from "../spec/amounts.ts";
 import { accountKey } from "../spec/genesis.ts";
 import type { ValidatorSwarmSpec } from "../spec/spec.ts";
@@ -10,17 +9,12 @@ import { placementRules } from "./placement-rules.ts";
 import { roleRules } from "./role-rules.ts";
 import type { ChangeRule, Rule } from "./rule.ts";
 import { isSeatName, seatPrefix } from "./seat-name-format.ts";
-import {
-  findOrphanedAccounts,
-  isCheckedAtAdmission,
-  settingRules,
-  unknownInstitutionMessage,
-} from "./setting-rules.ts";
+import { settingRules, unknownInstitutionMessage } from "./setting-rules.ts";
 
 type Spec = ValidatorSwarmSpec;
 
 /** Rules about the spec, checked at admission. */
-export const specRules: readonly Rule<Spec>[] = [...placementRules, ...roleRules, ...settingRules, ...linkRules];
+export const specRules: readonly Rule[] = [...placementRules, ...roleRules, ...settingRules, ...linkRules];
 
 interface NamedSwarm {
   readonly metadata: { readonly name: string };
@@ -32,20 +26,17 @@ interface NamedSwarm {
  * host name of at most 63 characters.
  */
 const maxCombinedNameLength = 50;
-const findOverlongRegion = ({ metadata, spec }: NamedSwarm) =>
-  spec.regions.find(({ name }) => metadata.name.length + name.length > maxCombinedNameLength);
 const celTooLong = `self.spec.regions.filter(r, size(self.metadata.name) + size(r.name) > ${maxCombinedNameLength})`;
 
-export const nameRule: Rule<{ readonly metadata: { readonly name: string } }> = {
+export const nameRule: Rule = {
   field: "",
   cel: "self.metadata.name.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')",
   sentence:
     "metadata.name must be lower-case letters, digits and dashes, start with a letter, and be at most 40 characters.",
-  holds: ({ metadata }) => /^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$/.test(metadata.name),
 };
 
 /** Rules about the whole object, checked at admission. */
-export const objectRules: readonly Rule<NamedSwarm>[] = [
+export const objectRules: readonly Rule[] = [
   nameRule,
   {
     field: "spec.regions",
@@ -53,10 +44,7 @@ export const objectRules: readonly Rule<NamedSwarm>[] = [
     sentence: {
       plain: `The names of a swarm and its region may have at most ${maxCombinedNameLength} characters together. Shorten one of them.`,
       cel: `'The names %s and %s have more than ${maxCombinedNameLength} characters together. Shorten one of them.'.format([self.metadata.name, ${celTooLong}[0].name])`,
-      of: (swarm) =>
-        `The names ${swarm.metadata.name} and ${findOverlongRegion(swarm)?.name} have more than ${maxCombinedNameLength} characters together. Shorten one of them.`,
     },
-    holds: (swarm) => findOverlongRegion(swarm) === undefined,
   },
 ];
 
@@ -78,9 +66,6 @@ export interface SwarmVersion {
  */
 const celStarted =
   "has(oldSelf.status) && has(oldSelf.status.chainId) && oldSelf.status.chainId != '' && !(has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.type == 'GenesisMatches' && c.status == 'False'))";
-const isStarted = ({ status }: SwarmVersion) =>
-  (status?.chainId ?? "") !== "" &&
-  !status?.conditions?.some(({ type, status: holds }) => type === "GenesisMatches" && holds === "False");
 
 /** CEL that compares two versions of an optional field. */
 const celSame = (now: string, before: string) =>
@@ -121,17 +106,16 @@ function immutableAfterGenesis(
   field: keyof Spec & string,
   celOf: (now: string, before: string) => string,
   why: string,
-): ChangeRule<SwarmVersion> {
+): ChangeRule {
   return {
     field: `spec.${field}`,
     cel: `!(${celStarted}) || (${celOf(`self.spec.${field}`, `oldSelf.spec.${field}`)})`,
     sentence: `This cannot change: ${why}`,
-    holds: (after, old) => !isStarted(old) || isDeepStrictEqual(after.spec[field], old.spec[field]),
   };
 }
 
 /** Rules about a change of the whole object, checked at admission. */
-export const objectChangeRules: readonly ChangeRule<SwarmVersion>[] = [
+export const objectChangeRules: readonly ChangeRule[] = [
   immutableAfterGenesis(
     "faultModel",
     (now, before) => `${now} == ${before}`,
@@ -147,55 +131,44 @@ export const objectChangeRules: readonly ChangeRule<SwarmVersion>[] = [
     field: "spec.restoreFrom",
     cel: `!(${celStarted}) || has(self.spec.restoreFrom) == has(oldSelf.spec.restoreFrom)`,
     sentence: "This cannot be added or removed: the chain has started. Set it back, or start a new swarm with it.",
-    holds: ({ spec }, old) => !isStarted(old) || !spec.restoreFrom === !old.spec.restoreFrom,
   },
 ];
 
 /** A rule for a field that never changes once the swarm exists. */
-function immutableRule(field: string, cel: string, why: string, of: (spec: Spec) => unknown): ChangeRule<Spec> {
-  return {
-    field,
-    cel,
-    sentence: `This cannot change: ${why}`,
-    holds: (now, before) => isDeepStrictEqual(of(now), of(before)),
-  };
+function immutableRule(field: string, cel: string, why: string): ChangeRule {
+  return { field, cel, sentence: `This cannot change: ${why}` };
 }
 
 const celWrappingKeySecret = (spec: string) =>
   `(has(${spec}.storage) && has(${spec}.storage.wrappingKeySecretName) ? ${spec}.storage.wrappingKeySecretName : '')`;
 
 /** Rules about a change of the spec, checked at admission. */
-export const changeRules: readonly ChangeRule<Spec>[] = [
+export const changeRules: readonly ChangeRule[] = [
   {
     field: "archive",
     cel: "has(self.archive) || !has(oldSelf.archive)",
     sentence: "This cannot be removed: validators keep their blocks until they are archived. Name another destination.",
-    holds: (now, before) => now.archive !== undefined || before.archive === undefined,
   },
   {
     // The hub may change, because a restored one has another name. Only set-link moves the trust.
     field: "links",
     cel: "has(self.links) == has(oldSelf.links) && (!has(self.links) || self.links[0].name == oldSelf.links[0].name)",
     sentence: "A chain is a partition of one name from its start, or never. Set it back, or start a new swarm.",
-    holds: (now, before) => now.links?.[0]?.name === before.links?.[0]?.name,
   },
   immutableRule(
     "exposure.port",
     "self.exposure.port == oldSelf.exposure.port",
     "members connect to each other on this port, and could not while it changes. Set it back, or start a new swarm.",
-    ({ exposure }) => exposure.port,
   ),
   immutableRule(
     "storage.wrappingKeySecretName",
     `${celWrappingKeySecret("self")} == ${celWrappingKeySecret("oldSelf")}`,
     "the volumes need the key in this Secret. Set it back, and rotate the key inside the Secret.",
-    ({ storage }) => storage.wrappingKeySecretName,
   ),
   {
     field: "protocolVersion",
     cel: "self.protocolVersion >= oldSelf.protocolVersion",
     sentence: "The protocol version can only grow. Set it to the old value or a higher one.",
-    holds: (now, before) => now.protocolVersion >= before.protocolVersion,
   },
 ];
 
@@ -210,11 +183,11 @@ type PlannerRule = (swarm: NamedSwarm) => readonly Problem[];
  */
 export const plannerRules: readonly PlannerRule[] = [
   function accountsHaveInstitutions({ spec: { genesis } }) {
-    if (isCheckedAtAdmission(genesis)) return [];
-    return findOrphanedAccounts(genesis).map((i) => ({
-      field: `spec.genesis.accounts.${i}.institution`,
-      message: unknownInstitutionMessage(genesis.accounts[i]?.institution),
-    }));
+    const known = new Set(genesis.institutions.map(({ bic }) => bic));
+    return genesis.accounts.flatMap(({ institution }, i) => {
+      if (known.has(institution)) return [];
+      return [{ field: `spec.genesis.accounts.${i}.institution`, message: unknownInstitutionMessage(institution) }];
+    });
   },
   function accountsAreDistinct({ spec: { genesis } }) {
     const names = [...genesis.accounts.map(accountKey), ...genesis.accounts.flatMap(({ iban }) => iban ?? [])];

@@ -1,6 +1,6 @@
 /** Amounts of money in a spec, in a currency's major unit, with the limits of what a chain can count. */
 import { currencies, currencyOf } from "../../../protocol/ledger/state/accounts/currencies.ts";
-import { type CrdMeta, celText, text } from "./schema-field-builders.ts";
+import { celText, text } from "./schema-field-builders.ts";
 
 const amountPattern = /^[0-9]{1,15}(\.[0-9]{1,3})?$/;
 
@@ -26,31 +26,19 @@ const invalidAmountMessage =
   "The amount has more decimals than its currency (ISO 4217), or is above 9000000000000000 of the currency's smallest unit. Round or lower it.";
 
 const amountsOfAccount = ["balance", "debitCap", "paymentLimit", "dayLimit"] as const;
-type Amounts = Readonly<Partial<Record<(typeof amountsOfAccount)[number], string | undefined>>>;
 
 /**
- * Finds the amounts of an account that its currency does not allow. An invalid amount or currency is reported
- * elsewhere.
+ * Rules of an account: its currency must allow each of its amounts. A malformed amount or currency is reported at its
+ * own field.
  */
-export function findInvalidAmounts(account: Amounts & { readonly currency: string }) {
-  const fits = patternByDecimals[currencyOf(account.currency)?.digits ?? 2] ?? amountPattern;
-  return amountsOfAccount
-    .filter((field) => {
-      const value = account[field];
-      return value !== undefined && amountPattern.test(value) && !fits.test(value);
-    })
-    .map((field) => ({ field, message: invalidAmountMessage }));
-}
-
-/** CEL rules for the same limits, on an account. */
-export const amountValidations: NonNullable<CrdMeta["x-kubernetes-validations"]> = amountsOfAccount.map((field) => {
+export const amountRules = amountsOfAccount.map((field) => {
   const matches = (digits: RegExp | undefined = amountPattern) => `self.${field}.matches(${celText(digits.source)})`;
   const isOf = (codes: readonly string[]) => `self.currency in [${codes.map(celText).join(", ")}]`;
   const fits = `${isOf(none)} ? ${matches(patternByDecimals[0])} : ${isOf(three)} ? ${matches(patternByDecimals[3])} : ${isOf(four)} ? ${matches(patternByDecimals[4])} : ${matches(patternByDecimals[2])}`;
   return {
-    rule: `!has(self.${field}) || !${matches(amountPattern)} || (${fits})`,
+    field,
+    cel: `!has(self.${field}) || !${matches(amountPattern)} || (${fits})`,
     message: invalidAmountMessage,
-    fieldPath: `.${field}`,
   };
 });
 

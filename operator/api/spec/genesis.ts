@@ -3,11 +3,10 @@ import { z } from "zod";
 import { currencies } from "../../../protocol/ledger/state/accounts/currencies.ts";
 import { leiPattern } from "../../../protocol/ledger/state/institutions/lei.ts";
 import { secondReferences } from "../../../protocol/ledger/state/institutions/second-reference.ts";
-import { amount, amountValidations, findInvalidAmounts } from "./amounts.ts";
+import { amount, amountRules } from "./amounts.ts";
 import {
   anyText,
   bic,
-  type CrdMeta,
   hex,
   integer,
   listMap,
@@ -15,6 +14,7 @@ import {
   setOf,
   shortName,
   text,
+  withFieldRules,
 } from "./schema-field-builders.ts";
 
 /** Order in which lists are sorted when they are read, because an API server compares them without their order. */
@@ -101,13 +101,7 @@ const accountFields = z.strictObject({
   }),
 });
 
-const fit: CrdMeta = { "x-kubernetes-validations": amountValidations };
-const accountSchema = accountFields
-  .superRefine((account, context) => {
-    for (const { field, message } of findInvalidAmounts(account))
-      context.addIssue({ code: "custom", path: [field], message });
-  })
-  .meta({ ...fit });
+const accountSchema = withFieldRules(accountFields, amountRules);
 
 const delegateLimit = z.strictObject({
   currency: currency(),

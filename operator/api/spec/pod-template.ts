@@ -15,7 +15,6 @@ import {
   listMap,
   objectName,
   quantityOrNumber,
-  type TextRule,
   text,
 } from "./schema-field-builders.ts";
 
@@ -55,7 +54,7 @@ const nameRequirement = "must be lower-case letters, digits and dashes";
 const volumeName = () => z.string().max(55).regex(namePattern, nameRequirement);
 
 function sidecarName(container: string) {
-  const isFree: TextRule = { holds: (value) => value !== container, cel: `self != '${container}'` };
+  const isFree = `self != '${container}'`;
   return text(namePattern, 63, `${nameRequirement}, and not ${container}: that is the operator's`, isFree);
 }
 

@@ -4,7 +4,8 @@
  * it.
  */
 import { z } from "zod";
-import { compareQuantities, maxQuantityLength, quantityPattern } from "../rules/quantities.ts";
+import { satisfies } from "../cel/evaluate.ts";
+import { maxQuantityLength, quantityPattern } from "../cel/quantities.ts";
 
 /** Metadata of a schema that the CRD generator reads. */
 export interface CrdMeta {
@@ -25,26 +26,24 @@ export interface CrdMeta {
 }
 
 /**
- * A condition that a regular expression cannot express, for zod and for the CRD; `cel` refers to the text as `self`.
+ * Text that matches a regular expression. `requirement` describes it, such as "must be upper-case". `condition` is CEL
+ * over `self` for what a regular expression cannot express.
  */
-export interface TextRule {
-  readonly holds: (value: string) => boolean;
-  readonly cel: string;
-}
-
-/** Text that matches a regular expression. `what` describes the requirement, such as "must be upper-case". */
-export function text(regex: RegExp, maxLength: number, requirement: string, extraRule?: TextRule) {
+export function text(regex: RegExp, maxLength: number, requirement: string, condition?: string) {
   const matches = `self.matches(${celText(regex.source)})`;
   const meta: CrdMeta = {
     maxLength,
     "x-kubernetes-validations": [
-      { rule: extraRule ? `${matches} && ${extraRule.cel}` : matches, message: toSentence(requirement) },
+      { rule: condition ? `${matches} && ${condition}` : matches, message: toSentence(requirement) },
     ],
   };
   // The length is checked first, so that the expression never runs on text of unlimited length.
   return z
     .string()
-    .refine((value) => value.length <= maxLength && regex.test(value) && (extraRule?.holds(value) ?? true), requirement)
+    .refine(
+      (value) => value.length <= maxLength && regex.test(value) && (!condition || satisfies(value, condition)),
+      requirement,
+    )
     .meta({ ...meta });
 }
 
@@ -53,6 +52,26 @@ export function anyText(maxLength: number) {
   const fits = (value: string) =>
     value.length <= maxLength || (value.length <= 2 * maxLength && [...value].length <= maxLength);
   return z.string().refine(fits, `must have at most ${maxLength} characters`).meta({ maxLength });
+}
+
+/** Adds rules to an object, for zod and for the CRD. Each is CEL over `self`, and is reported at its `field`. */
+export function withFieldRules<Schema extends z.ZodObject>(
+  schema: Schema,
+  rules: readonly { readonly field: string; readonly cel: string; readonly message: string }[],
+): Schema {
+  const meta: CrdMeta = {
+    "x-kubernetes-validations": rules.map(({ field, cel, message }) => ({
+      rule: cel,
+      message,
+      fieldPath: `.${field}`,
+    })),
+  };
+  return schema
+    .superRefine((value, context) => {
+      for (const { field, cel, message } of rules)
+        if (!satisfies(value, cel)) context.addIssue({ code: "custom", path: [field], message });
+    })
+    .meta({ ...meta });
 }
 
 /** A list whose entries are identified by some of their fields; duplicates are refused. */
@@ -157,22 +176,13 @@ export function quantityOrNumber(byPattern = false) {
 }
 
 /** Size of a volume, at least 1Gi. */
-export function volumeSize() {
-  const what = "must be a quantity of at least 1Gi, such as 20Gi";
-  const meta: CrdMeta = {
-    maxLength: maxQuantityLength,
-    "x-kubernetes-validations": [
-      {
-        rule: `self.matches(${celQuantity}) && quantity(self).compareTo(quantity('1Gi')) >= 0`,
-        message: toSentence(what),
-      },
-    ],
-  };
-  return z
-    .string()
-    .refine((value) => quantityPattern.test(value) && compareQuantities(value, "1Gi") >= 0, what)
-    .meta({ ...meta });
-}
+export const volumeSize = () =>
+  text(
+    quantityPattern,
+    maxQuantityLength,
+    "must be a quantity of at least 1Gi, such as 20Gi",
+    "quantity(self).compareTo(quantity('1Gi')) >= 0",
+  );
 
 /** A whole number within bounds. */
 export const integer = (min: number, max: number) => z.int().min(min).max(max);

@@ -3,7 +3,7 @@
 import { z } from "zod";
 import { defaultPaymentsPerDay, maxPaymentsPerDay } from "../../../protocol/ledger/state/executed-keys/capacity.ts";
 import { podTemplate } from "./pod-template.ts";
-import { anyText, integer, objectName, type TextRule, text, volumeSize } from "./schema-field-builders.ts";
+import { anyText, integer, objectName, text, volumeSize } from "./schema-field-builders.ts";
 
 /** `spec.capacity`. */
 export const capacity = z
@@ -97,10 +97,7 @@ const fields = [
   ["[0-7]", "[1-7]"],
 ] as const;
 const schedule = new RegExp(`^${fields.map(cron).join(" ")}$`);
-const rangesAscend: TextRule = {
-  holds: (value) => [...value.matchAll(/(\d+)-(\d+)/g)].every(([, from, to]) => Number(from) <= Number(to)),
-  cel: "self.findAll('[0-9]+-[0-9]+').all(range, int(range.split('-')[0]) <= int(range.split('-')[1]))",
-};
+const rangesAscend = "self.findAll('[0-9]+-[0-9]+').all(range, int(range.split('-')[0]) <= int(range.split('-')[1]))";
 
 /** A schedule of five cron fields in UTC. */
 export const cronSchedule = () =>

@@ -1,4 +1,4 @@
-/** Single-field changes, for tests that compare how two implementations validate each of them. */
+/** Single-field changes, for tests that check how each of them is validated. */
 
 export interface Variations {
   /** Dotted path with indices, as `withEdits` takes it. */

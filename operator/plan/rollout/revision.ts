@@ -6,8 +6,8 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
 import { podResources } from "../../api/capacity.ts";
+import { quantityPattern, toMillionths } from "../../api/cel/quantities.ts";
 import { isObject, parseStored } from "../../api/common.ts";
-import { quantityPattern, toMillionths } from "../../api/rules/quantities.ts";
 import { spec as schema, type ValidatorSwarmSpec } from "../../api/spec/spec.ts";
 import { affectsOnlyNewPods, type Change, entryKeys, rowOf } from "../../api/spec-change-effects.ts";
 import type { DesiredCanary } from "../desired-state.ts";

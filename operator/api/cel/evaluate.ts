@@ -1,0 +1,77 @@
+/**
+ * Evaluates CEL, the language of a CRD's rules, where there is no API server to do it: in the CLI, the devnet and the
+ * operator. The library is not Kubernetes' own, so this file adds the functions of Kubernetes that our rules use, and
+ * the suite `kubernetes` checks that a real server gives the same answers.
+ */
+import { Environment } from "@marcbachmann/cel-js";
+import { compareQuantities, toMillionths } from "./quantities.ts";
+
+/** The type `Quantity` of the Kubernetes CEL library. */
+class Quantity {
+  readonly text: string;
+  constructor(text: string) {
+    this.text = text;
+  }
+}
+
+const environment = new Environment({
+  unlistedVariablesAreDyn: true,
+  homogeneousAggregateLiterals: false,
+  enableOptionalTypes: true,
+})
+  .registerType("Quantity", { fields: {}, ctor: Quantity })
+  .registerFunction("list.sum(): int", (list: bigint[]) => list.reduce((sum, each) => sum + each, 0n))
+  .registerFunction("list.min(): int", (list: bigint[]) => BigInt(Math.min(...list.map(Number))))
+  .registerFunction("string.format(list): string", (text: string, list: unknown[]) => {
+    const values = [...list];
+    return text.replaceAll(/%[ds]/g, () => formatCelValue(values.shift()));
+  })
+  .registerFunction("string.findAll(string): list<string>", (text: string, shape: string) => [
+    ...(text.match(new RegExp(shape, "g")) ?? []),
+  ])
+  .registerFunction("string.replace(string, string): string", (text: string, old: string, given: string) =>
+    text.replaceAll(old, given),
+  )
+  .registerFunction("isQuantity(string): bool", (text: string) => toMillionths(text) !== undefined)
+  .registerFunction("quantity(string): Quantity", (text: string) => {
+    if (toMillionths(text) === undefined) throw new Error(`${text} is no quantity`);
+    return new Quantity(text);
+  })
+  .registerFunction("Quantity.compareTo(Quantity): int", (a: Quantity, b: Quantity) =>
+    BigInt(compareQuantities(a.text, b.text)),
+  );
+
+/** Formats a value as `format` of the Kubernetes CEL library does. */
+function formatCelValue(value: unknown): string {
+  return Array.isArray(value) ? `[${value.map((each) => JSON.stringify(each)).join(", ")}]` : String(value);
+}
+
+/** Expressions come only from our source code, so this cache is bounded. */
+const parsed = new Map<string, ReturnType<Environment["parse"]>>();
+
+/**
+ * Evaluates an expression. Convert the variables with `toCel` first. Throws if the expression is malformed or reads an
+ * absent field, which is a bug in the expression.
+ */
+export function evaluate(expression: string, variables: Readonly<Record<string, unknown>>): unknown {
+  const known = parsed.get(expression) ?? environment.parse(expression);
+  parsed.set(expression, known);
+  return known(variables);
+}
+
+/** Whether a condition over `self` is true of a JSON value. */
+export const satisfies = (value: unknown, condition: string): boolean =>
+  evaluate(condition, { self: toCel(value) }) === true;
+
+/**
+ * Converts a JSON value as an API server does: whole numbers become `int`. Objects become maps, because the library
+ * would take the value of a key named `constructor` for the type of a plain object.
+ */
+export function toCel(value: unknown): unknown {
+  if (typeof value === "number") return Number.isInteger(value) ? BigInt(value) : value;
+  if (Array.isArray(value)) return value.map(toCel);
+  if (typeof value !== "object" || value === null) return value;
+  const fields = new Map<string, unknown>();
+  for (const [name, each] of Object.entries(value)) if (each !== undefined) fields.set(name, toCel(each));
+  return fields;
+}

@@ -15,7 +15,7 @@ import {
 } from "../protocol/ledger/proofs/chain-report-verification.ts";
 import { encodeAnchor } from "../protocol/ledger/proofs/trust-anchor.ts";
 import type { TrustedSet } from "../protocol/ledger/proofs/validator-set-handover.ts";
-import type { Governance } from "../protocol/ledger/state/governance/transaction.ts";
+import type { Governance } from "../protocol/ledger/state/governance/state.ts";
 import type { GetChainReportResponse } from "../protocol/proto/validator/v1/validator_pb.js";
 import { sanitizeText } from "./sanitize-text.ts";
 import { trustAnchorFile, trustGenesis } from "./trusted-chain.ts";

@@ -19,8 +19,8 @@ import {
 import { height as toHeight, zeroDigest } from "../../protocol/consensus/types.ts";
 import type { FollowedChain } from "../../protocol/crypto/followed-chain.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
-import { payloadReaders } from "../../protocol/ledger/block-outcome.ts";
 import { outcomesOf } from "../../protocol/ledger/payments/bundle-execution.ts";
+import { payloadReaders } from "../../protocol/ledger/payments/message-outcome.ts";
 import { receiptsOf } from "../../protocol/ledger/proofs/block-range.ts";
 import { encodeRange, hasReceipts, type RangeBlock } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import { checkPaths, encodeProof } from "../../protocol/ledger/proofs/settlement-proof.ts";

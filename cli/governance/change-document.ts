@@ -8,7 +8,7 @@ import { minorUnits } from "../../operator/api/spec/amounts.ts";
 import { issueToProblems } from "../../operator/api/validation-errors.ts";
 import { isRecord, type JsonRecord, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
-import { type Action, type ActionDocument, actionSchema } from "../../protocol/ledger/state/governance/transaction.ts";
+import { type Action, type ActionDocument, actionSchema } from "../../protocol/ledger/state/governance/action.ts";
 import { readInput } from "../client/read-file.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import { exitCodes } from "../output/exit-codes.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { describeGovernance } from "../../operator/reconcile/governance-status.ts";
-import { type ActionDocument, proposalSchema } from "../../protocol/ledger/state/governance/transaction.ts";
+import { type ActionDocument, proposalSchema } from "../../protocol/ledger/state/governance/action.ts";
 import { foundConsortium, seatOf } from "../../protocol/ledger/testing/consortium.ts";
 import { describeProposal } from "./describe-proposal.ts";
 

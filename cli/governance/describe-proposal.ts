@@ -6,14 +6,9 @@ import type { Digest } from "../../protocol/consensus/types.ts";
 import { computeThresholds, countTolerableFailures } from "../../protocol/consensus/voting-power.ts";
 import { waivesLiveQuorum } from "../../protocol/ledger/governance/membership/live-quorum.ts";
 import { keysWithOwner, resizeGovernance } from "../../protocol/ledger/governance/sites/changes.ts";
+import type { Action, ActionOf, Proposal } from "../../protocol/ledger/state/governance/action.ts";
 import { summarizeAction } from "../../protocol/ledger/state/governance/proposal-summary.ts";
-import {
-  type Action,
-  type ActionOf,
-  type Proposal,
-  proposalId,
-  shortId,
-} from "../../protocol/ledger/state/governance/transaction.ts";
+import { proposalId, shortId } from "../../protocol/ledger/state/governance/transaction.ts";
 import { type Site, weightOf } from "../../protocol/ledger/state/membership/site.ts";
 import { bold, table } from "../client/terminal-formatting.ts";
 import { formatChange } from "./change-document.ts";

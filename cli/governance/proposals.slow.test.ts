@@ -8,12 +8,8 @@ import { describeGovernance } from "../../operator/reconcile/governance-status.t
 import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import { digest } from "../../protocol/consensus/types.ts";
 import { checkAuthorization } from "../../protocol/ledger/governance/authorization.ts";
-import {
-  type Action,
-  actionSchema,
-  parseTransaction,
-  proposalId,
-} from "../../protocol/ledger/state/governance/transaction.ts";
+import { type Action, actionSchema } from "../../protocol/ledger/state/governance/action.ts";
+import { parseTransaction, proposalId } from "../../protocol/ledger/state/governance/transaction.ts";
 import { testChain } from "../../protocol/ledger/testing/chain.ts";
 import { cardOf, foundConsortium } from "../../protocol/ledger/testing/consortium.ts";
 import { outputSchemas } from "../output/schemas.ts";

@@ -5,16 +5,10 @@ import { z } from "zod";
 import { tryParseJson } from "../../lib/json.ts";
 import { governance as governanceSchema } from "../../operator/api/governance-status.ts";
 import { digest } from "../../protocol/consensus/types.ts";
+import { type Action, type Proposal, proposalSchema } from "../../protocol/ledger/state/governance/action.ts";
 import { maxProposalLifetimeMs } from "../../protocol/ledger/state/governance/memory.ts";
-import {
-  type Action,
-  buildProposalTransaction,
-  governorsDigest,
-  type Proposal,
-  proposalId,
-  proposalSchema,
-  shortId,
-} from "../../protocol/ledger/state/governance/transaction.ts";
+import { governorsDigest } from "../../protocol/ledger/state/governance/state.ts";
+import { buildProposalTransaction, proposalId, shortId } from "../../protocol/ledger/state/governance/transaction.ts";
 import { readInput } from "../client/read-file.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";

@@ -2,7 +2,8 @@
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { createKeyring } from "../../lib/keys/keyring.ts";
 import type { GovernanceTransaction } from "../../protocol/consensus/types.ts";
-import { type Action, parseTransaction, type Signer } from "../../protocol/ledger/state/governance/transaction.ts";
+import type { Action } from "../../protocol/ledger/state/governance/action.ts";
+import { parseTransaction, type Signer } from "../../protocol/ledger/state/governance/transaction.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import { exitCodes } from "../output/exit-codes.ts";
 

@@ -7,8 +7,8 @@ import { defaultParameters, parameterTable } from "../../protocol/consensus/para
 import { defaultPaymentsPerDay } from "../../protocol/ledger/state/executed-keys/capacity.ts";
 import { dayMs } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import type { Genesis } from "../../protocol/ledger/state/genesis.ts";
+import { siteRoles } from "../../protocol/ledger/state/governance/action.ts";
 import { summarizeAction } from "../../protocol/ledger/state/governance/proposal-summary.ts";
-import { siteRoles } from "../../protocol/ledger/state/governance/transaction.ts";
 import { defaultMaxSeats } from "../../protocol/ledger/state/membership/site.ts";
 import { bold, table, yellow } from "../client/terminal-formatting.ts";
 import { formatChange } from "../governance/change-document.ts";

@@ -4,7 +4,7 @@
  */
 
 import { type FailoverTarget, isFailing } from "../../client/failover.ts";
-import { maxAllToAllMembers } from "../../protocol/consensus/aggregation/aggregators.ts";
+import { maxAllToAllMembers } from "../../protocol/consensus/parameters.ts";
 import type { Directory } from "./participant-directory.ts";
 
 const MAKERS = 4;

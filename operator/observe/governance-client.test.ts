@@ -12,10 +12,10 @@ import { executedReason, supersededReason } from "../../protocol/ledger/governan
 import { genesisAnchor } from "../../protocol/ledger/proofs/validator-set-handover.ts";
 import type { Genesis, GenesisDocument } from "../../protocol/ledger/state/genesis.ts";
 import { parseGenesis } from "../../protocol/ledger/state/genesis.ts";
+import type { Governance } from "../../protocol/ledger/state/governance/state.ts";
 import {
   buildInstitutionTransaction,
   buildProposalTransaction,
-  type Governance,
   parseTransaction,
   proposalId,
 } from "../../protocol/ledger/state/governance/transaction.ts";

@@ -7,9 +7,9 @@ import type { LightClient, TrackedTransaction } from "../../client/light-client.
 import type { Ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { isStaleTransaction } from "../../protocol/ledger/governance/authorization.ts";
 import type { TrustedSet } from "../../protocol/ledger/proofs/validator-set-handover.ts";
+import type { ActionDocument } from "../../protocol/ledger/state/governance/action.ts";
 import { diffSeats, seatDocuments } from "../../protocol/ledger/state/governance/seat-changes.ts";
 import {
-  type ActionDocument,
   buildSiteTransaction,
   type Signer,
   transactionHash,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Action } from "../../protocol/ledger/state/governance/transaction.ts";
+import type { Action } from "../../protocol/ledger/state/governance/action.ts";
 import { foundConsortium } from "../../protocol/ledger/testing/consortium.ts";
 import { governance as schema } from "../api/governance-status.ts";
 import { describeGovernance } from "./governance-status.ts";

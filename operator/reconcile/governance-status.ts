@@ -3,7 +3,7 @@
 import { interleaveRoundRobin } from "../../protocol/consensus/fair-interleaving.ts";
 import type { ProvableState } from "../../protocol/ledger/state/chain-state.ts";
 import { summarizeAction } from "../../protocol/ledger/state/governance/proposal-summary.ts";
-import type { OpenProposal } from "../../protocol/ledger/state/governance/transaction.ts";
+import type { OpenProposal } from "../../protocol/ledger/state/governance/state.ts";
 import { isUrgentAction } from "../../protocol/ledger/state/governance/urgency.ts";
 import { powerIn, regionsOf, type Site, seatsOfSite, weightOf } from "../../protocol/ledger/state/membership/site.ts";
 import { maxListedProposals, maxOutcomes, parseSubmissions } from "../api/governance-status.ts";

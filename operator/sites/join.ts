@@ -9,7 +9,7 @@ import { checkExpiry, checkHeaderTime } from "../../protocol/ledger/proofs/trust
 import { parseCorrections } from "../../protocol/ledger/restore/corrections.ts";
 import { initialChainState } from "../../protocol/ledger/state/chain-state.ts";
 import { type Genesis, parseGenesis } from "../../protocol/ledger/state/genesis.ts";
-import type { Action } from "../../protocol/ledger/state/governance/transaction.ts";
+import type { Action } from "../../protocol/ledger/state/governance/action.ts";
 import { checkSitesDisjoint } from "../../protocol/ledger/state/membership/site.ts";
 import { type Invalid, invalid } from "../genesis-document.ts";
 import type { UnsignedCard } from "./card.ts";

@@ -5,7 +5,7 @@
 
 import { createCache } from "../../lib/cache.ts";
 import { decodeGossip, type Gossip } from "../codec/gossip.ts";
-import { maxAllToAllMembers } from "../consensus/aggregation/aggregators.ts";
+import { maxAllToAllMembers } from "../consensus/parameters.ts";
 import type { Block } from "../consensus/types.ts";
 import { extractSearchFields } from "./search-fields.ts";
 import { type FinalBlock, maxHeaders } from "./trail/final-blocks.ts";

@@ -4,7 +4,7 @@
  */
 
 import { assert } from "../../lib/assert.ts";
-import { aggregatorsOf, isAggregator, usesAggregators } from "./aggregation/aggregators.ts";
+import { aggregatorsOf, isAggregator } from "./aggregation/aggregators.ts";
 import { gatherFinalizeVotes, improvesOn } from "./aggregation/finalize-votes.ts";
 import {
   dropFinalBatches,
@@ -21,7 +21,7 @@ import { dropGovernance } from "./governance-selection.ts";
 import { recordSigners } from "./member-activity.ts";
 import { observeView } from "./pacemaker.ts";
 import { mayPaceUntil } from "./pacing.ts";
-import { lateViews } from "./parameters.ts";
+import { lateViews, usesAggregators } from "./parameters.ts";
 import {
   addFinalBlocks,
   addFinalization,

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { type ActionDocument, buildProposalTransaction } from "../ledger/state/governance/transaction.ts";
+import type { ActionDocument } from "../ledger/state/governance/action.ts";
+import { buildProposalTransaction } from "../ledger/state/governance/transaction.ts";
 import { decisionOf, governor } from "../ledger/testing/chain.ts";
 import { evidenceMagic } from "./governance/transaction-header.ts";
 import { selectGovernance } from "./governance-selection.ts";

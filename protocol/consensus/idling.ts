@@ -2,10 +2,10 @@
  * When an empty block is due (internals/consensus.md, Idling). A chain ticks while something counts on its blocks, and
  * rests otherwise. Members hold a leader only to reasons that it has too; a leader also follows those of its own.
  */
-import { usesAggregators } from "./aggregation/aggregators.ts";
+
 import type { Parent } from "./block-tree.ts";
 import { maxUnseenViews } from "./member-activity.ts";
-import { livenessWindowViews, tickMs } from "./parameters.ts";
+import { livenessWindowViews, tickMs, usesAggregators } from "./parameters.ts";
 import { type Draft, newestExecuted, roundOf, type State } from "./state.ts";
 import type { SeatIndex, Time } from "./types.ts";
 

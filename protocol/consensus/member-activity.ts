@@ -3,9 +3,9 @@
  * the quorum not at all. So a vote counts only while another signature of its member was verified a moment ago.
  * With aggregators a member receives few votes, and the signers of finalizations count instead.
  */
-import { usesAggregators } from "./aggregation/aggregators.ts";
+
 import { turnsBetween } from "./leader-election.ts";
-import { livenessWindowViews, tickMs } from "./parameters.ts";
+import { livenessWindowViews, tickMs, usesAggregators } from "./parameters.ts";
 import { byNextSeats, type Draft, type MemberActivity, roundOf, type State } from "./state.ts";
 import type { Certificate, EpochConfig, SeatIndex, Verified, View, Vote } from "./types.ts";
 import { view as toView } from "./types.ts";

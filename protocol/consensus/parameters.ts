@@ -2,7 +2,7 @@
  * Every protocol parameter in one table. `docs/reference/parameters.md` is generated from it, and genesis takes its defaults from
  * it.
  */
-import type { Parameters } from "./types.ts";
+import type { EpochConfig, Parameters } from "./types.ts";
 
 /**
  * `local`: validators may differ. `rolling`: validators may differ while the value is being changed. `governed`: chain
@@ -222,3 +222,9 @@ export const lateViews = 64;
 
 /** A member counts as live for this many views after its last vote. */
 export const livenessWindowViews = 8;
+
+/** Largest set in which every vote goes to every member. That saves a message delay in each round of votes. */
+export const maxAllToAllMembers = 16;
+
+export const usesAggregators = ({ members, parameters }: EpochConfig): boolean =>
+  members.length > maxAllToAllMembers && parameters.aggregators > 0;

@@ -1,6 +1,5 @@
 /** The view's timers: when the view times out, how long it may idle, and when messages are sent again. */
 
-import { usesAggregators } from "./aggregation/aggregators.ts";
 import { fallbackMs, isUnanswered, resendRecipients } from "./aggregation/vote-routing.ts";
 import { dueSince } from "./batch-index.ts";
 import { ancestry, justifiedParent, type Parent } from "./block-tree.ts";
@@ -11,6 +10,7 @@ import { longTurnViews, turnsBetween } from "./leader-election.ts";
 import { isLeaderSilent } from "./member-activity.ts";
 import { viewTimeout } from "./pacemaker.ts";
 import { mayPaceUntil } from "./pacing.ts";
+import { usesAggregators } from "./parameters.ts";
 import { type Draft, maySign, roundOf, type State } from "./state.ts";
 import { capTimeout } from "./timeout-cap.ts";
 import type { Broadcast, View } from "./types.ts";

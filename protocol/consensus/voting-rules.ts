@@ -1,7 +1,6 @@
 /** Casts this member's votes (rules 1 to 5) and handles the others'. */
 
 import { assert } from "../../lib/assert.ts";
-import { usesAggregators } from "./aggregation/aggregators.ts";
 import { answerFallback, routeVote } from "./aggregation/vote-routing.ts";
 import { arePaymentsHeld, fetchMissingBatches, isPayloadHeld, withoutRepeated } from "./batch-index.ts";
 import { ancestry, validateProposal } from "./block-tree.ts";
@@ -10,7 +9,7 @@ import { judgeBlockTime } from "./clock-skew.ts";
 import { hasTurnFailed } from "./failed-turn.ts";
 import { turnsBetween } from "./leader-election.ts";
 import { onActivityVerified, recordVoteActivity } from "./member-activity.ts";
-import { lateViews } from "./parameters.ts";
+import { lateViews, usesAggregators } from "./parameters.ts";
 import { addsCoverage } from "./regions/coverage.ts";
 import { type Draft, earlyViews, ignoreInput, maySign, roundOf, type State, updateRound } from "./state.ts";
 import { mayVoteFor, staysForConfirmation } from "./time-gap.ts";

@@ -6,7 +6,7 @@ import type { PaymentMessage } from "../codec/payment-message.ts";
 import type { Block, Digest, EpochConfig } from "../consensus/types.ts";
 import { epoch, seatIndex, height as toHeight, zeroDigest } from "../consensus/types.ts";
 import { extensionRules } from "./extension-rules.ts";
-import { buildAccountFields } from "./governance/action-handlers.ts";
+import { buildAccountFields } from "./governance/banks/accounts.ts";
 import { executeGovernance, type GovernanceContext, type LedgerCrypto } from "./governance/execution.ts";
 import { dropExpiredLiabilities } from "./governance/membership/accountability.ts";
 import { pruneFormerKeys, slashOffenders } from "./governance/membership/validator-set-changes.ts";
@@ -37,6 +37,7 @@ import { type ChainState, changeCoverage, initialChainState, type ValidatorSet }
 import { advanceRetention, lastCoveredDate, nothingForgotten } from "./state/executed-keys/duplicate-window.ts";
 import { KeptIds } from "./state/executed-keys/kept-ids.ts";
 import { receiptsRootKind } from "./state/executed-keys/kinds.ts";
+import type { ExecutedKeys } from "./state/executed-keys/store.ts";
 import type { Genesis } from "./state/genesis.ts";
 import { anchorHash } from "./state/genesis-parent-hash.ts";
 import { advanceBeacon, mixReveal } from "./state/membership/leader-election-beacon.ts";
@@ -49,7 +50,7 @@ import { type Closing, chainSources } from "./trees/chain-receipts.ts";
 import { createHistory, type EraSource, type History, historyLeaf } from "./trees/receipt-history-tree.ts";
 import { keysDigest, receiptLeaves, receiptsRoot } from "./trees/receipt-tree.ts";
 import type { Position } from "./trees/state-root.ts";
-import type { ExecutedBlock, ExecutedKeys, Ledger } from "./types.ts";
+import type { ExecutedBlock, Ledger } from "./types.ts";
 
 /** The ledger's interface to drivers, services and proofs, in addition to executing. */
 export interface SettlementLedger extends Ledger, GovernanceAdmission, ShareQueries {

@@ -7,15 +7,12 @@ import {
   isZero,
   type Reader,
   toHex,
-  viewOf,
   type Writer,
 } from "../codec/binary-reader-writer.ts";
 import { type Decoded, decoded, refused } from "../codec/decode-result.ts";
-import { creditorOf, entryLength, type PaymentMessage, strideOf } from "../codec/payment-message.ts";
-import type { Digest, Height } from "../consensus/types.ts";
-import { height as toHeight } from "../consensus/types.ts";
+import { type Digest, type Height, height as toHeight } from "../consensus/types.ts";
 import { entryOutcomeLength, isUndecided } from "./payments/bundle-execution.ts";
-import { isPending, isReceived, receiptCode } from "./state/receipt-codes.ts";
+import type { MessageOutcome } from "./payments/message-outcome.ts";
 import {
   type ChainReceipts,
   chainReceiptsLength,
@@ -23,7 +20,6 @@ import {
   type WantedResolutions,
   writeChainReceipts,
 } from "./trees/chain-receipts.ts";
-import type { MessageOutcome } from "./types.ts";
 
 /** Results of one executed block. */
 export interface BlockOutcome extends ChainReceipts {
@@ -53,43 +49,6 @@ export function createOutcomeMatcher(messages: readonly MessageOutcome[]) {
     return next;
   };
 }
-
-/** Returns the owners of the credited accounts of the records with such a code, ascending. */
-export function receiversOf(
-  { header, records }: PaymentMessage,
-  codes: Uint8Array,
-  institutionOf: (account: number) => number,
-  isWanted: (code: number) => boolean,
-): number[] {
-  const view = viewOf(records);
-  const stride = strideOf(header.kind);
-  const receivers = new Set<number>();
-  for (let i = 0; i < codes.length; i++)
-    if (isWanted(codes[i]!)) receivers.add(institutionOf(creditorOf(view, i * stride)));
-  return [...receivers].sort((a, b) => a - b);
-}
-
-/**
- * Returns the institutions that may read their items of the private payload of a message, or of one entry of a bundle.
- * That includes payments which wait, because a site's archive stores payloads with the block that ordered them.
- */
-export function payloadReaders(
-  message: PaymentMessage,
-  codes: Uint8Array,
-  entry: number | undefined,
-  institutionOf: (account: number) => number,
-): number[] {
-  if (entry === undefined) return receiversOf(message, codes, institutionOf, mayBeReceived);
-  return mayBeReceived(codes[0]!) ? [institutionOf(creditorOf(viewOf(message.records), entry * entryLength))] : [];
-}
-
-const mayBeReceived = (code: number) => isReceived(code) || isPending(code);
-
-const held = receiptCode("held");
-
-/** Returns the field `asked` of a message's outcome. */
-export const askedBy = (message: PaymentMessage, codes: Uint8Array, institutionOf: (account: number) => number) =>
-  codes.includes(held) ? { asked: receiversOf(message, codes, institutionOf, (code) => code === held) } : undefined;
 
 const magic = 0x314f5356;
 

@@ -8,18 +8,14 @@ import {
   holdPrefunding,
   isSupersededNetting,
   matureNetting,
-  type NettingCrypto,
   nextMaturity,
 } from "./netting/execution.ts";
 import type { ChainState } from "./state/chain-state.ts";
+import type { Action } from "./state/governance/action.ts";
 import { type ExtensionAction, isExtensionAction } from "./state/governance/extension-actions.ts";
 import { isLinkAction } from "./state/governance/link-actions.ts";
-import type { Action } from "./state/governance/transaction.ts";
 import { nextSweep } from "./state/links/timing.ts";
 import type { PendingTable } from "./state/pending/table.ts";
-
-/** The checks of signatures and proofs that extensions need. */
-export type ExtensionCrypto = NettingCrypto;
 
 const exclusiveReason = "a chain cannot have both links and netting groups";
 

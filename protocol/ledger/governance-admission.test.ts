@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { type ActionDocument, buildSiteTransaction } from "./state/governance/transaction.ts";
+import type { ActionDocument } from "./state/governance/action.ts";
+import { buildSiteTransaction } from "./state/governance/transaction.ts";
 import { governor, signAction, type TestChain, testChain } from "./testing/chain.ts";
 import { inSites } from "./testing/sites.ts";
 

@@ -9,14 +9,14 @@ import { isEvidence } from "../consensus/governance/transaction-header.ts";
 import type { GovernanceTransaction } from "../consensus/types.ts";
 import { canonicalJson } from "./canonical-json.ts";
 import { extensionRules } from "./extension-rules.ts";
+import { type ActionResult, grant, refuse } from "./governance/action-result.ts";
 import { checkAuthorization, checkTurn, epochOf, isStaleTransaction, requesterOf } from "./governance/authorization.ts";
+import { checkReferenceUnused } from "./governance/banks/funding-references.ts";
+import { changeInstitutionKeys, isKeyChange, isSupersededKeyChange } from "./governance/banks/institution-keys.ts";
 import type { LedgerCrypto } from "./governance/execution.ts";
-import { checkReferenceUnused } from "./governance/funding-references.ts";
-import { changeInstitutionKeys, isKeyChange, isSupersededKeyChange } from "./governance/institution-keys.ts";
 import { checkStillAccountable, seatsLiableFor } from "./governance/membership/accountability.ts";
 import { checkEvidence, type EvidenceCrypto, parseEvidence } from "./governance/membership/equivocation-evidence.ts";
 import { checkLiveQuorum, waivesLiveQuorum } from "./governance/membership/live-quorum.ts";
-import { type ActionResult, grant, refuse } from "./governance/membership/validator-set-changes.ts";
 import {
   checkMayClose,
   checkNotEnded,
@@ -32,9 +32,9 @@ import { withdrawApproval } from "./governance/undo.ts";
 import type { RuleBook } from "./rules-by-version.ts";
 import type { Accounts } from "./state/accounts/accounts.ts";
 import type { ChainState } from "./state/chain-state.ts";
+import { closesEpoch } from "./state/governance/action.ts";
 import { isAgentAction, isExtensionOrder } from "./state/governance/extension-actions.ts";
 import {
-  closesEpoch,
   isProposal,
   type ParsedTransaction,
   type ProposalTransaction,

@@ -1,10 +1,10 @@
 /** Checks what must hold after every block. A violation is a bug, and the process must sign nothing more. */
 import type { BatchReference } from "../consensus/types.ts";
+import type { MessageOutcome } from "./payments/message-outcome.ts";
 import type { Accounts } from "./state/accounts/accounts.ts";
 import { currencyByNumber } from "./state/accounts/currencies.ts";
 import type { ChainState } from "./state/chain-state.ts";
 import type { ReceiptSource } from "./trees/receipt-tree.ts";
-import type { MessageOutcome } from "./types.ts";
 
 const half = 2 ** 26;
 /** ISO 4217 numeric codes are below this. */

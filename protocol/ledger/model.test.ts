@@ -1,9 +1,9 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { createMemoryKeys } from "./state/executed-keys/in-memory.ts";
+import type { ExecutedKeys } from "./state/executed-keys/store.ts";
 import { receiptCode, receiptOf } from "./state/receipt-codes.ts";
 import { batchOf, message, type PaymentFields, testChain } from "./testing/chain.ts";
-import type { ExecutedKeys } from "./types.ts";
 
 const currencyOf = (account: number) => (account % 2 === 0 ? 978 : 840);
 

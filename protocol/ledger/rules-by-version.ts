@@ -5,28 +5,22 @@
 
 import { extensionRules } from "./extension-rules.ts";
 import { applyGovernanceAction } from "./governance/action-handlers.ts";
-import { refuse } from "./governance/membership/validator-set-changes.ts";
+import { refuse } from "./governance/action-result.ts";
+import type { GovernanceRules } from "./governance/execution.ts";
 import { completeSetChange } from "./governance/set-change-rules.ts";
 import { transferEntries } from "./payments/bundle-execution.ts";
+import type { PaymentRules } from "./payments/message-execution.ts";
 import { takeUpAllDue } from "./payments/pending/execution.ts";
 import { releaseQueued } from "./payments/pending/queue-release.ts";
 import { transferAll, transferEach } from "./payments/transfers.ts";
 import { sectionNames } from "./state/extension-sections.ts";
-import type { Action } from "./state/governance/transaction.ts";
+import { isExtensionAction } from "./state/governance/extension-actions.ts";
 import { checkSecondKeys } from "./state/second-keys.ts";
 
-export interface Rules {
-  /** Execute a message's payments: each on its own, or all or none. */
-  readonly transferEach: typeof transferEach;
-  readonly transferAll: typeof transferAll;
-  /** Executes the entries of a bundle. */
-  readonly transferEntries: typeof transferEntries;
+export interface Rules extends PaymentRules, GovernanceRules {
   /** End pending payments, before and after a block's messages. */
   readonly takeUpAllDue: typeof takeUpAllDue;
   readonly releaseQueued: typeof releaseQueued;
-  readonly govern: typeof applyGovernanceAction;
-  /** Returns false for actions that a later version adds. A transaction with such an action is invalid. */
-  readonly knows: (action: Action) => boolean;
 }
 
 export type RuleBook = ReadonlyMap<number, Rules>;
@@ -35,7 +29,9 @@ export type RuleBook = ReadonlyMap<number, Rules>;
 const govern: Rules["govern"] = (state, accounts, action, before, crypto, block) => {
   const excluded = extensionRules.checkAction(state, action);
   if (excluded !== "") return refuse(excluded);
-  const result = applyGovernanceAction(state, accounts, action, before, crypto, block);
+  const result = isExtensionAction(action)
+    ? extensionRules.apply(action, { state, accounts, crypto, ...block })
+    : applyGovernanceAction(state, accounts, action, before, crypto, block);
   if (result.kind === "refused") return result;
   const isUnchanged = (["institutions", "governance", ...sectionNames] as const).every(
     (part) => result.state[part] === state[part],

@@ -15,7 +15,7 @@ import { creditTransfer, messageKey, parseMessage, readRecord } from "../../prot
 import { idOf, type PendingPayment } from "../../protocol/codec/pending-payment.ts";
 import { decodePrivatePayload } from "../../protocol/codec/private-payload.ts";
 import type { GenesisDocument } from "../../protocol/ledger/state/genesis.ts";
-import type { ActionDocument } from "../../protocol/ledger/state/governance/transaction.ts";
+import type { ActionDocument } from "../../protocol/ledger/state/governance/action.ts";
 import { hubName } from "../../protocol/ledger/state/links/peer.ts";
 import { sweepIntervalMs } from "../../protocol/ledger/state/links/timing.ts";
 import { newReference } from "../../protocol/ledger/testing/chain.ts";

@@ -9,7 +9,7 @@ import { createMutex } from "../../lib/async/mutex.ts";
 import { signRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
 import type { Height, Input } from "../../protocol/consensus/types.ts";
 import type { GenesisDocument, RestorePoint } from "../../protocol/ledger/state/genesis.ts";
-import type { ActionDocument } from "../../protocol/ledger/state/governance/transaction.ts";
+import type { ActionDocument } from "../../protocol/ledger/state/governance/action.ts";
 import { type Peer, peerOf } from "../../protocol/ledger/state/links/peer.ts";
 import { createStateReceiver, type StatePart } from "../../validator/driver/catch-up/restored-state-receiver.ts";
 import { longWaitMs } from "../../validator/driver/execution/needed-payloads.ts";

@@ -16,6 +16,7 @@ import type {
   Observation,
   VoteKind,
 } from "../../protocol/consensus/types.ts";
+import type { MessageOutcome } from "../../protocol/ledger/payments/message-outcome.ts";
 import type { ShareUse } from "../../protocol/ledger/payments/shares/meter.ts";
 import type { RangeProof } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import type { CertifiedComponents } from "../../protocol/ledger/proofs/chain-report-verification.ts";
@@ -29,7 +30,6 @@ import type { Home } from "../../protocol/ledger/state/links/homes.ts";
 import type { Standing } from "../../protocol/ledger/state/membership/leader-reputation.ts";
 import type { Site } from "../../protocol/ledger/state/membership/site.ts";
 import type { Arrival, PendingFilter, PendingTable } from "../../protocol/ledger/state/pending/table.ts";
-import type { MessageOutcome } from "../../protocol/ledger/types.ts";
 import type { SealedBlock, SealedRoot } from "../../protocol/seals/sealed-proof.ts";
 import type { SigningConflict, Statement } from "../signing/signing-record.ts";
 import type { ArchiveProgress, ArchiveReport } from "../storage/history/archive-progress.ts";

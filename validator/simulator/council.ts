@@ -1,10 +1,7 @@
 /** The governors of a world. They sign with the keys that the chain names, and resend until it has decided. */
 import { checkNotEnded, findOpen, isDue } from "../../protocol/ledger/governance/proposals.ts";
-import {
-  type ActionDocument,
-  buildProposalTransaction,
-  proposalId,
-} from "../../protocol/ledger/state/governance/transaction.ts";
+import type { ActionDocument } from "../../protocol/ledger/state/governance/action.ts";
+import { buildProposalTransaction, proposalId } from "../../protocol/ledger/state/governance/transaction.ts";
 import type { Swarm } from "../driver/testing/swarm.ts";
 import type { ChainTip } from "./chain-observer.ts";
 import type { Dice } from "./dice.ts";

@@ -3,7 +3,7 @@
  * evidence is recorded: a vote that its signer never signed is no fact.
  */
 import type { Ballot, Block, Digest, SeatIndex } from "../../protocol/consensus/types.ts";
-import type { Action, Authority } from "../../protocol/ledger/state/governance/transaction.ts";
+import type { Action, Authority } from "../../protocol/ledger/state/governance/action.ts";
 import type { ReceiptName } from "../../protocol/ledger/state/receipt-codes.ts";
 import type { Electorate } from "./epoch-voting-power.ts";
 import type { SimClockOptions } from "./ports/sim-clock.ts";

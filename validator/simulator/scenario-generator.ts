@@ -4,8 +4,7 @@
  */
 
 import { createRandom } from "../../lib/random.ts";
-import { maxAllToAllMembers } from "../../protocol/consensus/aggregation/aggregators.ts";
-import { defaultParameters } from "../../protocol/consensus/parameters.ts";
+import { defaultParameters, maxAllToAllMembers } from "../../protocol/consensus/parameters.ts";
 import type { FaultModel } from "../../protocol/consensus/types.ts";
 import { seeded } from "../driver/testing/payment-messages.ts";
 import { createDice, type Dice } from "./dice.ts";

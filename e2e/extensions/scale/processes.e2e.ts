@@ -1,7 +1,8 @@
 /** The quickstart with enough seats for aggregators: real processes, sockets and signatures. */
 import { readFileSync } from "node:fs";
 import { expect } from "vitest";
-import { aggregatorsOf, maxAllToAllMembers } from "../../../protocol/consensus/aggregation/aggregators.ts";
+import { aggregatorsOf } from "../../../protocol/consensus/aggregation/aggregators.ts";
+import { maxAllToAllMembers } from "../../../protocol/consensus/parameters.ts";
 import { view } from "../../../protocol/consensus/types.ts";
 import { followedChainOf } from "../../../protocol/crypto/followed-chain.ts";
 import { scenario, useSwarm } from "../../../testkit/scenario.ts";

@@ -9,7 +9,7 @@ import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
 import { operatorSubject } from "../../../operator/objects/names.ts";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { type Digest, digest } from "../../../protocol/consensus/types.ts";
-import type { ActionDocument } from "../../../protocol/ledger/state/governance/transaction.ts";
+import type { ActionDocument } from "../../../protocol/ledger/state/governance/action.ts";
 import { decisionOf } from "../../../protocol/ledger/testing/chain.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { govern, governorSeed, oneGovernor, publicKeyOf } from "../../../testkit/swarm/governance.ts";

@@ -2,14 +2,9 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { electLeader } from "../leader-election.ts";
+import { usesAggregators } from "../parameters.ts";
 import { type EpochConfig, type SeatIndex, seatIndex, view as toView, type View } from "../types.ts";
 import { powerOf } from "../voting-power.ts";
-
-/** Largest set in which every vote goes to every member. That saves a message delay in each round of votes. */
-export const maxAllToAllMembers = 16;
-
-export const usesAggregators = ({ members, parameters }: EpochConfig): boolean =>
-  members.length > maxAllToAllMembers && parameters.aggregators > 0;
 
 const cache = new WeakMap<EpochConfig, Map<View, readonly SeatIndex[]>>();
 const maxCachedViews = 256;

@@ -2,11 +2,12 @@
 
 import { maxUnseenViews } from "../member-activity.ts";
 import { viewTimeout } from "../pacemaker.ts";
+import { usesAggregators } from "../parameters.ts";
 import { isRegionPresent } from "../regions/coverage.ts";
 import { type Draft, roundOf, type State, updateRound } from "../state.ts";
 import { capTimeout } from "../timeout-cap.ts";
 import { type Ballot, type SeatIndex, seatIndex, type Vote } from "../types.ts";
-import { aggregatorsOf, isAggregator, usesAggregators } from "./aggregators.ts";
+import { aggregatorsOf, isAggregator } from "./aggregators.ts";
 import { setDeadline, takeDueDeadlines } from "./deadlines.ts";
 import { gatherFinalizeVotes, gatherMs, lackedBy } from "./finalize-votes.ts";
 

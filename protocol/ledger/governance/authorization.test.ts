@@ -4,14 +4,8 @@ import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
 import { verifySignature } from "../../../lib/keys/hybrid.ts";
 import { ruleBook } from "../rules-by-version.ts";
 import type { GenesisDocument } from "../state/genesis.ts";
-import {
-  type Action,
-  type ActionDocument,
-  actionSchema,
-  buildInstitutionTransaction,
-  buildSiteTransaction,
-  closesEpoch,
-} from "../state/governance/transaction.ts";
+import { type Action, type ActionDocument, actionSchema, closesEpoch } from "../state/governance/action.ts";
+import { buildInstitutionTransaction, buildSiteTransaction } from "../state/governance/transaction.ts";
 import { peerOf } from "../state/links/peer.ts";
 import { decisionOf, type TestChain, testChain, testGenesis } from "../testing/chain.ts";
 import { hpkeKey, nettingChain, opening } from "../testing/netting.ts";

@@ -5,15 +5,10 @@ import { missingSecondSignature, signatureLengthOf } from "../../codec/signature
 import type { Digest } from "../../consensus/types.ts";
 import type { InstitutionState, ValidatorSet } from "../state/chain-state.ts";
 import { agentKeyOf, type Sections } from "../state/extension-sections.ts";
+import type { Action } from "../state/governance/action.ts";
 import { checkAgentAuthority, isAgentAction, isExtensionOrder } from "../state/governance/extension-actions.ts";
-import {
-  type Action,
-  type Governance,
-  governorsDigest,
-  isProposal,
-  type ParsedTransaction,
-  parseTransaction,
-} from "../state/governance/transaction.ts";
+import { type Governance, governorsDigest } from "../state/governance/state.ts";
+import { isProposal, type ParsedTransaction, parseTransaction } from "../state/governance/transaction.ts";
 import { soleSite } from "../state/membership/site.ts";
 import { findDecision, findOpen, isWithdrawn, lapsedReason, newApprovals } from "./proposals.ts";
 import { limitsOf, roleOf } from "./requester-roles.ts";

@@ -3,39 +3,54 @@
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { isEvidence } from "../../consensus/governance/transaction-header.ts";
 import type { Digest, GovernanceTransaction, Header } from "../../consensus/types.ts";
-import type { ExtensionCrypto } from "../extension-rules.ts";
+import type { VerifyCycleProof } from "../../netting/cycle-settlement.ts";
 import type { SignatureChecks } from "../proofs/validator-set-handover.ts";
-import type { Rules } from "../rules-by-version.ts";
 import type { Accounts } from "../state/accounts/accounts.ts";
-import type { ChainState, ValidatorSet } from "../state/chain-state.ts";
-import { closesEpoch, isProposal, parseTransaction, transactionHash } from "../state/governance/transaction.ts";
+import type { ChainState, ProvesPossession, ValidatorSet } from "../state/chain-state.ts";
+import { type Action, closesEpoch } from "../state/governance/action.ts";
+import { isProposal, parseTransaction, transactionHash } from "../state/governance/transaction.ts";
 import type { GovernanceReceipt } from "../trees/receipt-tree.ts";
+import { type ActionContext, type ActionResult, refuse } from "./action-result.ts";
 import { checkAuthorization, checkTurn, signersOf } from "./authorization.ts";
 import { convict } from "./membership/accountability.ts";
-import type { EvidenceCrypto } from "./membership/equivocation-evidence.ts";
-import { checkEvidence, parseEvidence } from "./membership/equivocation-evidence.ts";
+import { checkEvidence, type EvidenceCrypto, parseEvidence } from "./membership/equivocation-evidence.ts";
 import { checkLiveQuorum, liveKeysOf, waivesLiveQuorum } from "./membership/live-quorum.ts";
-import type { ProvesPossession } from "./membership/validator-set-changes.ts";
-import { type ActionResult, refuse } from "./membership/validator-set-changes.ts";
 import { checkNotWithdrawn, checkUndecided, recordApprovals, recordClosing, recordDecision } from "./proposals.ts";
 import { updateRoles } from "./requester-roles.ts";
 
 /** Signature checks from `crypto/`. The ledger is pure and decides only what the results mean. */
-export interface LedgerCrypto extends ExtensionCrypto {
+export interface LedgerCrypto {
   readonly verifyEd25519: (key: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean;
   /** For institutions and governance, whose keys may require a second signature (`lib/keys/hybrid.ts`). */
   readonly verifySignature: LedgerCrypto["verifyEd25519"];
   readonly verifyBls: EvidenceCrypto["verifyBls"];
   readonly provesPossession: ProvesPossession;
+  /** For netting. Absent until the pairing library is loaded. Executing a proven cycle then throws. */
+  readonly verifyCycleProof?: VerifyCycleProof | undefined;
   /** For the headers of linked chains. Absent: no packet is taken. */
   readonly verifyCertificate?: SignatureChecks["verifyCertificate"];
+}
+
+/** The rules for governance that a protocol version may replace (`rules-by-version.ts`). */
+export interface GovernanceRules {
+  /** Executes an authorized action of any kind, on the terms of `applyGovernanceAction`. */
+  readonly govern: (
+    state: ChainState,
+    accounts: Accounts,
+    action: Action,
+    before: ValidatorSet,
+    crypto: Omit<LedgerCrypto, "verifyBls" | "verifyCertificate">,
+    block: ActionContext,
+  ) => ActionResult;
+  /** Returns false for actions that a later version adds. A transaction with such an action is invalid. */
+  readonly knows: (action: Action) => boolean;
 }
 
 export interface GovernanceContext {
   readonly chainId: Digest;
   readonly chainName: string;
   readonly accounts: Accounts;
-  readonly rules: Rules;
+  readonly rules: GovernanceRules;
   readonly crypto: LedgerCrypto;
   /** Header of the block that carries the transactions. */
   readonly header: Header;

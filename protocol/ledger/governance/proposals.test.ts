@@ -2,18 +2,13 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { unwrap } from "../../codec/testing/unwrap.ts";
 import { restoreLedger } from "../block-execution.ts";
-import {
-  type ActionDocument,
-  buildProposalTransaction,
-  buildWithdrawal,
-  governorsDigest,
-  proposalId,
-  shortId,
-} from "../state/governance/transaction.ts";
+import type { ActionDocument } from "../state/governance/action.ts";
+import { governorsDigest, maxDecisions } from "../state/governance/state.ts";
+import { buildProposalTransaction, buildWithdrawal, proposalId, shortId } from "../state/governance/transaction.ts";
 import { ledgerOptionsOf } from "../testing/chain.ts";
 import { cardOf, foundConsortium, keyOf, signerOf } from "../testing/consortium.ts";
 import { agent, hpkeKey, memberTerms } from "../testing/netting.ts";
-import { decidedReason, dueDecisions, maxDecisions } from "./proposals.ts";
+import { decidedReason, dueDecisions } from "./proposals.ts";
 import { maxWithdrawalsPerKey } from "./undo.ts";
 
 const fund = (amount: number, reference = `T2-${amount}`): ActionDocument => ({

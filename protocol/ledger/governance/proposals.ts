@@ -10,14 +10,13 @@ import { canonicalJson } from "../canonical-json.ts";
 import type { ChainState } from "../state/chain-state.ts";
 import { maxProposalLifetimeMs, remember, remembers } from "../state/governance/memory.ts";
 import {
-  buildProposalTransaction,
   type Decision,
   type Governance,
   governorsDigest,
+  maxDecisions,
   type OpenProposal,
-  type ProposalTransaction,
-  shortId,
-} from "../state/governance/transaction.ts";
+} from "../state/governance/state.ts";
+import { buildProposalTransaction, type ProposalTransaction, shortId } from "../state/governance/transaction.ts";
 import { isUrgentAction } from "../state/governance/urgency.ts";
 
 /** Pools open no proposal that ends sooner. A key could otherwise reuse its room as fast as blocks come. */
@@ -27,9 +26,6 @@ const maxOpenPerKey = 8;
 const maxOpenBytesPerKey = { routine: 64 * 1024, urgent: 32 * 1024 };
 /** Open proposals that a hybrid key may have approved. Each adds 11 kB to the state that all operators read. */
 export const maxHybridApprovals = { routine: 24, urgent: 8 };
-/** The newest decisions, from which operators learn outcomes. `memory.ts` prevents replays. */
-export const maxDecisions = 512;
-
 type Proposals = Pick<Governance, "proposals" | "decisions" | "withdrawals">;
 
 /** `id`: whole or short. */

@@ -4,7 +4,8 @@
  * lets every member judge a block by them.
  */
 import type { ChainState, Requester, ValidatorSet } from "../state/chain-state.ts";
-import { type ParsedTransaction, siteRoles } from "../state/governance/transaction.ts";
+import { siteRoles } from "../state/governance/action.ts";
+import type { ParsedTransaction } from "../state/governance/transaction.ts";
 import { soleSite } from "../state/membership/site.ts";
 import { nextRequestTime, requestRates } from "./request-rate-limit.ts";
 

@@ -1,12 +1,12 @@
 /** Rules that judge a change of members or learners by its result, so that no kind of action can bypass them. */
 import type { ChainState, LedgerSet } from "../state/chain-state.ts";
-import type { Action } from "../state/governance/transaction.ts";
+import type { Action } from "../state/governance/action.ts";
 import { inheritStandings } from "../state/membership/leader-reputation.ts";
 import { checkPeerProof, type ProvenPeerKey, type VerifyEd25519 } from "../state/membership/peer-proof.ts";
 import { type KeyPair, soleSite } from "../state/membership/site.ts";
-import type { ActionContext } from "./action-handlers.ts";
+import type { ActionContext } from "./action-result.ts";
+import { type ActionResult, grant, refuse } from "./action-result.ts";
 import { trackLiabilities } from "./membership/accountability.ts";
-import { type ActionResult, grant, refuse } from "./membership/validator-set-changes.ts";
 import { isApproved, trackKeyApprovals } from "./sites/key-approval.ts";
 
 /** `from`, `to`: the states before and after the granted action. */

@@ -3,9 +3,10 @@
  * cancelled, also for a proposal that it has not seen yet.
  */
 import type { ChainState } from "../state/chain-state.ts";
+import type { ActionOf } from "../state/governance/action.ts";
 import { maxProposalLifetimeMs } from "../state/governance/memory.ts";
-import { type ActionOf, shortId } from "../state/governance/transaction.ts";
-import { type ActionResult, grant, refuse } from "./membership/validator-set-changes.ts";
+import { shortId } from "../state/governance/transaction.ts";
+import { type ActionResult, grant, refuse } from "./action-result.ts";
 import { checkNotEnded, checkUndecided, endProposal, findOpen, isWithdrawn } from "./proposals.ts";
 
 /** Within a week. One key alone adds them to the state that all operators read. */

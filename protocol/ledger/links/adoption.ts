@@ -1,12 +1,13 @@
 /** Makes a partition's banks, accounts, calendars and governors those of the hub's directory. */
 
-import { buildAccountFields, resetDelegated } from "../governance/action-handlers.ts";
+import { buildAccountFields } from "../governance/banks/accounts.ts";
+import { resetDelegated } from "../governance/banks/institutions.ts";
 import { endProposal } from "../governance/proposals.ts";
 import type { Accounts } from "../state/accounts/accounts.ts";
 import { currencyOf } from "../state/accounts/currencies.ts";
 import { businessDayAt, planDays } from "../state/business-days.ts";
 import { type ChainState, type InstitutionState, labelsOf } from "../state/chain-state.ts";
-import { governorsDigest } from "../state/governance/transaction.ts";
+import { governorsDigest } from "../state/governance/state.ts";
 import { type Links, maxLinkedAccounts, maxLinkedInstitutions } from "../state/links/state.ts";
 import { findInstitution } from "../state/lookup.ts";
 import { accountRowOf, isPlanned, ownerOf, type Page } from "./directory.ts";

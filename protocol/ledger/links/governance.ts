@@ -1,10 +1,10 @@
 /** Executes the actions of links, and says which other actions a linked chain refuses. */
 
-import { type ActionResult, grant, refuse } from "../governance/membership/validator-set-changes.ts";
+import { type ActionResult, grant, refuse } from "../governance/action-result.ts";
 import type { Accounts } from "../state/accounts/accounts.ts";
 import type { ChainState, InstitutionState } from "../state/chain-state.ts";
+import type { Action } from "../state/governance/action.ts";
 import type { SetHome, SetLink } from "../state/governance/link-actions.ts";
-import type { Action } from "../state/governance/transaction.ts";
 import { homeOf, isMoving, nameOf, recentHomeOf } from "../state/links/homes.ts";
 import { hubName } from "../state/links/peer.ts";
 import {

@@ -12,7 +12,7 @@ import { encodeRange } from "../proofs/block-range-codec.ts";
 import { largeHub } from "../recent-states.ts";
 import { dayMs } from "../state/executed-keys/duplicate-window.ts";
 import { createMemoryKeys } from "../state/executed-keys/in-memory.ts";
-import type { ActionDocument } from "../state/governance/transaction.ts";
+import type { ActionDocument } from "../state/governance/action.ts";
 import { maxLinkedInstitutions, maxLinkedParties } from "../state/links/state.ts";
 import { decodeTotals, encodeTotals, unwrapTotal } from "../state/links/totals.ts";
 import { receiptOf } from "../state/receipt-codes.ts";

@@ -16,27 +16,22 @@ import {
   type NettingMember,
 } from "../../netting/group.ts";
 import { matureNotices, membersUnder, releaseRetired } from "../../netting/notices.ts";
-import { type ActionResult, grant, refuse } from "../governance/membership/validator-set-changes.ts";
+import { type ActionResult, grant, refuse } from "../governance/action-result.ts";
+import type { LedgerCrypto } from "../governance/execution.ts";
 import { nextRequestTime, requestRates } from "../governance/request-rate-limit.ts";
 import { countOn } from "../payments/controls.ts";
 import { dayOf } from "../payments/open-days.ts";
 import { type Accounts, maxBalance } from "../state/accounts/accounts.ts";
 import type { ChainState } from "../state/chain-state.ts";
 import { dayMs } from "../state/executed-keys/duplicate-window.ts";
-import type { ActionOf, Authority } from "../state/governance/transaction.ts";
+import type { ActionOf, Authority } from "../state/governance/action.ts";
 import type { PendingTable } from "../state/pending/table.ts";
 import { checkDebit, mainAccounts } from "./controls.ts";
-
-export interface NettingCrypto {
-  readonly verifySignature: (key: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean;
-  /** Absent until the pairing library is loaded. Executing a proven cycle then throws. */
-  readonly verifyCycleProof?: VerifyCycleProof | undefined;
-}
 
 interface Context {
   readonly state: ChainState;
   readonly accounts: Accounts;
-  readonly crypto: NettingCrypto;
+  readonly crypto: Pick<LedgerCrypto, "verifySignature" | "verifyCycleProof">;
   readonly authority: Authority;
   /** Of the block; time in ms. */
   readonly height: number;

@@ -13,11 +13,12 @@ import type { InstitutionState } from "../state/chain-state.ts";
 import { usesOnlyNumber } from "../state/executed-keys/follow-up-numbers.ts";
 import type { KeptIds } from "../state/executed-keys/kept-ids.ts";
 import { messageKeyKind } from "../state/executed-keys/kinds.ts";
-import { openKeyColumn } from "../state/executed-keys/lookup.ts";
 import { openPaymentColumns, type PaymentColumns } from "../state/executed-keys/payment-keys.ts";
+import type { ColumnKeys, ExecutedKeys } from "../state/executed-keys/store.ts";
+import { openKeyColumn } from "../state/executed-keys/store.ts";
 import { consumesMessageId, consumesNoKey, isPending, isReceived, receiptCode } from "../state/receipt-codes.ts";
-import type { ColumnKeys, ExecutedKeys, MessageOutcome } from "../types.ts";
 import { beyondHorizon, keptDateOf } from "./id-lifetime.ts";
+import type { MessageOutcome } from "./message-outcome.ts";
 import { admitPending, applyDecision } from "./pending/execution.ts";
 import {
   amountAt,

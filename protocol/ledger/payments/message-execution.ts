@@ -2,6 +2,7 @@
 
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { assert } from "../../../lib/assert.ts";
+import type { Batch } from "../../codec/batch.ts";
 import { bytesEqual, viewOf } from "../../codec/binary-reader-writer.ts";
 import { isPacket } from "../../codec/link-packet.ts";
 import {
@@ -13,30 +14,39 @@ import {
 } from "../../codec/payment-message.ts";
 import type { Header } from "../../consensus/types.ts";
 import { isFenced, newestWriters } from "../../netting/fence.ts";
-import { askedBy } from "../block-outcome.ts";
-import type { Rules } from "../rules-by-version.ts";
 import type { Accounts } from "../state/accounts/accounts.ts";
 import type { ChainState } from "../state/chain-state.ts";
 import { type BlockTime, openDates } from "../state/executed-keys/duplicate-window.ts";
 import type { KeptIds } from "../state/executed-keys/kept-ids.ts";
 import { messageKeyKind } from "../state/executed-keys/kinds.ts";
+import type { ExecutedKeys } from "../state/executed-keys/store.ts";
 import { paysOn } from "../state/links/homes.ts";
 import type { PendingTable } from "../state/pending/table.ts";
 import { receiptCode } from "../state/receipt-codes.ts";
 import { countUnsettled, type ReceiptSource, receiptSource } from "../trees/receipt-tree.ts";
-import type { ExecutedKeys, Ledger, MessageOutcome } from "../types.ts";
-import { type Delegations, delegationsOf, encodeEntryOutcomes } from "./bundle-execution.ts";
+import { type Delegations, delegationsOf, encodeEntryOutcomes, type transferEntries } from "./bundle-execution.ts";
 import { beyondHorizon } from "./id-lifetime.ts";
+import { askedBy, type MessageOutcome } from "./message-outcome.ts";
 import { openDaysAt } from "./open-days.ts";
 import type { BlockContext } from "./pending/execution.ts";
 import { hasOnlyDecisions, type Records, recordsOf } from "./shares/demand.ts";
 import { ShareMeter } from "./shares/meter.ts";
 import { hasTakenNumber } from "./taken-numbers.ts";
-import { hasCustomerTransfer } from "./transfers.ts";
+import { hasCustomerTransfer, type transferAll, type transferEach } from "./transfers.ts";
+
+/** The rules for payment messages that a protocol version may replace (`rules-by-version.ts`). */
+export interface PaymentRules {
+  /** Execute a message's payments: each on its own, or all or none. */
+  readonly transferEach: typeof transferEach;
+  readonly transferAll: typeof transferAll;
+  /** Executes the entries of a bundle. */
+  readonly transferEntries: typeof transferEntries;
+}
 
 export interface Payments {
   readonly context: BlockContext & { readonly meter: ShareMeter };
-  readonly apply: Ledger["apply"];
+  /** Executes one batch, one message with each step. `authentic(i)` returns whether message i has a valid signature. */
+  apply(batch: Pick<Batch, "messages" | "hashes">, authentic: (message: number) => boolean): Generator<void>;
   /** The messages executed so far, in order. */
   readonly sources: readonly ReceiptSource[];
   readonly outcomes: readonly MessageOutcome[];
@@ -44,7 +54,7 @@ export interface Payments {
 
 export interface PaymentsOptions {
   readonly header: Header;
-  readonly rules: Rules;
+  readonly rules: PaymentRules;
   /** The state stays the same until the block's end, because governance runs after payments. */
   readonly state: ChainState;
   readonly accounts: Accounts;

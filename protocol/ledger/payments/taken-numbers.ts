@@ -4,8 +4,8 @@ import { creditTransfer, recordOffset } from "../../codec/payment-message.ts";
 import { claimsNumber } from "../state/executed-keys/follow-up-numbers.ts";
 import { referenceKind } from "../state/executed-keys/kinds.ts";
 import type { PaymentColumns } from "../state/executed-keys/payment-keys.ts";
+import type { ExecutedKeys } from "../state/executed-keys/store.ts";
 import type { PendingTable } from "../state/pending/table.ts";
-import type { ExecutedKeys } from "../types.ts";
 
 /** Returns whether one of the sender's records, from `first` to before `end`, claims a number that is not free. */
 export function hasTakenNumber(

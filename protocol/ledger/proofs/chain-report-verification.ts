@@ -10,7 +10,7 @@ import { decodeCertificate } from "../../codec/certificate.ts";
 import { buildMerkleTree, merklePath, mixedRoot, rootFromPath, verifyMerklePath } from "../../codec/merkle.ts";
 import type { Certificate, CoverageState, Header } from "../../consensus/types.ts";
 import { parseCanonicalJson } from "../canonical-json.ts";
-import type { Governance } from "../state/governance/transaction.ts";
+import type { Governance } from "../state/governance/state.ts";
 import { governanceState } from "../state/state-schema.ts";
 import { type HistoryPath, historyLeaf, historyRootOf } from "../trees/receipt-history-tree.ts";
 import {

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { createMemoryKeys } from "../state/executed-keys/in-memory.ts";
 import { placeOf, tagOf } from "../state/executed-keys/layout.ts";
+import type { ExecutedKeys } from "../state/executed-keys/store.ts";
 import { batchOf, bundle, delegating, message, testChain } from "../testing/chain.ts";
 import { eraBlocks, type History } from "../trees/receipt-history-tree.ts";
-import type { ExecutedKeys } from "../types.ts";
 import { createKeyChecker, exportedKeyBytes } from "./executed-keys-verification.ts";
 
 /** Creates a chain and records its keys as a peer's export gives them. */

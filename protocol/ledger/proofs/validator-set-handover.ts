@@ -14,8 +14,13 @@ import type { Certificate, Digest, EpochConfig, Header, Member } from "../../con
 import { epoch, height, zeroDigest } from "../../consensus/types.ts";
 import { computeThresholds } from "../../consensus/voting-power.ts";
 import { parseCanonicalJson } from "../canonical-json.ts";
-import { type ProvesPossession, possessionHolds } from "../governance/membership/validator-set-changes.ts";
-import { initialChainState, type ValidatorSet, withoutFormerKeys } from "../state/chain-state.ts";
+import {
+  initialChainState,
+  type ProvesPossession,
+  possessionHolds,
+  type ValidatorSet,
+  withoutFormerKeys,
+} from "../state/chain-state.ts";
 import type { Genesis } from "../state/genesis.ts";
 import { parseValidatorSet } from "../state/state-schema.ts";
 import { provesComponent } from "../trees/state-root.ts";

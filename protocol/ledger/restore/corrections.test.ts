@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { unwrap } from "../../codec/testing/unwrap.ts";
 import { decodeSnapshot } from "../snapshot-codec.ts";
-import type { ActionDocument } from "../state/governance/transaction.ts";
+import type { ActionDocument } from "../state/governance/action.ts";
 import { bundle, delegating, message, testChain } from "../testing/chain.ts";
 import { nettingChain } from "../testing/netting.ts";
 import { createSignedChain, restorePoint } from "../testing/signed-chain.ts";

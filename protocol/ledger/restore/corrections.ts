@@ -5,13 +5,13 @@
 
 import { openTables } from "../block-execution.ts";
 import { extensionRules } from "../extension-rules.ts";
-import { isKeyChange } from "../governance/institution-keys.ts";
+import { isKeyChange } from "../governance/banks/institution-keys.ts";
 import type { RuleBook } from "../rules-by-version.ts";
 import type { SnapshotContent } from "../snapshot-codec.ts";
 import type { Genesis, RestorePoint } from "../state/genesis.ts";
+import { type Action, actionSchema } from "../state/governance/action.ts";
 import { extensionRowOf } from "../state/governance/extension-actions.ts";
 import { summarizeAction } from "../state/governance/proposal-summary.ts";
-import { type Action, actionSchema } from "../state/governance/transaction.ts";
 
 /**
  * None of these moves money or opens an account, because banks' books follow from blocks alone. Sites, seats and

@@ -3,7 +3,7 @@ import { sealBlock } from "../../codec/block.ts";
 import { unwrap } from "../../codec/testing/unwrap.ts";
 import { epoch, height, seatIndex, view } from "../../consensus/types.ts";
 import { openLedger } from "../block-execution.ts";
-import { checkReferenceUnused, recordReference } from "../governance/funding-references.ts";
+import { checkReferenceUnused, recordReference } from "../governance/banks/funding-references.ts";
 import { decodeSnapshot } from "../snapshot-codec.ts";
 import { createMemoryKeys } from "../state/executed-keys/in-memory.ts";
 import { acceptingCrypto, batchOf, message, testChain, testGenesis } from "../testing/chain.ts";

@@ -19,7 +19,7 @@ import { initialChainState } from "../state/chain-state.ts";
 import { restoredSections } from "../state/extension-sections.ts";
 import type { Genesis } from "../state/genesis.ts";
 import { anchorHash } from "../state/genesis-parent-hash.ts";
-import type { Governance } from "../state/governance/transaction.ts";
+import type { Governance } from "../state/governance/state.ts";
 import { checkSecondKeys } from "../state/second-keys.ts";
 import { applyCorrections } from "./corrections.ts";
 

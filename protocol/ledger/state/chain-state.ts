@@ -1,5 +1,6 @@
 /** The small part of chain state: institutions, validator set, governance, coverage, beacon. */
 
+import { hexToBytes } from "@noble/hashes/utils.js";
 import type { z } from "zod";
 import type { CoverageChange, CoverageState, Digest, FaultModel, Member, Parameters } from "../../consensus/types.ts";
 import type { Calendar } from "./business-days.ts";
@@ -7,7 +8,7 @@ import { initialSections, type Sections } from "./extension-sections.ts";
 import type { delegateSchema, Genesis } from "./genesis.ts";
 import type { Memory } from "./governance/memory.ts";
 import { cardId } from "./governance/site-card.ts";
-import type { Governance } from "./governance/transaction.ts";
+import type { Governance } from "./governance/state.ts";
 import type { SecondReference } from "./institutions/second-reference.ts";
 import type { Stops } from "./institutions/stops.ts";
 import type { Home } from "./links/homes.ts";
@@ -246,3 +247,10 @@ export function changeCoverage(
 
 /** Returns each member's seal key, hexadecimal, which ends its proof of possession; "" if it has none. */
 export const sealKeysOf = ({ possession }: ValidatorSet): string[] => possession.map((proof) => proof.slice(192));
+
+export type ProvesPossession = (blsKey: Uint8Array, peerKey: Uint8Array, proof: Uint8Array) => boolean;
+
+/** Returns whether the member's proof of possession (hexadecimal) is valid. */
+export function possessionHolds(member: Member, proof: string, possesses: ProvesPossession): boolean {
+  return possesses(hexToBytes(member.blsKey), hexToBytes(member.peerKey), hexToBytes(proof));
+}

@@ -3,7 +3,7 @@
 import type { Accounts } from "./accounts/accounts.ts";
 import { currencyOf } from "./accounts/currencies.ts";
 import type { ChainState } from "./chain-state.ts";
-import type { ActionOf } from "./governance/transaction.ts";
+import type { ActionOf } from "./governance/action.ts";
 
 export function findInstitution(state: ChainState, bic: string): number {
   return state.institutions.findIndex((institution) => institution.bic === bic);

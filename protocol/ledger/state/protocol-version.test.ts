@@ -11,7 +11,7 @@ import {
   type TestChain,
   testChain,
 } from "../testing/chain.ts";
-import type { ActionDocument } from "./governance/transaction.ts";
+import type { ActionDocument } from "./governance/action.ts";
 import { versionAt } from "./protocol-version.ts";
 
 const activate = (version: number): ActionDocument => ({ kind: "activate-protocol", version });

@@ -8,8 +8,8 @@ import { maxHybridApprovals } from "../governance/proposals.ts";
 import { checkRecoveryStatement } from "../restore/disaster-recovery.ts";
 import { signAction, testChain } from "../testing/chain.ts";
 import { memberTerms, opening } from "../testing/netting.ts";
+import type { ActionDocument } from "./governance/action.ts";
 import {
-  type ActionDocument,
   buildInstitutionTransaction,
   buildProposalTransaction,
   buildSiteTransaction,

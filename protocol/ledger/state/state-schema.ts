@@ -6,7 +6,6 @@
 import { z } from "zod";
 import { signatureSchema } from "../../codec/signature.ts";
 import { digest, height, power } from "../../consensus/types.ts";
-import { maxDecisions } from "../governance/proposals.ts";
 import { currencyOf } from "./accounts/currencies.ts";
 import { calendarSchema } from "./business-days.ts";
 import type { ChainState, ValidatorSet } from "./chain-state.ts";
@@ -23,8 +22,9 @@ import {
   parametersSchema,
   rolesSchema,
 } from "./genesis.ts";
+import { proposalSchema } from "./governance/action.ts";
 import { memorySchema } from "./governance/memory.ts";
-import { proposalSchema } from "./governance/transaction.ts";
+import { maxDecisions } from "./governance/state.ts";
 import { stopsSchema } from "./institutions/stops.ts";
 import { homeSchema } from "./links/homes.ts";
 import { maxScore } from "./membership/leader-reputation.ts";

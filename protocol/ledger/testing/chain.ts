@@ -28,10 +28,12 @@ import { transferAll } from "../payments/transfers.ts";
 import { type RuleBook, ruleBook } from "../rules-by-version.ts";
 import { decodeSnapshot } from "../snapshot-codec.ts";
 import { createMemoryKeys } from "../state/executed-keys/in-memory.ts";
+import type { ExecutedKeys } from "../state/executed-keys/store.ts";
 import { type Genesis, type GenesisDocument, parseGenesis } from "../state/genesis.ts";
-import { type ActionDocument, buildProposalTransaction, type Signer } from "../state/governance/transaction.ts";
+import type { ActionDocument } from "../state/governance/action.ts";
+import { buildProposalTransaction, type Signer } from "../state/governance/transaction.ts";
 import { createHistory, eraBlocks } from "../trees/receipt-history-tree.ts";
-import type { ExecutedBlock, ExecutedKeys } from "../types.ts";
+import type { ExecutedBlock } from "../types.ts";
 
 const bics = ["QSWADEFFXXX", "QSWBUS33XXX", "QSWCSGSGXXX", "QSWDSESSXXX"] as const;
 const seed = (n: number | bigint, bytes: number) => n.toString(16).padStart(2 * bytes, "0");

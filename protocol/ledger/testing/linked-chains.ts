@@ -5,7 +5,7 @@ import { unwrap } from "../../codec/testing/unwrap.ts";
 import type { SettlementLedger } from "../block-execution.ts";
 import { encodePacket } from "../links/packet.ts";
 import type { GenesisDocument } from "../state/genesis.ts";
-import type { ActionDocument } from "../state/governance/transaction.ts";
+import type { ActionDocument } from "../state/governance/action.ts";
 import { hubName, peerOf } from "../state/links/peer.ts";
 import { sweepIntervalMs } from "../state/links/timing.ts";
 import { receiptOf } from "../state/receipt-codes.ts";

@@ -8,12 +8,8 @@ import { cycleDigest, headDigest, nextCycle } from "../../netting/digests.ts";
 import { verifyCycleProof } from "../../netting/groth16.ts";
 import { fieldFromHex, type GroupTerms, type NettingGroup, takesPart, totalAfter } from "../../netting/group.ts";
 import { type JournalEntry, type NettedCycle, netCycle } from "../../netting/journal.ts";
-import {
-  type ActionDocument,
-  type ActionOf,
-  buildAgentTransaction,
-  buildInstitutionTransaction,
-} from "../state/governance/transaction.ts";
+import type { ActionDocument, ActionOf } from "../state/governance/action.ts";
+import { buildAgentTransaction, buildInstitutionTransaction } from "../state/governance/transaction.ts";
 import { acceptingCrypto, signAction, testChain } from "./chain.ts";
 import type { SignedChain } from "./signed-chain.ts";
 

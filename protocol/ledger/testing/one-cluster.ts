@@ -1,5 +1,5 @@
 /** A chain whose only site, a, has several seats of 12 power each. */
-import type { ActionDocument, SiteRole } from "../state/governance/transaction.ts";
+import type { ActionDocument, SiteRole } from "../state/governance/action.ts";
 import { foundConsortium, validatorKeys } from "./consortium.ts";
 
 export function foundOneCluster(seats: number) {

@@ -21,7 +21,7 @@ import { genesisAnchor } from "../proofs/validator-set-handover.ts";
 import { restoredState } from "../restore/disaster-recovery.ts";
 import { decodeSnapshot, type SnapshotContent } from "../snapshot-codec.ts";
 import { createMemoryKeys } from "../state/executed-keys/in-memory.ts";
-import type { ActionDocument } from "../state/governance/transaction.ts";
+import type { ActionDocument } from "../state/governance/action.ts";
 import { noChainReceipts } from "../trees/chain-receipts.ts";
 import { eraEndOf } from "../trees/receipt-history-tree.ts";
 import type { ExecutedBlock } from "../types.ts";

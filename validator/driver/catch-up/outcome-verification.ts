@@ -13,14 +13,14 @@ import {
 } from "../../../protocol/codec/payment-message.ts";
 import { type Block, type Digest, zeroDigest } from "../../../protocol/consensus/types.ts";
 import {
-  askedBy,
   type BlockOutcome,
   createOutcomeMatcher,
   decodeOutcome,
   encodeOutcome,
-  receiversOf,
 } from "../../../protocol/ledger/block-outcome.ts";
 import { encodeEntryOutcomes } from "../../../protocol/ledger/payments/bundle-execution.ts";
+import type { MessageOutcome } from "../../../protocol/ledger/payments/message-outcome.ts";
+import { askedBy, receiversOf } from "../../../protocol/ledger/payments/message-outcome.ts";
 import { transactionHash } from "../../../protocol/ledger/state/governance/transaction.ts";
 import { isReceived } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { chainSources } from "../../../protocol/ledger/trees/chain-receipts.ts";
@@ -33,7 +33,6 @@ import {
   receiptSource,
   receiptsRoot,
 } from "../../../protocol/ledger/trees/receipt-tree.ts";
-import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
 
 /**
  * Returns the outcome, rebuilt from what the leaf covers, or an error message if the claim does not match the block.

@@ -10,9 +10,9 @@ import type { LedgerCrypto } from "../../../protocol/ledger/governance/execution
 import type { TrustedSet } from "../../../protocol/ledger/proofs/validator-set-handover.ts";
 import type { RuleBook } from "../../../protocol/ledger/rules-by-version.ts";
 import { decodeSnapshot, type SnapshotContent } from "../../../protocol/ledger/snapshot-codec.ts";
+import type { ExecutedKeys } from "../../../protocol/ledger/state/executed-keys/store.ts";
 import type { Genesis } from "../../../protocol/ledger/state/genesis.ts";
 import { parseTransaction } from "../../../protocol/ledger/state/governance/transaction.ts";
-import type { ExecutedKeys } from "../../../protocol/ledger/types.ts";
 import { loadProofVerifier, verifyCycleProof } from "../../../protocol/netting/groth16.ts";
 
 export interface Chain {

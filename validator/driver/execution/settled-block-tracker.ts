@@ -10,10 +10,11 @@ import { type Block, type Certificate, type Height, height as toHeight } from ".
 import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
 import { type BlockOutcome, decodeOutcome, encodeOutcome } from "../../../protocol/ledger/block-outcome.ts";
 import { isUndecided } from "../../../protocol/ledger/payments/bundle-execution.ts";
+import type { MessageOutcome } from "../../../protocol/ledger/payments/message-outcome.ts";
 import { isRejection, isRetry } from "../../../protocol/ledger/state/receipt-codes.ts";
 import type { WantedResolutions } from "../../../protocol/ledger/trees/chain-receipts.ts";
 import { countRejected } from "../../../protocol/ledger/trees/receipt-tree.ts";
-import type { ExecutedBlock, MessageOutcome } from "../../../protocol/ledger/types.ts";
+import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { Store } from "../../storage/types.ts";
 import type { Limits } from "../limits.ts";
 import { decidedFraction } from "../mempool/batches/waste-accounting.ts";

@@ -6,8 +6,8 @@
 
 import { encodeGossip } from "../../../protocol/codec/gossip.ts";
 import { encodeBatchPush } from "../../../protocol/codec/peer-requests.ts";
-import { maxAllToAllMembers } from "../../../protocol/consensus/aggregation/aggregators.ts";
 import { hasEnoughHolders, isLargeBatch } from "../../../protocol/consensus/batch-index.ts";
+import { maxAllToAllMembers } from "../../../protocol/consensus/parameters.ts";
 import type { Digest, SeatIndex } from "../../../protocol/consensus/types.ts";
 import { powerOf } from "../../../protocol/consensus/voting-power.ts";
 import type { Network, PeerName } from "../io-interfaces.ts";

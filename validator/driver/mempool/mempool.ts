@@ -10,7 +10,7 @@
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { creditBundle } from "../../../protocol/codec/payment-message.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
-import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
+import type { MessageOutcome } from "../../../protocol/ledger/payments/message-outcome.ts";
 import { findUnorderedBatches } from "../catch-up/crash-recovery.ts";
 import type { DriverContext } from "../options.ts";
 import { withPatience } from "../patience.ts";

@@ -15,8 +15,9 @@ import { encodePrivatePayload } from "../../../protocol/codec/private-payload.ts
 import type { Height } from "../../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import type { BlockOutcome } from "../../../protocol/ledger/block-outcome.ts";
-import { payloadReaders } from "../../../protocol/ledger/block-outcome.ts";
 import { findEntryOutcome, isUndecided, readEntryOutcome } from "../../../protocol/ledger/payments/bundle-execution.ts";
+import type { MessageOutcome } from "../../../protocol/ledger/payments/message-outcome.ts";
+import { payloadReaders } from "../../../protocol/ledger/payments/message-outcome.ts";
 import { messageKeyKind } from "../../../protocol/ledger/state/executed-keys/kinds.ts";
 import { noticeBit } from "../../../protocol/ledger/state/executed-keys/layout.ts";
 import {
@@ -24,8 +25,8 @@ import {
   findResolution,
   type PaymentKeys,
 } from "../../../protocol/ledger/state/executed-keys/payment-keys.ts";
+import type { KeyLocation } from "../../../protocol/ledger/state/executed-keys/store.ts";
 import { isPending, receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
-import type { KeyLocation, MessageOutcome } from "../../../protocol/ledger/types.ts";
 import type { ChainView } from "../executed-state-view.ts";
 import type { Settlement } from "../execution/settled-block-tracker.ts";
 import type { BatchStore } from "../mempool/batches/store.ts";

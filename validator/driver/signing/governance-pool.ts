@@ -15,11 +15,8 @@ import { parseEvidence } from "../../../protocol/ledger/governance/membership/eq
 import { dueDecisions } from "../../../protocol/ledger/governance/proposals.ts";
 import { type AdmissionStatus, isSlashedOrRemoved, offenderOf } from "../../../protocol/ledger/governance-admission.ts";
 import { accountableKeys } from "../../../protocol/ledger/state/chain-state.ts";
-import {
-  closesEpoch,
-  parseTransaction,
-  transactionHash,
-} from "../../../protocol/ledger/state/governance/transaction.ts";
+import { closesEpoch } from "../../../protocol/ledger/state/governance/action.ts";
+import { parseTransaction, transactionHash } from "../../../protocol/ledger/state/governance/transaction.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { AuditLogger } from "../audit-logger.ts";
 import type { Network, PeerName } from "../io-interfaces.ts";

@@ -2,9 +2,9 @@
  * This validator's part in the rule that a change of the set leaves a live quorum (`live-quorum.ts` in the ledger): it
  * reports who is silent when it proposes, and checks other leaders' reports before it votes.
  */
-import { usesAggregators } from "../../../protocol/consensus/aggregation/aggregators.ts";
+
 import { restedUntil } from "../../../protocol/consensus/idling.ts";
-import { livenessWindowViews, tickMs } from "../../../protocol/consensus/parameters.ts";
+import { livenessWindowViews, tickMs, usesAggregators } from "../../../protocol/consensus/parameters.ts";
 import type { State } from "../../../protocol/consensus/state.ts";
 import {
   type Block,

@@ -7,10 +7,8 @@ import type { BlsSigner } from "../../../protocol/crypto/bls.ts";
 import type { Signers } from "../../../protocol/crypto/quorum-certificate-verification.ts";
 import { buildEvidence } from "../../../protocol/ledger/governance/membership/equivocation-evidence.ts";
 import { provenGovernance } from "../../../protocol/ledger/proofs/chain-report-verification.ts";
-import {
-  type ActionDocument,
-  buildInstitutionTransaction,
-} from "../../../protocol/ledger/state/governance/transaction.ts";
+import type { ActionDocument } from "../../../protocol/ledger/state/governance/action.ts";
+import { buildInstitutionTransaction } from "../../../protocol/ledger/state/governance/transaction.ts";
 import { type PeerPlace, provePeerKey } from "../../../protocol/ledger/state/membership/peer-proof.ts";
 import { possessionOf } from "../../../protocol/seals/seal.ts";
 import { seeded } from "./payment-messages.ts";

@@ -1,8 +1,8 @@
 /** Signs requests with keys that have names, such as "owner 3" or "thief". */
 import { bytesToHex } from "@noble/hashes/utils.js";
 import type { Digest } from "../../../protocol/consensus/types.ts";
+import type { ActionDocument } from "../../../protocol/ledger/state/governance/action.ts";
 import {
-  type ActionDocument,
   buildInstitutionTransaction,
   buildSiteTransaction,
 } from "../../../protocol/ledger/state/governance/transaction.ts";

@@ -13,7 +13,7 @@ import { memberSigners, type Signers } from "../../../protocol/crypto/quorum-cer
 import type { RuleBook } from "../../../protocol/ledger/rules-by-version.ts";
 import { createMemoryKeys } from "../../../protocol/ledger/state/executed-keys/in-memory.ts";
 import { type GenesisDocument, parseGenesis } from "../../../protocol/ledger/state/genesis.ts";
-import type { ActionDocument } from "../../../protocol/ledger/state/governance/transaction.ts";
+import type { ActionDocument } from "../../../protocol/ledger/state/governance/action.ts";
 import { decisionOf } from "../../../protocol/ledger/testing/chain.ts";
 import { inSites, type SiteKeys } from "../../../protocol/ledger/testing/sites.ts";
 import { possessionOf } from "../../../protocol/seals/seal.ts";

@@ -14,8 +14,8 @@ import {
   outcomeOffset,
   outcomesOf,
 } from "../../../protocol/ledger/payments/bundle-execution.ts";
+import type { MessageOutcome } from "../../../protocol/ledger/payments/message-outcome.ts";
 import { consumesNoKey, isRejection, receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
-import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
 import { MessageOutcomeSchema, SettledBlockSchema } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import type { SettledBlock } from "../../driver/service-interfaces.ts";
 import { encodeResolutionFields } from "./resolution-encoding.ts";

@@ -5,9 +5,9 @@ import { encodeHeader } from "../../../protocol/codec/block.ts";
 import { encodeCertificate } from "../../../protocol/codec/certificate.ts";
 import { idOf, type PendingPayment } from "../../../protocol/codec/pending-payment.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
+import type { MessageOutcome } from "../../../protocol/ledger/payments/message-outcome.ts";
 import { resources } from "../../../protocol/ledger/state/shares/allocation.ts";
 import { countRejected } from "../../../protocol/ledger/trees/receipt-tree.ts";
-import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
 import {
   type GetAccountsResponseSchema,
   type GetChainReportResponseSchema,

@@ -19,7 +19,7 @@ import { messageWith } from "../../../protocol/codec/testing/builders.ts";
 import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import { digest, height, zeroDigest } from "../../../protocol/consensus/types.ts";
 import { encodeEntryOutcomes } from "../../../protocol/ledger/payments/bundle-execution.ts";
-import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
+import type { MessageOutcome } from "../../../protocol/ledger/payments/message-outcome.ts";
 import { type ValidatorConfig, validatorProgram } from "../../config.ts";
 import type {
   AccountState,

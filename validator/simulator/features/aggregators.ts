@@ -1,5 +1,5 @@
 /** A set so large that aggregators collect the votes, often so few that all of a view are faulty. */
-import { maxAllToAllMembers } from "../../../protocol/consensus/aggregation/aggregators.ts";
+import { maxAllToAllMembers } from "../../../protocol/consensus/parameters.ts";
 import type { Feature } from "./feature.ts";
 
 /** The generator draws the members and their strategies. */

@@ -1,5 +1,5 @@
 /** A feature of the product that a world may use. Each is drawn on its own, so any two meet in some worlds. */
-import type { Action } from "../../../protocol/ledger/state/governance/transaction.ts";
+import type { Action } from "../../../protocol/ledger/state/governance/action.ts";
 import type { Dice } from "../dice.ts";
 import { grantedActions } from "../run-history-types.ts";
 import type { Scenario } from "../scenario.ts";

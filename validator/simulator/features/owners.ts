@@ -5,7 +5,8 @@
 
 import type { GovernanceTransaction } from "../../../protocol/consensus/types.ts";
 import { blsSigner } from "../../../protocol/crypto/bls.ts";
-import { type ActionDocument, buildSiteTransaction } from "../../../protocol/ledger/state/governance/transaction.ts";
+import type { ActionDocument } from "../../../protocol/ledger/state/governance/action.ts";
+import { buildSiteTransaction } from "../../../protocol/ledger/state/governance/transaction.ts";
 import { evidenceAgainst, publicKeysOf, seatRotation } from "../../driver/testing/governance-transactions.ts";
 import { seeded, signerNamed } from "../../driver/testing/payment-messages.ts";
 import { siteOf } from "../parties.ts";

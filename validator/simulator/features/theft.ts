@@ -2,11 +2,11 @@
  * A thief has the keys of a bank, of one site's owner and of another's operator. Governance revokes them during the
  * faults, and the thief keeps trying. `checkers/revoked-keys.ts` judges the result.
  */
+
+import type { ActionDocument, SiteRole } from "../../../protocol/ledger/state/governance/action.ts";
 import {
-  type ActionDocument,
   buildInstitutionTransaction,
   buildSiteTransaction,
-  type SiteRole,
 } from "../../../protocol/ledger/state/governance/transaction.ts";
 import { trueTime } from "../../driver/testing/swarm.ts";
 import { bicOf, siteOf, troubledBanks } from "../parties.ts";

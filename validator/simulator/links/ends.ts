@@ -6,7 +6,7 @@ import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import { encodePacket } from "../../../protocol/ledger/links/packet.ts";
 import { trustedSetOf } from "../../../protocol/ledger/proofs/validator-set-handover.ts";
 import type { ChainState } from "../../../protocol/ledger/state/chain-state.ts";
-import type { ActionDocument } from "../../../protocol/ledger/state/governance/transaction.ts";
+import type { ActionDocument } from "../../../protocol/ledger/state/governance/action.ts";
 import type { Peer } from "../../../protocol/ledger/state/links/peer.ts";
 import { peerOf } from "../../../protocol/ledger/state/links/peer.ts";
 import { findLink, outboxHash } from "../../../protocol/ledger/state/links/state.ts";

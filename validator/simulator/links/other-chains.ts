@@ -1,7 +1,7 @@
 /** The chains to which a world's validators are linked: bare ledgers with signed headers, which never fail. */
 import type { PaymentMessage } from "../../../protocol/codec/payment-message.ts";
 import type { GenesisDocument } from "../../../protocol/ledger/state/genesis.ts";
-import type { ActionDocument } from "../../../protocol/ledger/state/governance/transaction.ts";
+import type { ActionDocument } from "../../../protocol/ledger/state/governance/action.ts";
 import { hubName, type Peer, peerOf } from "../../../protocol/ledger/state/links/peer.ts";
 import { decisionOf, governor, testGenesis } from "../../../protocol/ledger/testing/chain.ts";
 import { createSignedChain, membersNamed, type SignedChain } from "../../../protocol/ledger/testing/signed-chain.ts";

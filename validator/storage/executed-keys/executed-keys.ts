@@ -9,7 +9,7 @@ import { viewOf } from "../../../protocol/codec/binary-reader-writer.ts";
 import { keysInMemoryLimit, keysInWindow } from "../../../protocol/ledger/state/executed-keys/capacity.ts";
 import { dayMs, duplicateWindowDays } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import { tagOf } from "../../../protocol/ledger/state/executed-keys/layout.ts";
-import type { ExecutedKeys } from "../../../protocol/ledger/types.ts";
+import type { ExecutedKeys } from "../../../protocol/ledger/state/executed-keys/store.ts";
 import type { Disk } from "../disk-interface.ts";
 import type { ScrubList } from "../scrubber.ts";
 import {

@@ -10,7 +10,7 @@ import {
   tagOf,
   tagWord,
 } from "../../../protocol/ledger/state/executed-keys/layout.ts";
-import type { KeyLocation } from "../../../protocol/ledger/types.ts";
+import type { KeyLocation } from "../../../protocol/ledger/state/executed-keys/store.ts";
 import { entryWords, indexWords } from "./pages.ts";
 
 /**

@@ -5,7 +5,7 @@
  */
 import { viewOf } from "../../../protocol/codec/binary-reader-writer.ts";
 import { tagOf } from "../../../protocol/ledger/state/executed-keys/layout.ts";
-import type { KeyColumn } from "../../../protocol/ledger/types.ts";
+import type { KeyColumn } from "../../../protocol/ledger/state/executed-keys/store.ts";
 import { type HashSeed, hashKey, type KeyTable, prefetchSlots, secondaryHash } from "./hash-table.ts";
 import { prefetchBuckets } from "./run-table.ts";
 import type { KeyRuns } from "./runs.ts";

@@ -2,7 +2,7 @@
  * Groups consecutive files of executed keys into runs, each with an id in a table. One table holds the declared
  * capacity. Keys beyond it get further tables, which cost memory and time but change no result.
  */
-import type { KeyLocation } from "../../../protocol/ledger/types.ts";
+import type { KeyLocation } from "../../../protocol/ledger/state/executed-keys/store.ts";
 import { asStorageFault } from "../storage-errors.ts";
 import {
   createRunTable,

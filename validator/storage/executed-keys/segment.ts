@@ -1,6 +1,6 @@
 /** Writes and searches a file of executed keys. Memory holds the first hash of each index page: a byte for 85 keys. */
 import { fullHeight, heightWord } from "../../../protocol/ledger/state/executed-keys/layout.ts";
-import type { KeyLocation } from "../../../protocol/ledger/types.ts";
+import type { KeyLocation } from "../../../protocol/ledger/state/executed-keys/store.ts";
 import type { DiskFile } from "../disk-interface.ts";
 import { isSameKey, locationAt } from "./hash-table.ts";
 import type { SegmentRow } from "./manifest.ts";

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { type GovernanceTransaction, seatIndex } from "../../../consensus/types.ts";
 import { computeThresholds } from "../../../consensus/voting-power.ts";
-import type { ActionDocument } from "../../state/governance/transaction.ts";
+import type { ActionDocument } from "../../state/governance/action.ts";
 import { powerIn } from "../../state/membership/site.ts";
 import { foundConsortium, peerProofOf, seatOf, validatorKeys } from "../../testing/consortium.ts";
 import { slashOffenders } from "./validator-set-changes.ts";

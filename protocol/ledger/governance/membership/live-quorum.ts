@@ -6,7 +6,7 @@
 import type { Header, Member } from "../../../consensus/types.ts";
 import { computeThresholds } from "../../../consensus/voting-power.ts";
 import type { ValidatorSet } from "../../state/chain-state.ts";
-import type { Action } from "../../state/governance/transaction.ts";
+import type { Action } from "../../state/governance/action.ts";
 import { powerIn } from "../../state/membership/site.ts";
 
 type Voters = Pick<ValidatorSet, "members" | "faultModel">;

@@ -1,13 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { type CoverageChange, epoch, type RegionCertificate, zeroDigest } from "../../../consensus/types.ts";
 import type { GenesisDocument } from "../../state/genesis.ts";
+import { type ActionDocument, closesEpoch, type SiteRole } from "../../state/governance/action.ts";
 import { diffSeats } from "../../state/governance/seat-changes.ts";
-import {
-  type ActionDocument,
-  buildSiteTransaction,
-  closesEpoch,
-  type SiteRole,
-} from "../../state/governance/transaction.ts";
+import { buildSiteTransaction } from "../../state/governance/transaction.ts";
 import { minBeaconViews } from "../../state/membership/leader-election-beacon.ts";
 import { acceptingCrypto, newReference, signAction, type TestChain, testChain } from "../../testing/chain.ts";
 import { inSites } from "../../testing/sites.ts";

@@ -1,37 +1,23 @@
 /** Changes the validator set: at most F power moves, required regions keep their power, no key is used twice. */
-import { hexToBytes } from "@noble/hashes/utils.js";
 import { type Header, type Member, power } from "../../../consensus/types.ts";
 import { computeThresholds, isRotatable } from "../../../consensus/voting-power.ts";
-import type { AccountFields } from "../../state/accounts/accounts.ts";
 import {
   type ChainState,
   type Learner,
   type LedgerSet,
   memberOf,
+  type ProvesPossession,
+  possessionHolds,
   sitesBySeat,
   type ValidatorSet,
 } from "../../state/chain-state.ts";
+import type { Action, ActionOf, Authority } from "../../state/governance/action.ts";
 import { applySeatChanges, seatDocuments } from "../../state/governance/seat-changes.ts";
-import type { Action, ActionOf, Authority } from "../../state/governance/transaction.ts";
 import { maxLearners, maxLearnersOfSeat, maxMembers } from "../../state/membership/seat-limits.ts";
 import { powerIn, siteOfSeat } from "../../state/membership/site.ts";
+import { type ActionResult, grant, refuse } from "../action-result.ts";
 import { canReadersFollow, withFollowablePower } from "./large-changes.ts";
 import { checkLiveQuorum, liveKeysOf } from "./live-quorum.ts";
-
-export type ActionResult =
-  /** `opened`: accounts that the caller has to open. */
-  | { readonly kind: "granted"; readonly state: ChainState; readonly opened?: readonly AccountFields[] }
-  | { readonly kind: "refused"; readonly reason: string };
-
-export const grant = (state: ChainState): ActionResult => ({ kind: "granted", state });
-export const refuse = (reason: string): ActionResult => ({ kind: "refused", reason });
-
-export type ProvesPossession = (blsKey: Uint8Array, peerKey: Uint8Array, proof: Uint8Array) => boolean;
-
-/** Returns whether the member's proof of possession (hexadecimal) is valid. */
-export function possessionHolds(member: Member, proof: string, possesses: ProvesPossession): boolean {
-  return possesses(hexToBytes(member.blsKey), hexToBytes(member.peerKey), hexToBytes(proof));
-}
 
 /**
  * Returns the power that changes hands between two sets: the larger of power gained and power lost. Power belongs to a

@@ -1,9 +1,9 @@
 /** Admits a site by its card. Its seats begin as learners, and its operator then takes the granted weight. */
 import type { ChainState, LedgerSet } from "../../state/chain-state.ts";
+import type { ActionOf } from "../../state/governance/action.ts";
 import { type CardContent, cardId } from "../../state/governance/site-card.ts";
-import type { ActionOf } from "../../state/governance/transaction.ts";
 import { defaultMaxSeats, hasPrefixOf, maxUsedCards, type Site, soleSite } from "../../state/membership/site.ts";
-import { type ActionResult, refuse } from "../membership/validator-set-changes.ts";
+import { type ActionResult, refuse } from "../action-result.ts";
 import { keysWithOwner, resizeGovernance, withSites } from "./changes.ts";
 
 /** The caller has checked the card, and added its institutions. */

@@ -1,15 +1,15 @@
 /** Changes sites and their seats. `limits.ts` decides which of these changes a site may ask for alone. */
 import { computeThresholds } from "../../../consensus/voting-power.ts";
 import { canonicalJson } from "../../canonical-json.ts";
-import type { ChainState, ValidatorSet } from "../../state/chain-state.ts";
+import type { ChainState, ProvesPossession, ValidatorSet } from "../../state/chain-state.ts";
 import { maxGovernanceKeys, maxZones } from "../../state/genesis.ts";
+import type { ActionOf, Authority } from "../../state/governance/action.ts";
 import {
   applySeatChanges,
   type SeatChanges,
   type SeatDocument,
   seatDocuments,
 } from "../../state/governance/seat-changes.ts";
-import type { ActionOf, Authority } from "../../state/governance/transaction.ts";
 import {
   approvalOf,
   checkSitesDisjoint,
@@ -22,14 +22,8 @@ import {
   soleSite,
   sortSites,
 } from "../../state/membership/site.ts";
-import {
-  type ActionResult,
-  grant,
-  type ProvesPossession,
-  refuse,
-  setMembers,
-  withSet,
-} from "../membership/validator-set-changes.ts";
+import { type ActionResult, grant, refuse } from "../action-result.ts";
+import { setMembers, withSet } from "../membership/validator-set-changes.ts";
 
 /** Replaces the sites, and adds their zones to the chain. Refused if a snapshot could not hold the result. */
 export function withSites(state: ChainState, sites: readonly Site[]): ActionResult {

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { restoreLedger } from "../../block-execution.ts";
 import type { ChainState } from "../../state/chain-state.ts";
-import { type ActionDocument, siteRoles } from "../../state/governance/transaction.ts";
+import { type ActionDocument, siteRoles } from "../../state/governance/action.ts";
 import { regionsOf, seatsOfSite } from "../../state/membership/site.ts";
 import { ledgerOptionsOf } from "../../testing/chain.ts";
 import { cardOf, foundConsortium, keyOf, peerProofOf, seatOf, validatorKeys } from "../../testing/consortium.ts";

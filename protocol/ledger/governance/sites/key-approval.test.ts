@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { ActionDocument } from "../../state/governance/transaction.ts";
+import type { ActionDocument } from "../../state/governance/action.ts";
 import { keyOf, seatOf, validatorKeys } from "../../testing/consortium.ts";
 import { foundOneCluster, rotation } from "../../testing/one-cluster.ts";
 

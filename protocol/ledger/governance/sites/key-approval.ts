@@ -7,9 +7,9 @@ import { computeThresholds } from "../../../consensus/voting-power.ts";
 import { canonicalJson } from "../../canonical-json.ts";
 import type { ChainState, ValidatorSet } from "../../state/chain-state.ts";
 import { dayMs } from "../../state/executed-keys/duplicate-window.ts";
-import type { ActionOf } from "../../state/governance/transaction.ts";
+import type { ActionOf } from "../../state/governance/action.ts";
 import { approvalOf, type KeyApproval, type KeyPair, seatsOfSite } from "../../state/membership/site.ts";
-import { type ActionResult, grant, refuse } from "../membership/validator-set-changes.ts";
+import { type ActionResult, grant, refuse } from "../action-result.ts";
 import { updateSite } from "./changes.ts";
 
 type Voter = KeyPair & { readonly power: number };

@@ -4,7 +4,7 @@ import type { Member, Parameters } from "../../../consensus/types.ts";
 import { computeThresholds } from "../../../consensus/voting-power.ts";
 import { canonicalJson } from "../../canonical-json.ts";
 import type { ValidatorSet } from "../../state/chain-state.ts";
-import type { Action, ActionOf, SiteRole } from "../../state/governance/transaction.ts";
+import type { Action, ActionOf, SiteRole } from "../../state/governance/action.ts";
 import { maxLearnersOfSeat, maxMembers } from "../../state/membership/seat-limits.ts";
 import {
   defaultMaxSeats,

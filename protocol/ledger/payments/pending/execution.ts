@@ -21,11 +21,11 @@ import { referenceKind, resolutionKeyKind } from "../../state/executed-keys/kind
 import { noticeBit } from "../../state/executed-keys/layout.ts";
 import { findResolution } from "../../state/executed-keys/payment-keys.ts";
 import { resolutionDetail } from "../../state/executed-keys/resolution-keys.ts";
+import type { ExecutedKeys } from "../../state/executed-keys/store.ts";
 import { isStoppedBetween } from "../../state/institutions/stops.ts";
 import { homeOf } from "../../state/links/homes.ts";
 import type { Lane, PendingEntry, PendingTable } from "../../state/pending/table.ts";
 import { isPending, receiptCode } from "../../state/receipt-codes.ts";
-import type { ExecutedKeys } from "../../types.ts";
 import { checkControls, noLimit } from "../controls.ts";
 import { calendarOf, dayOf, openingOf } from "../open-days.ts";
 import { countToday, maxReviewMs, moveMoney, type ValidationInputs, validatePayment } from "../rules.ts";

@@ -5,7 +5,7 @@ import { dateAt, dayMs } from "../../state/executed-keys/duplicate-window.ts";
 import { createMemoryKeys } from "../../state/executed-keys/in-memory.ts";
 import { receiptsRootKind } from "../../state/executed-keys/kinds.ts";
 import type { GenesisDocument } from "../../state/genesis.ts";
-import type { ActionDocument } from "../../state/governance/transaction.ts";
+import type { ActionDocument } from "../../state/governance/action.ts";
 import { receiptOf } from "../../state/receipt-codes.ts";
 import { resources, spareSlots } from "../../state/shares/allocation.ts";
 import { batchOf, bundle, delegate, message, type PaymentFields, signAction, testChain } from "../../testing/chain.ts";

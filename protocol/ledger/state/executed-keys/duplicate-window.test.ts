@@ -12,7 +12,7 @@ import {
   testChain,
 } from "../../testing/chain.ts";
 import { eraBlocks } from "../../trees/receipt-history-tree.ts";
-import type { ActionDocument } from "../governance/transaction.ts";
+import type { ActionDocument } from "../governance/action.ts";
 import { receiptOf } from "../receipt-codes.ts";
 import {
   advanceRetention,

@@ -4,7 +4,7 @@
  * while the ledger accepts a date, it has the keys of every payment that settled with that date. Where a business day
  * opens before its date, its blocks count as younger than they are (`retentionTimeOf`).
  */
-import { eraBlocks } from "../../trees/receipt-history-tree.ts";
+import { eraDepth } from "../era-length.ts";
 
 export const dayMs = 86_400_000;
 /** How far ahead a payment may be scheduled, ms. */
@@ -72,6 +72,7 @@ export function advanceRetention(
   const retention = Math.max(windows.duplicateWindow, windows.expiryWindow);
   let kept = marks;
   while (kept[1] && kept[1].time < time - retention) kept = [kept[1], ...kept.slice(2)];
-  const isDue = height % eraBlocks === 0 && agesFrom >= (kept.at(-1) as BlockTime).time + retention / marksPerWindow;
+  const endsEra = height % 2 ** eraDepth === 0;
+  const isDue = endsEra && agesFrom >= (kept.at(-1) as BlockTime).time + retention / marksPerWindow;
   return isDue ? [...kept, { height, time: agesFrom }] : kept;
 }

@@ -2,7 +2,7 @@
  * Executed keys in one flat table in memory, for the keys of one message, rehearsals, tests, benchmarks and the
  * simulator. `storage/executed-keys/` also bounds its memory.
  */
-import type { ExecutedKeys, KeyLocation } from "../../types.ts";
+import type { ExecutedKeys, KeyLocation } from "./store.ts";
 
 /** Numbers in an entry: the key's 16 bytes (4), kind, institution, height, position, detail. */
 const entryWords = 9;

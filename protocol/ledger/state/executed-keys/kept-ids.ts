@@ -5,9 +5,9 @@
 import { assert } from "../../../../lib/assert.ts";
 import { concat, readU64, viewOf, writeU64 } from "../../../codec/binary-reader-writer.ts";
 import { flatHash } from "../../../codec/flat-hash.ts";
-import type { KeyLocation } from "../../types.ts";
 import { isRemembered } from "./duplicate-window.ts";
 import { createMemoryKeys } from "./in-memory.ts";
+import type { KeyLocation } from "./store.ts";
 
 /** Bytes of an entry: the id's first 16, institution u16, records that moved no money u16, date u32, height u64. */
 export const keptIdLength = 32;

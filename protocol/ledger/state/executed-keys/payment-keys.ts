@@ -9,11 +9,11 @@ import {
   recordOffset,
   strideOf,
 } from "../../../codec/payment-message.ts";
-import type { ExecutedKeys, KeyLocation } from "../../types.ts";
 import { referenceKind, resolutionKeyKind } from "./kinds.ts";
 import { noticeBit } from "./layout.ts";
-import { openKeyColumn } from "./lookup.ts";
 import { resultIn } from "./resolution-keys.ts";
+import type { ExecutedKeys, KeyLocation } from "./store.ts";
+import { openKeyColumn } from "./store.ts";
 
 /** The keys by which a payment is sought, 16 bytes each. */
 export interface PaymentKeys {

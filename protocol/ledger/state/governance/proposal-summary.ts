@@ -2,9 +2,10 @@
 
 import { currencyOf } from "../accounts/currencies.ts";
 import { powerIn } from "../membership/site.ts";
+import type { Action } from "./action.ts";
 import { isExtensionAction, summarizeExtensionAction } from "./extension-actions.ts";
 import type { SeatChanges } from "./seat-changes.ts";
-import { type Action, shortId } from "./transaction.ts";
+import { shortId } from "./transaction.ts";
 
 function money({ amount, currency }: { readonly amount: number; readonly currency: string }): string {
   const { digits = 0 } = currencyOf(currency) ?? {};

@@ -7,8 +7,8 @@ import { cardOf, foundConsortium, keyOf, seatOf } from "../../testing/consortium
 import { inSites } from "../../testing/sites.ts";
 import { maxGovernanceKeys, memberSchema } from "../genesis.ts";
 import { maxLearners, maxMembers } from "../membership/seat-limits.ts";
+import type { ActionDocument } from "./action.ts";
 import { applySeatChanges, diffSeats, seatChangesSchema } from "./seat-changes.ts";
-import type { ActionDocument } from "./transaction.ts";
 
 const siteName = (n: number) => `bank${n}`.padEnd(61, "x");
 const seatAt = (n: number) => ({ ...seatOf(siteName(n), 0, 12), region: `region-${n % 8}` });

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { signAction, testChain } from "../../testing/chain.ts";
-import { type ActionDocument, closesEpoch, parseTransaction } from "./transaction.ts";
+import { type ActionDocument, closesEpoch } from "./action.ts";
+import { parseTransaction } from "./transaction.ts";
 
 describe("a governance transaction's bytes", () => {
   const transaction = (action: ActionDocument) => signAction(testChain(), action);

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { cardOf, foundConsortium, peerProofOf, seatOf, validatorKeys } from "../../testing/consortium.ts";
-import type { ActionDocument } from "../governance/transaction.ts";
+import type { ActionDocument } from "../governance/action.ts";
 
 const found = () => foundConsortium(undefined, { checksPeerKeys: true });
 const keys = validatorKeys("new");

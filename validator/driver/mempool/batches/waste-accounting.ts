@@ -1,8 +1,8 @@
 /** Measures the useful and wasted bytes in an executed block's batches, for their senders' quotas. */
 import type { PaymentMessage } from "../../../../protocol/codec/payment-message.ts";
 import { createOutcomeMatcher } from "../../../../protocol/ledger/block-outcome.ts";
+import type { MessageOutcome } from "../../../../protocol/ledger/payments/message-outcome.ts";
 import { consumesNoKey, receiptCode } from "../../../../protocol/ledger/state/receipt-codes.ts";
-import type { MessageOutcome } from "../../../../protocol/ledger/types.ts";
 import { isForged } from "../message-signatures.ts";
 import type { StoredBatch } from "./cache.ts";
 import type { BatchUsage } from "./storage-quotas.ts";

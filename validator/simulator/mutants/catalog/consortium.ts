@@ -117,7 +117,7 @@ export const consortiumMutants: readonly Mutant[] = [
   {
     name: "reference booked twice",
     breaks: "a reference funds once",
-    edits: edit("governance/funding-references", "return isUsed", "return false"),
+    edits: edit("governance/banks/funding-references", "return isUsed", "return false"),
     test: proposals("a replaced proposal"),
   },
   {

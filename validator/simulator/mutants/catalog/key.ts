@@ -5,7 +5,9 @@ export const keyMutants: readonly Mutant[] = [
   {
     name: "delegate survives revocation",
     breaks: "a revoked bank key's delegate keeps paying",
-    edits: [{ file: "protocol/ledger/governance/institution-keys.ts", search: "delegate: undefined, ", replace: "" }],
+    edits: [
+      { file: "protocol/ledger/governance/banks/institution-keys.ts", search: "delegate: undefined, ", replace: "" },
+    ],
     scenario: "stolen-bank-key",
     seeds: 1,
     violates: ["revocation"],
@@ -15,7 +17,7 @@ export const keyMutants: readonly Mutant[] = [
     breaks: "a thief who names governance's new key first keeps the stolen one",
     edits: [
       {
-        file: "protocol/ledger/governance/institution-keys.ts",
+        file: "protocol/ledger/governance/banks/institution-keys.ts",
         search: "institution.selfRotated === true",
         replace: "false",
       },
@@ -29,19 +31,19 @@ export const keyMutants: readonly Mutant[] = [
     breaks: "an overlap that the thief chose outlasts the revocation",
     edits: [
       {
-        file: "protocol/ledger/governance/institution-keys.ts",
+        file: "protocol/ledger/governance/banks/institution-keys.ts",
         search: "Math.min(each.until, ",
         replace: "Math.max(each.until, ",
       },
     ],
-    test: { file: "protocol/ledger/governance/key-revocation.test.ts", title: "cannot prevent its revocation" },
+    test: { file: "protocol/ledger/governance/banks/key-revocation.test.ts", title: "cannot prevent its revocation" },
   },
   {
     name: "revoked key stays valid",
     breaks: "a revoked key signs no more payments",
     edits: [
       {
-        file: "protocol/ledger/governance/institution-keys.ts",
+        file: "protocol/ledger/governance/banks/institution-keys.ts",
         search: "1_000 * overlapSeconds",
         replace: "86_400_000",
       },
@@ -110,7 +112,7 @@ export const keyMutants: readonly Mutant[] = [
       { file: "protocol/ledger/governance/requester-roles.ts", search: "!orphans.includes(peerKey)", replace: "true" },
     ],
     test: {
-      file: "protocol/ledger/governance/key-revocation.test.ts",
+      file: "protocol/ledger/governance/banks/key-revocation.test.ts",
       title: "takes its learners and open requests along",
     },
   },
@@ -119,24 +121,24 @@ export const keyMutants: readonly Mutant[] = [
     breaks: "a thief's certificate outlasts the stolen key",
     edits: [
       {
-        file: "protocol/ledger/governance/institution-keys.ts",
+        file: "protocol/ledger/governance/banks/institution-keys.ts",
         search: "isOwn && certificateSubject",
         replace: "false && certificateSubject",
       },
     ],
-    test: { file: "protocol/ledger/governance/key-revocation.test.ts", title: "cannot name a certificate" },
+    test: { file: "protocol/ledger/governance/banks/key-revocation.test.ts", title: "cannot name a certificate" },
   },
   {
     name: "delegates share a day limit",
     breaks: "a revoked delegate has used up its successor's limit",
     edits: [
       {
-        file: "protocol/ledger/governance/action-handlers.ts",
+        file: "protocol/ledger/governance/banks/institutions.ts",
         search: "accounts.columns.dayDelegated[i] = 0;",
         replace: "",
       },
     ],
-    test: { file: "protocol/ledger/governance/key-revocation.test.ts", title: "does not use up the day's limit" },
+    test: { file: "protocol/ledger/governance/banks/key-revocation.test.ts", title: "does not use up the day's limit" },
   },
   {
     name: "learner key taken",
@@ -169,24 +171,24 @@ export const keyMutants: readonly Mutant[] = [
     breaks: "a leader with a bank's key changes it without pause",
     edits: [
       {
-        file: "protocol/ledger/governance/action-handlers.ts",
+        file: "protocol/ledger/governance/banks/institutions.ts",
         search: "now.time < (institution.notBefore ?? 0)",
         replace: "false",
       },
     ],
-    test: { file: "protocol/ledger/governance/key-revocation.test.ts", title: "is held to its rate" },
+    test: { file: "protocol/ledger/governance/banks/key-revocation.test.ts", title: "is held to its rate" },
   },
   {
     name: "thief's payments always count",
     breaks: "a revoked key has used up the account's day limit",
     edits: [
       {
-        file: "protocol/ledger/governance/action-handlers.ts",
+        file: "protocol/ledger/governance/banks/accounts.ts",
         search: "accounts.columns.dayTotal[index] = counted;",
         replace: "",
       },
     ],
-    test: { file: "protocol/ledger/governance/key-revocation.test.ts", title: "governance exempts" },
+    test: { file: "protocol/ledger/governance/banks/key-revocation.test.ts", title: "governance exempts" },
   },
   {
     name: "revoked validator keys convict",

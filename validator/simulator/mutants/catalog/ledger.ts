@@ -7,12 +7,12 @@ export const ledgerMutants: readonly Mutant[] = [
     breaks: "at most two retired keys overlap",
     edits: [
       {
-        file: "protocol/ledger/governance/institution-keys.ts",
+        file: "protocol/ledger/governance/banks/institution-keys.ts",
         search: "maxOverlappingKeys = 2",
         replace: "maxOverlappingKeys = Infinity",
       },
     ],
-    test: { file: "protocol/ledger/governance/key-revocation.test.ts", title: "by any number of rotations" },
+    test: { file: "protocol/ledger/governance/banks/key-revocation.test.ts", title: "by any number of rotations" },
   },
   {
     name: "request in many forms",
@@ -24,7 +24,7 @@ export const ledgerMutants: readonly Mutant[] = [
         replace: "remaining % 64 === 0",
       },
     ],
-    test: { file: "protocol/ledger/governance/key-revocation.test.ts", title: "in one form only" },
+    test: { file: "protocol/ledger/governance/banks/key-revocation.test.ts", title: "in one form only" },
   },
   {
     name: "owner's learners survive",
@@ -36,7 +36,7 @@ export const ledgerMutants: readonly Mutant[] = [
         replace: "false",
       },
     ],
-    test: { file: "protocol/ledger/governance/key-revocation.test.ts", title: "takes its operator, learners" },
+    test: { file: "protocol/ledger/governance/banks/key-revocation.test.ts", title: "takes its operator, learners" },
   },
   {
     name: "one request voids the others",
@@ -44,7 +44,7 @@ export const ledgerMutants: readonly Mutant[] = [
     edits: [
       { file: "protocol/ledger/governance/authorization.ts", search: "replacesList ? now", replace: "true ? now" },
     ],
-    test: { file: "protocol/ledger/governance/key-revocation.test.ts", title: "voids no request of another" },
+    test: { file: "protocol/ledger/governance/banks/key-revocation.test.ts", title: "voids no request of another" },
   },
   {
     name: "new operator brings a new turn",
@@ -56,7 +56,7 @@ export const ledgerMutants: readonly Mutant[] = [
         replace: "0",
       },
     ],
-    test: { file: "protocol/ledger/governance/key-revocation.test.ts", title: "cannot use up that turn" },
+    test: { file: "protocol/ledger/governance/banks/key-revocation.test.ts", title: "cannot use up that turn" },
   },
   {
     name: "operator ends epochs at any rate",
@@ -68,7 +68,7 @@ export const ledgerMutants: readonly Mutant[] = [
         replace: "return 0 * Math.max(notBefore,",
       },
     ],
-    test: { file: "protocol/ledger/governance/key-revocation.test.ts", title: "ends eight epochs at once" },
+    test: { file: "protocol/ledger/governance/banks/key-revocation.test.ts", title: "ends eight epochs at once" },
   },
   {
     name: "owner ends epochs at any rate",
@@ -87,7 +87,7 @@ export const ledgerMutants: readonly Mutant[] = [
     breaks: "a bank's requests are rate-limited",
     edits: [
       {
-        file: "protocol/ledger/governance/institution-keys.ts",
+        file: "protocol/ledger/governance/banks/institution-keys.ts",
         search: "notBefore: isOwn ?",
         replace: "notBefore: false ?",
       },

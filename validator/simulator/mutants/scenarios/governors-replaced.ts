@@ -1,5 +1,5 @@
 /** The governance set is replaced while a transaction signed with its old keys waits for a block. */
-import type { ActionDocument } from "../../../../protocol/ledger/state/governance/transaction.ts";
+import type { ActionDocument } from "../../../../protocol/ledger/state/governance/action.ts";
 import { createHarness } from "../harness.ts";
 import type { Scenario } from "../violation.ts";
 

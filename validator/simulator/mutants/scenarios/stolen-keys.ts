@@ -2,7 +2,7 @@
 import type { GovernanceTransaction } from "../../../../protocol/consensus/types.ts";
 import { blsSigner } from "../../../../protocol/crypto/bls.ts";
 import { sha256 } from "../../../../protocol/crypto/hash.ts";
-import type { ActionDocument } from "../../../../protocol/ledger/state/governance/transaction.ts";
+import type { ActionDocument } from "../../../../protocol/ledger/state/governance/action.ts";
 import { createByzantinePort } from "../../../driver/testing/byzantine.ts";
 import { publicKeysOf, seatRotation } from "../../../driver/testing/governance-transactions.ts";
 import {

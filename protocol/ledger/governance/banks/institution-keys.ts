@@ -1,11 +1,11 @@
 /** Changes an institution's key and delegate. Nothing that a key has done keeps the governance set from revoking it. */
 
-import type { InstitutionState } from "../state/chain-state.ts";
-import { maxRetiredKeys } from "../state/genesis.ts";
-import type { Action, Authority } from "../state/governance/transaction.ts";
-import { recordStop } from "../state/institutions/stops.ts";
-import { hasWeakerDelegate } from "../state/second-keys.ts";
-import { nextRequestTime, requestRates } from "./request-rate-limit.ts";
+import type { InstitutionState } from "../../state/chain-state.ts";
+import { maxRetiredKeys } from "../../state/genesis.ts";
+import type { Action, Authority } from "../../state/governance/action.ts";
+import { recordStop } from "../../state/institutions/stops.ts";
+import { hasWeakerDelegate } from "../../state/second-keys.ts";
+import { nextRequestTime, requestRates } from "../request-rate-limit.ts";
 
 type Rotation = Extract<Action, { kind: "rotate-institution" }>;
 type Delegation = Extract<Action, { kind: "delegate-institution" }>;

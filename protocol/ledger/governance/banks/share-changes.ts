@@ -1,11 +1,11 @@
 /** Executes the governance actions that change the capacity or its division. */
 
-import type { ChainState } from "../state/chain-state.ts";
-import { dayMs } from "../state/executed-keys/duplicate-window.ts";
-import type { ActionOf } from "../state/governance/transaction.ts";
-import { findInstitution } from "../state/lookup.ts";
-import { checkShares, type ShareTerms } from "../state/shares/allocation.ts";
-import { type ActionResult, grant, refuse } from "./membership/validator-set-changes.ts";
+import type { ChainState } from "../../state/chain-state.ts";
+import { dayMs } from "../../state/executed-keys/duplicate-window.ts";
+import type { ActionOf } from "../../state/governance/action.ts";
+import { findInstitution } from "../../state/lookup.ts";
+import { checkShares, type ShareTerms } from "../../state/shares/allocation.ts";
+import { type ActionResult, grant, refuse } from "../action-result.ts";
 
 export function changeShares(
   state: ChainState,

@@ -1,19 +1,18 @@
 /** For each kind of key: what ends with it, and what it cannot keep from others. */
 
 import { describe, expect, test } from "vitest";
-import type { GovernanceTransaction } from "../../consensus/types.ts";
-import { restoreLedger } from "../block-execution.ts";
-import { maxRetiredKeys } from "../state/genesis.ts";
+import type { GovernanceTransaction } from "../../../consensus/types.ts";
+import { restoreLedger } from "../../block-execution.ts";
+import { maxRetiredKeys } from "../../state/genesis.ts";
+import type { ActionDocument, SiteRole } from "../../state/governance/action.ts";
 import {
-  type ActionDocument,
   buildInstitutionTransaction,
   buildSiteTransaction,
   parseTransaction,
-  type SiteRole,
-} from "../state/governance/transaction.ts";
-import { maxLearners } from "../state/membership/seat-limits.ts";
-import { batchOf, bundle, ledgerOptionsOf, signAction, testChain, testGenesis } from "../testing/chain.ts";
-import { inSites } from "../testing/sites.ts";
+} from "../../state/governance/transaction.ts";
+import { maxLearners } from "../../state/membership/seat-limits.ts";
+import { batchOf, bundle, ledgerOptionsOf, signAction, testChain, testGenesis } from "../../testing/chain.ts";
+import { inSites } from "../../testing/sites.ts";
 
 const hex = (n: number, bytes = 32) => n.toString(16).padStart(2 * bytes, "0");
 /** A test signature is the public key twice. */

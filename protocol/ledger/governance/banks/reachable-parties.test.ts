@@ -1,8 +1,8 @@
 /** Agents and the institutions through which they are paid, from genesis and by governance. */
 import { expect, test } from "vitest";
-import { restoreLedger } from "../block-execution.ts";
-import type { ActionDocument } from "../state/governance/transaction.ts";
-import { ledgerOptionsOf, signAction, type TestChain, testChain, testGenesis } from "../testing/chain.ts";
+import { restoreLedger } from "../../block-execution.ts";
+import type { ActionDocument } from "../../state/governance/action.ts";
+import { ledgerOptionsOf, signAction, type TestChain, testChain, testGenesis } from "../../testing/chain.ts";
 
 const [frankfurt, newYork] = ["QSWADEFFXXX", "QSWBUS33XXX"];
 const small = "KLNBDE33XXX";

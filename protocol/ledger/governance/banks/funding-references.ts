@@ -1,7 +1,7 @@
 /** Each funding and withdrawal names the movement outside the chain that it books. No movement is booked twice. */
-import type { ChainState } from "../state/chain-state.ts";
-import { remember, remembers } from "../state/governance/memory.ts";
-import type { Action } from "../state/governance/transaction.ts";
+import type { ChainState } from "../../state/chain-state.ts";
+import type { Action } from "../../state/governance/action.ts";
+import { remember, remembers } from "../../state/governance/memory.ts";
 
 /** People copy references by hand, so case and spaces make no new one. */
 const normalize = (reference: string) => reference.toUpperCase().replaceAll(" ", "");

@@ -9,8 +9,8 @@ import { measureHub } from "./hub/figure.ts";
 import { measureLedgers } from "./ledger/figure.ts";
 import { measureOperator } from "./operator/figure.ts";
 import { type Context, type FigureName, type Options, parseOptions, usage } from "./options.ts";
-import { measurePartitions } from "./partitions/figure.ts";
 import { measureScale } from "./scale/figure.ts";
+import { measureShards } from "./shards/figure.ts";
 import { measureStart } from "./start/figure.ts";
 import { measureWan } from "./wan/figure.ts";
 import { measureRoles } from "./wan/roles-figure.ts";
@@ -28,7 +28,7 @@ const figures: Readonly<Record<FigureName, (context: Context) => Promise<void>>>
   scale: measureScale,
   operator: measureOperator,
   hub: measureHub,
-  partitions: measurePartitions,
+  shards: measureShards,
 };
 
 const parsed = parseOptions(process.argv.slice(2));

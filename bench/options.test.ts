@@ -27,7 +27,7 @@ test.each([
   ["--figure age --age 1", "--age"],
   ["--figure age --age 6d", "--age"],
   ["--figure age --rate 0", "--rate"],
-  ["--figure partitions --counts 1,0", "--counts"],
+  ["--figure shards --counts 1,0", "--counts"],
   ["--nonsense", "--nonsense"],
   ["stray", "stray"],
 ])("%s is rejected with a reason that names it", (line, reason) => {

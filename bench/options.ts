@@ -57,17 +57,17 @@ operator
   --swarms N        default 300
 
 hub
-  A hub whose partitions all pay every bank, as ledgers on a virtual clock. 3 runs of 4 s after 8 s.
-  --partitions N    with five banks each, 2 to ${maxLinks} (default 200)
+  A hub whose shards all pay every bank, as ledgers on a virtual clock. 3 runs of 4 s after 8 s.
+  --shards N        with five banks each, 2 to ${maxLinks} (default 200)
 
-partitions
-  CPU time per document with real partitions, in turns with a swarm without links. 3 runs of 10 s after 15 s.
-  --counts N,…      numbers of partitions, each at most 8 (default 1,2,4)
-  --rate N          documents a second for each partition (default 100)
+shards
+  CPU time per document with real shards, in turns with a swarm without links. 3 runs of 10 s after 15 s.
+  --counts N,…      numbers of shards, each at most 8 (default 1,2,4)
+  --rate N          documents a second for each shard (default 100)
   --seats N         of every chain (default 1, which fits two cores); from 4 on, the fault model is Byzantine
 
 All figures
-  --runs N          each on a new chain, except in documents, start, age, hub and partitions
+  --runs N          each on a new chain, except in documents, start, age, hub and shards
   --seconds S       measured time
   --warmup S        time before it
   --json FILE       writes everything that was measured
@@ -98,7 +98,7 @@ const figureName = z.enum([
   "scale",
   "operator",
   "hub",
-  "partitions",
+  "shards",
 ]);
 export type FigureName = z.infer<typeof figureName>;
 
@@ -123,7 +123,7 @@ const schema = z.object({
   age: ageSeconds.prefault("1h"),
   soak: positive.default(0.5),
   swarms: count.default(300),
-  partitions: count.min(2).max(maxLinks).default(200),
+  shards: count.min(2).max(maxLinks).default(200),
   counts: list.pipe(z.array(z.string().transform(Number).pipe(z.int().min(1).max(8)))).prefault("1,2,4"),
   seats: count.max(7).default(1),
 });
@@ -150,8 +150,8 @@ const settings: Readonly<Record<FigureName, Settings>> = {
   age: { seconds: 5, warmup: 2, takes: ["age", "rate", "soak"] },
   scale: { seconds: 0, warmup: 0, takes: ["write"] },
   operator: { seconds: 60, warmup: 0, takes: ["swarms"] },
-  hub: { seconds: 4, warmup: 8, takes: ["partitions"] },
-  partitions: { seconds: 10, warmup: 15, takes: ["counts", "rate", "seats", "profile"] },
+  hub: { seconds: 4, warmup: 8, takes: ["shards"] },
+  shards: { seconds: 10, warmup: 15, takes: ["counts", "rate", "seats", "profile"] },
 };
 
 /** Paths are absolute. `age` is in seconds, and `soak` in minutes. */

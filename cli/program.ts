@@ -138,7 +138,7 @@ function addCommands(program: Command, builder: CommandBuilder): void {
   addChaosCommand(builder);
   program.commandsGroup("Sites and restores:");
   addSiteCommands(builder);
-  program.commandsGroup("Partitions:");
+  program.commandsGroup("Shards:");
   addLinkCommands(program, builder);
   program.commandsGroup("Rollouts:");
   addRolloutCommands(builder);

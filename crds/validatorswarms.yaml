@@ -264,7 +264,7 @@ spec:
                   default: {}
                   properties:
                     institutions:
-                      description: "Institutions that can pay: at least one, but none in a partition. Governance can add more later."
+                      description: "Institutions that can pay: at least one, but none in a shard. Governance can add more later."
                       type: array
                       default: []
                       maxItems: 500
@@ -317,7 +317,7 @@ spec:
                             type: string
                             maxLength: 256
                           home:
-                            description: "Alpha. Partition in which the institution pays. Governance changes it with `set-home`. Default: this swarm."
+                            description: "Alpha. Shard in which the institution pays. Governance changes it with `set-home`. Default: this swarm."
                             type: string
                             maxLength: 40
                             x-kubernetes-validations:
@@ -560,7 +560,7 @@ spec:
                         - rule: self.matches('^[0-9a-f]{64}$')
                           message: Must be an ed25519 public key, 64 lower-case hexadecimal digits.
                 links:
-                  description: "Alpha. Makes the swarm a partition of a hub, from which it copies banks, accounts, governors and both windows. The operator runs the link's relayer, and the hub's governance opens it with `set-link`. Default: the swarm is no partition."
+                  description: "Alpha. Makes the swarm a shard of a hub, from which it copies banks, accounts, governors and both windows. The operator runs the link's relayer, and the hub's governance opens it with `set-link`. Default: the swarm is no shard."
                   type: array
                   minItems: 1
                   maxItems: 1
@@ -571,7 +571,7 @@ spec:
                       - hub
                     properties:
                       name:
-                        description: "Name of the partition: its banks' `home`, and the name in `set-link`."
+                        description: "Name of the shard: its banks' `home`, and the name in `set-link`."
                         type: string
                         maxLength: 40
                         x-kubernetes-validations:
@@ -4283,26 +4283,26 @@ spec:
                   message: issuerRef and selfManaged exclude each other. Remove one of them.
                   fieldPath: .tls
                 - rule: has(self.links) || size(self.genesis.institutions) > 0
-                  message: A chain needs an institution. Add one, or make the swarm a partition with spec.links.
+                  message: A chain needs an institution. Add one, or make the swarm a shard with spec.links.
                   fieldPath: .genesis.institutions
                 - rule: "!has(self.links) || (self.links.all(l, l.name != 'hub'))"
                   message: The name hub stands for the hub itself. Choose another.
                   fieldPath: .links
                 - rule: "!has(self.links) || (size(self.genesis.institutions) + size(self.genesis.accounts) + size(self.genesis.governance.keys) == 0 && !has(self.genesis.delegate))"
-                  message: A partition copies institutions, accounts, delegate and governance keys from its hub. Remove them here.
+                  message: A shard copies institutions, accounts, delegate and governance keys from its hub. Remove them here.
                   fieldPath: .genesis
                 - rule: "!has(self.links) || (self.gateway.replicas == 0)"
-                  message: "The hub's gateways serve a partition. Set gateway to { replicas: 0 }."
+                  message: "The hub's gateways serve a shard. Set gateway to { replicas: 0 }."
                   fieldPath: .gateway
                 - rule: "!has(self.links) || (!has(self.site))"
-                  message: A partition runs in its hub's cluster alone. Remove site or links.
+                  message: A shard runs in its hub's cluster alone. Remove site or links.
                   fieldPath: .site
                 - rule: has(self.archive) || !has(oldSelf.archive)
                   message: "This cannot be removed: validators keep their blocks until they are archived. Name another destination."
                   reason: FieldValueForbidden
                   fieldPath: .archive
                 - rule: has(self.links) == has(oldSelf.links) && (!has(self.links) || self.links[0].name == oldSelf.links[0].name)
-                  message: A chain is a partition of one name from its start, or never. Set it back, or start a new swarm.
+                  message: A chain is a shard of one name from its start, or never. Set it back, or start a new swarm.
                   reason: FieldValueForbidden
                   fieldPath: .links
                 - rule: self.exposure.port == oldSelf.exposure.port
@@ -4329,7 +4329,7 @@ spec:
                   minimum: 0
                   maximum: 9007199254740991
                 conditions:
-                  description: "Ready: Every desired seat is voting, and a gateway accepts payments. Absent in hibernation. Reconciling: What the spec asks for does not run yet, and the operator works on it. Stalled: What the spec asks for cannot run until a person acts. Absent otherwise. GenesisMatches: Present, and false, when the chain did not start from the spec's `genesis`. ValidatorsRunning: Every seat votes, and every validator's pod runs, those of greens and canaries too. PlacementSatisfied: The current validator set satisfies `placement`. QuorumAvailable: Enough voting power is seen voting to form a quorum. RolloutHealthy: No rollout is halted or rolled back. EvictionAllowed: A seat's pod may be evicted now, for example by `kubectl drain`. ZonesAvailable: More than two thirds of each residency zone's power votes, so its payments can settle. GatewaysAvailable: A gateway accepts payments. The message says why others do not. ArchiversRunning: Every archiver's pod is ready. Linked: At a partition, packets of the last minute have arrived in both directions, and no money is withheld. At a hub, that holds for every partition. AuditSealed: Present, and false, when `audit.auditorKey` is missing or that of a sample. CheckpointFresh: The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones. WrappingKeyAvailable: The Secret has the key that opens validators' and archivers' volumes. Present during a rotation, and whenever that is not known to hold. With the reason `Rotated`, no volume needs the previous key. CapacitySufficient: The memory and volumes of the spec carry `capacity.paymentsPerDay`. If not, the swarm still runs."
+                  description: "Ready: Every desired seat is voting, and a gateway accepts payments. Absent in hibernation. Reconciling: What the spec asks for does not run yet, and the operator works on it. Stalled: What the spec asks for cannot run until a person acts. Absent otherwise. GenesisMatches: Present, and false, when the chain did not start from the spec's `genesis`. ValidatorsRunning: Every seat votes, and every validator's pod runs, those of greens and canaries too. PlacementSatisfied: The current validator set satisfies `placement`. QuorumAvailable: Enough voting power is seen voting to form a quorum. RolloutHealthy: No rollout is halted or rolled back. EvictionAllowed: A seat's pod may be evicted now, for example by `kubectl drain`. ZonesAvailable: More than two thirds of each residency zone's power votes, so its payments can settle. GatewaysAvailable: A gateway accepts payments. The message says why others do not. ArchiversRunning: Every archiver's pod is ready. Linked: At a shard, packets of the last minute have arrived in both directions, and no money is withheld. At a hub, that holds for every shard. AuditSealed: Present, and false, when `audit.auditorKey` is missing or that of a sample. CheckpointFresh: The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones. WrappingKeyAvailable: The Secret has the key that opens validators' and archivers' volumes. Present during a rotation, and whenever that is not known to hold. With the reason `Rotated`, no volume needs the previous key. CapacitySufficient: The memory and volumes of the spec carry `capacity.paymentsPerDay`. If not, the swarm still runs."
                   type: array
                   default: []
                   maxItems: 17
@@ -5324,14 +5324,14 @@ spec:
                       type: string
                       maxLength: 1024
                 link:
-                  description: A partition's link, as its relayer sees it.
+                  description: A shard's link, as its relayer sees it.
                   type: object
                   required:
                     - toHub
                     - fromHub
                   properties:
                     toHub:
-                      description: Packets from the partition to the hub.
+                      description: Packets from the shard to the hub.
                       type: object
                       required:
                         - state
@@ -5356,7 +5356,7 @@ spec:
                           type: string
                           maxLength: 1000
                     fromHub:
-                      description: Packets from the hub to the partition.
+                      description: Packets from the hub to the shard.
                       type: object
                       required:
                         - state
@@ -5380,8 +5380,8 @@ spec:
                           description: Why it is not current.
                           type: string
                           maxLength: 1000
-                partitions:
-                  description: A hub's partitions, each with its worse direction.
+                shards:
+                  description: A hub's shards, each with its worse direction.
                   type: array
                   maxItems: 256
                   items:
@@ -5396,7 +5396,7 @@ spec:
                         type: string
                         maxLength: 63
                       swarm:
-                        description: Name of the partition's ValidatorSwarm.
+                        description: Name of the shard's ValidatorSwarm.
                         type: string
                         maxLength: 63
                       state:

@@ -18,9 +18,9 @@ import { gatewayName } from "../operator/objects/names.ts";
 import type { Programs } from "./bundled-programs.ts";
 import { claimClusterDirectory, type EmbeddedCluster, openEmbeddedCluster } from "./embedded-cluster.ts";
 import { openSwarmView, type SwarmObserver, type SwarmView } from "./live-swarm-state.ts";
-import { showPartitions, withCheckpoints } from "./partitions-demo.ts";
 import { readStartFile } from "./read-start-file.ts";
 import { type DemoPlan, planDemo, runDemo } from "./region-outage-demo.ts";
+import { showShards, withCheckpoints } from "./shards-demo.ts";
 import { exit, progress, reportFailure, usageError } from "./start-output.ts";
 import { awaitDeliveries, expectedDeliveries } from "./view/await-creditor-deliveries.ts";
 import { createDeskView } from "./view/desk-view.ts";
@@ -39,7 +39,7 @@ export interface StartOptions {
   readonly sample: boolean;
   readonly demo: boolean;
   readonly banks?: number;
-  readonly partitions?: number;
+  readonly shards?: number;
 }
 
 interface RunOptions extends StartOptions {
@@ -58,7 +58,7 @@ export async function runDevnet(options: StartOptions, programs: Programs, stopp
     return exit.usage;
   }
   const { swarm } = parsed;
-  const manifests = options.partitions ? parsed.manifests.map(withCheckpoints) : parsed.manifests;
+  const manifests = options.shards ? parsed.manifests.map(withCheckpoints) : parsed.manifests;
   const plan = options.demo ? planDemo(swarm) : undefined;
   if (plan?.kind === "impossible") return usageError(plan.reason);
 
@@ -191,11 +191,11 @@ async function serve(
   cluster: EmbeddedCluster,
   opened: SwarmObserver,
   live: LiveStats,
-  { once, sample, plan, partitions }: RunOptions,
+  { once, sample, plan, shards }: RunOptions,
   stopping: AbortSignal,
 ): Promise<number> {
-  if (partitions) {
-    const code = await showPartitions(cluster, opened.view, partitions, sample);
+  if (shards) {
+    const code = await showShards(cluster, opened.view, shards, sample);
     if (once) return code;
   } else if (sample) {
     let code = await settleSample(opened.view, live);

@@ -17,7 +17,7 @@ import { banks as sampleBanks } from "./sites/manifests.ts";
 import { exit, progress, reportFailure, usageError } from "./start-output.ts";
 
 const quickstart = join(import.meta.dirname, "../manifests/quickstart.yaml");
-const hub = join(import.meta.dirname, "../manifests/partitions/hub.yaml");
+const hub = join(import.meta.dirname, "../manifests/shards/hub.yaml");
 const defaultPortBase = 7_400;
 /** Number of ports after the base: 3 for each process and one for each pair of validators, for several swarms. */
 const portRange = 8_192;
@@ -42,8 +42,8 @@ const command = new Command("npm start --")
       .conflicts(["file", "demo"]),
   )
   .addOption(
-    new Option("--partitions <number>", "start a hub with partitions: pay across them, and move a bank")
-      .argParser(parsePartitions)
+    new Option("--shards <number>", "start a hub with shards: pay across them, and move a bank")
+      .argParser(parseShards)
       .conflicts(["file", "demo", "banks"]),
   )
   .addHelpText(
@@ -59,7 +59,7 @@ State is kept in SWARM_DIR (default .swarm): a second start continues the same c
 command.exitOverride((error) => process.exit(error.exitCode === 0 ? exit.ok : exit.usage));
 command.parse();
 const given = command.opts<StartOptions>();
-process.exitCode = await start(given.partitions ? { ...given, file: hub } : given);
+process.exitCode = await start(given.shards ? { ...given, file: hub } : given);
 
 async function start(options: StartOptions): Promise<number> {
   if (options.portBase > 65_535 - portRange)
@@ -103,7 +103,7 @@ function parseBanks(text: string): number {
   return Number(text);
 }
 
-function parsePartitions(text: string): number {
+function parseShards(text: string): number {
   if (!/^[2-4]$/.test(text)) throw new InvalidArgumentError("Use 2 to 4: each has four validators on this machine.");
   return Number(text);
 }

@@ -3,7 +3,7 @@
 import { z } from "zod";
 import type { Program } from "../lib/service/config.ts";
 import { host, path, port, tlsFiles, url } from "../lib/service/config-fields.ts";
-import { partitionNameSchema } from "../protocol/ledger/state/links/peer.ts";
+import { shardNameSchema } from "../protocol/ledger/state/links/peer.ts";
 import { maxIdentities } from "../protocol/ledger/state/membership/seat-limits.ts";
 import { exportedChainOf } from "./chain.ts";
 import { fabricSchema } from "./fabric/config.ts";
@@ -27,7 +27,7 @@ const postgresSchema = z.strictObject({
 const source = z.strictObject({ name: z.string().min(1).max(253).describe("Name in logs and metrics."), url });
 
 const linkSchema = z.strictObject({
-  name: partitionNameSchema.describe("The link's name."),
+  name: shardNameSchema.describe("The link's name."),
   hub: z.array(source).max(maxIdentities).describe("The hub's validators."),
 });
 
@@ -61,7 +61,7 @@ export const exporterSchema = z
     postgres: postgresSchema.optional().describe("Exports to PostgreSQL."),
     kafka: kafkaSchema.optional().describe("Exports to Kafka."),
     fabric: fabricSchema.optional().describe("Exports to Hyperledger Fabric."),
-    link: linkSchema.optional().describe("Exports nothing, but relays between a hub and the partition of `sources`."),
+    link: linkSchema.optional().describe("Exports nothing, but relays between a hub and the shard of `sources`."),
   })
   .refine((config) => ["postgres", "kafka", "fabric", "link"].filter((sink) => sink in config).length === 1, {
     error: "exactly one of postgres, kafka, fabric and link is required",

@@ -347,7 +347,7 @@ function payOn(linked: LinkedChains, home: string, debtor: number, creditor: num
   expect(linked.execute(home, [file])).toEqual(["settled"]);
 }
 
-test("the books of a hub and its partitions match their chains and add up, also across a restore", async () => {
+test("the books of a hub and its shards match their chains and add up, also across a restore", async () => {
   const linked = new LinkedChains(["p", "q"], banksAt(["p", "q", "hub"], 100));
   async function exportAll(): Promise<string> {
     for (const [name, chain] of linked.chains) {
@@ -374,9 +374,9 @@ test("the books of a hub and its partitions match their chains and add up, also 
   linked.govern("hub", { kind: "open-account", account });
   payOn(linked, "q", 1, 0, 11);
   linked.relayAll();
-  linked.now += sweepIntervalMs({ partition: "p" });
+  linked.now += sweepIntervalMs({ shard: "p" });
   payOn(linked, "p", 0, 2, 20);
-  // Money that has left a partition is in no chain's books until the hub takes the packet. The restore undoes this.
+  // Money that has left a shard is in no chain's books until the hub takes the packet. The restore undoes this.
   expect(await exportAll()).toBe("2.87");
 
   restore();
@@ -391,7 +391,7 @@ test("the books of a hub and its partitions match their chains and add up, also 
   ]);
 });
 
-test("the archive serves a partition's books from its genesis, which has no accounts", async () => {
+test("the archive serves a shard's books from its genesis, which has no accounts", async () => {
   const linked = new LinkedChains(["p", "q"], banksAt(["p", "q"], 100));
   payOn(linked, "p", 0, 1, 30);
   linked.relayAll();
@@ -403,7 +403,7 @@ test("the archive serves a partition's books from its genesis, which has no acco
   await expectLedgerBalances("archived", served);
 });
 
-test("a partition's books may start from balances before it has accounts, and date a currency from its first", () => {
+test("a shard's books may start from balances before it has accounts, and date a currency from its first", () => {
   const linked = new LinkedChains([], banksAt(["p"], 0));
   linked.add("p");
   linked.execute("p");

@@ -48,8 +48,8 @@ import { createTracing } from "./tracing/tracing.ts";
 
 /** The hub's context, and the life of all chains. */
 export interface Gateway extends GatewayContext {
-  /** Applies a changed configuration: each chain's validators and archives, and which partitions are followed. */
-  readonly useValidators: (config: ValidatorList & Partial<Pick<GatewayConfig, "archives" | "partitions">>) => void;
+  /** Applies a changed configuration: each chain's validators and archives, and which shards are followed. */
+  readonly useValidators: (config: ValidatorList & Partial<Pick<GatewayConfig, "archives" | "shards">>) => void;
   /**
    * Resolves when the validators of the hub are on a different chain than the records, after a restore. The gateway then stops
    * serving: it must be closed, and opens the right records next time.
@@ -64,7 +64,7 @@ export interface Gateway extends GatewayContext {
 const DATA_FORMAT = 7;
 /** How long a gateway with open files waits for blocks that validators may still be fetching, ms. */
 const GAP_DEADLINE_MS = 600_000;
-/** A partition that answers within this time was up when the gateway started, ms. */
+/** A shard that answers within this time was up when the gateway started, ms. */
 const START_UP_MS = 10_000;
 
 const claimDataDir = ({ dataDir }: GatewayConfig) => claimDirectory(dataDir, DATA_FORMAT, ["feeds"]);
@@ -135,7 +135,7 @@ export async function openGateway(config: GatewayConfig, log: Logger, now = Date
 /** One chain, with what its background tasks share. */
 interface Running extends GatewayContext, Pick<Connections, "archives" | "use"> {
   /** The gauges' label: "" for the hub. */
-  readonly partition: string;
+  readonly shard: string;
   /** See `Gateway.outdated`. */
   readonly replaced: Promise<void>;
   readonly tasks: readonly Promise<unknown>[];
@@ -156,7 +156,7 @@ function assembleGateway(
   spans: Spans | undefined,
 ): Gateway {
   const running = new Map<string, Running>();
-  /** Partitions whose stores are still locked. */
+  /** Shards whose stores are still locked. */
   const closing = new Map<string, Promise<unknown>>();
   const chains = new Chains<GatewayContext>(running);
   const outdated = Promise.withResolvers<void>();
@@ -166,12 +166,12 @@ function assembleGateway(
   const common = { config, keys, chains, metrics, now, spans };
 
   function follow(name: string, reach: Reach, hub?: Running): Running {
-    const chain = assembleChain(name, reach, { ...common, log: hub ? log.child({ partition: name }) : log }, hub);
+    const chain = assembleChain(name, reach, { ...common, log: hub ? log.child({ shard: name }) : log }, hub);
     running.set(name, chain);
-    // No partition can stop the others. The next `useValidators` follows it again.
+    // No shard can stop the others. The next `useValidators` follows it again.
     function leave(error?: unknown): void {
       if (running.get(name) !== chain) return;
-      if (error) chain.log.error({ err: error }, "following the partition has failed");
+      if (error) chain.log.error({ err: error }, "following the shard has failed");
       drop(chain);
     }
     void chain.replaced.then(hub ? () => leave() : outdated.resolve);
@@ -187,20 +187,20 @@ function assembleGateway(
       closed.then(() => closing.delete(chain.name)),
     );
   }
-  function usePartitions(partitions: GatewayConfig["partitions"]): void {
+  function useShards(shards: GatewayConfig["shards"]): void {
     for (const chain of running.values())
-      if (chain !== hub && !partitions.some(({ name }) => name === chain.name)) drop(chain);
-    for (const partition of partitions)
-      if (running.has(partition.name)) running.get(partition.name)!.use(partition);
-      else if (!closing.has(partition.name)) follow(partition.name, partition, hub);
+      if (chain !== hub && !shards.some(({ name }) => name === chain.name)) drop(chain);
+    for (const shard of shards)
+      if (running.has(shard.name)) running.get(shard.name)!.use(shard);
+      else if (!closing.has(shard.name)) follow(shard.name, shard, hub);
   }
 
   const hub = follow(hubName, config);
-  usePartitions(config.partitions);
+  useShards(config.shards);
   return Object.assign(hub, {
     useValidators(changed: Parameters<Gateway["useValidators"]>[0]) {
       hub.use(changed);
-      if (changed.partitions) usePartitions(changed.partitions);
+      if (changed.shards) useShards(changed.shards);
     },
     outdated: outdated.promise,
     failed: failed.promise,
@@ -219,7 +219,7 @@ interface Common extends Pick<Running, "config" | "chains" | "metrics" | "log" |
   readonly spans: Spans | undefined;
 }
 
-/** `hub`: present for a partition. What a gateway has only once runs with the hub: webhooks, screening and netting. */
+/** `hub`: present for a shard. What a gateway has only once runs with the hub: webhooks, screening and netting. */
 function assembleChain(name: string, reach: Reach, common: Common, hub: Running | undefined): Running {
   const { config, keys, chains, metrics, log, now, spans } = common;
   const { submitTimeoutMs: timeoutMs, validatorTls } = config;
@@ -261,7 +261,7 @@ function assembleChain(name: string, reach: Reach, common: Common, hub: Running 
   const gateway: Running = {
     ...feedSources,
     name,
-    partition: hub ? name : "",
+    shard: hub ? name : "",
     submission,
     submitTimeoutMs: timeoutMs,
     use,
@@ -284,7 +284,7 @@ function assembleChain(name: string, reach: Reach, common: Common, hub: Running 
       stop.abort();
       await Promise.allSettled(tasks);
       disconnect();
-      metrics.gateway_settled_height.remove({ partition: gateway.partition });
+      metrics.gateway_settled_height.remove({ shard: gateway.shard });
       await store.close();
     },
   };
@@ -363,7 +363,7 @@ async function openStore(
     if (directory.name !== name)
       throw new Error(`the validators configured for ${name} are those of ${directory.name}`);
     // A folder each, since a store deletes its neighbours as those of chains before a restore.
-    const folder = name === hubName ? config.dataDir : join(config.dataDir, "partitions", name);
+    const folder = name === hubName ? config.dataDir : join(config.dataDir, "shards", name);
     await mkdir(folder, { recursive: true });
     const id = toHex(directory.chainId).slice(0, 16);
     await store.open(await openTables(folder, id, config.limits.storeBytes, chains.followed().length), head);
@@ -385,15 +385,15 @@ async function measure({ config, institutions, metrics, chains, log }: Running):
   const [before] = (await metrics.gateway_store_writable.get()).values;
   if (failure && before?.value === 1) log.error({ reason: failure }, "files cannot be recorded");
   metrics.gateway_store_writable.set(failure ? 0 : 1);
-  metrics.gateway_partition_usable.reset();
-  for (const partition of chains.names().filter((name) => name !== hubName))
-    metrics.gateway_partition_usable.set({ partition }, isUnavailable(chains.named(partition)) ? 0 : 1);
+  metrics.gateway_shard_usable.reset();
+  for (const shard of chains.names().filter((name) => name !== hubName))
+    metrics.gateway_shard_usable.set({ shard }, isUnavailable(chains.named(shard)) ? 0 : 1);
   const found = await statfs(config.dataDir).catch(() => undefined);
   if (found) metrics.gateway_volume_free_ratio.set(found.bavail / found.blocks);
 }
 
 async function followChain(gateway: Running): Promise<void> {
-  const { validators, institutions, files, store, recent, metrics, log, signal, partition } = gateway;
+  const { validators, institutions, files, store, recent, metrics, log, signal, shard } = gateway;
   for (const bic of institutions.keys())
     for (const result of metricTable.gateway_holds_total.labels.result)
       metrics.gateway_holds_total.inc({ bic, result }, 0);
@@ -412,7 +412,7 @@ async function followChain(gateway: Running): Promise<void> {
     async onBlock(block) {
       gateway.includedUpTo = await applyBlock(options, block, missedUpTo);
     },
-    onStream: (seat, open) => metrics.gateway_validator_streams.set({ partition, seat }, open ? 1 : 0),
+    onStream: (seat, open) => metrics.gateway_validator_streams.set({ shard, seat }, open ? 1 : 0),
     onWarning: (seat, reason) => log.warn({ seat, reason }, "settlements cannot be followed"),
     gapDeadlineMs: () => (store.hasOpen() && store.height > 0 && gateway.archives.length === 0 ? GAP_DEADLINE_MS : 0),
     awaitsBlocks: () => store.hasOpen(),
@@ -428,13 +428,13 @@ async function followChain(gateway: Running): Promise<void> {
 function webhooksOn(seesChain: () => boolean) {
   const began = performance.now();
   return async (gateway: Running): Promise<void> => {
-    const { name, partition, config, webhooks, store, institutions } = gateway;
-    // A partition that was added or down may have entries from after a new webhook's start.
-    const isPrompt = config.partitions.some((one) => one.name === name) && performance.now() < began + START_UP_MS;
+    const { name, shard, config, webhooks, store, institutions } = gateway;
+    // A shard that was added or down may have entries from after a new webhook's start.
+    const isPrompt = config.shards.some((one) => one.name === name) && performance.now() < began + START_UP_MS;
     webhooks.add({
       ...gateway,
       seesChain,
-      startHeight: partition === "" || isPrompt ? store.height : undefined,
+      startHeight: shard === "" || isPrompt ? store.height : undefined,
       answersOf: (bic) => (index, requestId, body) =>
         takeWebhookAnswer({ gateway, caller: { institution: institutions.get(bic)!, index } }, requestId, body),
     });

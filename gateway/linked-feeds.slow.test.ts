@@ -1,4 +1,4 @@
-/** Feeds, webhooks and decisions of a gateway in front of a hub and two partitions. */
+/** Feeds, webhooks and decisions of a gateway in front of a hub and two shards. */
 import { connect } from "node:http2";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { Feed } from "../protocol/proto/gateway/v1/gateway_pb.js";
 import { BANKS } from "./testing/directory-fixture.ts";
 import { openFeed } from "./testing/grpc-client.ts";
-import { harness, partitionsOf, serveGateway, until } from "./testing/harness.ts";
+import { harness, serveGateway, shardsOf, until } from "./testing/harness.ts";
 import { outcomesIn, writeDecision, writeHeld } from "./testing/instant-fixtures.ts";
 import { fetchChecked } from "./testing/openapi-client.ts";
 import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
@@ -14,7 +14,7 @@ import { startWebhookServer, type WebhookAnswer, type WebhookCall } from "./test
 
 const [first, second, third, payee] = BANKS;
 const senders = { p1: first, p2: second, hub: third };
-const it = harness({ partitions: { p1: [first], p2: [second] }, euro: { confirmInstant: true } });
+const it = harness({ shards: { p1: [first], p2: [second] }, euro: { confirmInstant: true } });
 const asPayee = { "x-institution": payee };
 const fail = () => Promise.reject(new Error("down"));
 const uetrsOf = (entries: readonly { readonly uetrs: readonly string[] }[]) => entries.flatMap(({ uetrs }) => uetrs);
@@ -46,7 +46,7 @@ async function drain(count: number, from = "0", feed = "feed") {
   return { entries, uetrs: uetrsOf(entries), from };
 }
 
-/** Makes blocks on a partition until the work is done. */
+/** Makes blocks on a shard until the work is done. */
 async function settling<T>(name: string, work: Promise<T>): Promise<T> {
   while (!(await Promise.race([work.then(() => true), delay(50, false)]))) await it.settleOn(name);
   return work;
@@ -90,9 +90,9 @@ test("one cursor reads every chain once and in order, at any gateway, over HTTP 
   expect((await read(`feed?from=${entries[0]!.cursor}`)).entries).toEqual([]);
 });
 
-test("a partition that is away or slow is named, holds up no other, and gets its turn", async () => {
+test("a shard that is away or slow is named, holds up no other, and gets its turn", async () => {
   for (const [at, home] of (["p2", "p2", "p1"] as const).entries()) await pay(home, at + 1);
-  await elsewhere({ partitions: partitionsOf(it.swarm).slice(0, 1) });
+  await elsewhere({ shards: shardsOf(it.swarm).slice(0, 1) });
   const page = await read("feed");
   expect([uetrsOf(page.entries), page.delayedChains]).toEqual([[uetrAt(3)], ["p2"]]);
 
@@ -113,21 +113,19 @@ test("a partition that is away or slow is named, holds up no other, and gets its
   expect(seen.filter((uetr) => uetr <= uetrAt(3))).toEqual([1, 2].map(uetrAt));
 });
 
-test("a restored partition alone is gone from the cursor", async () => {
+test("a restored shard alone is gone from the cursor", async () => {
   await pay("p1", 1);
   const backup = await it.swarm.chain("p1").validator.backup();
   await pay("p1", 2);
   await pay("p2", 3);
   const { from, entries } = await drain(3);
-  expect(entries.map(({ partition }) => partition).sort()).toEqual(["p1", "p1", "p2"]);
+  expect(entries.map(({ shard }) => shard).sort()).toEqual(["p1", "p1", "p2"]);
   await pay("p2", 4);
   await it.swarm.chain("p1").restore(backup);
   await it.restart();
   const gone = await read(`feed?from=${from}`);
   expect(gone).toMatchObject({ status: 410, detail: expect.stringContaining("p1: the ledger was restored") });
-  const undone = entries.filter(
-    ({ partition, height }) => partition === gone.partition && height > gone.restoredHeight,
-  );
+  const undone = entries.filter(({ shard, height }) => shard === gone.shard && height > gone.restoredHeight);
   expect(uetrsOf(undone)).toEqual([uetrAt(2)]);
   expect((await drain(1, gone.from)).uetrs).toEqual([uetrAt(4)]);
 });
@@ -147,12 +145,12 @@ test("a webhook gets every chain, also an added one, and is replayed from one cu
   expect(await (await it.get(bank.calls[2]!.entryPath!, payee)).json()).toMatchObject({ uetrs: [uetrAt(3)] });
   expect((await read(`feed?from=${bank.calls[2]!.data.cursor}`)).entries).toEqual([]);
 
-  await it.swarm.addPartition("p3");
+  await it.swarm.addShard("p3");
   await it.swarm.move("begin", third, "p3");
   await it.swarm.move("finish", third, "p3");
   await it.allCaughtUp();
   expect(await bank.status()).toMatchObject({ state: "unknown" });
-  it.gateway.useValidators({ validators: it.swarm.validators, partitions: partitionsOf(it.swarm) });
+  it.gateway.useValidators({ validators: it.swarm.validators, shards: shardsOf(it.swarm) });
   await it.allCaughtUp();
   await pay("hub", 4, writeFile, "p3");
   await until(() => bank.calls.length === 4);
@@ -164,7 +162,7 @@ test("a webhook gets every chain, also an added one, and is replayed from one cu
   expect(bank.uetrs().sort()).toEqual([3, 3, 4].map(uetrAt));
 });
 
-test("holds are listed together, and decided in their partition by a gateway that has not read them", async () => {
+test("holds are listed together, and decided in their shard by a gateway that has not read them", async () => {
   await pay("p1", 1, writeHeld);
   await pay("p2", 2, writeHeld);
   const listed = [];
@@ -183,7 +181,7 @@ test("holds are listed together, and decided in their partition by a gateway tha
   expect((await decide(listed[0]!)).status).toBe(503);
 });
 
-test("a webhook's answer decides in the sender's partition", async () => {
+test("a webhook's answer decides in the sender's shard", async () => {
   const bank = await receive(({ type, data }) =>
     type === "requests.entry" ? writeDecision({ messageId: data.messageId }) : 204,
   );
@@ -204,7 +202,7 @@ test("the status that follows ACWP goes from the creditor's home to the debtor",
   expect((await read("feed?wait=5", first)).entries).toMatchObject([{ xml: expect.stringContaining("ACCC") }]);
 });
 
-test("a gateway that starts while the hub is down serves and pushes a partition's entries", async () => {
+test("a gateway that starts while the hub is down serves and pushes a shard's entries", async () => {
   const bank = await receive(() => 204);
   const { config } = it.gateway;
   await it.stop();
@@ -248,10 +246,10 @@ test("a bank gets the report of a fenced file, and then that of its new home und
   expect(entries[0].messageId).not.toBe(fenced.entries[0].messageId);
 });
 
-test("feed and webhook replay answer 410 for a newer partition's pruned blocks, and cursor `0` skips them", async () => {
+test("feed and webhook replay answer 410 for a newer shard's pruned blocks, and cursor `0` skips them", async () => {
   await pay("hub", 1);
   const { next } = await read("feed");
-  await it.swarm.addPartition("p3");
+  await it.swarm.addShard("p3");
   for (const step of ["begin", "finish"] as const) await it.swarm.move(step, third, "p3");
   await it.restart();
   await it.allCaughtUp();
@@ -271,7 +269,7 @@ test("feed and webhook replay answer 410 for a newer partition's pruned blocks, 
   for (const from of [gone.from, "0"]) expect((await replay(from)).status).toBe(202);
 });
 
-test("a sender that cannot read a partition calls the webhook's state unknown, and the partition unusable", async () => {
+test("a sender that cannot read a shard calls the webhook's state unknown, and the shard unusable", async () => {
   await receive(() => 204);
   const { config } = it.gateway;
   await it.stop();
@@ -283,14 +281,14 @@ test("a sender that cannot read a partition calls the webhook's state unknown, a
   await expect.poll(isPushing).toBe(true);
   const answer = await get(`/institutions/${payee}/webhook`);
   expect((await answer.json()).feeds[0].state).toBe("unknown");
-  const usable = async () => (await metrics()).match(/(?<=^gateway_partition_usable).*/gm);
-  await expect.poll(usable).toEqual(['{partition="p1"} 0', '{partition="p2"} 1']);
+  const usable = async () => (await metrics()).match(/(?<=^gateway_shard_usable).*/gm);
+  await expect.poll(usable).toEqual(['{shard="p1"} 0', '{shard="p2"} 1']);
   await close();
   it.swarm.chain("p1").scripts.clear();
   await it.start();
 });
 
-test("a webhook sees a partition's restore in that part of the cursor, and the feed then says what to reverse", async () => {
+test("a webhook sees a shard's restore in that part of the cursor, and the feed then says what to reverse", async () => {
   const { calls, uetrs } = await receive(() => 204);
   const restore = await it.backUp("p1");
   await pay("p1", 1);
@@ -304,5 +302,5 @@ test("a webhook sees a partition's restore in that part of the cursor, and the f
   const [undone, again] = calls.map(({ data }) => data.cursor);
   const prefixOf = (cursor = "") => /_p1\.(\w+)/.exec(cursor)![1];
   expect(prefixOf(again)).not.toBe(prefixOf(undone));
-  expect(await read(`feed?from=${undone}`)).toMatchObject({ status: 410, partition: "p1" });
+  expect(await read(`feed?from=${undone}`)).toMatchObject({ status: 410, shard: "p1" });
 });

@@ -1,4 +1,4 @@
-/** What a bank reads and follows up when its payments are on a hub and two partitions. */
+/** What a bank reads and follows up when its payments are on a hub and two shards. */
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
@@ -10,11 +10,11 @@ import { dayMs } from "../protocol/ledger/state/executed-keys/duplicate-window.t
 import { screeningRequest } from "./screening/schema.ts";
 import { BANKS } from "./testing/directory-fixture.ts";
 import { newId, type TestReturn, writeRecall, writeRecallAnswer, writeReturn } from "./testing/follow-up-documents.ts";
-import { harness, partitionsOf, until } from "./testing/harness.ts";
+import { harness, shardsOf, until } from "./testing/harness.ts";
 import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
 
 const [payer, , third, payee] = BANKS;
-const it = harness({ partitions: { p1: [payer], p2: [payee] }, euro: { openingBalance: 500_000 } });
+const it = harness({ shards: { p1: [payer], p2: [payee] }, euro: { openingBalance: 500_000 } });
 const first = { uetr: uetrAt(1) };
 const fail = () => Promise.reject(new Error("down"));
 const read = async (path: string, bic: string = payee) => (await it.get(path, bic)).json();
@@ -59,7 +59,7 @@ test("a balance is the same wherever its money is, and unknown while a chain doe
   expect((await it.get("/accounts", payee)).status).toBe(503);
 });
 
-test("a received payment has a status while another partition is down, and an unknown one has none", async () => {
+test("a received payment has a status while another shard is down, and an unknown one has none", async () => {
   await pay("hub", 1, "1000.00", third);
   it.swarm.chain("p1").scriptAll({ getDirectory: fail });
   const p1 = it.gateway.chains.followed().find(({ name }) => name === "p1")!;
@@ -69,12 +69,12 @@ test("a received payment has a status while another partition is down, and an un
   expect(await read(`/payments/${uetrAt(2)}`)).toMatchObject({ status: 503 });
 });
 
-test("the hub refers to the partitions for the proof of a payment that it lacks or has rejected", async () => {
+test("the hub refers to the shards for the proof of a payment that it lacks or has rejected", async () => {
   await pay("p1", 1, "1000.00");
   await pay("hub", 2, "900000.00", third);
   const ofHub = it.gateway.scopeOf(0).validators.map(({ client }) => client);
   for (const uetr of [1, 2].map(uetrAt))
-    expect(await fetchProof(ofHub, uetr)).toMatchObject({ reason: expect.stringContaining("Ask the partition") });
+    expect(await fetchProof(ofHub, uetr)).toMatchObject({ reason: expect.stringContaining("Ask the shard") });
 });
 
 test("after a move, a received payment does not answer for the rejected one that passed it on", async () => {
@@ -131,10 +131,10 @@ describe("a return", () => {
     expect(await sendBack({ ...first, amount: "400.00" })).toBe("ACSC");
     expect(await sendBack({ ...first, amount: "0.01" })).toBe("AM09");
     expect(await read(`/payments/${first.uetr}`, payer)).toMatchObject({
-      partition: "p1",
+      shard: "p1",
       followUps: [
-        { amount: "600.00", partition: "p2" },
-        { amount: "400.00", partition: "hub" },
+        { amount: "600.00", shard: "p2" },
+        { amount: "400.00", shard: "hub" },
       ],
     });
     expect(await send(payer, writeRecall(first))).toBe("already-returned");
@@ -163,8 +163,8 @@ test("a recall from a new home and its answer are tied to the payment", async ()
   await send(payer, writeRecall(first));
   await send(payee, writeRecallAnswer(first));
   expect((await read(`/payments/${first.uetr}`)).followUps).toMatchObject([
-    { kind: "recall", partition: "hub" },
-    { kind: "answer", partition: "p2" },
+    { kind: "recall", shard: "hub" },
+    { kind: "answer", shard: "p2" },
   ]);
   expect(await send(payer, writeRecall({ uetr: uetrAt(2) }))).toBe("unknown");
 });
@@ -190,7 +190,7 @@ test("a recall that is resent after a crash and a move does not cancel the repla
   expect(it.swarm.pending()).toHaveLength(1);
 });
 
-/** Lets the payee receive 1.00 to 4.00, in turn on a partition and on the hub. */
+/** Lets the payee receive 1.00 to 4.00, in turn on a shard and on the hub. */
 async function payInTurns(): Promise<void> {
   const time = Date.now() + 20_000;
   for (const number of [1, 2, 3, 4])
@@ -204,23 +204,23 @@ test("a search lists the payments of all chains once, newest first", async () =>
     for (let after: string | undefined = ""; after !== undefined; ) {
       const page = await read(`/payments?limit=${limit}${after && `&after=${after}`}`);
       expect(page.payments.length).toBeLessThanOrEqual(limit);
-      for (const { amount, partition } of page.payments) listed.push(`${amount} ${partition}`);
+      for (const { amount, shard } of page.payments) listed.push(`${amount} ${shard}`);
       after = page.next;
     }
     expect(listed).toEqual(["4.00 hub", "3.00 p1", "2.00 hub", "1.00 p1"]);
   }
-  expect((await read(`/payments?reference=${first.uetr}`)).payments).toMatchObject([{ partition: "p1" }]);
+  expect((await read(`/payments?reference=${first.uetr}`)).payments).toMatchObject([{ shard: "p1" }]);
   expect((await it.get("/payments?after=0_p9.1")).status).toBe(400);
   it.swarm.chain("p1").scriptAll({ findPayments: fail });
   expect((await it.get("/payments")).status).toBe(503);
 });
 
 describe("statements", () => {
-  test("a running gateway takes up a partition's new archive", async () => {
+  test("a running gateway takes up a shard's new archive", async () => {
     const { settings } = await it.swarm.chain("p1").startArchive();
-    const partitions = partitionsOf(it.swarm).map((one) => (one.name === "p1" ? { ...one, ...settings } : one));
+    const shards = shardsOf(it.swarm).map((one) => (one.name === "p1" ? { ...one, ...settings } : one));
     const archives = () => it.gateway.chains.followed().map((chain) => chain.scopeOf(0).archives?.length);
-    it.gateway.useValidators({ validators: it.swarm.validators, partitions });
+    it.gateway.useValidators({ validators: it.swarm.validators, shards });
     expect(archives()).toEqual([0, 1, 0]);
   });
 
@@ -231,7 +231,7 @@ describe("statements", () => {
     const { next } = await read(`/institutions/${payee}/feed`);
     for (const restore of restores) await restore();
     const archives = [{ url: "http://127.0.0.1:1" }];
-    await it.restart({ archives, partitions: partitionsOf(it.swarm).map((one) => ({ ...one, archives })) });
+    await it.restart({ archives, shards: shardsOf(it.swarm).map((one) => ({ ...one, archives })) });
     const { detail } = await read(`/accounts/EUR/notifications?from=${next}`);
     expect(detail).toMatch(/^p1: the ledger was restored/);
     const second = await read(`/accounts/EUR/notifications?from=${detail.split(" ").at(-1)}`);
@@ -241,9 +241,9 @@ describe("statements", () => {
   /** Archives every chain so far, and starts a gateway with these archives. */
   async function archiveAll(): Promise<void> {
     const settingsOf = async (name: string) => (await it.swarm.chain(name).startArchive()).settings;
-    const partitions = [];
-    for (const one of partitionsOf(it.swarm)) partitions.push({ ...one, ...(await settingsOf(one.name)) });
-    await it.restart({ ...(await settingsOf("hub")), partitions });
+    const shards = [];
+    for (const one of shardsOf(it.swarm)) shards.push({ ...one, ...(await settingsOf(one.name)) });
+    await it.restart({ ...(await settingsOf("hub")), shards });
   }
 
   async function fetchDocument(path: string) {
@@ -271,7 +271,7 @@ describe("statements", () => {
     expect(await fetchDocument("report")).toMatchObject({ status: 503 });
 
     await it.swarm.relayAll();
-    await it.swarm.addPartition("p3");
+    await it.swarm.addShard("p3");
     await archiveAll();
     const statement = await fetchDocument(`statement?date=${utcDayOf(today)}`);
     expect(statement).toMatchObject({ balances: ["5000.00", "5010.00"], entries: amounts });

@@ -47,7 +47,7 @@ export function startOperator(options: OperatorOptions): Controller {
         swarms.add(keyOf(object));
         // A swarm that is refused because of this one's name can start once this one is gone.
         const affected = [name, ...collidingNames(name)].map(keyOfSwarm).filter((key) => swarms.has(key));
-        // A hub's gateways and status follow its partitions. Those look at their hub whenever they poll their relayer.
+        // A hub's gateways and status follow its shards. Those look at their hub whenever they poll their relayer.
         const hub = hubKeyOf(object);
         return [...affected, ...(hub ? [hub] : []), ...extensions.keysOfSwarm(keyOf(object))];
       },

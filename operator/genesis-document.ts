@@ -47,13 +47,13 @@ export function diffGenesis(document: Uint8Array, spec: ValidatorSwarmSpec): rea
   });
   const approver = original.governance.sites?.find(({ keyApproval }) => keyApproval)?.owner;
   const own = [
-    ...(links?.[0]?.name === original.partition?.name ? [] : ["links"]),
+    ...(links?.[0]?.name === original.shard?.name ? [] : ["links"]),
     ...(faultModel === original.faultModel ? [] : ["faultModel"]),
     ...(restoreFrom === undefined ? [] : ["restoreFrom"]),
     ...(genesis.keyApproval?.owner === approver ? [] : ["keyApproval"]),
   ];
-  // A partition has the rest from its hub.
-  if (original.partition) return own;
+  // A shard has the rest from its hub.
+  if (original.shard) return own;
   return [
     ...own,
     ...institutions.map((bic) => `institution ${bic}`),

@@ -151,7 +151,7 @@ beforeAll(async () => {
   const ready = expect.objectContaining({ type: "Ready", status: "True" });
   await eventually(() => expect(conditions()).toContainEqual(ready), timeoutMs);
   change({ image: "validator-swarm:2" });
-  // Only a partition has a relayer, and it has no gateways.
+  // Only a shard has a relayer, and it has no gateways.
   await hasComponents(...Object.keys(containerOfComponent).filter((component) => component !== "relayer"));
 }, 3 * timeoutMs);
 

@@ -165,7 +165,7 @@ export async function checkIndex(
 }
 
 /** Divides entries into `count` parts, and drops those whose part is −1. */
-function partition(
+function divideEntries(
   sources: readonly Buffer[],
   count: number,
   partOf: (entries: Buffer, at: number) => number,
@@ -211,7 +211,7 @@ export async function extendIndex(
     const key = newKey();
     const pack = createPack(key);
     const count = Math.min(maxPages, 1 + Math.floor(entries.length / minPageBytes));
-    const refs = partition([entries], count, (all, at) => pageAt(all, at, count)).map(pack.addRaw);
+    const refs = divideEntries([entries], count, (all, at) => pageAt(all, at, count)).map(pack.addRaw);
     await pack.write(unlocked);
     return { key, pages: refs.map(({ offset, length, digest }) => [offset, length, digest]) };
   }
@@ -243,7 +243,7 @@ export async function extendIndex(
     const merged = runs.slice(0, runsPerMerge);
     const rest = runs.slice(runsPerMerge);
     garbage.push(...merged.map(({ key }) => key));
-    const parts = partition(await mapConcurrently(merged, (run) => readRun(blobs, run)), 16, (all, at) =>
+    const parts = divideEntries(await mapConcurrently(merged, (run) => readRun(blobs, run)), 16, (all, at) =>
       heightAt(all, at) < from ? -1 : nibbleAt(all, at, depth),
     );
     if (depth === maxDepth || parts.reduce((sum, { length }) => sum + length, 0) < splitBytes)

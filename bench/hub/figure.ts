@@ -1,4 +1,4 @@
-/** The figure `hub`: what links cost one validator of a hub, and how soon a receiver in another partition can spend. */
+/** The figure `hub`: what links cost one validator of a hub, and how soon a receiver in another shard can spend. */
 import { setImmediate } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
@@ -16,7 +16,7 @@ const targets = { [core]: 50, [longest]: 10 };
 
 const sum = (parts: Readonly<Record<string, number>>) => Object.values(parts).reduce((all, each) => all + each);
 
-function valuesOf({ cpu, hubBlocks, packets, latencies }: Tally, ms: number, partitionRounds: number): Values {
+function valuesOf({ cpu, hubBlocks, packets, latencies }: Tally, ms: number, shardRounds: number): Values {
   const percent = (cpuMs: number) => (100 * cpuMs) / ms;
   const { toHub, fromHub } = packets;
   const sorted = Float64Array.from(latencies).sort();
@@ -29,7 +29,7 @@ function valuesOf({ cpu, hubBlocks, packets, latencies }: Tally, ms: number, par
     "of that, building packets": percent(cpu.hub.build),
     "until spendable, median, s": sorted[sorted.length >> 1]! / 1000,
     [longest]: sorted.at(-1)! / 1000,
-    "partition validator, CPU ms a round": sum(cpu.partitions) / partitionRounds,
+    "shard validator, CPU ms a round": sum(cpu.shards) / shardRounds,
     "hub's blocks a second": (1000 * hubBlocks) / ms,
     "packets to the hub a second": (1000 * toHub.count) / ms,
     "packets from the hub a second": (1000 * fromHub.count) / ms,
@@ -39,20 +39,20 @@ function valuesOf({ cpu, hubBlocks, packets, latencies }: Tally, ms: number, par
 }
 
 /** The runs follow each other on one network, because its setup is slow. */
-async function runNetwork({ partitions, runs, warmupMs, measureMs, progress, signal }: Context) {
-  const network = new Network(partitions);
-  const { banks, roundMs, timedPartitions } = network;
-  progress(`linked ${partitions} partitions with ${banks} banks`);
+async function runNetwork({ shards, runs, warmupMs, measureMs, progress, signal }: Context) {
+  const network = new Network(shards);
+  const { banks, roundMs, timedShards } = network;
+  progress(`linked ${shards} shards with ${banks} banks`);
   network.run(warmupMs);
   const rounds: Values[] = [];
   for (let run = 1; run <= runs; run++) {
     await setImmediate(undefined, { signal });
-    rounds.push(valuesOf(network.run(measureMs), measureMs, (timedPartitions * measureMs) / roundMs));
+    rounds.push(valuesOf(network.run(measureMs), measureMs, (timedShards * measureMs) / roundMs));
     progress(`run ${run} of ${runs}: ${describeValues(rounds.at(-1)!)}`);
   }
   const lastMs = network.drain().latencies.reduce((most, each) => Math.max(most, each), 0);
   const load =
-    `Each of ${partitions} partitions pays all ${banks} banks in every round of ${roundMs / 1000} s. A block takes ` +
+    `Each of ${shards} shards pays all ${banks} banks in every round of ${roundMs / 1000} s. A block takes ` +
     `${delays.block} ms, a relayer ${delays.poll} ms, and an idle chain ticks every ${delays.tick} ms. CPU is the ` +
     `ledger's on one of ${validators} validators, without consensus, storage and RPC`;
   const hub: { ledger?: SettlementLedger | undefined } = { ledger: network.hubLedger };
@@ -80,13 +80,13 @@ function formatTargets(rounds: readonly Values[]): string {
 }
 
 export async function measureHub(context: Context): Promise<void> {
-  const { runs, measureMs, partitions, directory } = context;
+  const { runs, measureMs, shards, directory } = context;
   const host = describeBuildAndHost(directory);
   const { rounds, lastMs, load, hub } = await runNetwork(context);
   const withHub = await liveBytes();
   hub.ledger = undefined;
   const heapMb = (withHub - (await liveBytes())) / 1e6;
-  const series = [{ scenario: "hub", system: `${partitions} partitions`, rounds }];
+  const series = [{ scenario: "hub", system: `${shards} shards`, rounds }];
   const end =
     `The money adds up. What was under way at the end took at most ${formatNumber(lastMs / 1000)} s. ` +
     `The hub's ledger then held ${formatNumber(heapMb)} MB.`;

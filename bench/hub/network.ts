@@ -1,5 +1,5 @@
 /**
- * A hub and its partitions under full load: real ledgers and certificates on a virtual clock. Consensus and the network
+ * A hub and its shards under full load: real ledgers and certificates on a virtual clock. Consensus and the network
  * are replaced by `delays`.
  */
 import { assert } from "../../lib/assert.ts";
@@ -27,7 +27,7 @@ export const delays = {
   poll: 100,
   tick: tickMs(defaultParameters),
 };
-export const banksPerPartition = 5;
+export const banksPerShard = 5;
 /** Each admits and builds its share of a chain's packets. */
 export const validators = 4;
 
@@ -35,7 +35,7 @@ const stepMs = 50;
 const openingBalance = 1_000_000_000;
 const packetTaken = receiptCode("packet-taken");
 
-/** A file in which the first bank of the partition `from` pays one cent to every other bank. */
+/** A file in which the first bank of the shard `from` pays one cent to every other bank. */
 interface PaymentFile {
   readonly from: Chain;
   readonly paidAt: number;
@@ -68,7 +68,7 @@ interface Chain {
   /** The files whose money has to leave this chain, in order, and how many of them are swept. */
   readonly files: PaymentFile[];
   swept: number;
-  /** Files of others that have reached this partition. */
+  /** Files of others that have reached this shard. */
   received: number;
   /** Packets that have been sent to it. */
   packets: number;
@@ -87,10 +87,10 @@ interface Relayer {
 
 /** Times in ms: thread CPU time, and virtual time for `latencies`. */
 const emptyTally = () => ({
-  cpu: { hub: { check: 0, admit: 0, execute: 0, build: 0 }, partitions: { check: 0, admit: 0, execute: 0, build: 0 } },
+  cpu: { hub: { check: 0, admit: 0, execute: 0, build: 0 }, shards: { check: 0, admit: 0, execute: 0, build: 0 } },
   hubBlocks: 0,
   packets: { toHub: { count: 0, bytes: 0 }, fromHub: { count: 0, bytes: 0 } },
-  /** From each file until a partition can spend its part. */
+  /** From each file until a shard can spend its part. */
   latencies: [] as number[],
 });
 export type Tally = ReturnType<typeof emptyTally>;
@@ -101,12 +101,12 @@ function cpuMs(): number {
 }
 
 export class Network {
-  /** Every partition pays every bank once in this time, ms. */
+  /** Every shard pays every bank once in this time, ms. */
   readonly roundMs: number;
   readonly banks: number;
-  readonly timedPartitions: number;
+  readonly timedShards: number;
   private readonly hub: Chain;
-  private readonly partitions: readonly Chain[];
+  private readonly shards: readonly Chain[];
   private readonly relayers: readonly Relayer[];
   private readonly paysAt: number[];
   private tally = emptyTally();
@@ -115,15 +115,15 @@ export class Network {
 
   constructor(count: number) {
     const names = Array.from({ length: count }, (_, i) => `p${i}`);
-    const homes = names.flatMap((name) => Array<string>(banksPerPartition).fill(name));
+    const homes = names.flatMap((name) => Array<string>(banksPerShard).fill(name));
     const linked = linkChains(names, homes, openingBalance);
     const chainOf = (name: string, isTimed: boolean): Chain => {
       const empty = { waiting: [], files: [], swept: 0, received: 0, packets: 0 };
       return { name, signed: linked.chain(name), payer: homes.indexOf(name), isTimed, ...empty };
     };
     this.hub = chainOf(hubName, true);
-    this.partitions = names.map((name, i) => chainOf(name, isSampled(i)));
-    this.timedPartitions = this.partitions.filter(({ isTimed }) => isTimed).length;
+    this.shards = names.map((name, i) => chainOf(name, isSampled(i)));
+    this.timedShards = this.shards.filter(({ isTimed }) => isTimed).length;
     this.banks = homes.length;
     this.roundMs = relayIntervalMs(count);
     this.now = linked.now;
@@ -134,7 +134,7 @@ export class Network {
       const sent = { outbox: findLink(from.signed.ledger().state.links, name)!.outbox, files: 0 };
       return { name, from, to, intervalMs, turnAt: this.now + random() * intervalMs, sent };
     };
-    this.relayers = this.partitions.flatMap((each) => [relayer(each, this.hub), relayer(this.hub, each)]);
+    this.relayers = this.shards.flatMap((each) => [relayer(each, this.hub), relayer(this.hub, each)]);
     this.paysAt = names.map(() => this.now + random() * this.roundMs);
   }
 
@@ -142,10 +142,10 @@ export class Network {
   run(ms: number): Tally {
     this.tally = emptyTally();
     for (const end = this.now + ms; this.now < end; this.step())
-      for (const [i, partition] of this.partitions.entries()) {
+      for (const [i, shard] of this.shards.entries()) {
         if (this.paysAt[i]! > this.now) continue;
         this.paysAt[i]! += this.roundMs;
-        this.pay(partition);
+        this.pay(shard);
       }
     return this.tally;
   }
@@ -154,14 +154,14 @@ export class Network {
   drain(): Tally {
     this.tally = emptyTally();
     const isBusy = ({ waiting }: Chain) => waiting.length > 0;
-    const sent = () => this.partitions.reduce((sum, { files }) => sum + files.length, 0);
-    const lacksFiles = (all: number) => this.partitions.some(({ files, received }) => files.length + received < all);
-    for (const end = this.now + 60_000; this.partitions.some(isBusy) || lacksFiles(sent()); this.step())
+    const sent = () => this.shards.reduce((sum, { files }) => sum + files.length, 0);
+    const lacksFiles = (all: number) => this.shards.some(({ files, received }) => files.length + received < all);
+    for (const end = this.now + 60_000; this.shards.some(isBusy) || lacksFiles(sent()); this.step())
       assert(this.now < end, "all money arrives within a minute");
     const all = sent();
-    for (const { name, signed, payer, files } of [this.hub, ...this.partitions])
+    for (const { name, signed, payer, files } of [this.hub, ...this.shards])
       for (let account = 0; account < this.banks; account++) {
-        const isAtHome = name !== hubName && account >= payer && account < payer + banksPerPartition;
+        const isAtHome = name !== hubName && account >= payer && account < payer + banksPerShard;
         const expected = isAtHome ? openingBalance + all - (account === payer ? files.length * this.banks : 0) : 0;
         const balance = signed.ledger().accounts.columns.balance[account];
         assert(balance === expected, `account ${account} holds ${balance} in ${name}, and should hold ${expected}`);
@@ -175,7 +175,7 @@ export class Network {
 
   private step(): void {
     this.now += stepMs;
-    for (const chain of [this.hub, ...this.partitions])
+    for (const chain of [this.hub, ...this.shards])
       if (this.nextProposal(chain) + delays.block <= this.now) this.execute(chain);
     for (const relayer of this.relayers) {
       if (relayer.turnAt > this.now) continue;
@@ -198,7 +198,7 @@ export class Network {
     if (!chain.isTimed) return work();
     const began = cpuMs();
     const result = work();
-    this.tally.cpu[chain === this.hub ? "hub" : "partitions"][part] += share * (cpuMs() - began);
+    this.tally.cpu[chain === this.hub ? "hub" : "shards"][part] += share * (cpuMs() - began);
     return result;
   }
 
@@ -235,10 +235,10 @@ export class Network {
     if (chain !== this.hub) this.checkBalance(chain);
   }
 
-  private receive(partition: Chain, files: readonly PaymentFile[]): void {
+  private receive(shard: Chain, files: readonly PaymentFile[]): void {
     for (const { from, paidAt } of files) {
-      if (from === partition) continue;
-      partition.received += 1;
+      if (from === shard) continue;
+      shard.received += 1;
       this.tally.latencies.push(this.now - paidAt);
     }
   }

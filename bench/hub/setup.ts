@@ -6,8 +6,8 @@ import { banksAt, LinkedChains } from "../../protocol/ledger/testing/linked-chai
 
 const linksPerBlock = 50;
 
-/** Partitions whose own cost counts. The others share their checks of the hub's certificates, to shorten the run. */
-export const isSampled = (partition: number): boolean => partition % 10 === 0;
+/** Shards whose own cost counts. The others share their checks of the hub's certificates, to shorten the run. */
+export const isSampled = (shard: number): boolean => shard % 10 === 0;
 
 function createSharedCheck(): typeof signatureChecks.verifyCertificate {
   const verdicts = new Map<string, boolean>();

@@ -13,7 +13,7 @@ export type FetchedProof =
   | { readonly kind: "proof"; readonly bytes: Uint8Array }
   /**
    * Not exactly one settled payment has this UETR, or validators do not find it; `reason` is a sentence.
-   * `mayBeElsewhere`: another validator, an archive or another partition may still have it.
+   * `mayBeElsewhere`: another validator, an archive or another shard may still have it.
    */
   | { readonly kind: "none"; readonly reason: string; readonly mayBeElsewhere?: true }
   | { readonly kind: "unreachable" };
@@ -126,8 +126,7 @@ async function fetchProofFrom(
   if (payments.some((payment) => payment?.state === State.PENDING || payment?.state === State.ORDERED))
     return { kind: "none", reason: "this payment is not settled yet." };
   if (isLinked) {
-    const reason =
-      "this chain keeps no settled payment with this UETR. Ask the partition that the payment's status names.";
+    const reason = "this chain keeps no settled payment with this UETR. Ask the shard that the payment's status names.";
     return { kind: "none", reason, mayBeElsewhere: true };
   }
   if (payments.includes(undefined))

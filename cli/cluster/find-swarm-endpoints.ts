@@ -49,7 +49,7 @@ async function discoverGateway(cluster: ClusterAccess, options: GatewayOptions):
   if (found.kind === "failed") return found;
   const { name, spec, owned } = found;
   const hub = linkOf({ spec })?.hub.swarm;
-  if (hub) return failed(exitCodes.usage, `${name} is a partition, whose banks its hub serves. Use --swarm ${hub}.`);
+  if (hub) return failed(exitCodes.usage, `${name} is a shard, whose banks its hub serves. Use --swarm ${hub}.`);
   const none = failed(
     exitCodes.notFound,
     `No gateway of swarm ${name} is running. Does its spec ask for one (spec.gateway.replicas)?`,

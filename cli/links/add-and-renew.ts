@@ -5,7 +5,7 @@ import type { ValidatorSwarmSpec } from "../../operator/api/validator-swarm.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import { isRecord, type JsonRecord } from "../../operator/kube/object-types-and-accessors.ts";
 import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
-import { partitionNameSchema, peerOf } from "../../protocol/ledger/state/links/peer.ts";
+import { peerOf, shardNameSchema } from "../../protocol/ledger/state/links/peer.ts";
 import { failed } from "../cluster/api-error-messages.ts";
 import { listObjects } from "../cluster/api-reads.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
@@ -20,23 +20,21 @@ import { bothWays, type ChainView, checkLineage, linkProblems, renewalOf } from 
 import { done, govern, type Outcome, readSpec, runSteps, type Steps, until, waiting } from "./steps.ts";
 
 export interface AddOptions extends ApproveOptions {
-  /** Manifest of the partition's swarm. */
+  /** Manifest of the shard's swarm. */
   readonly file?: string;
 }
 
-export const addPartition = (cluster: ClusterAccess, hub: string, name: string, options: AddOptions, output: Output) =>
+export const addShard = (cluster: ClusterAccess, hub: string, name: string, options: AddOptions, output: Output) =>
   runSteps(cluster, options, output, `${name} is linked to ${hub}: packets arrive both ways.`, async (steps) => {
-    if (!partitionNameSchema.safeParse(name).success)
-      return failed(exitCodes.usage, `${name} cannot be the name of a partition.`);
+    if (!shardNameSchema.safeParse(name).success)
+      return failed(exitCodes.usage, `${name} cannot be the name of a shard.`);
     const created = await ensureSwarm(steps, hub, name, options.file);
     if (created.kind === "failed") return created;
     const found = await until(steps, async () => {
       const family = await steps.reader.family(hub, name);
-      return family.kind === "failed" || family.partitions[0]
-        ? family
-        : waiting(`the chain of ${name} (see swarm status)`);
+      return family.kind === "failed" || family.shards[0] ? family : waiting(`the chain of ${name} (see swarm status)`);
     });
-    return found.kind === "failed" ? found : openLinks(steps, found.hub, found.partitions);
+    return found.kind === "failed" ? found : openLinks(steps, found.hub, found.shards);
   });
 
 export function renewLinks(
@@ -50,8 +48,8 @@ export function renewLinks(
     const family = await steps.reader.family(hub, name);
     if (family.kind === "failed") return family;
     const unknown = family.unknown.map((each) => `${each.name} was not renewed. ${each.reason}`);
-    if (unknown.length + family.partitions.length === 0) return failed(exitCodes.notFound, `${hub} has no links.`);
-    const opened = await openLinks(steps, family.hub, family.partitions);
+    if (unknown.length + family.shards.length === 0) return failed(exitCodes.notFound, `${hub} has no links.`);
+    const opened = await openLinks(steps, family.hub, family.shards);
     return opened.kind === "failed" || unknown.length === 0
       ? opened
       : failed(exitCodes.unreachable, unknown.join("\n"));
@@ -59,13 +57,13 @@ export function renewLinks(
 }
 
 /** Returns the hub's spec without its banks, its gateways, and whatever names one swarm alone. */
-export function partitionSpec(spec: ValidatorSwarmSpec, hub: string, name: string): JsonRecord {
+export function shardSpec(spec: ValidatorSwarmSpec, hub: string, name: string): JsonRecord {
   const { genesis, gateway, authority, exposure, site, restoreFrom, canary, paused, hibernate, ...shared } = spec;
   const { keyApproval } = genesis;
   const own = { links: [{ name, hub: { swarm: hub } }], genesis: { keyApproval }, gateway: { replicas: 0 } };
   // Two chains must not share an archive or its keys.
   const separate = (_: string, value: unknown) =>
-    isRecord(value) && "bucket" in value ? { ...value, prefix: `${value["prefix"]}partitions/${name}/` } : value;
+    isRecord(value) && "bucket" in value ? { ...value, prefix: `${value["prefix"]}shards/${name}/` } : value;
   return JSON.parse(JSON.stringify({ ...shared, ...own }, separate));
 }
 
@@ -76,13 +74,13 @@ async function ensureSwarm(steps: Steps, hub: string, name: string, file: string
   const listed = await listObjects(cluster, validatorSwarms);
   if (listed.kind === "failed") return listed;
   const isWanted = (link: ReturnType<typeof linkOf>) => link?.name === name && link.hub.swarm === hub;
-  if (family.partitions[0] || listed.objects.some((swarm) => isWanted(linkOf(swarm)))) return done;
+  if (family.shards[0] || listed.objects.some((swarm) => isWanted(linkOf(swarm)))) return done;
   if (family.hub.links?.all.some((link) => link.name === name))
     return failed(exitCodes.refused, `${hub} has a link ${name} already. Restore that chain, or choose another name.`);
   const model = await readSpec(cluster, hub);
   if (model.kind === "failed") return model;
   const metadata = { name, namespace: cluster.namespace };
-  const object = { apiVersion, kind: validatorSwarms.kind, metadata, spec: partitionSpec(model.spec, hub, name) };
+  const object = { apiVersion, kind: validatorSwarms.kind, metadata, spec: shardSpec(model.spec, hub, name) };
   const read: ReadManifests = file
     ? readManifests([file], cluster.namespace)
     : { manifests: [{ file: `modelled on ${hub}`, kind: validatorSwarms, object }], invalid: [] };
@@ -93,7 +91,7 @@ async function ensureSwarm(steps: Steps, hub: string, name: string, file: string
       `${file} must have one swarm, with links: [{ name: ${name}, hub: { swarm: ${hub} } }].`,
     );
   const taken = listed.objects.find((each) => each.metadata.name === swarms[0]?.metadata.name);
-  if (taken) return failed(exitCodes.refused, `Swarm ${taken.metadata.name} exists, and is not this partition.`);
+  if (taken) return failed(exitCodes.refused, `Swarm ${taken.metadata.name} exists, and is not this shard.`);
   const code = await applyManifests(cluster, { filename: [], dryRun: false, forceConflicts: false }, output, read);
   return code === exitCodes.ok
     ? done
@@ -101,23 +99,23 @@ async function ensureSwarm(steps: Steps, hub: string, name: string, file: string
 }
 
 /** Has each end trust the other's present chain, and waits for packets both ways. */
-async function openLinks(steps: Steps, hub: ChainView, partitions: readonly ChainView[]): Promise<Outcome> {
-  const refusals = partitions.flatMap((partition) => checkLineage(hub, partition) || []);
+async function openLinks(steps: Steps, hub: ChainView, shards: readonly ChainView[]): Promise<Outcome> {
+  const refusals = shards.flatMap((shard) => checkLineage(hub, shard) || []);
   if (refusals.length > 0) return failed(exitCodes.refused, refusals.join("\n"));
-  for (const partition of partitions) {
-    for (const [receiver, sender] of bothWays(hub, partition)) {
-      const trusted = await renewTrust(steps, partition.name, receiver, sender);
+  for (const shard of shards) {
+    for (const [receiver, sender] of bothWays(hub, shard)) {
+      const trusted = await renewTrust(steps, shard.name, receiver, sender);
       if (trusted.kind === "failed") return trusted;
     }
-    const named = await nameHub(steps, partition, hub.swarm);
+    const named = await nameHub(steps, shard, hub.swarm);
     if (named.kind === "failed") return named;
   }
   return until(steps, async () => {
-    const now = await steps.reader.family(hub.swarm, partitions.length === 1 ? partitions[0]?.name : undefined);
+    const now = await steps.reader.family(hub.swarm, shards.length === 1 ? shards[0]?.name : undefined);
     if (now.kind === "failed") return now;
-    const late = partitions.filter(({ name }) => {
-      const partition = now.partitions.find((each) => each.name === name);
-      return !partition || partition.links?.awaitsHub || linkProblems(now.hub, partition, Date.now()).length > 0;
+    const late = shards.filter(({ name }) => {
+      const shard = now.shards.find((each) => each.name === name);
+      return !shard || shard.links?.awaitsHub || linkProblems(now.hub, shard, Date.now()).length > 0;
     });
     const names = late.map(({ name }) => name).join(", ");
     return late.length > 0 ? waiting(`packets on ${names} (see swarm link audit ${hub.swarm})`) : done;

@@ -7,7 +7,7 @@ import type { AddOptions } from "./add-and-renew.ts";
 import type { MoveOptions } from "./move.ts";
 
 export function addLinkCommands(program: Command, { command, onCluster, inCluster }: CommandBuilder): void {
-  const link = program.command("link").description("Add partitions to a hub, move banks, and check the links (alpha).");
+  const link = program.command("link").description("Add shards to a hub, move banks, and check the links (alpha).");
   const onHub = (verb: string, description: string) =>
     onCluster(command(verb, description, link)).argument("<hub>", "name of the hub's swarm", parseName);
   const governed = (verb: string, description: string) =>
@@ -15,16 +15,16 @@ export function addLinkCommands(program: Command, { command, onCluster, inCluste
       .option("--sign <file...>", keysHelp)
       .option("--timeout <seconds>", "how long to wait in all, also for other governors", parseSeconds, 1_800);
 
-  governed("add", "Create a partition, open its link, and wait for packets both ways.")
-    .argument("<name>", "name of the partition", parseName)
+  governed("add", "Create a shard, open its link, and wait for packets both ways.")
+    .argument("<name>", "name of the shard", parseName)
     .option("-f, --file <file>", "manifest of its swarm; default: the hub's spec without banks and gateways")
     .action((hub: string, name: string, options: ClusterCommandOptions<AddOptions>) =>
       inCluster(options, async (cluster, output) =>
-        (await import("./add-and-renew.ts")).addPartition(cluster, hub, name, options, output),
+        (await import("./add-and-renew.ts")).addShard(cluster, hub, name, options, output),
       ),
     );
   governed("renew", "Link chains again after a restore, or after their trust has expired.")
-    .argument("[name]", "name of the partition; default: all", parseName)
+    .argument("[name]", "name of the shard; default: all", parseName)
     .action((hub: string, name: string | undefined, options: ClusterCommandOptions<AddOptions>) =>
       inCluster(options, async (cluster, output) =>
         (await import("./add-and-renew.ts")).renewLinks(cluster, hub, name, options, output),
@@ -35,7 +35,7 @@ export function addLinkCommands(program: Command, { command, onCluster, inCluste
     "Move banks to another home. They cannot pay until both hub and old home have verified a new checkpoint.",
   )
     .argument("<bic...>", "the banks")
-    .requiredOption("--to <name>", "the new home: a partition, or `hub`", parseName)
+    .requiredOption("--to <name>", "the new home: a shard, or `hub`", parseName)
     .option("--reject-waiting", "move although payments are queued, scheduled or under review; they end as bank-moved")
     .action((hub: string, bics: string[], options: ClusterCommandOptions<MoveOptions>) =>
       inCluster(options, async (cluster, output) =>

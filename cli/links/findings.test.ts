@@ -6,7 +6,7 @@ import { accountRowOf } from "../../protocol/ledger/links/directory.ts";
 import type { RestorePoint } from "../../protocol/ledger/state/genesis.ts";
 import { banksAt, bicOf, LinkedChains } from "../../protocol/ledger/testing/linked-chains.ts";
 import { exitCodes } from "../output/exit-codes.ts";
-import { partitionSpec } from "./add-and-renew.ts";
+import { shardSpec } from "./add-and-renew.ts";
 import {
   type ChainView,
   checkLineage,
@@ -52,7 +52,7 @@ function start() {
       restore();
     };
   }
-  const family = (): Family => ({ kind: "family", hub: view("hub"), partitions: [view("p"), view("q")], unknown: [] });
+  const family = (): Family => ({ kind: "family", hub: view("hub"), shards: [view("p"), view("q")], unknown: [] });
   const fund = (amount: number, reference: string) =>
     expect(linked.govern("hub", { kind: "fund", institution: bank, currency: "EUR", amount, reference })).toBe("");
   const audit = () => buildAudit(family(), family(), linked.now);
@@ -77,7 +77,7 @@ test("funding that a restored hub lost is owed, and keeps that bank from moving 
   fund(7, "a");
   linked.relayAll();
   restore();
-  for (const name of linked.partitions) linked.relink(name);
+  for (const name of linked.shards) linked.relink(name);
   linked.relayAll();
   expect(audit()).toMatchObject({
     flows: [{ to: "p", bic: bank, state: "owed", amount: 7 }],
@@ -98,8 +98,8 @@ test("a move and an account that a restored hub lost are listed", () => {
   linked.govern("hub", { kind: "set-home", bics: [bank], home: "q", moving: true });
   linked.relay("hub", "p");
   restore();
-  expect(audit().homes).toEqual([{ bic: bank, partition: "p", atPartition: "moving to q", atHub: "p" }]);
-  expect(audit().lostAccounts).toEqual([{ partition: "p", index: 2, bic: bank, currency: "USD" }]);
+  expect(audit().homes).toEqual([{ bic: bank, shard: "p", atShard: "moving to q", atHub: "p" }]);
+  expect(audit().lostAccounts).toEqual([{ shard: "p", index: 2, bic: bank, currency: "USD" }]);
 });
 
 test("a move that a restored hub lost may be repeated, but only to the same home, and leaves no debt", () => {
@@ -112,7 +112,7 @@ test("a move that a restored hub lost may be repeated, but only to the same home
   };
   begin();
   restore();
-  for (const name of linked.partitions) linked.relink(name);
+  for (const name of linked.shards) linked.relink(name);
   linked.relayAll();
   expect(audit().flows).toContainEqual(expect.objectContaining({ to: "q", state: "owed", amount: 100 }));
   expect(obstacles(bank, "hub")).toHaveLength(3);
@@ -122,7 +122,7 @@ test("a move that a restored hub lost may be repeated, but only to the same home
   expect(["hub", "p", "q"].map((name) => linked.balance(name, 0))).toEqual([0, 0, 100]);
 });
 
-test("a partition that cannot be read fails the audit, and forbids a move", () => {
+test("a shard that cannot be read fails the audit, and forbids a move", () => {
   const { linked, family } = start();
   const partial = { ...family(), unknown: [{ name: "r", reason: "Down." }] };
   expect(verdictOf(buildAudit(partial, family(), linked.now))).toBe(exitCodes.unreachable);
@@ -142,7 +142,7 @@ test("only the linked chain or a restore of it may be linked, and only the end t
   expect(checkLineage(view("hub"), view("p"))).toBe("");
   expect(checkLineage(view("hub"), { ...view("p"), restores: [] })).toContain("credited twice");
   expect(checkLineage({ ...view("hub"), chainId: "other" }, view("q"))).toContain("credited twice");
-  expect(checkLineage(view("hub"), { ...view("q"), name: "p" })).toContain("not founded as the partition p");
+  expect(checkLineage(view("hub"), { ...view("q"), name: "p" })).toContain("not founded as the shard p");
 });
 
 test("a direction is stale from the sixtieth second, and then forbids a move", () => {
@@ -155,8 +155,8 @@ test("a direction is stale from the sixtieth second, and then forbids a move", (
   ]);
 });
 
-test("a partition that is modelled on its hub is valid, and has a folder of its own in each bucket", () => {
-  const read = readStartFile(`${import.meta.dirname}/../../manifests/partitions/hub.yaml`);
+test("a shard that is modelled on its hub is valid, and has a folder of its own in each bucket", () => {
+  const read = readStartFile(`${import.meta.dirname}/../../manifests/shards/hub.yaml`);
   if (read.kind !== "ok") return expect.unreachable();
   const s3 = { bucket: "bank", prefix: "euro/", region: "here", credentialsSecret: "keys" };
   const hub = {
@@ -167,9 +167,9 @@ test("a partition that is modelled on its hub is valid, and has a folder of its 
       keys: { ...s3, bucket: "keys", credentialsSecret: "other" },
     },
   };
-  const spec = partitionSpec(hub, "hub", "p3");
+  const spec = shardSpec(hub, "hub", "p3");
   expect(checkValidatorSwarm({ ...read.swarm, spec })).toMatchObject({ kind: "ok" });
-  const own = { prefix: "euro/partitions/p3/" };
+  const own = { prefix: "euro/shards/p3/" };
   expect(spec).toMatchObject({ archive: { destination: { s3: own }, keys: own } });
 });
 
@@ -181,7 +181,7 @@ test("a move that a restored hub repeats asks for no checkpoint until its first 
   begin();
   linked.relayAll();
   restore();
-  for (const name of linked.partitions) linked.relink(name);
+  for (const name of linked.shards) linked.relink(name);
   linked.relayAll();
   const { links: settled } = view("hub");
   expect(settled?.movedAt).toBeUndefined();

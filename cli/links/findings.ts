@@ -1,4 +1,4 @@
-/** What follows from the states of a hub and its partitions. Pure. Amounts are minor units, and times ms. */
+/** What follows from the states of a hub and its shards. Pure. Amounts are minor units, and times ms. */
 import { type DirectionStatus, staleSeconds } from "../../client/relay-status.ts";
 import type { ValidatorSwarmSpec } from "../../operator/api/spec/spec.ts";
 import { servedInstitutions } from "../../operator/objects/gateway-placement.ts";
@@ -22,7 +22,7 @@ export interface Bank {
 
 export interface ChainView {
   readonly kind: "chain";
-  /** `hub`, or the partition's name. */
+  /** `hub`, or the shard's name. */
   readonly name: string;
   readonly swarm: string;
   readonly chainId: string;
@@ -37,8 +37,8 @@ export interface ChainView {
 export interface Family {
   readonly kind: "family";
   readonly hub: ChainView;
-  readonly partitions: readonly ChainView[];
-  /** Partitions that cannot be read. */
+  readonly shards: readonly ChainView[];
+  /** Shards that cannot be read. */
   readonly unknown: readonly { readonly name: string; readonly reason: string }[];
 }
 
@@ -58,10 +58,10 @@ export function renewalOf(receiver: ChainView, sender: ChainView, now: number): 
 }
 
 /** Returns why the two chains must not be linked; "" if they may. */
-export function checkLineage(hub: ChainView, partition: ChainView): string {
-  if (partition.links?.partition !== partition.name)
-    return `The chain of swarm ${partition.swarm} was not founded as the partition ${partition.name}.`;
-  for (const [receiver, sender] of bothWays(hub, partition)) {
+export function checkLineage(hub: ChainView, shard: ChainView): string {
+  if (shard.links?.shard !== shard.name)
+    return `The chain of swarm ${shard.swarm} was not founded as the shard ${shard.name}.`;
+  for (const [receiver, sender] of bothWays(hub, shard)) {
     const linked = endAt(receiver, sender)?.peer.chainId;
     if (linked !== undefined && !continues(sender, linked))
       return (
@@ -73,10 +73,10 @@ export function checkLineage(hub: ChainView, partition: ChainView): string {
 }
 
 /** Returns receiver and sender: first towards the hub, then from it. */
-export const bothWays = (hub: ChainView, partition: ChainView) =>
+export const bothWays = (hub: ChainView, shard: ChainView) =>
   [
-    [hub, partition],
-    [partition, hub],
+    [hub, shard],
+    [shard, hub],
   ] as const;
 
 export function directionOf(receiver: ChainView, sender: ChainView, now: number): DirectionStatus {
@@ -92,8 +92,8 @@ export function directionOf(receiver: ChainView, sender: ChainView, now: number)
 }
 
 /** Returns a sentence for each direction that is not current. */
-export const linkProblems = (hub: ChainView, partition: ChainView, now: number): string[] =>
-  bothWays(hub, partition).flatMap(([receiver, sender]) => {
+export const linkProblems = (hub: ChainView, shard: ChainView, now: number): string[] =>
+  bothWays(hub, shard).flatMap(([receiver, sender]) => {
     const { message } = directionOf(receiver, sender, now);
     return message ? `From ${sender.name} to ${receiver.name}: ${message}.` : [];
   });
@@ -119,9 +119,9 @@ function flowsBetween(receiver: ChainView, sender: ChainView): Flow[] {
  * moves meanwhile is never taken for a debt.
  */
 export function findFlows(first: Family, later: Family): Flow[] {
-  return later.partitions.flatMap((partition) => {
-    const before = first.partitions.find(({ name }) => name === partition.name);
-    return before ? [...flowsBetween(first.hub, partition), ...flowsBetween(before, later.hub)] : [];
+  return later.shards.flatMap((shard) => {
+    const before = first.shards.find(({ name }) => name === shard.name);
+    return before ? [...flowsBetween(first.hub, shard), ...flowsBetween(before, later.hub)] : [];
   });
 }
 
@@ -130,22 +130,22 @@ export const describeDebt = ({ from, to, bic, amount, currency }: Flow): string 
 
 export const placeOf = (bank: Bank): string => (isMoving(bank) ? `moving to ${homeOf(bank)}` : homeOf(bank));
 
-/** Returns the banks that a partition places elsewhere than the hub does. */
-export const findDisagreements = ({ hub, partitions }: Family) =>
-  partitions.flatMap(({ name, banks }) =>
+/** Returns the banks that a shard places elsewhere than the hub does. */
+export const findDisagreements = ({ hub, shards }: Family) =>
+  shards.flatMap(({ name, banks }) =>
     banks.flatMap((bank) => {
       const known = hub.banks.find(({ bic }) => bic === bank.bic);
       if (known?.moves === bank.moves && homeOf(known) === homeOf(bank)) return [];
-      return { bic: bank.bic, partition: name, atPartition: placeOf(bank), atHub: known ? placeOf(known) : "unknown" };
+      return { bic: bank.bic, shard: name, atShard: placeOf(bank), atHub: known ? placeOf(known) : "unknown" };
     }),
   );
 
-/** Returns the partitions' accounts that the hub does not have at the same index, in order. */
-export const findLostAccounts = ({ hub, partitions }: Family) =>
-  partitions.flatMap(({ name, accounts }) =>
+/** Returns the shards' accounts that the hub does not have at the same index, in order. */
+export const findLostAccounts = ({ hub, shards }: Family) =>
+  shards.flatMap(({ name, accounts }) =>
     accounts.flatMap(({ bic, currency }, index) => {
       const known = hub.accounts[index];
-      return known?.bic === bic && known.currency === currency ? [] : { partition: name, index, bic, currency };
+      return known?.bic === bic && known.currency === currency ? [] : { shard: name, index, bic, currency };
     }),
   );
 
@@ -160,21 +160,21 @@ export const findMissingZones = (hub: ValidatorSwarmSpec, home: ValidatorSwarmSp
 /** Returns what forbids the first step of a move to `home`, as far as the links show it. */
 export function findObstacles(first: Family, later: Family, bics: readonly string[], home: string, now: number) {
   // Only repeating a move that a restored hub has lost ends the disagreement and the debt that it left.
-  const expects = (partition: string, bic: string) =>
-    later.partitions.some(
-      ({ name, banks }) => name === partition && banks.some((bank) => bank.bic === bic && homeOf(bank) === home),
+  const expects = (shard: string, bic: string) =>
+    later.shards.some(
+      ({ name, banks }) => name === shard && banks.some((bank) => bank.bic === bic && homeOf(bank) === home),
     );
   return [
     ...[...first.unknown, ...later.unknown].map(
       ({ name, reason }) => `What ${name} has credited is unknown. ${reason}`,
     ),
-    ...later.partitions.flatMap((partition) => linkProblems(later.hub, partition, now)),
+    ...later.shards.flatMap((shard) => linkProblems(later.hub, shard, now)),
     ...findFlows(first, later)
       .filter(({ state, bic }) => state === "owed" && bics.includes(bic))
       .filter(({ to, bic }) => to !== home || !expects(to, bic))
       .map((debt) => `${describeDebt(debt)} See swarm link audit.`),
     ...findDisagreements(later)
-      .filter(({ bic, partition }) => bics.includes(bic) && !expects(partition, bic))
-      .map(({ bic, partition }) => `${partition} and the hub disagree on the home of ${bic}. See swarm link audit.`),
+      .filter(({ bic, shard }) => bics.includes(bic) && !expects(shard, bic))
+      .map(({ bic, shard }) => `${shard} and the hub disagree on the home of ${bic}. See swarm link audit.`),
   ];
 }

@@ -7,7 +7,7 @@ const list = <Item extends z.ZodType>(item: Item, description: string) =>
   z.array(item).readonly().meta({ description });
 const bic = text("The bank.");
 const currency = text("ISO 4217 code.");
-const partition = text("Name of the partition.");
+const shard = text("Name of the shard.");
 
 const direction = z.object({
   state: z.enum(linkStates).meta({ description: "As in the swarm's `status.link`." }),
@@ -18,9 +18,9 @@ const direction = z.object({
 export const linkStatusSchema = z.object({
   links: list(
     z.object({
-      name: partition,
-      toHub: direction.meta({ description: "Packets from the partition to the hub." }),
-      fromHub: direction.meta({ description: "Packets from the hub to the partition." }),
+      name: shard,
+      toHub: direction.meta({ description: "Packets from the shard to the hub." }),
+      fromHub: direction.meta({ description: "Packets from the hub to the shard." }),
     }),
     "The hub's links.",
   ),
@@ -32,7 +32,7 @@ export const linkStatusSchema = z.object({
 export type LinkStatusResult = z.infer<typeof linkStatusSchema>;
 
 const flow = z.object({
-  from: text("The sending chain: `hub`, or a partition."),
+  from: text("The sending chain: `hub`, or a shard."),
   to: text("The receiving chain."),
   bic,
   currency,
@@ -44,16 +44,16 @@ export type Flow = z.infer<typeof flow>;
 export const linkAuditSchema = z.object({
   flows: list(flow, "Accounts whose totals differ at the ends of a link."),
   homes: list(
-    z.object({ bic, partition, atPartition: text("Its home there."), atHub: text("Its home at the hub.") }),
+    z.object({ bic, shard, atShard: text("Its home there."), atHub: text("Its home at the hub.") }),
     "Homes on which chains disagree.",
   ),
   lostAccounts: list(
-    z.object({ partition, index: count("Index of the account."), bic, currency }),
-    "Accounts that a partition has and the hub lacks.",
+    z.object({ shard, index: count("Index of the account."), bic, currency }),
+    "Accounts that a shard has and the hub lacks.",
   ),
   restores: list(
     z.object({
-      name: text("`hub`, or a partition."),
+      name: text("`hub`, or a shard."),
       chainId: text("The chain that was lost."),
       height: count("Its last block that was kept."),
       settledHeight: count("Its last block known to have settled. There may have been more."),
@@ -61,7 +61,7 @@ export const linkAuditSchema = z.object({
     "Restores, newest first for each chain.",
   ),
   problems: list(z.string(), "Directions that are not current."),
-  unknown: list(z.object({ name: partition, reason: text("Why.") }), "Partitions that could not be audited."),
+  unknown: list(z.object({ name: shard, reason: text("Why.") }), "Shards that could not be audited."),
 });
 export type LinkAuditResult = z.infer<typeof linkAuditSchema>;
 

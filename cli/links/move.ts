@@ -18,7 +18,7 @@ import { callOptions } from "./read-chains.ts";
 import { done, govern, type Outcome, readSpec, runSteps, type Steps, until, waiting } from "./steps.ts";
 
 export interface MoveOptions extends ApproveOptions {
-  /** `hub`, or a partition's name. */
+  /** `hub`, or a shard's name. */
   readonly to: string;
   readonly rejectWaiting?: boolean;
 }
@@ -28,8 +28,8 @@ const provingBlocks = (attempt: number) => 6 * 4 ** attempt;
 
 const banksAt = ({ banks }: ChainView, bics: readonly string[]) => banks.filter(({ bic }) => bics.includes(bic));
 const indexAt = ({ banks }: ChainView, bic: string) => banks.findIndex((bank) => bank.bic === bic);
-const chainNamed = ({ hub, partitions }: Family, name: string | undefined) =>
-  [hub, ...partitions].find((chain) => chain.name === name);
+const chainNamed = ({ hub, shards }: Family, name: string | undefined) =>
+  [hub, ...shards].find((chain) => chain.name === name);
 
 export function moveBanks(cluster: ClusterAccess, hub: string, given: string[], options: MoveOptions, output: Output) {
   const bics = [...new Set(given.map((bic) => bic.padEnd(11, "X")))];
@@ -57,7 +57,7 @@ export function moveBanks(cluster: ClusterAccess, hub: string, given: string[], 
 function unreadable({ unknown }: Family, name: string | undefined): Failed {
   const { reason } = unknown.find((each) => each.name === name) ?? {};
   if (reason) return failed(exitCodes.unreachable, reason);
-  return failed(exitCodes.notFound, `There is no partition ${name}. swarm link add adds one.`);
+  return failed(exitCodes.notFound, `There is no shard ${name}. swarm link add adds one.`);
 }
 
 /** Step 1, for the banks that have not taken it. */

@@ -1,4 +1,4 @@
-/** Reads a hub and its partitions from their validators. An answer counts if more than a third of them give it. */
+/** Reads a hub and its shards from their validators. An answer counts if more than a third of them give it. */
 import { hash } from "node:crypto";
 import type { Connection, SettlementClient } from "../../client/connect.ts";
 import { believedReplies } from "../../client/trust.ts";
@@ -63,7 +63,7 @@ export class ChainReader implements Disposable {
     return failed(exitCodes.unreachable, `Too few validators of swarm ${swarm} gave the same answer: ${cause}.`);
   }
 
-  /** `name`: `hub`, or the partition's. */
+  /** `name`: `hub`, or the shard's. */
   async chain(name: string, swarm: string): Promise<ChainView | Failed> {
     const linked = await this.ask(
       swarm,
@@ -82,11 +82,11 @@ export class ChainReader implements Disposable {
     return { kind: "chain", name, swarm, chainId, links, banks, accounts, restores };
   }
 
-  /** Includes partitions that still name a deleted hub of which this one is a restore. `only`: one partition's name. */
+  /** Includes shards that still name a deleted hub of which this one is a restore. `only`: one shard's name. */
   async family(hubSwarm: string, only?: string): Promise<Family | Failed> {
     const hub = await this.chain(hubName, hubSwarm);
     if (hub.kind === "failed") return hub;
-    if (hub.links?.partition) return failed(exitCodes.usage, `Swarm ${hubSwarm} is a partition. Name its hub.`);
+    if (hub.links?.shard) return failed(exitCodes.usage, `Swarm ${hubSwarm} is a shard. Name its hub.`);
     const listed = await listObjects(this.cluster, validatorSwarms);
     if (listed.kind === "failed") return listed;
     const existing = new Set(listed.objects.map(({ metadata }) => metadata.name));
@@ -103,12 +103,12 @@ export class ChainReader implements Disposable {
     const names = only ? [only] : [...(hub.links?.all ?? []), ...found].map(({ name }) => name);
     const chains = [...new Set(names)].sort().map((name) => {
       const reads = found.filter((each) => each.name === name).map(({ read }) => read);
-      return { name, read: onlyChain(reads, `the partition ${name} of ${hubSwarm}`) };
+      return { name, read: onlyChain(reads, `the shard ${name} of ${hubSwarm}`) };
     });
     return {
       kind: "family",
       hub,
-      partitions: chains.flatMap(({ read }) => (read.kind === "chain" ? read : [])),
+      shards: chains.flatMap(({ read }) => (read.kind === "chain" ? read : [])),
       unknown: chains.flatMap(({ name, read }) => (read.kind === "failed" ? { name, reason: read.reason } : [])),
     };
   }

@@ -25,10 +25,10 @@ export async function showLinks(cluster: ClusterAccess, name: string, output: Ou
   using reader = new ChainReader(cluster);
   const family = await reader.family(name);
   if (family.kind === "failed") return output.fail(family.code, family.reason);
-  const { hub, partitions, unknown } = family;
+  const { hub, shards, unknown } = family;
   const now = Date.now();
   const links = [
-    ...partitions.map((each) => {
+    ...shards.map((each) => {
       return { name: each.name, toHub: directionOf(hub, each, now), fromHub: directionOf(each, hub, now) };
     }),
     ...unknown.map(({ name, reason }) => {
@@ -38,7 +38,7 @@ export async function showLinks(cluster: ClusterAccess, name: string, output: Ou
   ];
   const banks = hub.banks.map((bank) => ({ bic: bank.bic, home: homeOf(bank), moving: isMoving(bank) }));
   const problems = [
-    ...partitions.flatMap((each) => linkProblems(hub, each, now)),
+    ...shards.flatMap((each) => linkProblems(hub, each, now)),
     ...unknown.map((each) => each.reason),
     ...banks.flatMap(({ bic, home, moving }) =>
       moving ? `${bic} cannot pay until its move ends. Continue with: swarm link move ${name} ${bic} --to ${home}` : [],
@@ -77,10 +77,10 @@ export function buildAudit(first: Family, later: Family, now: number): LinkAudit
     homes: findDisagreements(later),
     // The hub is read first, so an account that was opened since is not lost.
     lostAccounts: findLostAccounts({ ...first, hub: later.hub }),
-    restores: [later.hub, ...later.partitions].flatMap(({ name, restores }) =>
+    restores: [later.hub, ...later.shards].flatMap(({ name, restores }) =>
       restores.map(({ chainId, height, settledHeight }) => ({ name, chainId, height, settledHeight })),
     ),
-    problems: later.partitions.flatMap((partition) => linkProblems(later.hub, partition, now)),
+    problems: later.shards.flatMap((shard) => linkProblems(later.hub, shard, now)),
     unknown: [...new Map([...first.unknown, ...later.unknown].map((each) => [each.name, each])).values()],
   };
 }
@@ -96,9 +96,9 @@ const advice = {
     "Their payments are undone, and banks resend every file since the checkpoint. This command cannot list them: each bank finds them among the feed entries that it has read, and an export that had them lists them with `reversal` true (docs/operations/checkpoints.md).",
   owed: "Have the undone payments resent, and propose lost funding again: that pays this off, and credits nobody twice. Otherwise the bank's next receipts on that link do. Until then it cannot move.",
   withheld:
-    "The hub credits a partition no more than it was given. Repeat lost funding, or raise `credit` with set-link if the claim is right.",
+    "The hub credits a shard no more than it was given. Repeat lost funding, or raise `credit` with set-link if the claim is right.",
   homes: "If that lasts, the hub has lost a move. Repeat it with swarm link move.",
-  accounts: "Open them again at the hub, in this order. Until then it refuses that partition's packets.",
+  accounts: "Open them again at the hub, in this order. Until then it refuses that shard's packets.",
   problems: "After a restore or an expiry, run swarm link renew.",
 };
 
@@ -114,12 +114,8 @@ function formatAudit(audit: LinkAuditResult): readonly string[] {
     ({ name, chainId, height, settledHeight }) =>
       `${name}: all above height ${height} of chain ${chainId.slice(0, 16)}, known to have settled up to ${settledHeight}`,
   );
-  const disputed = homes.map(
-    (each) => `${each.bic}: ${each.atPartition} at ${each.partition}, ${each.atHub} at the hub`,
-  );
-  const lost = lostAccounts.map(
-    ({ index, bic, currency, partition }) => `${index}: ${bic} ${currency}, in ${partition}`,
-  );
+  const disputed = homes.map((each) => `${each.bic}: ${each.atShard} at ${each.shard}, ${each.atHub} at the hub`);
+  const lost = lostAccounts.map(({ index, bic, currency, shard }) => `${index}: ${bic} ${currency}, in ${shard}`);
   const unread = unknown.map(({ name, reason }) => `${name}: ${reason}`);
   return [
     ...section("Blocks that restores lost", lostBlocks, advice.restores),

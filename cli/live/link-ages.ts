@@ -6,7 +6,7 @@ import { findLink, linksSchema } from "../../protocol/ledger/state/links/state.t
 import type { LiveObserver } from "./observer.ts";
 
 export interface LinkAge {
-  /** The other end: a partition, or `hub`. */
+  /** The other end: a shard, or `hub`. */
   readonly peer: string;
   /** Of both directions, as the operator reports it. */
   readonly state: string;
@@ -22,8 +22,8 @@ export function followLinkAges(observer: LiveObserver, onRead: (links: readonly 
   const { signal } = closing;
   void (async () => {
     for (; !signal.aborted; await sleep(pollMs, signal)) {
-      const { partitions, link } = observer.status() ?? {};
-      if (!partitions && !link) continue;
+      const { shards, link } = observer.status() ?? {};
+      if (!shards && !link) continue;
       const asked = observer.view.links.map(({ settlement }) => settlement.getLinks({}, { timeoutMs: 5_000, signal }));
       const answer = await Promise.any(asked).catch(() => undefined);
       const links = linksSchema.safeParse(tryParseJson(answer?.links ?? "")).data;
@@ -33,8 +33,8 @@ export function followLinkAges(observer: LiveObserver, onRead: (links: readonly 
       };
       const own = [link?.toHub.state, link?.fromHub.state].find((state) => state !== "Current") ?? "Current";
       onRead(
-        partitions?.map(({ name, state }) => ({ peer: name, state, ageSeconds: ageOf(name) })) ?? [
-          { peer: hubName, state: own, ageSeconds: ageOf(links?.partition) },
+        shards?.map(({ name, state }) => ({ peer: name, state, ageSeconds: ageOf(name) })) ?? [
+          { peer: hubName, state: own, ageSeconds: ageOf(links?.shard) },
         ],
       );
     }

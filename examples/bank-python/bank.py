@@ -30,7 +30,7 @@ def check_payment(payment: Incoming) -> str:
 
 def place_of(entry) -> str:
     """Where the entry has settled. A cursor does not identify it: two readers can get different ones for it."""
-    return f"{entry.partition or 'hub'}-{entry.height}-{entry.position}"
+    return f"{entry.shard or 'hub'}-{entry.height}-{entry.position}"
 
 
 def read_or_set_aside(entry) -> list[Incoming]:

@@ -12,7 +12,7 @@ export const closedAccount = "SE3550000000054910000003";
 export const checkPayment = async ({ iban }: Incoming): Promise<string> => (iban === closedAccount ? "AC04" : "ACCP");
 
 /** Where the entry has settled. A cursor does not identify it: two readers can get different ones for it. */
-const placeOf = ({ partition = "hub", height, position }: Schemas["FeedEntry"]) => `${partition}-${height}-${position}`;
+const placeOf = ({ shard = "hub", height, position }: Schemas["FeedEntry"]) => `${shard}-${height}-${position}`;
 
 /** Leaves an entry that cannot be read to a person, in a file, so that its sender stops no other's payments. */
 function readOrSetAside(gateway: Gateway, entry: Schemas["FeedEntry"]): Incoming[] {

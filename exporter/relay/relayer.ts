@@ -24,12 +24,12 @@ export async function runRelayer(
     }
   }
 
-  const partition = connectSources(config);
+  const shard = connectSources(config);
   const hub = connectSources({ tls: config.tls, sources: link.hub.map((source) => ({ ...source, archive: false })) });
   await Promise.all([
-    carry(partition.sources, hub.sources, monitors.toHub),
-    carry(hub.sources, partition.sources, monitors.fromHub),
+    carry(shard.sources, hub.sources, monitors.toHub),
+    carry(hub.sources, shard.sources, monitors.fromHub),
   ]);
-  partition.close();
+  shard.close();
   hub.close();
 }

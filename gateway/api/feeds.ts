@@ -30,7 +30,7 @@ const isLinked = ({ gateway }: Reader): boolean => gateway.chains.directory()?.i
 /** Yields the feed's events. A refusal or a gap is the last one. The exchange must hold the place of a stream. */
 export function readCallerFeed(exchange: Exchange, request: FeedRequest): AsyncGenerator<CallerEvent> {
   const places = splitPlaces(request.from);
-  // After a first link, the reader has to come again for the partition's entries.
+  // After a first link, the reader has to come again for the shard's entries.
   if (places?.size === 1 && !isLinked(exchange)) return readChainFeed(exchange, request, () => isLinked(exchange));
   return whileAllowed(exchange, request, async (ended) =>
     places ? { events: new LinkedFeed(exchange, request.name, places).read(ended) } : NO_CURSOR,
@@ -108,7 +108,7 @@ async function feedReaches({ gateway, caller }: Reader, name: PublicFeed, cursor
 
 /** Describes a gap to the client. `from` is the cursor to continue from. */
 export function describeGone(gone: CallerEvent & Gone) {
-  const { restoredHeight, partition, detail } = gone;
+  const { restoredHeight, shard, detail } = gone;
   const from = gone.write(gone);
-  return { detail: `${detail}. Go on from cursor ${from}`, from, restoredHeight, partition };
+  return { detail: `${detail}. Go on from cursor ${from}`, from, restoredHeight, shard };
 }

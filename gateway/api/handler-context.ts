@@ -27,7 +27,7 @@ export interface ApiContext {
  * share `config`, `institutions`, `metrics` and `webhooks`.
  */
 export interface GatewayContext extends FeedSources {
-  /** `hub`, also for a swarm without links, or a partition's name. */
+  /** `hub`, also for a swarm without links, or a shard's name. */
   readonly name: string;
   readonly chains: Chains<GatewayContext>;
   /** Aborted when the gateway stops following this chain. */

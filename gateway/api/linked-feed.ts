@@ -1,5 +1,5 @@
 /**
- * One feed over a hub and its partitions. Each chain is read by itself, in its own order, and entries are passed on as
+ * One feed over a hub and its shards. Each chain is read by itself, in its own order, and entries are passed on as
  * they are ready. A chain that is down or slow keeps its place in the cursor, and holds up no other.
  */
 import { createCondition } from "../../lib/async/condition.ts";

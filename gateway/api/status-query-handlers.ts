@@ -9,7 +9,7 @@ import { GetMessageResponse_State as State } from "../../protocol/proto/validato
 import { isUnavailable, type Unavailable } from "../chain/chains.ts";
 import { archiveScope } from "../chain/message-lookup.ts";
 import { HELD, isRefusal } from "../chain/message-outcome.ts";
-import { partitionOf } from "../chain/participant-directory.ts";
+import { shardOf } from "../chain/participant-directory.ts";
 import { type AgreedPayment, readPayment } from "../chain/payment-lookup.ts";
 import { isOfFile } from "../chain/signed-message-builder.ts";
 import { deriveMessageId } from "../iso20022/envelope.ts";
@@ -332,11 +332,11 @@ async function respond(query: StatusQuery, found: Found, more = {}): Promise<Htt
     return getFileStatus({ ...query, attempt: undefined }, query.attempt);
   const heights = found.heights ?? parts.flatMap((part) => (part.kind === "settled" ? [part.height] : []));
   const later = new Set(states?.values().flatMap((state) => (state.kind === "resolved" ? [state.height] : [])));
-  const partition = partitionOf(query.directory);
+  const shard = shardOf(query.directory);
   return runCooperatively(
     query.xml
       ? xmlReport(200, reviewed, query.to)
-      : jsonReport(200, reviewed, { ...more, heights: [...heights, ...later], partition, timeline }),
+      : jsonReport(200, reviewed, { ...more, heights: [...heights, ...later], shard, timeline }),
   );
 }
 
@@ -486,8 +486,8 @@ async function ledgerStatus(
     transactions: [{ instructionId, endToEndId, transactionId, uetr, statedUetr, ...outcome }],
   };
   const heights = agreed ? [agreed.height] : [];
-  const partition = agreed && partitionOf(directory);
+  const shard = agreed && shardOf(directory);
   return runCooperatively(
-    xml ? xmlReport(200, report, to) : jsonReport(200, report, { uetr, from, heights, partition, timeline }),
+    xml ? xmlReport(200, report, to) : jsonReport(200, report, { uetr, from, heights, shard, timeline }),
   );
 }

@@ -1,4 +1,4 @@
-/** The chains that one gateway follows, a hub and its partitions, and where each bank pays. */
+/** The chains that one gateway follows, a hub and its shards, and where each bank pays. */
 import { type Home, homeOf, isMoving, recentHomeOf } from "../../protocol/ledger/state/links/homes.ts";
 import { hubName } from "../../protocol/ledger/state/links/peer.ts";
 import type { Directory } from "./participant-directory.ts";
@@ -12,10 +12,10 @@ export interface Unavailable {
 export const isUnavailable = (found: object): found is Unavailable => "reason" in found;
 export const unavailable = (reason: string): Unavailable => ({ kind: "unavailable", reason });
 
-export const MOVING = unavailable("the institution is moving to another partition: send it again later, unchanged");
+export const MOVING = unavailable("the institution is moving to another shard: send it again later, unchanged");
 
 export interface Followed {
-  /** `hub`, also for a swarm without links, or a partition's name. */
+  /** `hub`, also for a swarm without links, or a shard's name. */
   readonly name: string;
   readonly directory: () => Directory | undefined;
   /** Returns why this chain cannot be used now; undefined when it can. */
@@ -31,7 +31,7 @@ export interface HomeChain<Chain> {
 /** A chain that is returned has a directory and an open store. Banks have the same index on all chains. */
 export class Chains<Chain extends Followed> {
   private readonly byName: ReadonlyMap<string, Chain>;
-  /** The partitions' directories that were compared last, and the result. */
+  /** The shards' directories that were compared last, and the result. */
   private compared: { copies: readonly (Directory | undefined)[]; agreed?: Directory | undefined } = { copies: [] };
 
   constructor(byName: ReadonlyMap<string, Chain>) {
@@ -43,7 +43,7 @@ export class Chains<Chain extends Followed> {
     return [...this.byName.values()];
   }
 
-  /** Returns the hub's directory or, until the hub has answered once, a copy that all partitions confirm. */
+  /** Returns the hub's directory or, until the hub has answered once, a copy that all shards confirm. */
   directory(): Directory | undefined {
     const ofHub = this.byName.get(hubName)?.directory();
     if (ofHub) return ofHub;
@@ -54,7 +54,7 @@ export class Chains<Chain extends Followed> {
     return this.compared.agreed;
   }
 
-  /** Returns whether a partition's directory has its name, and calls no bank otherwise than the hub does. */
+  /** Returns whether a shard's directory has its name, and calls no bank otherwise than the hub does. */
   isFaithful(name: string, copy: Directory): boolean {
     const banks = this.byName.get(hubName)?.directory()?.institutions;
     return (
@@ -77,19 +77,19 @@ export class Chains<Chain extends Followed> {
 
   named(name: string): Chain | Unavailable {
     const chain = this.byName.get(name);
-    if (chain === undefined) return unavailable(`this gateway does not follow the partition ${name}; another one may`);
+    if (chain === undefined) return unavailable(`this gateway does not follow the shard ${name}; another one may`);
     // A swarm without links serves what it can without a quorum.
     const why = chain.directory()?.isLinked === false ? undefined : chain.notReady();
     return why === undefined ? chain : unavailable(`${name}: ${why}`);
   }
 
-  /** Returns the names of the hub and of its partitions or, until the hub has answered once, of the configured ones. */
+  /** Returns the names of the hub and of its shards or, until the hub has answered once, of the configured ones. */
   names(): readonly string[] {
-    const partitions = this.byName.get(hubName)?.directory()?.partitions;
-    return partitions ? [hubName, ...partitions.toSorted()] : [...this.byName.keys()];
+    const shards = this.byName.get(hubName)?.directory()?.shards;
+    return shards ? [hubName, ...shards.toSorted()] : [...this.byName.keys()];
   }
 
-  /** Returns the hub, then every partition that the hub names, by name; never only some of them. */
+  /** Returns the hub, then every shard that the hub names, by name; never only some of them. */
   all(): readonly Chain[] | Unavailable {
     const found = this.names().map((name) => this.named(name));
     return found.find(isUnavailable) ?? (found as Chain[]);
@@ -131,7 +131,7 @@ export class Chains<Chain extends Followed> {
     return isUnavailable(chain) ? chain : { chain, height };
   }
 
-  /** The hub's directory may be late, or restored. Only a bank's home can add to it, since any partition may lie. */
+  /** The hub's directory may be late, or restored. Only a bank's home can add to it, since any shard may lie. */
   private placeOf(institution: number): Home {
     let known: Home = this.directory()?.institutions.get(institution) ?? {};
     for (;;) {
@@ -145,7 +145,7 @@ export class Chains<Chain extends Followed> {
 /** Returns the shortest copy, if all have answered and agree on who its banks are and where they pay. */
 function agreeOnCopy(copies: readonly (Directory | undefined)[]): Directory | undefined {
   if (!copies.every((copy) => copy !== undefined)) return undefined;
-  // A new partition has no banks yet.
+  // A new shard has no banks yet.
   const filled = copies.filter(({ institutions }) => institutions.size > 0);
   const [shortest] = filled.toSorted((a, b) => a.institutions.size - b.institutions.size);
   function identityIn({ institutions }: Directory, index: number): string {

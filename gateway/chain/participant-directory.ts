@@ -67,12 +67,12 @@ export interface Directory extends Participants, Trust {
   readonly zonesOf: ReadonlyMap<string, readonly string[]>;
   /** BICs of the banks that have a netting writer. */
   readonly nettingMembers: readonly string[];
-  /** `hub`, also without links, or the partition's name. */
+  /** `hub`, also without links, or the shard's name. */
   readonly name: string;
-  /** At a hub: the names of its partitions. */
-  readonly partitions: readonly string[];
+  /** At a hub: the names of its shards. */
+  readonly shards: readonly string[];
   readonly isLinked: boolean;
-  /** True while a restored partition takes no payments, because it has not heard from its hub. */
+  /** True while a restored shard takes no payments, because it has not heard from its hub. */
   readonly awaitsHub: boolean;
   /** The chain that this one continues, and the newest block that both have; undefined if it began empty. */
   readonly restored: { readonly chainDigest: Digest; readonly height: number } | undefined;
@@ -86,10 +86,10 @@ export function missingZoneError({ zones }: Pick<Directory, "zones">, zone: stri
 
 /** True if the bank pays on another chain, or is moving. */
 export const isAway = ({ name, institutions }: Directory, institution: number): boolean =>
-  !paysOn({ links: { partition: name } }, institutions.get(institution) ?? {});
+  !paysOn({ links: { shard: name } }, institutions.get(institution) ?? {});
 
 /** Returns the chain's name as answers show it; undefined without links. */
-export const partitionOf = ({ name, isLinked }: Directory): string | undefined => (isLinked ? name : undefined);
+export const shardOf = ({ name, isLinked }: Directory): string | undefined => (isLinked ? name : undefined);
 
 /** Where there are several chains, a message says which one it is about. */
 export const inChain = ({ name, isLinked }: Directory, message: string): string =>
@@ -228,10 +228,10 @@ const readHome = ({ home, moves, formerHomes }: GetDirectoryResponse["institutio
   })),
 });
 
-const readLinks = ({ partition, partitions, awaitsHub }: GetDirectoryResponse) => ({
-  name: partition || hubName,
-  partitions,
-  isLinked: hasLinks({ partition, partitions }),
+const readLinks = ({ shard, shards, awaitsHub }: GetDirectoryResponse) => ({
+  name: shard || hubName,
+  shards,
+  isLinked: hasLinks({ shard, shards }),
   awaitsHub,
 });
 

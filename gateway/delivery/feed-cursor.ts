@@ -1,5 +1,5 @@
 /** Feed cursors. A cursor is the place of a payment in a chain, so a reader can resume at any gateway without gaps or duplicates. */
-import { type Directory, partitionOf } from "../chain/participant-directory.ts";
+import { type Directory, shardOf } from "../chain/participant-directory.ts";
 
 /** Enough for a block's payments and for the local reports that it causes. */
 export const CURSORS_PER_BLOCK = 2n ** 23n;
@@ -93,8 +93,8 @@ export interface Gone extends Resume {
   readonly kind: "gone";
   readonly detail: string;
   readonly restoredHeight?: number;
-  /** With partitions: the chain that was restored. */
-  readonly partition?: string | undefined;
+  /** With shards: the chain that was restored. */
+  readonly shard?: string | undefined;
 }
 
 /** Returns undefined for text that is not a cursor. "0" stands for the oldest entry. */
@@ -113,6 +113,6 @@ export function parseCursor(chain: Directory, text: string): ({ readonly kind: "
     detail,
     ...resumeAt(cursor < shared ? cursor : shared, behind),
     restoredHeight: restored.height,
-    partition: partitionOf(chain),
+    shard: shardOf(chain),
   };
 }

@@ -7,7 +7,7 @@ import { identityOf } from "../../protocol/ledger/bookings.ts";
 import { currencyByNumber } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { isReceived } from "../../protocol/ledger/state/receipt-codes.ts";
 import type { Resolution } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { type Directory, partitionOf } from "../chain/participant-directory.ts";
+import { type Directory, shardOf } from "../chain/participant-directory.ts";
 import type { MessageWithPayload } from "../chain/private-payload-fetcher.ts";
 import { businessDateAt } from "../chain/settlement-date.ts";
 import type { Recipient } from "../iso20022/bank-profiles.ts";
@@ -30,7 +30,7 @@ import type { Resume } from "./feed-cursor.ts";
 /** The fields are described in `http/schemas.ts`. The position is that of its last payment. */
 export interface FeedEntry extends Omit<ChainPosition, "time"> {
   readonly kind: Output["kind"] | "request" | "outcome" | "erased";
-  readonly partition?: string | undefined;
+  readonly shard?: string | undefined;
   readonly name: string;
   readonly messageId: string;
   readonly from: string;
@@ -59,8 +59,8 @@ export function buildEntry(
 ): FeedEntry {
   const from = bicOf(directory, sender);
   const settled = formatTime(time);
-  const partition = partitionOf(directory);
-  return { kind, partition, height, position, span: 1, name, messageId, from, sender, settled, uetrs, xml };
+  const shard = shardOf(directory);
+  return { kind, shard, height, position, span: 1, name, messageId, from, sender, settled, uetrs, xml };
 }
 
 /** Builds an entry without content. */

@@ -12,7 +12,7 @@ export function* serializeEntry(write: WriteCursor, entry: FeedEntry): Generator
   const fields = {
     cursor,
     kind,
-    partition: entry.partition,
+    shard: entry.shard,
     height,
     position,
     name,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { MAX_ANNOTATION_LENGTH, MAX_PLACES_LENGTH } from "../../client/partition-room.ts";
+import { MAX_ANNOTATION_LENGTH, MAX_PLACES_LENGTH } from "../../client/shard-room.ts";
 import { parseConfig } from "../../lib/service/config.ts";
 import { gatewayProgram } from "../runtime/config.ts";
 import { formatResume, lastCursorOfBlock, MAX_LANES } from "./feed-cursor.ts";
@@ -10,7 +10,7 @@ const last = lastCursorOfBlock(1e11);
 const namesOf = (count: number) => Array.from({ length: count }, (_, at) => `P${100 + at}`);
 const bicsOf = (count: number) => Array.from({ length: count }, (_, at) => `QSWADEFF${100 + at}`);
 
-function configure(partitions: number, webhooks = 1) {
+function configure(shards: number, webhooks = 1) {
   const validators = [{ seat: "a", url: "http://127.0.0.1:1" }];
   const webhook = { url: "http://127.0.0.1:2", secretFile: "secret" };
   return parseConfig(gatewayProgram, {
@@ -18,7 +18,7 @@ function configure(partitions: number, webhooks = 1) {
     dataDir: "data",
     allowInsecureInstitutionHeader: true,
     validators,
-    partitions: namesOf(partitions).map((name) => ({ name, validators })),
+    shards: namesOf(shards).map((name) => ({ name, validators })),
     institutions: bicsOf(webhooks).map((bic) => ({ bic, keyFile: "key", webhook })),
     webhookLease: { namespace: "banks", name: "webhooks" },
   });
@@ -28,9 +28,9 @@ test.for(["", "_p1.0", "0_p1", "0_p1.x", "0_hub.0", "0_p1.0_p1.0", "0_"])("%j is
   expect(splitPlaces(text)).toBeUndefined();
 });
 
-test("the cursor of the most partitions that can be configured fits a URL, and with all lanes a request", () => {
-  expect(() => configure(212)).toThrow("Use fewer partitions or shorter names");
-  const names = ["hub", ...configure(211).partitions.map(({ name }) => name)];
+test("the cursor of the most shards that can be configured fits a URL, and with all lanes a request", () => {
+  expect(() => configure(212)).toThrow("Use fewer shards or shorter names");
+  const names = ["hub", ...configure(211).shards.map(({ name }) => name)];
   const places = new Map(names.map((name) => [name, `0123abcd-${last}`]));
   expect(joinPlaces(places).length).toBeLessThanOrEqual(MAX_PLACES_LENGTH);
   const behind = Array.from({ length: MAX_LANES }, (_, at) => [3_000 + at, last - 1n] as const);
@@ -42,13 +42,13 @@ test("the cursor of the most partitions that can be configured fits a URL, and w
 test.for([
   [8, 115],
   [200, 5],
-] as const)("with %i partitions a Lease holds the cursors of %i webhooks", ([partitions, webhooks]) => {
-  expect(() => configure(partitions, webhooks + 1)).toThrow(`the cursors of ${webhooks} webhooks`);
+] as const)("with %i shards a Lease holds the cursors of %i webhooks", ([shards, webhooks]) => {
+  expect(() => configure(shards, webhooks + 1)).toThrow(`the cursors of ${webhooks} webhooks`);
   const records: Records = new Map();
   const status = { entries: 1, blocks: 1, isFailing: false };
   const record = { cursor: `0123abcd-${last}`, epoch: -Date.now(), revision: 9_999_999_999, status };
-  for (const { bic } of configure(partitions, webhooks).institutions)
-    for (const chain of ["hub", ...namesOf(partitions)])
+  for (const { bic } of configure(shards, webhooks).institutions)
+    for (const chain of ["hub", ...namesOf(shards)])
       for (const feed of ["feed", "chain-reports"]) records.set(recordKey(bic, feed, chain), record);
   expect(encodeRecords(records, MAX_ANNOTATION_LENGTH).length).toBeLessThanOrEqual(MAX_ANNOTATION_LENGTH);
 });

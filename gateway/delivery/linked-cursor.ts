@@ -1,5 +1,5 @@
 /**
- * The cursor of a hub with partitions: the hub's own cursor, then `_NAME.CURSOR` for each partition. A chain that it
+ * The cursor of a hub with shards: the hub's own cursor, then `_NAME.CURSOR` for each shard. A chain that it
  * does not name is read from its beginning, so the cursors of a swarm without links are of this form too.
  * Feeds, webhooks, notifications and the pages of a search all use it.
  */
@@ -26,8 +26,8 @@ export function splitPlaces(text: string, form = CURSOR_FORM): Places | undefine
 }
 
 export function joinPlaces(places: ReadonlyMap<string, string>): string {
-  const partitions = [...places.keys()].filter((name) => name !== hubName).sort();
-  return (places.get(hubName) ?? "0") + partitions.map((name) => `_${name}.${places.get(name)}`).join("");
+  const shards = [...places.keys()].filter((name) => name !== hubName).sort();
+  return (places.get(hubName) ?? "0") + shards.map((name) => `_${name}.${places.get(name)}`).join("");
 }
 
 /** The cursor `0` asks for the oldest entries that are kept, in each of these chains. Any other stays as it is. */

@@ -142,7 +142,7 @@ test("unacknowledged entries count as webhook lag, even if the other feed is up 
   await it.swarm.settle();
   const metrics = async () => (await it.get("/metrics")).text();
   await expect.poll(metrics).toMatch(/^gateway_webhooks_total\{result="delivered"\} 1$/m);
-  await expect.poll(metrics).toContain('gateway_webhook_lag_blocks{bic="QSWDSESSXXX",feed="feed",partition=""} 1');
+  await expect.poll(metrics).toContain('gateway_webhook_lag_blocks{bic="QSWDSESSXXX",feed="feed",shard=""} 1');
   close();
 });
 

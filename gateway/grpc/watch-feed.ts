@@ -80,13 +80,13 @@ function sendCaughtUp(call: Call): Promise<void> {
 }
 
 /** Returns the error that ends the call. */
-async function sendGone(call: Call, { detail, from, restoredHeight, partition }: ReturnType<typeof describeGone>) {
+async function sendGone(call: Call, { detail, from, restoredHeight, shard }: ReturnType<typeof describeGone>) {
   const out = new ResponseWriter();
   const start = out.open(WatchFeedResponseSchema.field.gone);
   out.text(CursorGoneSchema.field.detail, detail);
   out.text(CursorGoneSchema.field.cursor, from);
   if (restoredHeight !== undefined) out.number(CursorGoneSchema.field.restoredHeight, restoredHeight);
-  if (partition) out.text(CursorGoneSchema.field.partition, partition);
+  if (shard) out.text(CursorGoneSchema.field.shard, shard);
   out.close(start);
   await call.send(out);
   return new ConnectError(detail, Code.OutOfRange);
@@ -125,6 +125,6 @@ function writeEntry(out: ResponseWriter, write: WriteCursor, entry: FeedEntry, x
   if (entry.deadline) out.text(field.deadline, entry.deadline);
   if (entry.cycle) out.text(field.cycle, entry.cycle);
   if (entry.trace) out.text(field.traceparent, entry.trace.traceparent);
-  if (entry.partition) out.text(field.partition, entry.partition);
+  if (entry.shard) out.text(field.shard, entry.shard);
   out.close(start);
 }

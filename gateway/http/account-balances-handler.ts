@@ -5,7 +5,7 @@ import { unwrapTotal } from "../../protocol/ledger/state/links/totals.ts";
 import type { GatewayContext } from "../api/handler-context.ts";
 import { readAccounts } from "../chain/account-lookup.ts";
 import { isUnavailable } from "../chain/chains.ts";
-import { partitionOf } from "../chain/participant-directory.ts";
+import { shardOf } from "../chain/participant-directory.ts";
 import { formatDate } from "../iso20022/field-validation.ts";
 import { formatMinorUnits } from "../iso20022/money.ts";
 import { type HttpResponse, jsonResponse, retryLater } from "../runtime/http-responses.ts";
@@ -15,7 +15,7 @@ export async function getAccountsResponse({ chains }: GatewayContext, institutio
   if (isUnavailable(home)) return retryLater(503, 1000, home.reason);
   const all = chains.all();
   if (isUnavailable(all)) return retryLater(503, 1000, all.reason);
-  const partition = partitionOf(home.scopeOf(institution).directory);
+  const shard = shardOf(home.scopeOf(institution).directory);
   const asked = [...new Set([home, ...all])];
   const replies = await Promise.all(asked.map((chain) => readAccounts(chain.scopeOf(institution))));
   if (replies.includes(undefined)) return retryLater(503, 1000, "too few validators agree on these accounts");
@@ -33,7 +33,7 @@ export async function getAccountsResponse({ chains }: GatewayContext, institutio
       iban: account.iban || undefined,
       businessDate: formatDate(account.businessDate),
       balance: money(total),
-      inTransit: partition && money(total - balance),
+      inTransit: shard && money(total - balance),
       debitCap: money(debitCap),
       held: money(held),
       available: money(balance + debitCap - held),
@@ -50,5 +50,5 @@ export async function getAccountsResponse({ chains }: GatewayContext, institutio
     share: Number(share),
   }));
   const body = { height: Number(states.height), time: new Date(Number(states.time)).toISOString(), accounts, shares };
-  return jsonResponse({ partition, ...body });
+  return jsonResponse({ shard, ...body });
 }

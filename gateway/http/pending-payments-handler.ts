@@ -19,7 +19,7 @@ import { outcomeOfPending } from "../submission/status-report-builder.ts";
 
 const NO_TOKEN = problem(400, "`after`: not the `next` of a page");
 
-/** Lists chain after chain. In a partition, `next` is its name, `_`, and its own token. */
+/** Lists chain after chain. In a shard, `next` is its name, `_`, and its own token. */
 export async function getPendingResponse(
   exchange: Exchange,
   { after, limit }: { readonly after: string; readonly limit: number },

@@ -38,6 +38,6 @@ function listWhoCannotSend(gateway: GatewayContext): readonly string[] {
     return failure ? [`no institution ${directory()?.isLinked ? `of ${name} ` : ""}can send: ${failure}`] : [];
   });
   const all = gateway.chains.all();
-  const missing = isUnavailable(all) ? [`answers that need every partition get 503: ${all.reason}`] : [];
+  const missing = isUnavailable(all) ? [`answers that need every shard get 503: ${all.reason}`] : [];
   return [...failing, ...missing, ...without, ...misplaced];
 }

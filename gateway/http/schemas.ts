@@ -21,15 +21,15 @@ const status = z
 
 const type = text("The message reported on, such as pacs.004; absent for pacs.008").optional();
 
-export const partition = text(
-  "With partitions: the chain of these heights, `hub` or a partition. A proof comes from it, and needs its trust anchor",
+export const shard = text(
+  "With shards: the chain of these heights, `hub` or a shard. A proof comes from it, and needs its trust anchor",
 ).optional();
 
 const problem = z
   .object({ status: z.int().min(400).max(599), detail: z.string() })
   .meta({ id: "Problem", description: "RFC 9457" });
 export const cursorGone = problem
-  .extend({ from: text("Cursor to resume from"), restoredHeight: z.int().optional(), partition })
+  .extend({ from: text("Cursor to resume from"), restoredHeight: z.int().optional(), shard })
   .meta({ id: "CursorGone" });
 
 export const date = z.string().regex(/^\d{4}-\d\d-\d\d$/);
@@ -87,13 +87,13 @@ export const followUps = z
         reason: reason.optional(),
         date: date.optional().describe("Business date"),
         height: z.int(),
-        partition,
+        shard,
       })
       .meta({ id: "FollowUp" }),
   )
   .optional()
   .describe(
-    "What has followed a settled transfer, oldest first; with partitions, by date and kind. Absent if that is not known",
+    "What has followed a settled transfer, oldest first; with shards, by date and kind. Absent if that is not known",
   );
 
 export const paymentStatus = z
@@ -123,7 +123,7 @@ const statusReport = z
     uetr: text("Present in a report on one payment").optional(),
     from: text("BIC of the sender, in a report without its references, such as on a received payment").optional(),
     heights: heights.optional(),
-    partition,
+    shard,
     timeline: timeline.optional(),
     followUps,
   })
@@ -136,7 +136,7 @@ const account = z
     iban: z.string().optional(),
     businessDate: date,
     balance: amount,
-    inTransit: amount.optional().describe("With partitions: the part of `balance` that is not at the bank's home"),
+    inTransit: amount.optional().describe("With shards: the part of `balance` that is not at the bank's home"),
     debitCap: amount,
     held: amount,
     available: amount,
@@ -159,7 +159,7 @@ const institution = z
     currencies: z.array(z.string()),
     suspended: z.boolean(),
     reachableParties: z.array(z.string()),
-    home: text("With partitions: the chain on which it pays, `hub` or a partition").optional(),
+    home: text("With shards: the chain on which it pays, `hub` or a shard").optional(),
     moving: z.boolean().optional().describe("It is on its way to `home`, and cannot pay until it is there"),
   })
   .meta({ id: "Institution" });
@@ -172,7 +172,7 @@ export const feedEntry = z
       .describe(
         "`request`: the pacs.008 of a held payment. `outcome`: its final pacs.002. `batch`: several messages under the root `Batch`. `erased`: the content is no longer kept",
       ),
-    partition,
+    shard,
     height: z.int(),
     position: z.int().describe("Of the entry's last payment among those of its block"),
     name: text("Name and version of the XML, such as pacs.008.001.08"),
@@ -195,7 +195,7 @@ const feedPage = z
     delayedChains: z
       .array(z.string())
       .optional()
-      .describe("Partitions, or `hub`, that are slow or down. `next` keeps their place"),
+      .describe("Shards, or `hub`, that are slow or down. `next` keeps their place"),
   })
   .meta({ id: "FeedPage" });
 
@@ -379,7 +379,7 @@ export const listAccounts = {
     ...errors,
     200: describeResponse("Accounts", {
       [JSON_TYPE]: z
-        .object({ partition, height: z.int(), time, accounts: z.array(account), shares: z.array(shareUse) })
+        .object({ shard, height: z.int(), time, accounts: z.array(account), shares: z.array(shareUse) })
         .meta({ id: "AccountList" }),
     }),
   },
@@ -388,7 +388,7 @@ export const listAccounts = {
 export const listPending = {
   operationId: "listPendingPayments",
   tags: ["Payments"],
-  summary: "Pending payments that the caller has sent or has to decide, oldest first in each partition",
+  summary: "Pending payments that the caller has sent or has to decide, oldest first in each shard",
   querystring: z.object({
     after: z.string().max(200).default("").describe("`next` of the previous page"),
     limit: wholeNumber(1, 1000).prefault(100),

@@ -31,7 +31,7 @@ export async function getSearchResponse(exchange: Exchange, query: SearchQuery):
   if (!exchange.takeFile(Number.POSITIVE_INFINITY)) return TOO_MANY_UNREAD;
   const places = query.after === undefined ? undefined : splitPlaces(query.after, SEARCH_PLACE)!;
   if (places?.keys().some((name) => !all.some((chain) => chain.name === name)))
-    return problem(400, "`after`: names an unknown partition");
+    return problem(400, "`after`: names an unknown shard");
   // A search reads backwards, so a chain at its beginning has been read.
   const chains = all.filter(({ name }) => !places || (places.get(name) ?? "0") !== "0");
   const reads = chains.map((chain) => {
@@ -63,7 +63,7 @@ export async function withFollowUps({ gateway, caller }: Exchange, status: HttpR
   if (status.status !== 200 || status.type !== "application/json") return status;
   const body = JSON.parse(String(status.body));
   if (body.status !== "ACSC") return status;
-  const chain = gateway.chains.named(body.partition ?? gateway.name);
+  const chain = gateway.chains.named(body.shard ?? gateway.name);
   if (isUnavailable(chain)) return status;
   const scope = searchScopeFor(chain, caller);
   const keys = { uetr: body.uetr };

@@ -7,8 +7,8 @@ import {
   describeResponse,
   followUps,
   lookupErrors,
-  partition,
   paymentStatus,
+  shard,
   text,
   wholeNumber,
 } from "./schemas.ts";
@@ -28,7 +28,7 @@ const foundPayment = paymentStatus
     currency: text("ISO 4217").optional(),
     date: date.optional().describe("Business date of its status"),
     height: z.int().optional(),
-    partition,
+    shard,
     original: text("For a return or notice: the key of the payment that it follows up").optional(),
     returnReason: text("ExternalReturnReason1Code").optional(),
     followUps,

@@ -71,7 +71,7 @@ async function sendDocument(exchange: Exchange, query: StatementQuery, response:
   onResponseClosed(response, () => closed.abort());
   const sources = chains.map((chain): Source => {
     const own = chain.scopeOf(caller.index);
-    // A partition may not have heard of the account yet.
+    // A shard may not have heard of the account yet.
     const { accounts, institutions } = directory;
     const scope = { ...own, directory: { ...own.directory, accounts, institutions } };
     const { calendars } = scope.directory;
@@ -126,8 +126,8 @@ async function readCursor({ caller }: Exchange, sources: readonly Source[], from
   if (places === undefined) throw new StatementError(400, "`from` is not a cursor");
   const parsed = sources.map(({ scope: { directory } }) => parseCursor(directory, placeIn(places, directory)));
   const isKnown = (name: string) => sources.some(({ chain }) => chain.name === name);
-  // Another gateway may have heard of a new partition first.
-  if (!places.keys().every(isKnown)) throw new StatementError(503, "`from` names a partition that is not known here");
+  // Another gateway may have heard of a new shard first.
+  if (!places.keys().every(isKnown)) throw new StatementError(503, "`from` names a shard that is not known here");
   const cursors = parsed.map((one) => one!.cursor);
   for (const [at, { chain, scope }] of sources.entries()) {
     const gone = parsed[at];

@@ -1,11 +1,11 @@
 /** The gateway's configuration: one JSON file, validated before anything starts. */
 
 import { z } from "zod";
-import { checkRoomForPartitions } from "../../client/partition-room.ts";
+import { checkRoomForShards } from "../../client/shard-room.ts";
 import { validatorListFields } from "../../client/validator-pool.ts";
 import { type Program, parseConfig } from "../../lib/service/config.ts";
 import { host, path, port, tlsFiles, url } from "../../lib/service/config-fields.ts";
-import { partitionNameSchema } from "../../protocol/ledger/state/links/peer.ts";
+import { shardNameSchema } from "../../protocol/ledger/state/links/peer.ts";
 import { maxLinks } from "../../protocol/ledger/state/links/state.ts";
 import { profileNames, schemeReleases } from "../../protocol/schemes/releases.ts";
 import { normalizeBic } from "../iso20022/field-validation.ts";
@@ -74,11 +74,11 @@ const schema = z.strictObject({
       .describe("Without it banks are served over plain HTTP."),
   }),
   ...chainFields,
-  partitions: z
-    .array(z.strictObject({ name: partitionNameSchema.describe("The link's name."), ...chainFields }))
+  shards: z
+    .array(z.strictObject({ name: shardNameSchema.describe("The link's name."), ...chainFields }))
     .max(maxLinks)
     .default([])
-    .describe("The partitions of the hub that `validators` are of."),
+    .describe("The shards of the hub that `validators` are of."),
   zones: z
     .array(zone)
     .max(256)
@@ -173,7 +173,7 @@ const schema = z.strictObject({
   readyWithAllChains: z
     .boolean()
     .default(false)
-    .describe("`/readyz` needs the hub and every partition, not just one of them. For proving a release."),
+    .describe("`/readyz` needs the hub and every shard, not just one of them. For proving a release."),
   webhookLease: z
     .strictObject({
       namespace: path.describe("The Lease's namespace."),
@@ -239,9 +239,9 @@ export function outsideZoneError({ zones }: GatewayConfig, wanted: string | unde
 }
 
 function validateAcrossFields(config: GatewayConfig): string[] {
-  const { institutions, validators, partitions, webhookLease } = config;
-  const names = partitions.map(({ name }) => name);
-  const noRoom = checkRoomForPartitions(names, webhookLease ? institutions : []);
+  const { institutions, validators, shards, webhookLease } = config;
+  const names = shards.map(({ name }) => name);
+  const noRoom = checkRoomForShards(names, webhookLease ? institutions : []);
   if (noRoom) return [noRoom];
   const bics = institutions.map((institution) => institution.bic);
   const duplicate = bics.find((one, at) => bics.indexOf(one) !== at);
@@ -253,7 +253,7 @@ function validateAcrossFields(config: GatewayConfig): string[] {
 export const gatewayProgram: Program<GatewayConfig> = {
   name: "gateway",
   summary:
-    "Takes banks' ISO 20022 documents to the validators, and reports their outcomes. Changes to `validators`, `archives` and `partitions` apply without a restart.",
+    "Takes banks' ISO 20022 documents to the validators, and reports their outcomes. Changes to `validators`, `archives` and `shards` apply without a restart.",
   schema,
   check: validateAcrossFields,
   environment: {

@@ -125,7 +125,7 @@ test("no turn is long while large files settle, are reported, delivered and aske
     while (swarm.validator.services.status().queuedPayments > 0) await swarm.settle();
     await expect
       .poll(async () => (await get("/metrics")).text())
-      .toContain(`gateway_settled_height{partition=""} ${swarm.height}\n`);
+      .toContain(`gateway_settled_height{shard=""} ${swarm.height}\n`);
     const paths = ["/institutions/QSWADEFFXXX/reports", `/messages/${messageId}`, `/payments/${uetrAt(1)}`];
     for (const path of paths) expect((await (await get(path)).text()).length).toBeGreaterThan(0);
     const delivered = await readWholeFeed(base, "QSWDSESSXXX", "feed");

@@ -105,18 +105,18 @@ export const metricTable = {
   },
   gateway_settled_height: {
     type: "gauge",
-    help: "Newest height whose outcomes are agreed on and applied; `partition` is empty for the hub",
-    labels: { partition: "open" },
+    help: "Newest height whose outcomes are agreed on and applied; `shard` is empty for the hub",
+    labels: { shard: "open" },
   },
-  gateway_partition_usable: {
+  gateway_shard_usable: {
     type: "gauge",
-    help: "0 for a partition that the hub has linked, and that this gateway cannot read",
-    labels: { partition: "open" },
+    help: "0 for a shard that the hub has linked, and that this gateway cannot read",
+    labels: { shard: "open" },
   },
   gateway_validator_streams: {
     type: "gauge",
     help: "Settlement streams open, by seat",
-    labels: { partition: "open", seat: "open" },
+    labels: { shard: "open", seat: "open" },
   },
   gateway_deliveries_total: {
     type: "counter",
@@ -146,23 +146,23 @@ export const metricTable = {
   },
   gateway_feed_delay_seconds_total: {
     type: "counter",
-    help: "Time for which open feeds of a linked swarm were not up to date with a partition or the `hub`",
+    help: "Time for which open feeds of a linked swarm were not up to date with a shard or the `hub`",
     labels: { chain: "open" },
   },
   gateway_webhook_lag_blocks: {
     type: "gauge",
     help: "Blocks whose entries a webhook has not acknowledged, at the gateway that sends them",
-    labels: { bic: "open", feed: ["feed", "chain-reports", "local-reports", "netting"], partition: "open" },
+    labels: { bic: "open", feed: ["feed", "chain-reports", "local-reports", "netting"], shard: "open" },
   },
   gateway_webhook_backlog_entries: {
     type: "gauge",
     help: "Entries that a webhook has not acknowledged, at the gateway that sends them",
-    labels: { bic: "open", feed: ["feed", "chain-reports", "local-reports", "netting"], partition: "open" },
+    labels: { bic: "open", feed: ["feed", "chain-reports", "local-reports", "netting"], shard: "open" },
   },
   gateway_webhook_failing: {
     type: "gauge",
     help: "Senders whose next entry a webhook has failed to take",
-    labels: { bic: "open", feed: ["feed", "chain-reports", "local-reports", "netting"], partition: "open" },
+    labels: { bic: "open", feed: ["feed", "chain-reports", "local-reports", "netting"], shard: "open" },
   },
   gateway_webhook_sender: {
     type: "gauge",

@@ -4,7 +4,7 @@ import { identityOf } from "../../protocol/ledger/bookings.ts";
 import { currencyByNumber } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { isPending, isReceived } from "../../protocol/ledger/state/receipt-codes.ts";
 import { HELD, REFUSED } from "../chain/message-outcome.ts";
-import { partitionOf } from "../chain/participant-directory.ts";
+import { shardOf } from "../chain/participant-directory.ts";
 import { settlementDateOf } from "../chain/settlement-date.ts";
 import type { FollowUpKind } from "../iso20022/message-type.ts";
 import { formatMinorUnits } from "../iso20022/money.ts";
@@ -51,8 +51,8 @@ export async function describeFollowUps(scope: SearchScope, payment: KnownPaymen
       const chain = chainOf(scope, one)!;
       const { status, reason } = outcomeOf(chain, one);
       const uetr = uuidFromBytes(one.record.uetr);
-      const { height, partition } = one;
-      return { kind, uetr, code, ...amountOf(one), status, reason, date: dateOf(chain, one), height, partition };
+      const { height, shard } = one;
+      return { kind, uetr, code, ...amountOf(one), status, reason, date: dateOf(chain, one), height, shard };
     }),
   );
   // The heights of different chains say nothing about order.
@@ -83,7 +83,7 @@ export async function describePayment(scope: SearchScope, payment: KnownPayment)
     ...outcomeOf(scope, payment),
     date: dateOf(scope, payment),
     height: height || undefined,
-    partition: partitionOf(scope.directory),
+    shard: shardOf(scope.directory),
     original: original && uuidFromBytes(original),
     returnReason,
     followUps: mayHaveFollowUps ? await describeFollowUps(scope, payment) : [],

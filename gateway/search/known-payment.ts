@@ -24,7 +24,7 @@ export interface KnownPayment extends Delivered {
   readonly height: number;
   readonly time?: number | undefined;
   /** The chain of that block. Absent: that of the scope which has found it. */
-  readonly partition?: string | undefined;
+  readonly shard?: string | undefined;
   /** Orders a bank's payments of one height. Absent if a key of the ledger has found it. */
   readonly position?: number | undefined;
   /** Absent for a netted payment. */
@@ -88,12 +88,12 @@ export const mayHavePaid = ({ linked }: SearchScope, institution: number) => lin
 export const homesOf = (scope: SearchScope, institution: number) => scope.linked?.homesOf(institution) ?? [scope];
 
 /** Returns the view of the chain that has the payment; undefined if that cannot be asked now. */
-export const chainOf = (scope: SearchScope, { partition }: KnownPayment): SearchScope | undefined =>
-  partition === undefined || partition === scope.directory.name ? scope : scope.linked?.named(partition);
+export const chainOf = (scope: SearchScope, { shard }: KnownPayment): SearchScope | undefined =>
+  shard === undefined || shard === scope.directory.name ? scope : scope.linked?.named(shard);
 
 /** Notes in a payment which chain has it. Any other answer stays as it is. */
 export const foundOn = <Found extends KnownPayment | string | undefined>(scope: SearchScope, found: Found): Found =>
-  typeof found === "object" && scope.linked ? { ...found, partition: scope.directory.name } : found;
+  typeof found === "object" && scope.linked ? { ...found, shard: scope.directory.name } : found;
 
 export const ownerOf = ({ directory }: Pick<LookupScope, "directory">, account: number): number | undefined =>
   directory.accounts.get(account)?.institution;

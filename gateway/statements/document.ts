@@ -61,7 +61,7 @@ export async function* writePeriod(parts: readonly Part[], hasDetails: boolean):
     }
   }
 
-  // A partition that is linked later must not change the id of an earlier day.
+  // A shard that is linked later must not change the id of an earlier day.
   const spans = parts
     .filter(({ period }, at) => at === 0 || period.bookings > 0)
     .map(({ scope, period }) => [chainPrefix(scope.directory), period.name, account, period.first, period.last]);

@@ -19,7 +19,7 @@ import {
 interface ApplyOptions extends ExpiryOptions {
   readonly metrics: Metrics;
   /** The gauges' label: "" for the hub. */
-  readonly partition: string;
+  readonly shard: string;
   /** Those that this gateway serves, by BIC. */
   readonly institutions: ReadonlyMap<string, unknown>;
 }
@@ -74,7 +74,7 @@ export async function applyBlock(options: ApplyOptions, block: SettledBlock, mis
   noteEndedHolds(options, block);
   store.completeBlock(time);
   recent.publish(block);
-  metrics.gateway_settled_height.set({ partition: options.partition }, height);
+  metrics.gateway_settled_height.set({ shard: options.shard }, height);
   return includedUpTo || time;
 }
 

@@ -184,7 +184,7 @@ export function senderOf(options: SubmissionOptions, client: ClientInstitution):
   const institution = directory?.institution(client.bic);
   if (directory === undefined) return unavailable("the chain's directory is not known yet");
   if (institution === undefined) return unavailable("the institution is not in the chain's directory yet");
-  if (directory.awaitsHub) return unavailable("the institution's partition was restored, and waits for its hub");
+  if (directory.awaitsHub) return unavailable("the institution's shard was restored, and waits for its hub");
   if (!isAway(directory, institution)) return { options, client, directory, institution };
   options.refreshDirectory();
   return MOVING;

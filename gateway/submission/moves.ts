@@ -8,7 +8,7 @@ import { applyCheck, replayExecuted } from "./pre-signing-checks.ts";
 import { readSettlementUpTo } from "./reconciliation.ts";
 import { declineUsedId, type FileResult, UNDECIDED } from "./submission-results.ts";
 
-const OLD_HOME_SILENT = unavailable("the institution's former partition does not answer: send it again, unchanged");
+const OLD_HOME_SILENT = unavailable("the institution's former shard does not answer: send it again, unchanged");
 
 /** Returns the sender at its old home if that has used up the message id; undefined if the id is free there. */
 export const findAtOldHome = (sender: Sender, messageId: string) => findKeyAtOldHome(sender, firstKeyOf(messageId));

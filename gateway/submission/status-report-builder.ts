@@ -94,7 +94,7 @@ const FENCED: Outcome = {
   status: "PDNG",
   reason: {
     code: "NARR",
-    message: "not executed, as your institution has moved to another partition: send the file again, unchanged",
+    message: "not executed, as your institution has moved to another shard: send the file again, unchanged",
   },
 };
 

@@ -58,9 +58,9 @@ export interface Harness {
   caughtUp(): Promise<void>;
   /** Waits until the gateway has the newest block and the banks' newest homes of every chain that it follows. */
   allCaughtUp(): Promise<void>;
-  /** Like `settle`, on the hub or a partition. */
+  /** Like `settle`, on the hub or a shard. */
   settleOn(name: string): Promise<void>;
-  /** Takes a backup of a partition. Its result restores that, and waits until the running gateway has followed. */
+  /** Takes a backup of a shard. Its result restores that, and waits until the running gateway has followed. */
   backUp(name: string): Promise<() => Promise<void>>;
   /** Replaces the chain by a new one, and starts the gateway again with these settings. */
   startOver(options: SteppedOptions, more?: Record<string, unknown>): Promise<void>;
@@ -87,9 +87,9 @@ async function awaitReady(gateway: Gateway): Promise<boolean> {
   return !isOutdated;
 }
 
-/** Returns the gateway's `partitions`. */
-export const partitionsOf = ({ partitions }: SteppedSwarm) =>
-  Array.from(partitions, ([name, { validators }]) => ({ name, validators, archives: [], sites: {}, unlistedPower: 0 }));
+/** Returns the gateway's `shards`. */
+export const shardsOf = ({ shards }: SteppedSwarm) =>
+  Array.from(shards, ([name, { validators }]) => ({ name, validators, archives: [], sites: {}, unlistedPower: 0 }));
 
 async function catchUp(gateway: Gateway, hub: SteppedSwarm): Promise<void> {
   const movesIn = (banks: Iterable<{ readonly moves?: number | undefined }> = []) =>
@@ -105,14 +105,14 @@ async function catchUp(gateway: Gateway, hub: SteppedSwarm): Promise<void> {
   }
 }
 
-async function backUpPartition(it: Harness, name: string) {
+async function backUpShard(it: Harness, name: string) {
   const followed = () => it.gateway.chains.followed().find((chain) => chain.name === name);
   const backup = await it.swarm.chain(name).validator.backup();
   return async () => {
     await it.swarm.chain(name).restore(backup);
     followed()?.submission.refreshDirectory();
     await until(() => {
-      it.gateway.useValidators({ validators: it.swarm.validators, partitions: partitionsOf(it.swarm) });
+      it.gateway.useValidators({ validators: it.swarm.validators, shards: shardsOf(it.swarm) });
       return followed()?.directory()?.restored !== undefined;
     });
   };
@@ -172,7 +172,7 @@ export function harness(
       const settings = {
         listen: { port: 0, grpcPort: 0 },
         validators: swarm.validators,
-        partitions: partitionsOf(swarm),
+        shards: shardsOf(swarm),
         institutions: BANKS.map((bic) => ({
           bic,
           keyFile: join(folder, bic),
@@ -196,7 +196,7 @@ export function harness(
         zones: zone ? [zone] : [],
         ...more,
       }),
-    backUp: (name) => backUpPartition(it, name),
+    backUp: (name) => backUpShard(it, name),
     restartPayee: (settings) =>
       it.restart({
         institutions: BANKS.map((bic) => ({ bic, keyFile: join(folder, bic), ...(bic === "QSWDSESSXXX" && settings) })),

@@ -17,7 +17,7 @@ export const swarmConditions = {
   GatewaysAvailable: "A gateway accepts payments. The message says why others do not.",
   ArchiversRunning: "Every archiver's pod is ready.",
   Linked:
-    "At a partition, packets of the last minute have arrived in both directions, and no money is withheld. At a hub, that holds for every partition.",
+    "At a shard, packets of the last minute have arrived in both directions, and no money is withheld. At a hub, that holds for every shard.",
   AuditSealed: "Present, and false, when `audit.auditorKey` is missing or that of a sample.",
   CheckpointFresh:
     "The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones.",

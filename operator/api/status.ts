@@ -8,7 +8,7 @@ import { maxIdentities, maxMembers } from "../../protocol/ledger/state/membershi
 import { isObject, parseStored } from "./common.ts";
 import { conditionsSchema, swarmConditions, withoutUnknownConditions } from "./conditions.ts";
 import { governance } from "./governance-status.ts";
-import { linkStatus, partitionsStatus } from "./spec/links.ts";
+import { linkStatus, shardsStatus } from "./spec/links.ts";
 import { maxCanarySeats, metric } from "./spec/rollout.ts";
 import { anyText, listMap } from "./spec/schema-field-builders.ts";
 
@@ -506,8 +506,8 @@ export const status = z.strictObject({
     })
     .optional()
     .meta({ description: "The archive, as validators see it. Unset: the spec has none." }),
-  link: linkStatus.optional().meta({ description: "A partition's link, as its relayer sees it." }),
-  partitions: partitionsStatus.optional().meta({ description: "A hub's partitions, each with its worse direction." }),
+  link: linkStatus.optional().meta({ description: "A shard's link, as its relayer sees it." }),
+  shards: shardsStatus.optional().meta({ description: "A hub's shards, each with its worse direction." }),
   unreachablePeers,
   lastCheckpoint: checkpoint
     .optional()

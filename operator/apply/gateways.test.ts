@@ -47,7 +47,7 @@ test("no gateway runs while the swarm hibernates, even if an autoscaler owns the
   expect([await scaled(false), await scaled(true), await scaled(false)]).toEqual([7, 0, given.gateway.replicas]);
 });
 
-test("webhooks for which partitions leave no room are named and left out, so that gateways still start", async () => {
+test("webhooks for which shards leave no room are named and left out, so that gateways still start", async () => {
   const webhook = { url: "https://bank.example/", maxOpenRequests: 2 };
   const institutions = Array.from({ length: 97 }, (_, at) => ({ bic: `QSWADEFF${100 + at}`, webhook }));
   const banks = institutions.map(({ bic }) => ({ ...given.genesis.institutions[0]!, bic }));
@@ -57,9 +57,9 @@ test("webhooks for which partitions leave no room are named and left out, so tha
     gateway: { ...given.gateway, institutions },
   };
   const validators = [{ seat: "a-0", url: "https://a-0.example" }];
-  const partitions = Array.from({ length: 10 }, (_, at) => ({ name: `p${at + 1}`, validators }));
+  const shards = Array.from({ length: 10 }, (_, at) => ({ name: `p${at + 1}`, validators }));
   const revisions = { serving: revisionOf(spec), green: undefined };
-  const result = await ensureGateways({ ...context, spec, validators: [], partitions, revisions });
+  const result = await ensureGateways({ ...context, spec, validators: [], shards, revisions });
   expect(result).toMatchObject({ message: expect.stringContaining("webhooks of QSWADEFF195, QSWADEFF196:") });
   const config = JSON.parse(textAt(find(configMaps)?.["data"], "config.json"));
   expect(() => parseConfig(gatewayProgram, { ...config, validators })).not.toThrow();

@@ -32,12 +32,12 @@ import { removeObject } from "./remove-object.ts";
 import { presentNameOf, resolveRevision } from "./revisions.ts";
 import { withRunningTemplate } from "./running-template.ts";
 
-export interface GatewayContext extends ApplyContext, Pick<GatewayInput, "validators" | "partitions"> {
+export interface GatewayContext extends ApplyContext, Pick<GatewayInput, "validators" | "shards"> {
   readonly revisions: GatewayRevisions;
 }
 
 export async function ensureGateways(context: GatewayContext): Promise<EnsureResult> {
-  const { swarm, spec, validators, partitions, revisions, platform, objects, writer, writes } = context;
+  const { swarm, spec, validators, shards, revisions, platform, objects, writer, writes } = context;
   const key = keyOf(swarm);
   const serving = resolveRevision(context, revisions.serving);
   const green = revisions.green === undefined ? undefined : resolveRevision(context, revisions.green);
@@ -47,7 +47,7 @@ export async function ensureGateways(context: GatewayContext): Promise<EnsureRes
     swarm,
     spec,
     validators,
-    partitions,
+    shards,
     serving,
     green,
     directory: readDirectory(swarm, objects),
@@ -86,7 +86,7 @@ function describeLeftOut(input: GatewayInput): EnsureResult {
     banks &&
       `Gateways do not serve ${banks}. Propose change-site with them among this site's institutions, or remove them from the spec.`,
     webhooks &&
-      `Gateways do not call the webhooks of ${webhooks}: with these partitions, their Lease has no room for more cursors. Remove a webhook's url.`,
+      `Gateways do not call the webhooks of ${webhooks}: with these shards, their Lease has no room for more cursors. Remove a webhook's url.`,
   ];
   return combineResults(messages.map((message) => (message === "" ? ensured : { kind: "refused", message })));
 }

@@ -137,7 +137,7 @@ export const metricTable = {
     type: "gauge",
     labels: { swarm: "open", direction: directions, state: linkStates },
     unit: "",
-    help: "1 for the state of each direction of a partition's link.",
+    help: "1 for the state of each direction of a shard's link.",
   },
   operator_netting_agent: {
     type: "gauge",

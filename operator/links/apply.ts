@@ -1,4 +1,4 @@
-/** Tells the programs that call both a hub and its partitions where their validators are. */
+/** Tells the programs that call both a hub and its shards where their validators are. */
 import { tryParseJson } from "../../lib/json.ts";
 import type { ApplyContext } from "../apply/context.ts";
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
@@ -11,9 +11,9 @@ import { archiveEndpoints } from "../objects/archiver.ts";
 import { gatewayName } from "../objects/names.ts";
 import { relayerObjects } from "../objects/relayer.ts";
 import { type ClientTarget, validatorsOf } from "../objects/validator-list.ts";
-import { findHub, partitionsOf } from "./family.ts";
+import { findHub, shardsOf } from "./family.ts";
 
-/** Applies a partition's relayer. While the hub's seats are unknown, it stays as it is. */
+/** Applies a shard's relayer. While the hub's seats are unknown, it stays as it is. */
 export async function ensureRelayer(
   run: Run,
   context: ApplyContext,
@@ -30,18 +30,18 @@ export async function ensureRelayer(
   return ensureComponent(context, "relayer", relayerObjects({ swarm, spec, validators }, link, hub, platform));
 }
 
-/** Returns `partitions` of a hub's gateways. One whose seats are unknown for now keeps its entry. */
-export function gatewayPartitions(run: Run, { swarm, platform, objects }: ApplyContext): readonly unknown[] {
+/** Returns `shards` of a hub's gateways. One whose seats are unknown for now keeps its entry. */
+export function gatewayShards(run: Run, { swarm, platform, objects }: ApplyContext): readonly unknown[] {
   const { name: hub, namespace } = swarm.metadata;
   function present(name: string): readonly unknown[] {
     const text = textAt(objects.get(configMaps, objectKey(namespace, gatewayName(hub)))?.["data"], "config.json");
-    return arrayAt(tryParseJson(text), "partitions").filter((entry) => textAt(entry, "name") === name);
+    return arrayAt(tryParseJson(text), "shards").filter((entry) => textAt(entry, "name") === name);
   }
-  return [...partitionsOf(objects, keyOf(swarm))].flatMap(([name, partition]) => {
-    const view = viewSwarm(run, keyOf(partition));
+  return [...shardsOf(objects, keyOf(swarm))].flatMap(([name, shard]) => {
+    const view = viewSwarm(run, keyOf(shard));
     if (view.kind !== "running" || view.hold?.reason === "AwaitingValidators") return present(name);
     const seats = validatorsOf(view, platform);
     if (seats.validators.length === 0) return present(name);
-    return [{ name, ...seats, archives: archiveEndpoints(partition, view.spec, platform) }];
+    return [{ name, ...seats, archives: archiveEndpoints(shard, view.spec, platform) }];
   });
 }

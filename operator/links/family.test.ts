@@ -15,7 +15,7 @@ function swarmErasing(name: string, day: string, more = {}) {
   return { apiVersion, kind, metadata, spec: { ...spec, archive, ...more } } satisfies StoredObject;
 }
 
-test("a partition erases what its hub erases, and no other swarm does", () => {
+test("a shard erases what its hub erases, and no other swarm does", () => {
   const hub = swarmErasing("hub", "2027-01-01");
   const objects = { get: () => hub, list: () => [], childrenOf: () => [], hasReached: () => true };
   const daysOf = (swarm: typeof hub) =>
@@ -25,7 +25,7 @@ test("a partition erases what its hub erases, and no other swarm does", () => {
   expect(daysOf(swarmErasing("other", "2027-01-02"))).toEqual(["2027-01-02"]);
 });
 
-test("a partition is not founded if the hub's gateways have no room for its webhooks' cursors", () => {
+test("a shard is not founded if the hub's gateways have no room for its webhooks' cursors", () => {
   const webhook = { url: "https://bank.example/hook" };
   const institutions = Array.from({ length: 400 }, (_, at) => ({ bic: `QSWADEFF${100 + at}`, webhook }));
   const hub = {
@@ -33,10 +33,10 @@ test("a partition is not founded if the hub's gateways have no room for its webh
     status: { observedGeneration: 1, phase: "Running", chainId: "ab".repeat(32) },
   };
   const linkTo = (name: string) => ({ name, hub: { swarm: "hub" } });
-  const partitions = ["p1", "p2"].map((name) => swarmErasing(name, "2027-01-01", { links: [linkTo(name)] }));
-  const objects = { get: () => hub, list: () => [], childrenOf: () => partitions, hasReached: () => true };
+  const shards = ["p1", "p2"].map((name) => swarmErasing(name, "2027-01-01", { links: [linkTo(name)] }));
+  const objects = { get: () => hub, list: () => [], childrenOf: () => shards, hasReached: () => true };
   const validators = { anchor: () => "" };
-  const found = partitions.map((swarm) =>
+  const found = shards.map((swarm) =>
     inheritFromHub({ objects, swarm, spec, validators }, linkTo(swarm.metadata.name), 0),
   );
   expect(found).toMatchObject([

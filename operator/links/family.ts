@@ -1,8 +1,8 @@
-/** Finds a partition's hub and a hub's partitions in the operator's caches. */
-import { checkRoomForPartitions } from "../../client/partition-room.ts";
+/** Finds a shard's hub and a hub's shards in the operator's caches. */
+import { checkRoomForShards } from "../../client/shard-room.ts";
 import { trustAnchorFile } from "../../client/trusted-chain.ts";
 import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
-import { type Partition, peerOf } from "../../protocol/ledger/state/links/peer.ts";
+import { peerOf, type Shard } from "../../protocol/ledger/state/links/peer.ts";
 import { maxLinks } from "../../protocol/ledger/state/links/state.ts";
 import { type LinkSpec, linkOf } from "../api/spec/links.ts";
 import { readStatus } from "../api/status.ts";
@@ -12,7 +12,7 @@ import { validatorSwarms } from "../kube/kinds.ts";
 import { keyOf, type ObjectKey, objectKey, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { Validators } from "../observe/validator-client-interface.ts";
 
-/** Undefined for a swarm that is no partition. */
+/** Undefined for a swarm that is no shard. */
 export function hubKeyOf(swarm: StoredObject): ObjectKey | undefined {
   const link = linkOf(swarm);
   return link && objectKey(swarm.metadata.namespace, link.hub.swarm);
@@ -21,7 +21,7 @@ export function hubKeyOf(swarm: StoredObject): ObjectKey | undefined {
 const seniority = ({ metadata }: StoredObject) => `${metadata.creationTimestamp} ${metadata.name}`;
 
 /** Returns the swarms by their links' names, oldest first. Of two with one name, the older has it. */
-export function partitionsOf(objects: ObjectCache, hub: ObjectKey): ReadonlyMap<string, StoredObject> {
+export function shardsOf(objects: ObjectCache, hub: ObjectKey): ReadonlyMap<string, StoredObject> {
   const swarms = objects
     .childrenOf(validatorSwarms, hub)
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
@@ -37,19 +37,19 @@ export function statusOf(swarm: StoredObject) {
 
 const obstacle = (reason: string, message: string) => ({ kind: "obstacle", reason, message }) as const;
 
-/** Returns a partition's hub, or why it cannot be linked. */
-export function findHub(objects: ObjectCache, partition: StoredObject, { name, hub: { swarm } }: LinkSpec) {
-  const key = objectKey(partition.metadata.namespace, swarm);
+/** Returns a shard's hub, or why it cannot be linked. */
+export function findHub(objects: ObjectCache, shard: StoredObject, { name, hub: { swarm } }: LinkSpec) {
+  const key = objectKey(shard.metadata.namespace, swarm);
   const hub = objects.get(validatorSwarms, key);
   if (!hub || hub.metadata.deletionTimestamp !== undefined)
     return obstacle("HubMissing", `The hub ${swarm} does not exist in this namespace. Create or restore it.`);
-  if (linkOf(hub)) return obstacle("HubIsPartition", `${swarm} is a partition, and cannot be a hub.`);
-  const holder = partitionsOf(objects, key).get(name);
-  if (!holder) return obstacle("TooManyPartitions", `The hub ${swarm} has ${maxLinks} partitions already.`);
-  if (keyOf(holder) !== keyOf(partition))
+  if (linkOf(hub)) return obstacle("HubIsShard", `${swarm} is a shard, and cannot be a hub.`);
+  const holder = shardsOf(objects, key).get(name);
+  if (!holder) return obstacle("TooManyShards", `The hub ${swarm} has ${maxLinks} shards already.`);
+  if (keyOf(holder) !== keyOf(shard))
     return obstacle(
       "LinkNameTaken",
-      `Swarm ${holder.metadata.name} is the partition ${name} of ${swarm}. Delete it if this one replaces it.`,
+      `Swarm ${holder.metadata.name} is the shard ${name} of ${swarm}. Delete it if this one replaces it.`,
     );
   const status = statusOf(hub);
   const checked = checkValidatorSwarm(hub, true);
@@ -62,7 +62,7 @@ export function findHub(objects: ObjectCache, partition: StoredObject, { name, h
 
 type Archive = NonNullable<ValidatorSwarmSpec["archive"]>;
 
-/** Adds the hub's erasures to a partition's own: a bank's personal data is in the archive of each home that it has had. */
+/** Adds the hub's erasures to a shard's own: a bank's personal data is in the archive of each home that it has had. */
 export function withErasuresOfHub(objects: ObjectCache, swarm: StoredObject, archive: Archive): Archive {
   const key = hubKeyOf(swarm);
   const hub = key && objects.get(validatorSwarms, key);
@@ -79,12 +79,12 @@ interface FoundingContext {
   readonly validators: Pick<Validators, "anchor">;
 }
 
-/** Returns a new partition's spec with the hub's governors and windows, and the hub's keys as the operator has proven them. */
+/** Returns a new shard's spec with the hub's governors and windows, and the hub's keys as the operator has proven them. */
 export function inheritFromHub({ objects, swarm, spec, validators }: FoundingContext, link: LinkSpec, now: number) {
   const hub = findHub(objects, swarm, link);
   if (hub.kind === "obstacle") return { kind: "missing", reason: hub.message } as const;
-  const names = [...partitionsOf(objects, hub.key).keys()];
-  const noRoom = checkRoomForPartitions(names.slice(0, names.indexOf(link.name) + 1), hub.spec.gateway.institutions);
+  const names = [...shardsOf(objects, hub.key).keys()];
+  const noRoom = checkRoomForShards(names.slice(0, names.indexOf(link.name) + 1), hub.spec.gateway.institutions);
   if (noRoom)
     return { kind: "missing", reason: `The gateways of ${link.hub.swarm} have no room for it: ${noRoom}` } as const;
   const { anchor } = trustAnchorFile(validators.anchor(hub.key)) ?? {};
@@ -94,6 +94,6 @@ export function inheritFromHub({ objects, swarm, spec, validators }: FoundingCon
   const { expiryWindowSeconds, duplicateWindowDays } = hub.spec.genesis;
   const governors = { threshold: governance.threshold, keys: governance.keys };
   const genesis = { ...spec.genesis, expiryWindowSeconds, duplicateWindowDays, governance: governors };
-  const partition: Partition = { name: link.name, hub: peerOf(anchor) };
-  return { kind: "ok", spec: { ...spec, genesis }, partition } as const;
+  const shard: Shard = { name: link.name, hub: peerOf(anchor) };
+  return { kind: "ok", spec: { ...spec, genesis }, shard } as const;
 }

@@ -16,12 +16,12 @@ const swarmNamed = (name: string): StoredObject => ({
   metadata: { name, namespace: "bank", uid: name, resourceVersion: "1" },
 });
 
-function partition(name: string, direction: object): StoredObject {
+function shard(name: string, direction: object): StoredObject {
   const link = { toHub: direction, fromHub: direction };
   return { ...swarmNamed(name), spec: { links: [{ name: "p1", hub: { swarm: "hub" } }] }, status: { link } };
 }
 
-/** Returns the hub's status after it has had these partitions, one list after the other. */
+/** Returns the hub's status after it has had these shards, one list after the other. */
 function statusAfter(...steps: readonly (readonly StoredObject[])[]) {
   const last = steps.reduce<ValidatorSwarmStatus>((before, all) => {
     const objects = { get: () => undefined, list: () => all, childrenOf: () => all, hasReached: () => true };
@@ -33,12 +33,12 @@ function statusAfter(...steps: readonly (readonly StoredObject[])[]) {
 const current = { state: "Current", ageMinutes: 0, message: "" };
 const unopened = { state: "Stale", message: "the link is not opened yet" };
 
-test("a hub misses a deleted partition until another swarm has its link", () => {
-  const lost = [[partition("a", current)], [partition("a", unopened)], [], []];
+test("a hub misses a deleted shard until another swarm has its link", () => {
+  const lost = [[shard("a", current)], [shard("a", unopened)], [], []];
   expect(statusAfter(...lost)).toMatchObject({ status: "False", message: "p1: its swarm a is gone. Restore it." });
-  expect(statusAfter(...lost, [partition("b", current)])).toMatchObject({ status: "True" });
+  expect(statusAfter(...lost, [shard("b", current)])).toMatchObject({ status: "True" });
 });
 
-test("a hub forgets a partition that was never linked", () => {
-  expect(statusAfter([partition("a", unopened)], [])).toBeUndefined();
+test("a hub forgets a shard that was never linked", () => {
+  expect(statusAfter([shard("a", unopened)], [])).toBeUndefined();
 });

@@ -1,4 +1,4 @@
-/** Reports links: at a partition as its relayer sees them, and at a hub as its partitions report them. */
+/** Reports links: at a shard as its relayer sees them, and at a hub as its shards report them. */
 
 import { type DirectionStatus, directions, relayStatusSchema, staleSeconds } from "../../client/relay-status.ts";
 import { tryParseJson } from "../../lib/json.ts";
@@ -12,7 +12,7 @@ import { pods } from "../kube/kinds.ts";
 import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import { componentOf } from "../objects/names.ts";
 import { conditionOf } from "../plan/checkpoints/status.ts";
-import { findHub, partitionsOf, statusOf } from "./family.ts";
+import { findHub, shardsOf, statusOf } from "./family.ts";
 
 interface LinkInput {
   readonly objects: ObjectCache;
@@ -51,11 +51,11 @@ function withoutRelayer(finding: Finding, state: State = "Unknown") {
   return { finding, fields: { link: { toHub: direction, fromHub: direction } } };
 }
 
-function reportPartition({ objects, swarm, spec, before, now }: LinkInput, wanted: LinkSpec) {
+function reportShard({ objects, swarm, spec, before, now }: LinkInput, wanted: LinkSpec) {
   const hub = findHub(objects, swarm, wanted);
   if (hub.kind === "obstacle") return withoutRelayer({ status: "False", reason: hub.reason, message: hub.message });
   if (spec.hibernate)
-    return withoutRelayer({ status: "False", reason: "Hibernating", message: "The partition hibernates." });
+    return withoutRelayer({ status: "False", reason: "Hibernating", message: "The shard hibernates." });
   const answer = askRelayer(objects.childrenOf(pods, keyOf(swarm)).filter((pod) => componentOf(pod) === "relayer"));
   if (typeof answer === "string") {
     const was = before?.conditions.find(({ type, status }) => type === "Linked" && status === "Unknown");
@@ -70,28 +70,28 @@ function reportPartition({ objects, swarm, spec, before, now }: LinkInput, wante
 }
 
 function reportHub({ objects, swarm, before }: LinkInput) {
-  const swarms = partitionsOf(objects, keyOf(swarm));
-  const opened = before?.partitions?.filter((each) => each.opened) ?? [];
-  const present = [...swarms].map(([name, partition]) => {
-    const link = statusOf(partition)?.link;
+  const swarms = shardsOf(objects, keyOf(swarm));
+  const opened = before?.shards?.filter((each) => each.opened) ?? [];
+  const present = [...swarms].map(([name, shard]) => {
+    const link = statusOf(shard)?.link;
     const isOpened = link?.toHub.ageMinutes !== undefined || opened.some((each) => each.name === name);
-    return { name, swarm: partition.metadata.name, state: stateOf(link), ...(isOpened && { opened: true }) };
+    return { name, swarm: shard.metadata.name, state: stateOf(link), ...(isOpened && { opened: true }) };
   });
-  // The ledger keeps a link for ever, and balances and statements wait for its partition.
+  // The ledger keeps a link for ever, and balances and statements wait for its shard.
   const deleted = opened.filter(({ name }) => !swarms.has(name)).map((each) => ({ ...each, state: "Stale" as const }));
-  const partitions = [...deleted, ...present].slice(0, maxLinks);
-  if (partitions.length === 0) return undefined;
+  const shards = [...deleted, ...present].slice(0, maxLinks);
+  if (shards.length === 0) return undefined;
   const problems = [
     ...deleted.map(({ name, swarm }) => `${name}: its swarm ${swarm} is gone. Restore it.`),
     ...present.flatMap(({ name, state }) => (state === "Current" ? [] : `${name}: ${state}.`)),
   ];
-  return { finding: findingOf(worstOf(partitions.map(({ state }) => state)), problems), fields: { partitions } };
+  return { finding: findingOf(worstOf(shards.map(({ state }) => state)), problems), fields: { shards } };
 }
 
-/** Adds `link` or `partitions`, and the condition Linked. A swarm without links gets nothing. */
+/** Adds `link` or `shards`, and the condition Linked. A swarm without links gets nothing. */
 export function withLinks(status: ValidatorSwarmStatus, input: LinkInput): ValidatorSwarmStatus {
   const { spec, before, now } = input;
-  const report = spec.links?.[0] ? reportPartition(input, spec.links[0]) : reportHub(input);
+  const report = spec.links?.[0] ? reportShard(input, spec.links[0]) : reportHub(input);
   if (!report) return status;
   const finding = { type: "Linked", ...report.finding } as const;
   const condition = conditionOf(before?.conditions ?? [], finding, status.observedGeneration, now);

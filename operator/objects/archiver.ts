@@ -60,7 +60,7 @@ interface ArchiverInput extends FollowerInput {
 /** Returns the zones that need an archiver: the listed ones, and those of institutions. */
 function zonesToArchive({ archive, genesis, gateway, links, regions }: ValidatorSwarmSpec): string[] {
   const ofBanks = [...genesis.institutions, ...gateway.institutions].flatMap(({ zone }) => zone ?? []);
-  // A partition's spec names no banks, and one of any zone may move there.
+  // A shard's spec names no banks, and one of any zone may move there.
   const ofSeats = links ? regions.flatMap(({ zones }) => zones) : [];
   return archive ? [...new Set([...archive.zones.map(({ name }) => name), ...ofBanks, ...ofSeats])].sort() : [];
 }

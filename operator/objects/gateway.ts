@@ -4,7 +4,7 @@
  */
 
 import { createHash } from "node:crypto";
-import { maxWebhooks } from "../../client/partition-room.ts";
+import { maxWebhooks } from "../../client/shard-room.ts";
 import { defaultRequests, volumeSizes } from "../api/capacity.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps, deployments, podDisruptionBudgets, services, statefulSets } from "../kube/kinds.ts";
@@ -46,8 +46,8 @@ export interface GatewayInput extends ClientInput {
   readonly serving: GatewayRelease;
   /** Release of the gateway that is being proven; undefined when there is none. */
   readonly green: GatewayRelease | undefined;
-  /** At a hub: the entries of `partitions` in the configuration. */
-  readonly partitions?: readonly unknown[] | undefined;
+  /** At a hub: the entries of `shards` in the configuration. */
+  readonly shards?: readonly unknown[] | undefined;
 }
 
 export interface GatewayRelease {
@@ -152,9 +152,7 @@ function configOf(input: GatewayInput, { ports, component }: Role, platform: Pla
     },
     ...validatorsOf(input, platform),
     archives: archiveEndpoints(swarm, spec, platform),
-    ...(input.partitions?.length
-      ? { partitions: input.partitions, readyWithAllChains: component === "green-gateway" }
-      : {}),
+    ...(input.shards?.length ? { shards: input.shards, readyWithAllChains: component === "green-gateway" } : {}),
     ...(secured ? { validatorTls: tlsFilesOf("tls") } : {}),
     institutions: institutions.map(
       ({ bic, zone, allowUnknownOriginals, profile, maxEntryBytes, signedHeaders, webhook, screening }) => ({
@@ -210,9 +208,9 @@ export function ungranted({
 }
 
 /** Returns the BICs of the last webhooks in the spec, for which there is no room. No gateway would start with them. */
-export function unpushed({ spec, partitions = [] }: Pick<GatewayInput, "spec" | "partitions">): readonly string[] {
+export function unpushed({ spec, shards = [] }: Pick<GatewayInput, "spec" | "shards">): readonly string[] {
   const pushed = spec.gateway.institutions.flatMap(({ bic, webhook }) => (webhook?.url ? bic : []));
-  return pushed.slice(maxWebhooks(partitions.map((entry) => textAt(entry, "name"))));
+  return pushed.slice(maxWebhooks(shards.map((entry) => textAt(entry, "name"))));
 }
 
 /** The gateway of a release that is being proven sends nothing to banks. */

@@ -254,7 +254,7 @@ export const extensionComponents: readonly Component[] = ["exporter", "netting-a
 export const exportTlsSecret = (swarm: string) => `${swarm}-export-tls`;
 export const exportSubject = (swarm: string, namespace: string) => `CN=${swarm}-export,O=${namespace}`;
 
-/** The Deployment and ConfigMap of a partition's relayer. */
+/** The Deployment and ConfigMap of a shard's relayer. */
 export const relayerName = (swarm: string) => `${swarm}-relayer`;
 
 /** Secret with the key of the operator's authority. All operators of a namespace share it. */

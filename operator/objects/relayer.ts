@@ -1,4 +1,4 @@
-/** Builds the objects of a partition's relayer: a ConfigMap and a Deployment of the exporter's program. */
+/** Builds the objects of a shard's relayer: a ConfigMap and a Deployment of the exporter's program. */
 
 import type { LinkSpec } from "../api/spec/links.ts";
 import { podTemplate } from "../api/spec/pod-template.ts";
@@ -20,17 +20,17 @@ function sourcesOf({ swarm, validators }: ClientInput, platform: Platform) {
 }
 
 /** Builds the objects in the order of writing. */
-export function relayerObjects(partition: ClientInput, link: LinkSpec, hub: ClientInput, platform: Platform) {
-  const { swarm, spec } = partition;
+export function relayerObjects(shard: ClientInput, link: LinkSpec, hub: ClientInput, platform: Platform) {
+  const { swarm, spec } = shard;
   const name = relayerName(swarm.metadata.name);
   const config = {
     name,
     listen: { host: platform.bindAddress, port: platform.metricsPort(name) },
     tls: platform.tlsSecret(link.hub.swarm) === undefined ? undefined : tlsFilesOf("tls"),
-    sources: sourcesOf(partition, platform),
+    sources: sourcesOf(shard, platform),
     link: { name: link.name, hub: sourcesOf(hub, platform) },
   };
-  // The pod has the hub's reader certificate, so the partition's spec chooses only where it runs, and no code.
+  // The pod has the hub's reader certificate, so the shard's spec chooses only where it runs, and no code.
   const { nodeSelector, tolerations, priorityClassName, imagePullPolicy } = spec.podTemplate;
   const workload: Workload = {
     swarm,

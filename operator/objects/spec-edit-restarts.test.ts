@@ -98,7 +98,7 @@ describe("a changed value restarts exactly the affected seats", () => {
   });
 });
 
-test("another hub restarts a partition's seats", () => {
+test("another hub restarts a shard's seats", () => {
   const of = (swarm: string) => changed({ links: [{ name: "p1", hub: { swarm } }] });
   for (const measure of [revised, startedWith]) expect(differ(measure, of("a"), of("b"))).toEqual([one.seat, two.seat]);
 });

@@ -36,7 +36,7 @@ const elsewhere: Readonly<Record<string, string>> = {
   "authority.keySecretName": "e2e/kubernetes/api/swarm-lifecycle-scenarios.ts",
   inheritedMetadata: "operator/workloads.test.ts",
   restoreFrom: "e2e/faults/restore.e2e.ts",
-  "links[].name": "testkit/partitions.slow.test.ts",
+  "links[].name": "e2e/extensions/links/operator.e2e.ts",
   "archive.zones[]": "operator/objects/archiver.test.ts",
   "monitoring.prometheus": "e2e/faults/rollouts/canary.e2e.ts",
   "tls.issuerRef": "operator/certificates/cert-manager.test.ts",

@@ -67,8 +67,8 @@ export const showsNewestEpoch = ({ epoch, operatorState }: ValidatorSwarmStatus)
   epoch >= (operatorState?.epoch ?? 0);
 
 /**
- * Returns the subjects that a swarm's validators and archivers know as gateways and readers. A partition adds its
- * hub's, so that gateways and relayers need one certificate, and a new partition restarts nothing at the hub.
+ * Returns the subjects that a swarm's validators and archivers know as gateways and readers. A shard adds its
+ * hub's, so that gateways and relayers need one certificate, and a new shard restarts nothing at the hub.
  */
 export function clientSubjects(swarm: string, namespace: string, { links = [], security }: ValidatorSwarmSpec) {
   const swarms = [swarm, ...links.map(({ hub }) => hub.swarm)];

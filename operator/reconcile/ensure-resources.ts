@@ -10,7 +10,7 @@ import { pruneRevisions, recordImage } from "../apply/revisions.ts";
 import { resizeVolumes } from "../apply/volume-lifecycle.ts";
 import { reconcileCheckpoints } from "../checkpoints/reconcile.ts";
 import { reconcileRestore } from "../checkpoints/restore.ts";
-import { ensureRelayer, gatewayPartitions } from "../links/apply.ts";
+import { ensureRelayer, gatewayShards } from "../links/apply.ts";
 import { identitiesOf, showsNewestEpoch } from "../objects/validator-list.ts";
 import { applyContextOf, type ReconcileContext } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
@@ -39,10 +39,10 @@ export async function ensureResources(
   refused.addResult(exposed, "ExposureRefused", "EnsureExposure");
   if (!genesis) return exposed;
   const isRecorded = unrecorded === undefined || !Object.values(observed.planned.gateways).includes(unrecorded);
-  const partitions = gatewayPartitions(context.run, shared);
+  const shards = gatewayShards(context.run, shared);
   const gateways =
     (isCurrent && isRecorded) || spec.hibernate
-      ? await ensureGateways({ ...shared, validators: reachable, partitions, revisions: observed.planned.gateways })
+      ? await ensureGateways({ ...shared, validators: reachable, shards, revisions: observed.planned.gateways })
       : ensured;
   const running = await updateRunningPods({ ...shared, snapshot, genesis });
   const volumes = await resizeVolumes({ ...shared, claims });

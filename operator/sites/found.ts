@@ -50,9 +50,9 @@ export function foundFromCards(
 }
 
 /** Builds the genesis of a single cluster. `time`: start of the chain, ms since the Unix epoch. */
-export function foundAlone(input: CardInput & Pick<Terms, "partition"> & { readonly time: number }): GenesisResult {
+export function foundAlone(input: CardInput & Pick<Terms, "shard"> & { readonly time: number }): GenesisResult {
   const built = buildCard(input);
-  const terms = { ...termsOf(input.name, input.spec), partition: input.partition };
+  const terms = { ...termsOf(input.name, input.spec), shard: input.shard };
   return built.kind === "ok" ? found(terms, [built.card], input.time) : built;
 }
 
@@ -94,7 +94,7 @@ export function found(
     governance: { threshold, keys, sites },
     zones: [...new Set(members.flatMap(({ zones }) => zones))].sort(),
     restored,
-    partition: terms.partition,
+    shard: terms.shard,
     ...(!restored && {
       paymentsPerDay: terms.paymentsPerDay,
       institutions: [...institutions.values()].sort((a, b) => (a.bic < b.bic ? -1 : 1)),

@@ -3,7 +3,7 @@
 import { parse } from "yaml";
 import { z } from "zod";
 import { parameterTable } from "../../protocol/consensus/parameters.ts";
-import type { Partition } from "../../protocol/ledger/state/links/peer.ts";
+import type { Shard } from "../../protocol/ledger/state/links/peer.ts";
 import type { Roles } from "../../protocol/ledger/state/membership/region-roles.ts";
 import { genesis } from "../api/spec/genesis.ts";
 import { site } from "../api/spec/site.ts";
@@ -27,10 +27,10 @@ const termsSchema = z.strictObject({
   requireNeutralKey: z.boolean().default(true),
 });
 
-/** Only a single cluster begins with roles, or as a partition. Several sites leave roles to governance. */
+/** Only a single cluster begins with roles, or as a shard. Several sites leave roles to governance. */
 export type Terms = z.output<typeof termsSchema> & {
   readonly roles?: Roles | undefined;
-  readonly partition?: Partition | undefined;
+  readonly shard?: Shard | undefined;
 };
 
 /** Parses the YAML of a terms file. */

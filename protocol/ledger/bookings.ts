@@ -70,7 +70,7 @@ export interface Booked {
   readonly kind: "booked";
   readonly books: Books;
   readonly bookings: readonly Booking[];
-  /** Heights at which the new accounts were opened, in order. Those that a partition copies have no opening booking. */
+  /** Heights at which the new accounts were opened, in order. Those that a shard copies have no opening booking. */
   readonly openedAt: readonly number[];
 }
 

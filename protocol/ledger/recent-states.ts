@@ -83,7 +83,7 @@ export function createRecentStates(history: History, accounts: Accounts, pending
       const links = then?.state.links;
       const position = links?.all.findIndex((link) => link.name === name) ?? -1;
       const directory = directoryOf(links?.all[position]?.outbox.directory);
-      if (!links || position < 0 || (!links.partition && !directory)) return undefined;
+      if (!links || position < 0 || (!links.shard && !directory)) return undefined;
       const component = { accounts: then.money, accountsPath: componentPath(then.tree, "accounts") };
       return proveOutbox(links, position, component, directory, held);
     },

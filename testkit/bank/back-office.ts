@@ -56,8 +56,7 @@ export class BackOffice {
         if (status === 200) feed.entries.push(...page.entries);
         else {
           assert(status === 410 && page.restoredHeight !== undefined, `${path}: ${status} ${body}`);
-          const isUndone = (entry: FeedEntry) =>
-            entry.partition === page.partition && entry.height > page.restoredHeight;
+          const isUndone = (entry: FeedEntry) => entry.shard === page.shard && entry.height > page.restoredHeight;
           this.reversed.push(...this.#books.entries(feed.entries.filter(isUndone)));
           feed.entries = feed.entries.filter((entry) => !isUndone(entry));
         }

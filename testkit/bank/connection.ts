@@ -21,8 +21,8 @@ export interface BankResponse {
 export interface FeedEntry {
   readonly cursor: string;
   readonly kind: string;
-  /** With partitions: the chain of `height`. */
-  readonly partition?: string;
+  /** With shards: the chain of `height`. */
+  readonly shard?: string;
   readonly height: number;
   readonly messageId: string;
   readonly uetrs: readonly string[];

@@ -37,8 +37,8 @@ export interface SteppedOptions {
   readonly delegateDayLimit?: number;
   /** Number of further banks, without accounts. */
   readonly otherBanks?: number;
-  /** Makes the swarm a hub. By partition: the BICs of the banks that pay there. The others pay at the hub. */
-  readonly partitions?: Readonly<Record<string, readonly string[]>>;
+  /** Makes the swarm a hub. By shard: the BICs of the banks that pay there. The others pay at the hub. */
+  readonly shards?: Readonly<Record<string, readonly string[]>>;
 }
 
 const signers = BANKS.map((bic) => ed25519Signer(bankSeed(bic)));
@@ -48,10 +48,10 @@ const openingBalance = 1e12;
 /** A payment that no account covers. */
 export const unfunded = { amount: "20000000000.00" };
 
-function genesisOf({ time = Date.now(), euro, delegateDayLimit, otherBanks = 0, partitions = {} }: SteppedOptions) {
+function genesisOf({ time = Date.now(), euro, delegateDayLimit, otherBanks = 0, shards = {} }: SteppedOptions) {
   const { institutions, accounts } = testDirectory();
   const limits = [{ currency: "EUR", perPaymentLimit: 100_000, perDayLimit: delegateDayLimit }];
-  const homes = new Map(Object.entries(partitions).flatMap(([home, bics]) => bics.map((bic) => [bic, { home }])));
+  const homes = new Map(Object.entries(shards).flatMap(([home, bics]) => bics.map((bic) => [bic, { home }])));
   const banks = institutions.map(({ index, bic, certificateSubject, reachableParties }) => ({
     bic,
     key: toHex(signers[index]!.publicKey),
@@ -99,12 +99,12 @@ export class SteppedSwarm {
   settlesAwaited = true;
   validator: SteppedValidator;
   /** At a hub, by name. Each makes its own blocks. */
-  readonly partitions = new Map<string, SteppedSwarm>();
+  readonly shards = new Map<string, SteppedSwarm>();
   readonly #proxies: Served[] = [];
 
   static async start(options: SteppedOptions = {}): Promise<SteppedSwarm> {
     const swarm = await SteppedSwarm.#serve(await SteppedValidator.start(genesisOf(options)), options);
-    for (const name of Object.keys(options.partitions ?? {})) await swarm.addPartition(name);
+    for (const name of Object.keys(options.shards ?? {})) await swarm.addShard(name);
     return swarm;
   }
 
@@ -148,15 +148,15 @@ export class SteppedSwarm {
 
   /** The hub's method, like the next four. Returns the chain of this name. */
   chain(name: string): SteppedSwarm {
-    return name === hubName ? this : (this.partitions.get(name) ?? assert.fail(`no partition ${name}`));
+    return name === hubName ? this : (this.shards.get(name) ?? assert.fail(`no shard ${name}`));
   }
 
-  /** Links a new partition, and gives it the directory and its banks' money. */
-  async addPartition(name: string): Promise<void> {
-    const partition = { name, hub: this.validator.peer };
-    const genesis = { time: partition.hub.time, institutions: [], accounts: [], partition };
-    const validator = await SteppedValidator.start(genesis, undefined, 1_000 * (this.partitions.size + 1));
-    this.partitions.set(name, await SteppedSwarm.#serve(validator, {}));
+  /** Links a new shard, and gives it the directory and its banks' money. */
+  async addShard(name: string): Promise<void> {
+    const shard = { name, hub: this.validator.peer };
+    const genesis = { time: shard.hub.time, institutions: [], accounts: [], shard };
+    const validator = await SteppedValidator.start(genesis, undefined, 1_000 * (this.shards.size + 1));
+    this.shards.set(name, await SteppedSwarm.#serve(validator, {}));
     await this.govern({ kind: "set-link", name, peer: validator.peer });
     await this.relay(hubName, name);
   }
@@ -164,7 +164,7 @@ export class SteppedSwarm {
   /** Sweeps a chain an interval after its newest block, and settles its packet at the other end. Messages keep waiting. */
   async relay(from: string, to: string): Promise<void> {
     const [sender, receiver] = [this.chain(from), this.chain(to)];
-    const intervalMs = sweepIntervalMs(from === hubName ? {} : { partition: from });
+    const intervalMs = sweepIntervalMs(from === hubName ? {} : { shard: from });
     const { time } = await sender.pass(Math.max(Date.now(), sender.validator.peer.time + intervalMs));
     // Only a later header proves the outbox.
     await sender.pass(time);
@@ -178,8 +178,8 @@ export class SteppedSwarm {
 
   /** Relays to the hub and back, so that all money reaches its home. */
   async relayAll(): Promise<void> {
-    for (const name of this.partitions.keys()) await this.relay(name, hubName);
-    for (const name of this.partitions.keys()) await this.relay(hubName, name);
+    for (const name of this.shards.keys()) await this.relay(name, hubName);
+    for (const name of this.shards.keys()) await this.relay(hubName, name);
   }
 
   /** Takes a move's first step, after which the bank pays nowhere, or its second. Every chain hears of it. */
@@ -286,6 +286,6 @@ export class SteppedSwarm {
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.#proxies, ...this.partitions.values()].map((each) => each.close()));
+    await Promise.all([...this.#proxies, ...this.shards.values()].map((each) => each.close()));
   }
 }

@@ -468,16 +468,16 @@ or max by (swarm) (${of("storage_executed_keys")} / ${of("capacity_executed_keys
     // The operator's series also covers a relayer that does not run.
     expr: `max by (swarm) (${of("operator_link_state", { state: ["Stale", "Unknown"] })}) == 1`,
     forMinutes: 3,
-    summary: `The link of partition ${swarm} carries no packets`,
-    description: "Money between partitions waits, and suspensions may not arrive. The condition Linked says why.",
+    summary: `The link of shard ${swarm} carries no packets`,
+    description: "Money between shards waits, and suspensions may not arrive. The condition Linked says why.",
   },
   {
-    alert: "PartitionUnreachable",
+    alert: "ShardUnreachable",
     severity: "critical",
-    // Gateways know the links from the ledger, so this also covers a partition that was deleted.
-    expr: `min by (swarm, partition) (${of("gateway_partition_usable")}) == 0`,
+    // Gateways know the links from the ledger, so this also covers a shard that was deleted.
+    expr: `min by (swarm, shard) (${of("gateway_shard_usable")}) == 0`,
     forMinutes: 3,
-    summary: `A gateway of ${swarm} cannot read partition {{ $labels.partition }}`,
+    summary: `A gateway of ${swarm} cannot read shard {{ $labels.shard }}`,
     description: "There its banks cannot pay, and every bank's balance and statements get 503.",
   },
   {
@@ -485,7 +485,7 @@ or max by (swarm) (${of("storage_executed_keys")} / ${of("capacity_executed_keys
     severity: "critical",
     expr: `max by (swarm) (${of("operator_link_state", { state: "Withheld" })}) == 1`,
     forMinutes: 3,
-    summary: `The link of partition ${swarm} withholds money`,
+    summary: `The link of shard ${swarm} withholds money`,
     description: "One chain has sent more than the other may credit. Banks cannot spend that part.",
   },
   {

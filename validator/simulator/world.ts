@@ -284,9 +284,9 @@ export function createWorld(
   return world;
 }
 
-/** A partition gets its accounts later, and empty. */
+/** A shard gets its accounts later, and empty. */
 const openingsOf = ({ chain, openings }: Swarm) =>
-  chain.genesis.partition ? new Array<bigint>(2 * banks.length).fill(0n) : openings;
+  chain.genesis.shard ? new Array<bigint>(2 * banks.length).fill(0n) : openings;
 
 async function request({ swarm, dice, running }: HostileWorld, transaction: GovernanceTransaction | undefined) {
   if (!transaction || running().length === 0) return false;

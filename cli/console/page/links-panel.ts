@@ -1,4 +1,4 @@
-/** Shows the links of a hub or a partition. */
+/** Shows the links of a hub or a shard. */
 import type { ConsoleSnapshot } from "../data-source.ts";
 import { byId, html } from "./dom.ts";
 

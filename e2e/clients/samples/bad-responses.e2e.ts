@@ -92,13 +92,13 @@ describe.each(samples)("the bank in %s", (_language, command) => {
     expect((await run("credits")).stdout).toBe(`${uetr} pacs.008.001.08 ${debtor.bic} 1.00 EUR\n`);
   });
 
-  test("books an entry once under two cursors, and another partition's at the same height too", async () => {
+  test("books an entry once under two cursors, and another shard's at the same height too", async () => {
     const places = [
       ["p1", "0_p1.1"],
       ["p2", "0_p1.1_p2.1"],
       ["p1", "0_p1.1_p2.2"],
     ];
-    const entries = places.map(([partition, cursor]) => ({ ...entryOf(payment), partition, cursor }));
+    const entries = places.map(([shard, cursor]) => ({ ...entryOf(payment), shard, cursor }));
     const { run } = await script(command, json(200, { entries, next: "2" }));
     await run("serve");
     expect((await run("credits")).stdout).toBe(`${uetr} pacs.008.001.08 ${debtor.bic} 1.00 EUR\n`.repeat(2));

@@ -3,8 +3,8 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
 import { shortId } from "../../../protocol/ledger/state/governance/transaction.ts";
-import { startPartitions } from "../../../testkit/partitions.ts";
 import { scenario } from "../../../testkit/scenario.ts";
+import { startShards } from "../../../testkit/shards.ts";
 import { takeCheckpoint } from "../../../testkit/swarm/checkpoints.ts";
 import { governorSeed, publicKeyOf } from "../../../testkit/swarm/governance.ts";
 import { frankfurt } from "../../../testkit/swarm/manifests.ts";
@@ -19,12 +19,12 @@ const small = {
   gateway: { replicas: 0 },
   disruption: { allowSettlementPause: true },
 };
-// Another hub restarts the partition's seats one at a time, for which it needs three.
-const partition = { ...small, replicas: 3, regions: [{ name: "here", weight: 3 }] };
+// Another hub restarts the shard's seats one at a time, for which it needs three.
+const shard = { ...small, replicas: 3, regions: [{ name: "here", weight: 3 }] };
 const secondSeed = "0a".repeat(32);
 
 scenario("a restored hub is renewed and audited, and a move waits for a second governor", async () => {
-  await using swarms = await startPartitions(0, { hub: small, partition });
+  await using swarms = await startShards(0, { hub: small, shard });
   const { hub } = swarms;
   const [first, second] = [governorSeed, secondSeed].map((seed) => {
     const file = join(hub.directory, `${seed.slice(0, 2)}.hex`);

@@ -1,5 +1,5 @@
 /**
- * A hub grows from two partitions to three while banks pay, and then loses the old home and the hub. Frankfurt moves
+ * A hub grows from two shards to three while banks pay, and then loses the old home and the hub. Frankfurt moves
  * from p1 to p3, Stockholm stays in p1, New York pays in p2, and Singapore at the hub.
  */
 import { writeFileSync } from "node:fs";
@@ -22,9 +22,9 @@ import { dayMs } from "../../../protocol/ledger/state/executed-keys/duplicate-wi
 import { linksSchema } from "../../../protocol/ledger/state/links/state.ts";
 import { SubmitResponse_Outcome } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { centsOf, euros, sumOf } from "../../../testkit/bank/own-books.ts";
-import { startPartitions } from "../../../testkit/partitions.ts";
 import { lazy, scenario, step, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { startObjectStore } from "../../../testkit/servers/s3.ts";
+import { startShards } from "../../../testkit/shards.ts";
 import { bucketOf, storeCredentials } from "../../../testkit/swarm/checkpoints.ts";
 import { governorSeed } from "../../../testkit/swarm/governance.ts";
 import { frankfurt, newYork, singapore, stockholm } from "../../../testkit/swarm/manifests.ts";
@@ -34,15 +34,15 @@ import { eventually } from "../../../testkit/wait.ts";
 import { banks, disguisesOf, gateways, Market, openingBalance, type Payment, returnOf, transfer } from "./market.ts";
 
 const homes: Record<string, string> = { [frankfurt]: "p1", [newYork]: "p2", [singapore]: "hub", [stockholm]: "p1" };
-const partitions = ["p1", "p2", "p3"];
+const shards = ["p1", "p2", "p3"];
 const small = {
   faultModel: "Crash",
   consensus: { idleInterval: 2_000 },
   checkpoints: { schedule: "0 0 1 1 *", destination: { pvc: {} } },
   disruption: { allowSettlementPause: true },
 };
-// Another hub restarts a partition's seats one at a time, for which it needs three.
-const partition = { ...small, replicas: 3, regions: [{ name: "here", weight: 3 }] };
+// Another hub restarts a shard's seats one at a time, for which it needs three.
+const shard = { ...small, replicas: 3, regions: [{ name: "here", weight: 3 }] };
 const genesis = {
   institutions: banks.map((bic) => ({ bic, name: bic, home: homes[bic] })),
   accounts: banks.map((institution) => ({
@@ -72,9 +72,9 @@ const started = lazy(async () => {
     const [s3, keys] = ["archive", "keys"].map((bucket) => ({ ...bucketOf(store, bucket), prefix: `${chain}/` }));
     return { archive: { destination: { pvc: null, s3 }, keys, intervalSeconds: 2 } };
   }
-  const swarms = await startPartitions(0, {
+  const swarms = await startShards(0, {
     hub: { ...small, ...archiveOf("hub"), genesis, replicas: 1, gateway: { replicas: gateways.length } },
-    partition,
+    shard,
     directory: join(directory, "cluster"),
     prepare: storeCredentials(store),
     ownCertificates: true,
@@ -135,7 +135,7 @@ async function tryForbidden(left: number): Promise<string[]> {
 }
 const forbidden = gateways.flatMap(() => ["AM04", "AM09", "AM09"]);
 
-const grown = step("a third partition is added while banks pay", async () => {
+const grown = step("a third shard is added while banks pay", async () => {
   const { swarms, market, archiveOf } = await started();
   const file = save("p3.yaml", JSON.stringify(swarms.manifest("p3", archiveOf("p3"))));
   const pids = () => swarms.hub.gateways().map((gateway) => gateway.pid());
@@ -149,7 +149,7 @@ const grown = step("a third partition is added while banks pay", async () => {
   return `${paid.length} payments meanwhile`;
 });
 
-scenario("a suspension reaches every partition within 5 s", async () => {
+scenario("a suspension reaches every shard within 5 s", async () => {
   await grown();
   const { swarms } = await started();
   const shows = (chain: string, suspended: boolean) =>
@@ -157,11 +157,11 @@ scenario("a suspension reaches every partition within 5 s", async () => {
   const suspending = swarms.govern("hub", { kind: "suspend-institution", bic: singapore });
   await shows("hub", true);
   const watch = startStopwatch();
-  await Promise.all(partitions.map((name) => shows(name, true)));
+  await Promise.all(shards.map((name) => shows(name, true)));
   const { ms, scaledMs } = watch();
   await suspending;
   await swarms.govern("hub", { kind: "resume-institution", bic: singapore });
-  await Promise.all(partitions.map((name) => shows(name, false)));
+  await Promise.all(shards.map((name) => shows(name, false)));
   expect(scaledMs).toBeLessThanOrEqual(5_000);
   return `${Math.round(ms)} ms by the wall clock`;
 });
@@ -245,7 +245,7 @@ const moved = step("a bank moves past a stale gateway, with killed and doubled r
   });
   const resent = await market.resendUnanswered();
   await market.expectPaidOnce();
-  expect(await swarms.hub.bank(frankfurt).get(`/payments/${late.uetr}`)).toMatchObject({ partition: "p3" });
+  expect(await swarms.hub.bank(frankfurt).get(`/payments/${late.uetr}`)).toMatchObject({ shard: "p3" });
   return `${paid.length} payments meanwhile, ${resent} resent`;
 });
 
@@ -264,14 +264,14 @@ const returned = step("a final rejection and the totals of returns follow the ba
   await market.expectPaidOnce();
 });
 
-scenario("a creditor decides an instant payment in another partition, whose proof verifies offline", async () => {
+scenario("a creditor decides an instant payment in another shard, whose proof verifies offline", async () => {
   await moved();
   const { swarms, market } = await started();
   const creditor = swarms.hub.bank(newYork).at(1);
   const instant = transfer({ from: frankfurt, to: newYork, cents: 2_500 }, writeHeld);
   await market.office(frankfurt).send(instant.xml, 0);
-  const { messageId, partition } = await creditor.entry("requests", instant.uetr);
-  expect([partition, (await creditor.post(writeDecision({ messageId }))).body]).toEqual([
+  const { messageId, shard } = await creditor.entry("requests", instant.uetr);
+  expect([shard, (await creditor.post(writeDecision({ messageId }))).body]).toEqual([
     "p3",
     expect.stringContaining("ACSC"),
   ]);
@@ -309,7 +309,7 @@ async function loseAndRestore(chain: string, next: string) {
   const undone: Payment[] = [];
   for (const payment of market.intended.filter(({ from }) => homes[from] === chain && from !== frankfurt)) {
     const settled = await swarms.chain("hub").bank(payment.from).get(`/payments/${payment.uetr}`);
-    expect(settled).toMatchObject({ status: "ACSC", partition: chain, heights: [expect.any(Number)] });
+    expect(settled).toMatchObject({ status: "ACSC", shard: chain, heights: [expect.any(Number)] });
     if (settled.heights[0] > height) undone.push(payment);
   }
   expect(new Set(undone.map(({ to }) => to)).size, "banks that were paid since the checkpoint").toBe(banks.length - 1);
@@ -377,7 +377,7 @@ const hubRestored = step("what a restore of the hub undid is listed, and settles
   const restore = await loseAndRestore("hub", "hub2");
   const { homes: disputed } = await expectListed("hub", restore);
   expect(disputed, "the checkpoint has only the move's first step").toContainEqual(
-    expect.objectContaining({ bic: frankfurt, atHub: "moving to p3", atPartition: "p3" }),
+    expect.objectContaining({ bic: frankfurt, atHub: "moving to p3", atShard: "p3" }),
   );
   await resend(restore.undone);
   await link(0, "move", frankfurt, "--to", "p3", ...signed);
@@ -397,7 +397,7 @@ scenario("the exports of all chains add up to each bank's books, and to the mone
   const books = await market.expectPaidOnce();
   // `swarm sql` keeps a copy of the books there.
   process.env["XDG_CACHE_HOME"] = directory;
-  const exports = ["hub", ...partitions].map((chain) =>
+  const exports = ["hub", ...shards].map((chain) =>
     run(0, "sql", "select bic, balance from balances", "--csv", "--swarm", swarms.chain(chain).name),
   );
   const rows = (await Promise.all(exports)).flatMap((csv) => csv.trim().split("\n").slice(1));

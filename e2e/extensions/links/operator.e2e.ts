@@ -1,8 +1,8 @@
 /** The operator runs links: relayers, their status, and chains that are restored. */
 import { expect } from "vitest";
 import { configMaps } from "../../../operator/kube/kinds.ts";
-import { startPartitions } from "../../../testkit/partitions.ts";
 import { scenario } from "../../../testkit/scenario.ts";
+import { startShards } from "../../../testkit/shards.ts";
 import { takeCheckpoint } from "../../../testkit/swarm/checkpoints.ts";
 import { frankfurt } from "../../../testkit/swarm/manifests.ts";
 import type { Swarm } from "../../../testkit/swarm.ts";
@@ -20,17 +20,17 @@ const suspension = (swarm: Swarm) =>
   });
 
 scenario("a link carries money and a suspension, and its status follows the relayer", async () => {
-  await using swarms = await startPartitions(0, { hub: { archive: null }, partition: { archive: null } });
+  await using swarms = await startShards(0, { hub: { archive: null }, shard: { archive: null } });
   const { hub } = swarms;
   const p1 = await swarms.add("p1");
   await eventually(() => expect(linked(p1)?.message).toMatch(/not opened yet.*not opened yet/));
   await swarms.open("p1");
   await eventually(async () => expect(await balance(p1)).toBe(25_000_000_000n));
   await eventually(() =>
-    expect(hub.status()?.partitions).toEqual([{ name: "p1", swarm: "p1", state: "Current", opened: true }]),
+    expect(hub.status()?.shards).toEqual([{ name: "p1", swarm: "p1", state: "Current", opened: true }]),
   );
   const gateway = JSON.parse(await hub.objects.read(configMaps, "hub-gateway", "config.json"));
-  expect(gateway.partitions).toMatchObject([{ name: "p1", validators: p1.validators().map(({ url }) => ({ url })) }]);
+  expect(gateway.shards).toMatchObject([{ name: "p1", validators: p1.validators().map(({ url }) => ({ url })) }]);
   await hub.gateway(0).restart();
 
   const suspend = swarms.govern("hub", { kind: "suspend-institution", bic: frankfurt });
@@ -40,7 +40,7 @@ scenario("a link carries money and a suspension, and its status follows the rela
   await swarms.relayer("p1").hold();
   await swarms.govern("hub", { kind: "fund", institution: frankfurt, currency: "EUR", amount: "7.00", reference: "a" });
   await eventually(() => expect(linked(p1)).toMatchObject({ status: "Unknown", reason: "RelayerUnavailable" }));
-  await hub.waitForStatus("a stale link", ({ partitions }) => partitions?.[0]?.state === "Stale");
+  await hub.waitForStatus("a stale link", ({ shards }) => shards?.[0]?.state === "Stale");
   expect(await balance(p1)).toBe(25_000_000_000n);
 
   await using _second = await swarms.doubleRelayer("p1");
@@ -49,10 +49,10 @@ scenario("a link carries money and a suspension, and its status follows the rela
   await eventually(() => expect(linked(hub)?.status).toBe("True"));
   await swarms.govern("p1", { kind: "set-link", name: "p1", peer: await swarms.peer("hub") });
   expect([await balance(hub), await balance(p1)]).toEqual([0n, 25_000_000_700n]);
-  return `the suspension took ${Math.round(atHome - atHub)} ms from the hub to the partition`;
+  return `the suspension took ${Math.round(atHome - atHub)} ms from the hub to the shard`;
 });
 
-scenario("a restored partition and a restored hub are linked again", async () => {
+scenario("a restored shard and a restored hub are linked again", async () => {
   const small = {
     archive: null,
     replicas: 1,
@@ -61,9 +61,9 @@ scenario("a restored partition and a restored hub are linked again", async () =>
     gateway: { replicas: 0 },
     disruption: { allowSettlementPause: true },
   };
-  // Another hub restarts the partition's seats one at a time, for which it needs three.
-  const partition = { ...small, replicas: 3, regions: [{ name: "here", weight: 3 }] };
-  await using swarms = await startPartitions(1, { hub: small, partition });
+  // Another hub restarts the shard's seats one at a time, for which it needs three.
+  const shard = { ...small, replicas: 3, regions: [{ name: "here", weight: 3 }] };
+  await using swarms = await startShards(1, { hub: small, shard });
   const fund = (reference: string) =>
     swarms.govern("hub", { kind: "fund", institution: frankfurt, currency: "EUR", amount: "0.01", reference });
   await Promise.all(["hub", "p1"].map((name) => takeCheckpoint(swarms.chain(name), `of-${name}`)));

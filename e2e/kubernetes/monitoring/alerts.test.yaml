@@ -596,23 +596,23 @@ tests:
       - { alertname: LinkStale, eval_time: 2m }
       - alertname: LinkStale
         eval_time: 4m
-        exp_alerts: [{ exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: The link of partition b/q carries no packets, description: "Money between partitions waits, and suspensions may not arrive. The condition Linked says why.", runbook_url: "/d/swarm-runbooks?viewPanel=652984&section=linkstale" } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: The link of shard b/q carries no packets, description: "Money between shards waits, and suspensions may not arrive. The condition Linked says why.", runbook_url: "/d/swarm-runbooks?viewPanel=652984&section=linkstale" } }]
       - { alertname: LinkWithholdsMoney, eval_time: 2m }
       - alertname: LinkWithholdsMoney
         eval_time: 4m
-        exp_alerts: [{ exp_labels: { swarm: b/r, severity: critical }, exp_annotations: { summary: The link of partition b/r withholds money, description: "One chain has sent more than the other may credit. Banks cannot spend that part.", runbook_url: "/d/swarm-runbooks?viewPanel=52538&section=linkwithholdsmoney" } }]
+        exp_alerts: [{ exp_labels: { swarm: b/r, severity: critical }, exp_annotations: { summary: The link of shard b/r withholds money, description: "One chain has sent more than the other may credit. Banks cannot spend that part.", runbook_url: "/d/swarm-runbooks?viewPanel=52538&section=linkwithholdsmoney" } }]
 
-  - name: one of two gateways cannot read one of two partitions
+  - name: one of two gateways cannot read one of two shards
     interval: 1m
     input_series:
-      - { series: 'gateway_partition_usable{swarm="b/q",pod="a",partition="p1"}', values: 0x10 }
-      - { series: 'gateway_partition_usable{swarm="b/q",pod="b",partition="p1"}', values: 1x10 }
-      - { series: 'gateway_partition_usable{swarm="b/q",pod="a",partition="p2"}', values: 1x10 }
+      - { series: 'gateway_shard_usable{swarm="b/q",pod="a",shard="p1"}', values: 0x10 }
+      - { series: 'gateway_shard_usable{swarm="b/q",pod="b",shard="p1"}', values: 1x10 }
+      - { series: 'gateway_shard_usable{swarm="b/q",pod="a",shard="p2"}', values: 1x10 }
     alert_rule_test:
-      - { alertname: PartitionUnreachable, eval_time: 2m }
-      - alertname: PartitionUnreachable
+      - { alertname: ShardUnreachable, eval_time: 2m }
+      - alertname: ShardUnreachable
         eval_time: 4m
-        exp_alerts: [{ exp_labels: { swarm: b/q, partition: p1, severity: critical }, exp_annotations: { summary: A gateway of b/q cannot read partition p1, description: "There its banks cannot pay, and every bank's balance and statements get 503.", runbook_url: "/d/swarm-runbooks?viewPanel=462396&section=partitionunreachable" } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, shard: p1, severity: critical }, exp_annotations: { summary: A gateway of b/q cannot read shard p1, description: "There its banks cannot pay, and every bank's balance and statements get 503.", runbook_url: "/d/swarm-runbooks?viewPanel=462396&section=shardunreachable" } }]
 
   - name: one archive keeps lacking details, and another gets them late
     interval: 1m

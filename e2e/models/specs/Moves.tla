@@ -1,6 +1,6 @@
 -------------------------------- MODULE Moves --------------------------------
 (***************************************************************************)
-(* One bank moves from partition p to q or r while it resends a payment,   *)
+(* One bank moves from shard p to q or r while it resends a payment,       *)
 (* in the same message or in one with its UETR or its second reference.    *)
 (* Gateways may have any earlier view of homes, and what they sign may     *)
 (* execute at any later time. The hub or p may be restored. Money          *)
@@ -14,20 +14,20 @@ MaxRestores == 1
 Messages == {<<"u1", "r1">>, <<"u1", "r2">>, <<"u2", "r1">>} \* each has an id of its own
 Clash(a, b) == a[1] = b[1] \/ a[2] = b[2]
 Targets == {"q", "r"}
-Partitions == Targets \cup {"p"}
+Shards == Targets \cup {"p"}
 Start == [step |-> 0, home |-> "p"]
 Empty == [entry |-> Start, settled |-> {}, rejected |-> {}, departed |-> FALSE]
 
 VARIABLES
   entry,     \* [chain -> the bank's entry]. Step 0: it pays in p; 1: it is moving; 2: it has moved
-  settled,   \* [partition -> messages]
+  settled,   \* [shard -> messages]
   pending,   \* messages that wait in p
   rejected,  \* messages that p has rejected, which uses up their ids
   told,      \* messages whose rejection the bank can have seen, unless a restore lost it
   awaits,    \* p is restored, and has not heard from the hub
   departed,  \* some packet of p says that the bank has left
   saved,     \* the newest checkpoints of the hub and of p
-  published, \* [partition -> the entries in all packets for its present chain]
+  published, \* [shard -> the entries in all packets for its present chain]
   signed,    \* messages that a gateway has signed for a new home
   restores,
   undone     \* restoring the newest checkpoint has undone a verdict after the move
@@ -36,12 +36,12 @@ books == <<settled, pending, rejected, told>>
 recovery == <<awaits, saved, restores, undone>>
 vars == <<hub, books, recovery, departed, signed>>
 
-Init == /\ entry = [s \in Partitions \cup {"h"} |-> Start] /\ published = [s \in Partitions |-> {Start}]
-        /\ settled = [s \in Partitions |-> {}] /\ pending = {} /\ rejected = {} /\ told = {}
+Init == /\ entry = [s \in Shards \cup {"h"} |-> Start] /\ published = [s \in Shards |-> {Start}]
+        /\ settled = [s \in Shards |-> {}] /\ pending = {} /\ rejected = {} /\ told = {}
         /\ awaits = FALSE /\ saved = [h |-> Start, p |-> Empty] /\ restores = 0 /\ undone = FALSE
         /\ departed = FALSE /\ signed = {}
 
-SetHome(e) == entry' = [entry EXCEPT !["h"] = e] /\ published' = [s \in Partitions |-> published[s] \cup {e}]
+SetHome(e) == entry' = [entry EXCEPT !["h"] = e] /\ published' = [s \in Shards |-> published[s] \cup {e}]
 Begin == /\ entry["h"].step = 0 /\ \E s \in Targets : SetHome([step |-> 1, home |-> s])
          /\ UNCHANGED <<books, recovery, departed, signed>>
 
@@ -99,18 +99,18 @@ RestoreP == \E from \in {saved.p, Empty} :
   /\ entry' = [entry EXCEPT !["p"] = from.entry] /\ published' = [published EXCEPT !["p"] = {entry["h"]}]
   /\ settled' = [settled EXCEPT !["p"] = from.settled] /\ pending' = {}
   /\ rejected' = from.rejected /\ told' = told \ (rejected \ from.rejected)
-  /\ awaits' = (Mutant # "restored-partition-awaits-no-hub")
+  /\ awaits' = (Mutant # "restored-shard-awaits-no-hub")
   /\ undone' = (from = saved.p /\ entry["h"].step = 2 /\ <<from.settled, from.rejected>> # <<settled["p"], rejected>>)
 Restore == /\ restores < MaxRestores /\ restores' = restores + 1 /\ (RestoreHub \/ RestoreP)
            /\ UNCHANGED <<saved, departed, signed>>
 
 Next == \/ Begin \/ Depart \/ Finish \/ Checkpoint \/ Restore
         \/ \E m \in Messages : Sign(m) \/ Resolve(m) \/ NotHome(m)
-        \/ \E s \in Partitions : Adopt(s) \/ \E m \in Messages : Execute(s, m)
+        \/ \E s \in Shards : Adopt(s) \/ \E m \in Messages : Execute(s, m)
 
 -----------------------------------------------------------------------------
-PaidOnce == \A s, t \in Partitions : s # t => \A a \in settled[s], b \in settled[t] : ~Clash(a, b)
-RejectionIsFinal == \A s \in Partitions : settled[s] \cap told = {}
+PaidOnce == \A s, t \in Shards : s # t => \A a \in settled[s], b \in settled[t] : ~Clash(a, b)
+RejectionIsFinal == \A s \in Shards : settled[s] \cap told = {}
 (* The bank can no longer send an undone payment to the chain whose totals have it. *)
 OldHomeKeepsItsVerdicts == ~undone
 =============================================================================

@@ -1,9 +1,9 @@
 ------------------------------- MODULE Sweeps -------------------------------
 (***************************************************************************)
-(* Money between a hub h and the partitions p and q. A bank pays only in   *)
+(* Money between a hub h and the shards p and q. A bank pays only in       *)
 (* its home, and is credited wherever it is paid. Links publish running    *)
 (* totals; any packet that was ever certified may arrive late, twice, or   *)
-(* never. A restored partition may pay at once, which the ledger forbids.  *)
+(* never. A restored shard may pay at once, which the ledger forbids.      *)
 (* Debit caps, holds and moves (Moves.tla) are not modelled.               *)
 (***************************************************************************)
 EXTENDS Integers

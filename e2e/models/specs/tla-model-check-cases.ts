@@ -168,7 +168,7 @@ export const checks: readonly Check[] = [
     "amounts-instead-of-totals",
     "packet-names-no-receiver",
   ]),
-  ...sweepsWith("a partition invents money", "MaxPayments = 1 MaxRestores = 0 Hostile = TRUE", ["no-cap"]),
+  ...sweepsWith("a shard invents money", "MaxPayments = 1 MaxRestores = 0 Hostile = TRUE", ["no-cap"]),
   { model: "Moves", what: "a bank that moves pays nothing twice, and nothing that was rejected" },
   ...mutantsOf("Moves", undefined, [
     "looks-up-no-key",
@@ -180,7 +180,7 @@ export const checks: readonly Check[] = [
     "no-checkpoint-of-the-old-home",
     "no-checkpoint-of-the-hub",
     "follows-a-restored-hub-back",
-    "restored-partition-awaits-no-hub",
+    "restored-shard-awaits-no-hub",
     "placed-by-a-hash-of-the-uetr",
     "placed-by-a-hash-of-the-reference",
   ]),

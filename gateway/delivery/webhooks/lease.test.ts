@@ -113,7 +113,7 @@ test("a sender that has started without a cursor takes the one that another gate
   expect(sender.records.get("feed")).toEqual(recordAt(7, -1_000));
 });
 
-test("a sender that alone cannot read a partition hands over after two minutes", async () => {
+test("a sender that alone cannot read a shard hands over after two minutes", async () => {
   const { cluster } = await startTwo();
   cluster.halfBlind = "a";
   await pass(115);

@@ -3,7 +3,7 @@
 import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
 import type { Logger } from "pino";
-import { MAX_ANNOTATION_LENGTH } from "../../../client/partition-room.ts";
+import { MAX_ANNOTATION_LENGTH } from "../../../client/shard-room.ts";
 import { sleep } from "../../../lib/async/sleep.ts";
 import type { Lease, LeaseClient } from "../../runtime/lease-client.ts";
 import type { Metrics } from "../../runtime/metrics.ts";
@@ -11,7 +11,7 @@ import { decodeRecords, encodeRecords, hasEpoch, mergeRecords, type Records } fr
 
 /** A holder stops sending `renewDeadline` after its last renewal began; others take over after `duration`. In ms. */
 const LEASE_TIMES = { duration: 15_000, renewDeadline: 10_000, interval: 1_000 };
-/** A holder that has missed a partition for this long lets another gateway try, ms. */
+/** A holder that has missed a shard for this long lets another gateway try, ms. */
 const HAND_OVER_MS = 120_000;
 const ANNOTATION = "validatorswarm.io/webhook-cursors";
 /** Other gateways write replays, which must not cost the holder its renewal. */

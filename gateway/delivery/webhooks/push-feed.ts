@@ -25,7 +25,7 @@ export interface PushOptions extends Pick<FeedSources, "scopeOf" | "recent" | "m
   /** False while too few validators answer, so that there may be blocks that this gateway lacks. */
   readonly seesChain: () => boolean;
   /** The chain's name; "" for the hub. */
-  readonly partition: string;
+  readonly shard: string;
   /** Returns the acknowledged places in all chains. */
   readonly places: () => Places;
   /** Of `createPushSlots`. All chains share them. */
@@ -55,9 +55,9 @@ export const createPushSlots = () => createSlots<"first" | "retry">(SLOTS.count,
 
 /** Runs until the signal aborts, and starts over at each replay. */
 export async function pushFeed(options: PushOptions): Promise<void> {
-  const { receiver, name, partition, records, scopeOf, startHeight, metrics, log, signal } = options;
+  const { receiver, name, shard, records, scopeOf, startHeight, metrics, log, signal } = options;
   const { bic } = receiver;
-  const key = recordKey(bic, name, partition);
+  const key = recordKey(bic, name, shard);
   if (!records.has(key)) {
     const cursor = formatCursor(scopeOf(0).directory, {
       cursor: startHeight === undefined ? 0n : lastCursorOfBlock(startHeight),
@@ -69,9 +69,9 @@ export async function pushFeed(options: PushOptions): Promise<void> {
     const institution = scopeOf(0).directory.institution(bic);
     if (institution !== undefined) await new Pusher(options, institution, records.get(key)!).run();
   }
-  metrics.gateway_webhook_lag_blocks.remove({ bic, feed: name, partition });
-  metrics.gateway_webhook_backlog_entries.remove({ bic, feed: name, partition });
-  metrics.gateway_webhook_failing.remove({ bic, feed: name, partition });
+  metrics.gateway_webhook_lag_blocks.remove({ bic, feed: name, shard });
+  metrics.gateway_webhook_backlog_entries.remove({ bic, feed: name, shard });
+  metrics.gateway_webhook_failing.remove({ bic, feed: name, shard });
 }
 
 /** Pushes from one record's cursor, until the record has another epoch. */
@@ -268,8 +268,8 @@ class Pusher {
 
   /** Updates the record and the metrics, or stops if a replay has replaced the record. */
   private publish(): void {
-    const { receiver, name, partition, records, scopeOf, recent, metrics } = this.options;
-    const key = recordKey(receiver.bic, name, partition);
+    const { receiver, name, shard, records, scopeOf, recent, metrics } = this.options;
+    const key = recordKey(receiver.bic, name, shard);
     const before = records.get(key)!;
     if (before.epoch !== this.epoch) return void this.replaced.abort();
     const resume = this.backlog.resume();
@@ -280,7 +280,7 @@ class Pusher {
     const cursor = formatCursor(scopeOf(0).directory, resume);
     const record = { ...before, cursor, status: isKnown ? status : undefined, lastError: this.lastError };
     if (!isDeepStrictEqual(record, before)) records.set(key, { ...record, revision: before.revision + 1 });
-    const labels = { bic: receiver.bic, feed: name, partition };
+    const labels = { bic: receiver.bic, feed: name, shard };
     metrics.gateway_webhook_lag_blocks.set(labels, status.blocks);
     metrics.gateway_webhook_backlog_entries.set(labels, entries);
     metrics.gateway_webhook_failing.set(labels, this.failing);

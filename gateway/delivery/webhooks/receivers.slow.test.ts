@@ -119,9 +119,7 @@ test("a sender whose entries are refused delays only itself, also beyond its que
   await until(() => bank.taken.length === 2);
   const lastError = { reason: "HTTP 422", from: hostile };
   await expect.poll(feedStatus, patiently).toMatchObject({ state: "failing", backlog: { entries: 15 }, lastError });
-  expect(await (await it.get("/metrics")).text()).toContain(
-    `_backlog_entries{bic="${payee}",feed="feed",partition=""} 15`,
-  );
+  expect(await (await it.get("/metrics")).text()).toContain(`_backlog_entries{bic="${payee}",feed="feed",shard=""} 15`);
   refused = "";
   await expect.poll(feedStatus, patiently).toMatchObject({ state: "current", backlog: { entries: 0 } });
   // A block may have a file's messages in any order.

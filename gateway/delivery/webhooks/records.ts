@@ -38,9 +38,9 @@ export type WebhookRecord = z.infer<typeof recordSchema>;
 /** By `recordKey`. */
 export type Records = Map<string, WebhookRecord>;
 
-/** `partition`: "" or `hub` for the hub. */
-export const recordKey = (bic: string, feed: string, partition: string): string =>
-  partition === "" || partition === hubName ? `${bic}/${feed}` : `${bic}/${feed}/${partition}`;
+/** `shard`: "" or `hub` for the hub. */
+export const recordKey = (bic: string, feed: string, shard: string): string =>
+  shard === "" || shard === hubName ? `${bic}/${feed}` : `${bic}/${feed}/${shard}`;
 
 /** Leaves out whatever is no valid record. */
 export function decodeRecords(text = ""): Records {

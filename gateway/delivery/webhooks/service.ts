@@ -25,10 +25,7 @@ import { createSlots } from "./slots.ts";
 
 /** A chain whose directory is known. `signal` aborts when it is no longer followed. */
 interface PushedChain
-  extends Pick<
-    PushOptions,
-    "scopeOf" | "recent" | "tracing" | "readFeed" | "seesChain" | "partition" | "log" | "signal"
-  > {
+  extends Pick<PushOptions, "scopeOf" | "recent" | "tracing" | "readFeed" | "seesChain" | "shard" | "log" | "signal"> {
   readonly name: string;
   /** A new webhook gets the entries after this block; if undefined, all. */
   readonly startHeight: number | undefined;
@@ -37,7 +34,7 @@ interface PushedChain
 
 interface WebhookOptions extends Pick<FeedSources, "metrics"> {
   readonly config: GatewayConfig;
-  /** Returns the hub and all partitions, also those that this gateway cannot read. */
+  /** Returns the hub and all shards, also those that this gateway cannot read. */
   readonly chainNames: () => readonly string[];
   /** Pushed beside those of the chain. */
   readonly nettingFeeds: readonly PushedFeed[];

@@ -78,7 +78,7 @@ async function cancel(
   if (earlier && "outcome" in earlier && !isAllRejected(earlier.outcome)) return RESOLVED.cancelled;
   if (!mayBeCancelled(found)) return found;
   // A bank leaves a home only when nothing of it waits there, so this answer is stale.
-  if (found.partition !== undefined && found.partition !== attempt.directory.name) return undefined;
+  if (found.shard !== undefined && found.shard !== attempt.directory.name) return undefined;
   const isReplaced = earlier !== false || (await namesOtherAttempt(attempt, quote, found));
   if (isReplaced !== false) return isReplaced && RESOLVED.replaced;
   if (attempt.file.isDryRun) return RESOLVED.cancelled;

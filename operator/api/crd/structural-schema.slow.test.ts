@@ -75,29 +75,29 @@ function online(object: object): readonly Problem[] {
 const { "x-kubernetes-validations": rules = [], ...fieldsAlone } = schema;
 const rulesAlone: StructuralSchema = { "x-kubernetes-validations": rules };
 
-/** A partition may have only some of the other fields, so `links` is probed on a spec of its own. */
+/** A shard may have only some of the other fields, so `links` is probed on a spec of its own. */
 const { links, ...hubSpec } = fullSpec;
-const partitionSpec = spec.parse({
+const shardSpec = spec.parse({
   links,
   replicas: 4,
   regions: [{ name: "here", weight: 4 }],
   gateway: { replicas: 0 },
 });
 
-test.each([hubSpec, partitionSpec])("full spec %# is good", (full) => {
+test.each([hubSpec, shardSpec])("full spec %# is good", (full) => {
   expect(offline(full)).toEqual([]);
   expect(online(full)).toEqual([]);
 });
 
 test("zod and the CRD reject the same values of every field, with the same message for custom rules", () => {
-  const ofLinks = probes(schema, partitionSpec, "").filter(({ path }) => path.startsWith("links"));
+  const ofLinks = probes(schema, shardSpec, "").filter(({ path }) => path.startsWith("links"));
   const all = [...probes(schema, hubSpec, ""), ...ofLinks];
   const reached = new Set(all.map(({ path }) => path.replaceAll(/\.\d+/g, "[]")));
   expect(reached.size).toBeGreaterThan(180);
   const disagreements: string[] = [];
   let refused = 0;
   for (const { path, value } of all) {
-    const object = withEdits(path.startsWith("links") ? partitionSpec : hubSpec, { [path]: value }) as object;
+    const object = withEdits(path.startsWith("links") ? shardSpec : hubSpec, { [path]: value }) as object;
     const [left, right] = [offline(object), online(object)];
     if (right.length > 0) refused++;
     const same = right[0]?.message === "shape" ? left.length > 0 : JSON.stringify(left) === JSON.stringify(right);

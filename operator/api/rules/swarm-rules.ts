@@ -153,7 +153,7 @@ export const changeRules: readonly ChangeRule[] = [
     // The hub may change, because a restored one has another name. Only set-link moves the trust.
     field: "links",
     cel: "has(self.links) == has(oldSelf.links) && (!has(self.links) || self.links[0].name == oldSelf.links[0].name)",
-    sentence: "A chain is a partition of one name from its start, or never. Set it back, or start a new swarm.",
+    sentence: "A chain is a shard of one name from its start, or never. Set it back, or start a new swarm.",
   },
   immutableRule(
     "exposure.port",

@@ -60,7 +60,7 @@ const institutionSchema = z.strictObject({
   }),
   home: shortName().optional().meta({
     description:
-      "Alpha. Partition in which the institution pays. Governance changes it with `set-home`. Default: this swarm.",
+      "Alpha. Shard in which the institution pays. Governance changes it with `set-home`. Default: this swarm.",
   }),
   reachableParties: setOf(party, 50).default([]).meta({
     description:
@@ -181,7 +181,7 @@ export const genesis = z.strictObject({
     .overwrite((all) => all.toSorted(by(({ bic }) => bic)))
     .default([])
     .meta({
-      description: "Institutions that can pay: at least one, but none in a partition. Governance can add more later.",
+      description: "Institutions that can pay: at least one, but none in a shard. Governance can add more later.",
     }),
   // No map: an optional name cannot be a key, because entries get no defaults from the API server.
   accounts: z

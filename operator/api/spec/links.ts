@@ -5,7 +5,7 @@ import { maxLinks } from "../../../protocol/ledger/state/links/state.ts";
 import { anyText, listMap, shortName } from "./schema-field-builders.ts";
 
 const link = z.strictObject({
-  name: shortName().meta({ description: "Name of the partition: its banks' `home`, and the name in `set-link`." }),
+  name: shortName().meta({ description: "Name of the shard: its banks' `home`, and the name in `set-link`." }),
   hub: z
     .strictObject({ swarm: shortName().meta({ description: "Name of a ValidatorSwarm in this namespace." }) })
     .meta({ description: "The hub. Its certificates must come from the same authority as this swarm's." }),
@@ -14,7 +14,7 @@ const link = z.strictObject({
 export const links = z.array(link).min(1).max(1);
 export type LinkSpec = z.infer<typeof link>;
 
-/** Reads only the link of a swarm's unchecked spec, so that a partition stays one while the rest is invalid. */
+/** Reads only the link of a swarm's unchecked spec, so that a shard stays one while the rest is invalid. */
 export const linkOf = ({ spec }: Readonly<Record<string, unknown>>): LinkSpec | undefined =>
   links.safeParse(Object(spec).links).data?.[0];
 
@@ -36,15 +36,15 @@ const direction = () =>
   });
 
 export const linkStatus = z.strictObject({
-  toHub: direction().meta({ description: "Packets from the partition to the hub." }),
-  fromHub: direction().meta({ description: "Packets from the hub to the partition." }),
+  toHub: direction().meta({ description: "Packets from the shard to the hub." }),
+  fromHub: direction().meta({ description: "Packets from the hub to the shard." }),
 });
 export type LinkStatus = z.infer<typeof linkStatus>;
 
-export const partitionsStatus = listMap(
+export const shardsStatus = listMap(
   z.strictObject({
     name: anyText(63).meta({ description: "Name of the link." }),
-    swarm: anyText(63).meta({ description: "Name of the partition's ValidatorSwarm." }),
+    swarm: anyText(63).meta({ description: "Name of the shard's ValidatorSwarm." }),
     state: state(),
     opened: z.boolean().optional().meta({ description: "A packet has crossed. The entry then outlasts its swarm." }),
   }),

@@ -49,7 +49,7 @@ export const spec = z.strictObject({
   }),
   links: links.optional().meta({
     description:
-      "Alpha. Makes the swarm a partition of a hub, from which it copies banks, accounts, governors and both windows. The operator runs the link's relayer, and the hub's governance opens it with `set-link`. Default: the swarm is no partition.",
+      "Alpha. Makes the swarm a shard of a hub, from which it copies banks, accounts, governors and both windows. The operator runs the link's relayer, and the hub's governance opens it with `set-link`. Default: the swarm is no shard.",
   }),
   consensus: consensus.meta({ description: "Parameters of the protocol (docs/reference/parameters.md)." }),
   rollout: rollout.meta({ description: "How a new image or configuration reaches the seats." }),

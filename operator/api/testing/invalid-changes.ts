@@ -35,11 +35,11 @@ export const invalidChanges: readonly InvalidSpec[] = [
     message: "This cannot be added or removed: the chain has started. Set it back, or start a new swarm with it.",
   },
   {
-    name: "a swarm that becomes a partition",
+    name: "a swarm that becomes a shard",
     before: { "spec.gateway": { replicas: 0 } },
     set: { "spec.gateway": { replicas: 0 }, "spec.links": [{ name: "p1", hub: { swarm: "hub" } }], "spec.genesis": {} },
     field: "spec.links",
-    message: "A chain is a partition of one name from its start, or never. Set it back, or start a new swarm.",
+    message: "A chain is a shard of one name from its start, or never. Set it back, or start a new swarm.",
   },
   {
     name: "another port between members",

@@ -5,7 +5,7 @@ import type { InvalidSpec } from "./invalid-spec-types.ts";
 
 const reachable = { "spec.exposure.type": "LoadBalancer" };
 const bucket = { bucket: "checkpoints", credentialsSecret: "bucket" };
-const partition = {
+const shard = {
   "spec.links": [{ name: "p1", hub: { swarm: "hub" } }],
   "spec.genesis": {},
   "spec.gateway": { replicas: 0 },
@@ -33,31 +33,31 @@ export const invalidRules: readonly InvalidSpec[] = [
     name: "no institution",
     set: { "spec.genesis": {} },
     field: "spec.genesis.institutions",
-    message: "A chain needs an institution. Add one, or make the swarm a partition with spec.links.",
+    message: "A chain needs an institution. Add one, or make the swarm a shard with spec.links.",
   },
   {
-    name: "a partition named hub",
-    set: { ...partition, "spec.links": [{ name: "hub", hub: { swarm: "hub" } }] },
+    name: "a shard named hub",
+    set: { ...shard, "spec.links": [{ name: "hub", hub: { swarm: "hub" } }] },
     field: "spec.links",
     message: "The name hub stands for the hub itself. Choose another.",
   },
   {
-    name: "a partition with a bank",
-    set: { ...partition, "spec.genesis": { institutions: [{ bic: "QSWADEFFXXX" }] } },
+    name: "a shard with a bank",
+    set: { ...shard, "spec.genesis": { institutions: [{ bic: "QSWADEFFXXX" }] } },
     field: "spec.genesis",
-    message: "A partition copies institutions, accounts, delegate and governance keys from its hub. Remove them here.",
+    message: "A shard copies institutions, accounts, delegate and governance keys from its hub. Remove them here.",
   },
   {
-    name: "a partition with a gateway",
-    set: { ...partition, "spec.gateway": { replicas: 1 } },
+    name: "a shard with a gateway",
+    set: { ...shard, "spec.gateway": { replicas: 1 } },
     field: "spec.gateway",
-    message: "The hub's gateways serve a partition. Set gateway to { replicas: 0 }.",
+    message: "The hub's gateways serve a shard. Set gateway to { replicas: 0 }.",
   },
   {
-    name: "a partition that is a site",
-    set: { ...partition, "spec.site": site, ...reachable },
+    name: "a shard that is a site",
+    set: { ...shard, "spec.site": site, ...reachable },
     field: "spec.site",
-    message: "A partition runs in its hub's cluster alone. Remove site or links.",
+    message: "A shard runs in its hub's cluster alone. Remove site or links.",
   },
   {
     name: "a name that leaves no room for seats",

@@ -1,4 +1,4 @@
-/** Makes a partition's banks, accounts, calendars and governors those of the hub's directory. */
+/** Makes a shard's banks, accounts, calendars and governors those of the hub's directory. */
 
 import { buildAccountFields } from "../governance/banks/accounts.ts";
 import { resetDelegated } from "../governance/banks/institutions.ts";
@@ -24,7 +24,7 @@ export function checkPages(state: ChainState, accounts: Accounts, pages: readonl
       if (page.first > bics.length) return "the directory has a gap";
       for (const [i, { bic }] of page.rows.entries()) {
         bics[page.first + i] ??= bic;
-        if (bics[page.first + i] !== bic) return `the hub has ${bic} where this partition has ${bics[page.first + i]}`;
+        if (bics[page.first + i] !== bic) return `the hub has ${bic} where this shard has ${bics[page.first + i]}`;
       }
     }
     if (page.kind !== "accounts") continue;
@@ -32,7 +32,7 @@ export function checkPages(state: ChainState, accounts: Accounts, pages: readonl
       return "the directory has a gap";
     for (const [i, row] of page.rows.slice(0, Math.max(0, accounts.count - page.first)).entries()) {
       const own = ownerOf(accountRowOf(state, accounts, page.first + i));
-      if (own !== ownerOf(row)) return `the hub has the account ${ownerOf(row)} where this partition has ${own}`;
+      if (own !== ownerOf(row)) return `the hub has the account ${ownerOf(row)} where this shard has ${own}`;
     }
     count = Math.max(count, page.first + page.rows.length);
   }
@@ -54,7 +54,7 @@ export function adoptPage(state: LinkedState, accounts: Accounts, page: Page, ti
       return adoptAccounts(state, accounts, page);
     case "calendar": {
       const own = state.calendars[page.currency] ?? [];
-      // A new partition begins with the date in UTC. If the hub has closed that day, its statements are out.
+      // A new shard begins with the date in UTC. If the hub has closed that day, its statements are out.
       const { date } = businessDayAt(own, time);
       const isLate = own.length === 0 && businessDayAt(page.days, time).date > date;
       const days = isLate ? [{ date, closesAt: time + 1 }, ...page.days] : page.days;

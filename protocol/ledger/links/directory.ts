@@ -1,5 +1,5 @@
 /**
- * The directory that partitions copy from the hub: banks, accounts, calendars and governors. It is cut into pages, so
+ * The directory that shards copy from the hub: banks, accounts, calendars and governors. It is cut into pages, so
  * that a suspension travels as one of them.
  */
 import { z } from "zod";
@@ -102,7 +102,7 @@ export function buildDirectory(state: ChainState, accounts: Accounts): Directory
 
 export const isPlanned = ({ height }: { readonly height?: number | undefined }): boolean => height === undefined;
 
-/** Returns the pages that a packet has to carry to a partition with these: the first that it lacks, as many as fit. */
+/** Returns the pages that a packet has to carry to a shard with these: the first that it lacks, as many as fit. */
 export function pagesDue(index: PageIndex, held: readonly string[]): readonly string[] {
   const known = new Set(held);
   const due: string[] = [];

@@ -95,7 +95,7 @@ export class LinkExecution {
     const book = new SweepBook(state, this.accounts);
     for (const packet of packets) state = this.credit(state, packet, book);
     state = { ...state, links: tightenCaps(state.links, this.accounts) };
-    if (!state.links.partition) state = this.publishDirectory(state, isGoverned);
+    if (!state.links.shard) state = this.publishDirectory(state, isGoverned);
     // A change of homes leaves together with the money that it sends after a bank.
     const isUrgent = isGoverned || state.institutions !== first.institutions;
     const isUnswept = isBusy || isUrgent || state.links.unswept;
@@ -143,7 +143,7 @@ export class LinkExecution {
   private sweep(state: LinkedState, header: Header, book: SweepBook): LinkedState {
     const departures = findDepartures(state, this.table, this.accounts, header);
     const { count } = this.accounts;
-    const report = state.links.partition && { departures, accounts: { count, owners: this.owners(state, count) } };
+    const report = state.links.shard && { departures, accounts: { count, owners: this.owners(state, count) } };
     const all = sweep(book, this.accounts, state).map((link) => (report ? announce(link, report) : link));
     const movedAt = advancesMove(state, departures, header) ? header.height : state.links.movedAt;
     return { ...state, links: { ...state.links, all, departures, movedAt, sweptAt: header.time, unswept: undefined } };
@@ -189,7 +189,7 @@ function findDepartures(state: LinkedState, table: PendingTable, accounts: Accou
 /** Returns whether this block adds a departure or, at the hub, takes the first step of a move. */
 function advancesMove({ links, institutions }: LinkedState, departures: Departures, { height, time }: Header): boolean {
   if (Object.values(departures).some((departure) => departure.height === height)) return true;
-  return !links.partition && institutions.some((bank) => isMoving(bank) && bank.formerHomes?.at(-1)?.leftAt === time);
+  return !links.shard && institutions.some((bank) => isMoving(bank) && bank.formerHomes?.at(-1)?.leftAt === time);
 }
 
 function withSweeps(state: LinkedState, issued: ChainState["issued"], sweeps: readonly Sweep[], accounts: number) {

@@ -28,7 +28,7 @@ const maxAnchorLeadMs = 300_000;
 
 function setLink(state: ChainState, { name, peer, credit }: SetLink, time: number): ActionResult {
   const { links = noLinks } = state;
-  if (links.partition && name !== links.partition) return refuse(`this partition has only the link ${links.partition}`);
+  if (links.shard && name !== links.shard) return refuse(`this shard has only the link ${links.shard}`);
   if (peer.chainId === state.chainId) return refuse("a chain cannot be linked to itself");
   if (peer.time > time + maxAnchorLeadMs) return refuse("the anchor is dated in the future");
   const other = links.all.find((link) => link.name !== name && link.peer.chainId === peer.chainId);
@@ -76,7 +76,7 @@ function finishMove({ links }: ChainState, bank: InstitutionState, index: number
   return { ...bank, formerHomes: formerHomes.with(-1, { name, leftAt: time, height: departure.height }) };
 }
 
-/** What a partition copies from the hub, and the money that enters and leaves there. */
+/** What a shard copies from the hub, and the money that enters and leaves there. */
 const actionsOfHub: ReadonlySet<Action["kind"]> = new Set([
   "add-institution",
   "set-lei",
@@ -97,7 +97,7 @@ const actionsOfHub: ReadonlySet<Action["kind"]> = new Set([
   "set-home",
 ]);
 
-/** Returns whether a partition has to take one of those actions itself. */
+/** Returns whether a shard has to take one of those actions itself. */
 function isOwnException({ links }: ChainState, action: Action): boolean {
   // A checkpoint revives replaced governors, who alone could name the hub again. The hub's directory then prevails.
   if (action.kind === "set-governance") return links?.awaitsHub === true;
@@ -111,7 +111,7 @@ function isOwnException({ links }: ChainState, action: Action): boolean {
 export function checkWithLinks(state: ChainState, action: Action): string {
   const added = action.kind === "admit-site" ? action.card.content.institutions : [];
   const bringsBanks = action.kind === "admit-site" && added.length + (action.accounts?.length ?? 0) > 0;
-  if (state.links?.partition && (bringsBanks || actionsOfHub.has(action.kind)) && !isOwnException(state, action))
+  if (state.links?.shard && (bringsBanks || actionsOfHub.has(action.kind)) && !isOwnException(state, action))
     return "banks, money and governors are governed at the hub";
   for (const { home } of action.kind === "add-institution" ? [action.institution] : added)
     if (home && !isHome(state, home)) return `there is no link ${home}`;

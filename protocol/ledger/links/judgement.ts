@@ -53,7 +53,7 @@ export function judgePacket(receiver: Receiver, message: PaymentMessage): Packet
   if (trusted.kind === "refused") return trusted;
   const link = { ...known, peer: trusted.peer, height: header.rootHeight, time: header.time };
   const taken = { kind: "taken", link, outbox } as const;
-  return state.links.partition ? judgeDirectory(receiver, packet, taken) : judgeAccounts(receiver, packet, taken);
+  return state.links.shard ? judgeDirectory(receiver, packet, taken) : judgeAccounts(receiver, packet, taken);
 }
 
 /** Totals name accounts by index, which a restored hub may have lost or given to another bank. */
@@ -61,10 +61,8 @@ function judgeAccounts({ accounts, owners }: Receiver, { outbox, pages }: Packet
   if (pages.length > 0 || outbox.directory) return refuse("it is from a hub, and so is this chain");
   const { count = 0, owners: theirs = owners(0) } = outbox.accounts ?? {};
   if (count > accounts.count)
-    return refuse(
-      `the partition has ${count} accounts and the hub ${accounts.count}: open the lost ones again, in order`,
-    );
-  return theirs === owners(count) ? taken : refuse("the partition's accounts belong to other banks than the hub's");
+    return refuse(`the shard has ${count} accounts and the hub ${accounts.count}: open the lost ones again, in order`);
+  return theirs === owners(count) ? taken : refuse("the shard's accounts belong to other banks than the hub's");
 }
 
 /** A relayer cannot leave pages out, or it could keep a suspension away while the link looked fresh. */

@@ -33,7 +33,7 @@ import { maxChecksPerBlock, maxChecksPerPacket } from "./execution.ts";
 let sent = 0;
 
 /** Bank 0 pays in p and bank 1 in q. Each has 100. */
-const twoPartitions = (homes = ["p", "q"]) => new LinkedChains(["p", "q"], banksAt(homes, 100));
+const twoShards = (homes = ["p", "q"]) => new LinkedChains(["p", "q"], banksAt(homes, 100));
 
 function pay(
   linked: LinkedChains,
@@ -68,7 +68,7 @@ function moneyOf(linked: LinkedChains, account: number): number {
 
 describe("payments", () => {
   test("one settles only in its sender's home, once, and its money follows the receiver", () => {
-    const linked = twoPartitions();
+    const linked = twoShards();
     const copies = ["p", "p", "q", "hub"].map((on) => pay(linked, on, 0, 1, 30, { id: 1e9 }));
     expect(copies).toEqual(["settled", "duplicate-payment", "not-home", "not-home"]);
     linked.relayAll();
@@ -76,7 +76,7 @@ describe("payments", () => {
   });
 
   test("a creditor decides on a hold in the sender's home", () => {
-    const linked = twoPartitions();
+    const linked = twoShards();
     linked.govern("hub", { kind: "configure-account", ...euro(1), confirmInstant: true });
     linked.relayAll();
     expect(pay(linked, "p", 0, 1, 30, { instant: true })).toBe("held");
@@ -89,7 +89,7 @@ describe("payments", () => {
 
   test.each([1, 2, 3])("lost, repeated and late packets change no bank's money, seed %i", (seed) => {
     const homes = ["p", "q", "hub", "p", "q"];
-    const linked = twoPartitions(homes);
+    const linked = twoShards(homes);
     const random = createRandom(seed);
     const below = (limit: number) => Math.floor(random() * limit);
     const expected = homes.map(() => 100);
@@ -118,7 +118,7 @@ describe("payments", () => {
   });
 
   test("proven ranges give books with each chain's balances, which add up to the money issued", () => {
-    const linked = twoPartitions();
+    const linked = twoShards();
     linked.govern("hub", { kind: "open-account", account: { ...euro(1), name: "second", openingBalance: 7 } });
     pay(linked, "p", 0, 1, 30);
     linked.relayAll();
@@ -150,7 +150,7 @@ describe("payments", () => {
   });
 
   test("a snapshot of either end has its root", () => {
-    const linked = twoPartitions();
+    const linked = twoShards();
     pay(linked, "p", 0, 1, 30);
     for (const [name, { genesis, chainId }] of linked.chains) {
       const options = { genesis, chainId, keys: createMemoryKeys(), crypto: acceptingCrypto };
@@ -161,7 +161,7 @@ describe("payments", () => {
 });
 
 function paidAndSwept() {
-  const linked = twoPartitions();
+  const linked = twoShards();
   pay(linked, "p", 0, 1, 30);
   linked.now += 1_000;
   linked.execute("p");
@@ -212,8 +212,8 @@ describe("hostile packets", () => {
   test("one that needs too many checks is refused until its link is renewed, and leaves room for others", () => {
     const { linked, packet } = paidAndSwept();
     const members = Array.from({ length: maxChecksPerPacket + 1 }, (_, i) => memberNamed(`large-${i}`, i % 4));
-    const partition = { name: "r", hub: linked.peer("hub") };
-    const genesis = testGenesis({ members, partition, institutions: [], accounts: [], time: linked.now });
+    const shard = { name: "r", hub: linked.peer("hub") };
+    const genesis = testGenesis({ members, shard, institutions: [], accounts: [], time: linked.now });
     linked.chains.set("r", createSignedChain(genesis));
     linked.execute("r");
     const large = linked.packet("r", "hub");
@@ -240,9 +240,9 @@ describe("hostile packets", () => {
   });
 });
 
-describe("hostile and silent partitions", () => {
-  test("a partition cannot have the hub keep more departures than there can be banks", () => {
-    const linked = twoPartitions();
+describe("hostile and silent shards", () => {
+  test("a shard cannot have the hub keep more departures than there can be banks", () => {
+    const linked = twoShards();
     const reasons = [maxLinkedInstitutions, maxLinkedInstitutions + 1].map((length) => {
       const departures = Object.fromEntries(Array.from({ length }, (_, bank) => [bank, { moves: 1, height: 1 }]));
       const { state } = linked.ledger("p");
@@ -255,8 +255,8 @@ describe("hostile and silent partitions", () => {
     expect(reasons).toEqual(["", "it is malformed"]);
   });
 
-  test("a partition that invents money takes out only what it was given, and the debit caps", () => {
-    const linked = twoPartitions();
+  test("a shard that invents money takes out only what it was given, and the debit caps", () => {
+    const linked = twoShards();
     linked.govern("hub", { kind: "relimit", ...euro(0), debitCap: 50 });
     linked.relayAll();
     linked.ledger("p").accounts.columns.debitCap[0] = 1e9;
@@ -271,7 +271,7 @@ describe("hostile and silent partitions", () => {
     linked.now += 15 * dayMs;
     expect(linked.relay("p", "hub")).toBe("packet-refused");
     expect(reasonFor(linked, "hub", linked.packet("p", "hub"))).toMatch(/^the trust anchor expired/);
-    for (const name of linked.partitions) linked.relink(name);
+    for (const name of linked.shards) linked.relink(name);
     linked.relayAll();
     expect(atHome(linked)).toEqual([70, 130]);
   });
@@ -279,7 +279,7 @@ describe("hostile and silent partitions", () => {
 
 describe("governance", () => {
   test("a suspension arrives with the next packet, which cannot leave it out", () => {
-    const linked = twoPartitions();
+    const linked = twoShards();
     linked.govern("hub", { kind: "suspend-institution", bic: bicOf(1) });
     const everyPage = JSON.parse(
       new TextDecoder().decode(linked.ledger("hub").outboxProof("p", linked.ledger("hub").executed.height, [])!.index),
@@ -294,8 +294,8 @@ describe("governance", () => {
     expect(pay(linked, "p", 0, 1, 1)).toBe("suspended");
   });
 
-  test("a revoked key ends the payments that wait in a partition, and another change does not", () => {
-    const linked = twoPartitions();
+  test("a revoked key ends the payments that wait in a shard, and another change does not", () => {
+    const linked = twoShards();
     const rotate = (key: string, overlapSeconds: number) => {
       linked.govern("hub", { kind: "rotate-institution", bic: bicOf(0), key: key.repeat(64), overlapSeconds });
       linked.relayAll();
@@ -309,8 +309,8 @@ describe("governance", () => {
     expect(linked.ledger("p").pending.entries()).toHaveLength(0);
   });
 
-  test("a revocation counts from its arrival in a partition whose clock is behind, and an overlap keeps its end", () => {
-    const linked = twoPartitions();
+  test("a revocation counts from its arrival in a shard whose clock is behind, and an overlap keeps its end", () => {
+    const linked = twoShards();
     const { now } = linked;
     linked.now += 5_000;
     linked.govern("hub", { kind: "rotate-institution", bic: bicOf(0), key: "a".repeat(64), overlapSeconds: 0 });
@@ -323,7 +323,7 @@ describe("governance", () => {
   });
 
   test("limits, calendars, windows and governors follow the hub", () => {
-    const linked = twoPartitions();
+    const linked = twoShards();
     const days = [1, 2].map((day) => ({ date: 20_260_100 + day, closesAt: Date.UTC(2026, 0, day, 18) }));
     const keys = [linked.ledger("hub").state.governance.keys[0]!, "e".repeat(64)];
     const actions: ActionDocument[] = [
@@ -343,8 +343,8 @@ describe("governance", () => {
     expect(linked.ledger("p").executed.closesEpoch).toBeUndefined();
   });
 
-  test("a partition that is added after the day's close books no payment on that day", () => {
-    const linked = twoPartitions();
+  test("a shard that is added after the day's close books no payment on that day", () => {
+    const linked = twoShards();
     const days = [1, 2].map((day) => ({ date: 20_260_100 + day, closesAt: Date.UTC(2026, 0, day, 18) }));
     expect(linked.govern("hub", { kind: "set-calendar", currency: "EUR", days })).toBe("");
     linked.now = Date.UTC(2026, 0, 1, 19);
@@ -401,9 +401,9 @@ describe("changes that arrive in one packet", () => {
   });
 });
 
-describe("what only a partition knows", () => {
+describe("what only a shard knows", () => {
   test("its banks keep a tenth of the keys when the hub's shorter window leaves none beside a large share", () => {
-    const linked = twoPartitions(["p", "q", "p"]);
+    const linked = twoShards(["p", "q", "p"]);
     const paymentsPerDay = 100_000_000;
     const { keys } = sharedCapacity(paymentsPerDay, linked.ledger("p").state.duplicateWindow / dayMs);
     expect(linked.govern("p", { kind: "set-capacity", paymentsPerDay })).toBe("");
@@ -414,7 +414,7 @@ describe("what only a partition knows", () => {
   });
 
   test("stolen payments are exempted from the day's limit in the bank's home", () => {
-    const linked = twoPartitions();
+    const linked = twoShards();
     linked.govern("hub", { kind: "relimit", ...euro(0), perDayLimit: 50 });
     linked.relayAll();
     expect([pay(linked, "p", 0, 1, 50), pay(linked, "p", 0, 1, 1)]).toEqual(["settled", "day-limit"]);
@@ -426,7 +426,7 @@ describe("what only a partition knows", () => {
   });
 
   test("a correction replaces its governors, until it has heard of the hub's", () => {
-    const linked = twoPartitions();
+    const linked = twoShards();
     const keys = ["e".repeat(64)];
     linked.checkpoint("p", [{ kind: "set-governance", threshold: 1, keys }])();
     expect(linked.ledger("p").state.governance.keys).toEqual(keys);
@@ -439,7 +439,7 @@ describe("what only a partition knows", () => {
 
 describe("limits", () => {
   test("a debit cap below an overdraft tightens as that is paid off", () => {
-    const linked = twoPartitions();
+    const linked = twoShards();
     const relimit = (debitCap: number) => {
       linked.govern("hub", { kind: "relimit", ...euro(0), debitCap });
       linked.relayAll();
@@ -454,7 +454,7 @@ describe("limits", () => {
   });
 
   test("money enters at the hub, and leaves only from an account that is at home there", () => {
-    const linked = twoPartitions();
+    const linked = twoShards();
     const amount = { ...euro(0), amount: 5 };
     expect(linked.govern("hub", { kind: "fund", ...amount, reference: newReference() })).toBe("");
     expect(linked.govern("hub", { kind: "withdraw", ...amount, reference: newReference() })).toMatch(
@@ -475,7 +475,7 @@ describe("limits", () => {
   });
 
   test("a bank's parties are bounded, so that its page fits a packet", () => {
-    const linked = twoPartitions();
+    const linked = twoShards();
     const route = (first: number, length: number) => {
       const parties = Array.from({ length }, (_, i) => `USABA/${first + i}`);
       return linked.govern("hub", { kind: "route-parties", parties, through: bicOf(0) });
@@ -499,7 +499,7 @@ describe("moves", () => {
     ["p", "hub"],
     ["hub", "q"],
   ])("from %s to %s, a bank never pays in both, and has its money when it starts", (from, to) => {
-    const linked = twoPartitions([from, "q"]);
+    const linked = twoShards([from, "q"]);
     const results = () => [from, to].map((on) => pay(linked, on, 0, 1, 1));
     expect(linked.govern("hub", move(to))).toMatch(/is not moving/);
     expect(linked.govern("hub", move(to, true))).toBe("");
@@ -514,7 +514,7 @@ describe("moves", () => {
   });
 
   test("the first step and the departure each ask for a checkpoint, and no other block does", () => {
-    const linked = twoPartitions();
+    const linked = twoShards();
     const asks = () =>
       ["hub", "p", "q"].filter((name) => {
         const { state, executed } = linked.ledger(name);
@@ -531,7 +531,7 @@ describe("moves", () => {
   });
 
   test("waiting payments end, and a hold keeps the move open until it has ended", () => {
-    const linked = twoPartitions();
+    const linked = twoShards();
     linked.govern("hub", { kind: "configure-account", ...euro(1), confirmInstant: true });
     linked.relayAll();
     pay(linked, "p", 0, 1, 1, { valueDate: 20_260_105 });
@@ -559,7 +559,7 @@ describe("moves and debit caps", () => {
     ["p", { kind: "relimit", ...euro(0), debitCap: 0 }, "insufficient-funds"],
     ["hub", { kind: "fund", ...euro(0), amount: 40, reference: newReference() }, "settled"],
   ] as const)("an overdraft in %s keeps the move open, so that no cap is granted twice", (from, remedy, result) => {
-    const linked = twoPartitions([from, "q"]);
+    const linked = twoShards([from, "q"]);
     linked.govern("hub", { kind: "relimit", ...euro(0), debitCap: 50 });
     linked.relayAll();
     expect(pay(linked, from, 0, 1, 140)).toBe("settled");
@@ -577,7 +577,7 @@ describe("moves and debit caps", () => {
 
 describe("moves and restores", () => {
   test("an old home that is restored from before the move pays nothing until it has heard from the hub", () => {
-    const linked = twoPartitions();
+    const linked = twoShards();
     const restore = linked.checkpoint("p");
     linked.govern("hub", move("q", true));
     linked.relayAll();
@@ -590,7 +590,7 @@ describe("moves and restores", () => {
   });
 
   test("a departure counts no more once its chain is lost, because the restored one has other heights", () => {
-    const linked = twoPartitions();
+    const linked = twoShards();
     const restore = linked.checkpoint("p");
     linked.govern("hub", move("q", true));
     linked.relayAll();
@@ -602,27 +602,27 @@ describe("moves and restores", () => {
   });
 
   test("money that a lost hub has passed on is not credited again to a bank that moves", () => {
-    const linked = twoPartitions();
+    const linked = twoShards();
     const restore = linked.checkpoint("hub");
     pay(linked, "q", 1, 0, 30);
     linked.relayAll();
     restore();
     linked.govern("hub", { kind: "set-home", bics: [bicOf(0)], home: "hub", moving: true });
-    for (const name of linked.partitions) linked.relink(name);
+    for (const name of linked.shards) linked.relink(name);
     linked.relayAll();
     expect(atHome(linked, ["hub", "q"])).toEqual([130, 70]);
     expect(linked.ledger("hub").state.links!.all.filter(({ withheld }) => withheld)).toEqual([]);
   });
 
   test("a restored hub sends no bank back, and can finish the move again", () => {
-    const linked = twoPartitions();
+    const linked = twoShards();
     linked.govern("hub", move("q", true));
     const restore = linked.checkpoint("hub");
     linked.relayAll();
     linked.govern("hub", move("q"));
     linked.relayAll();
     restore();
-    for (const name of linked.partitions) linked.relink(name);
+    for (const name of linked.shards) linked.relink(name);
     linked.relayAll();
     expect(pay(linked, "q", 0, 1, 1)).toBe("settled");
     expect(linked.govern("hub", move("q"))).toBe("");
@@ -630,8 +630,8 @@ describe("moves and restores", () => {
 });
 
 describe("restores", () => {
-  test("a payment that is resent after its partition's restore is credited once", () => {
-    const linked = twoPartitions();
+  test("a payment that is resent after its shard's restore is credited once", () => {
+    const linked = twoShards();
     const restore = linked.checkpoint("p");
     pay(linked, "p", 0, 1, 30, { id: 1e9 });
     linked.relayAll();
@@ -645,7 +645,7 @@ describe("restores", () => {
   });
 
   test("a restored hub catches up by itself, although more has crossed than it had given", () => {
-    const linked = twoPartitions();
+    const linked = twoShards();
     const restore = linked.checkpoint("hub");
     for (let round = 0; round < 3; round++) {
       pay(linked, "p", 0, 1, 90);
@@ -653,14 +653,14 @@ describe("restores", () => {
       linked.relayAll();
     }
     restore();
-    for (const name of linked.partitions) linked.relink(name);
+    for (const name of linked.shards) linked.relink(name);
     pay(linked, "p", 0, 1, 1);
     for (let round = 0; round < 3; round++) linked.relayAll();
     expect(atHome(linked)).toEqual([93, 107]);
   });
 
   test("an account that the hub has lost takes no money until it is opened again for the same bank", () => {
-    const linked = twoPartitions();
+    const linked = twoShards();
     const restore = linked.checkpoint("hub");
     const again = linked.checkpoint("hub");
     const open = (bank: number) =>
@@ -676,7 +676,7 @@ describe("restores", () => {
     expect(reasonFor(linked, "p", linked.packet("hub", "p"))).toMatch(/^the hub has the account/);
     again();
     open(1);
-    for (const name of linked.partitions) linked.relink(name);
+    for (const name of linked.shards) linked.relink(name);
     linked.relayAll();
     expect(linked.balance("q", 2)).toBe(30);
   });

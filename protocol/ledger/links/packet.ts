@@ -25,7 +25,7 @@ import { type Directory, decodePage, pagesDue } from "./directory.ts";
 
 const parts = ["outbox", "rest", "place", "path", "accounts", "accountsPath", "index"] as const;
 
-/** `place`: the link's leaf and the number of leaves, u32 each. `index`: the directory's; empty from a partition. */
+/** `place`: the link's leaf and the number of leaves, u32 each. `index`: the directory's; empty from a shard. */
 export interface OutboxProof extends Readonly<Record<(typeof parts)[number], Uint8Array>> {
   readonly pages: readonly Uint8Array[];
 }

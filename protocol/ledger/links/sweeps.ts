@@ -65,7 +65,7 @@ export function credit(book: SweepBook, accounts: Accounts, link: Link, outbox: 
 }
 
 /**
- * Takes back, as far as it is free, what a partition has credited beyond a restored hub's totals to banks that have left.
+ * Takes back, as far as it is free, what a shard has credited beyond a restored hub's totals to banks that have left.
  * No later sweep would make up that difference, and the hub sends the same money to their new homes.
  */
 export function takeBack(book: SweepBook, accounts: Accounts, state: LinkedState, link: Link, outbox: Outbox): Link {
@@ -84,14 +84,14 @@ export function takeBack(book: SweepBook, accounts: Accounts, state: LinkedState
   return { ...link, received: encodeTotals(received) };
 }
 
-/** Sweeps the free money of banks that pay elsewhere towards their homes: from a partition always through the hub. */
+/** Sweeps the free money of banks that pay elsewhere towards their homes: from a shard always through the hub. */
 export function sweep(book: SweepBook, accounts: Accounts, state: LinkedState): Link[] {
   const { institution, balance, held } = accounts.columns;
-  const { partition, all } = state.links;
+  const { shard, all } = state.links;
   const byLink = new Map(all.map(({ name }) => [name, [] as number[]]));
   for (let account = 0; account < accounts.count; account++) {
     const home = homeOf(state.institutions[institution[account]!]!);
-    if (home !== nameOf(state) && balance[account]! > held[account]!) byLink.get(partition ?? home)?.push(account);
+    if (home !== nameOf(state) && balance[account]! > held[account]!) byLink.get(shard ?? home)?.push(account);
   }
   return all.map((link) => {
     const funded = byLink.get(link.name)!;
@@ -103,7 +103,7 @@ export function sweep(book: SweepBook, accounts: Accounts, state: LinkedState): 
       const amount = balance[account]! - held[account]!;
       book.book(account, currency, -amount);
       totals[account]! += BigInt(amount);
-      if (!partition) given[currency] = Math.min(maxBalance, (given[currency] ?? 0) + amount);
+      if (!shard) given[currency] = Math.min(maxBalance, (given[currency] ?? 0) + amount);
     }
     return { ...link, given, outbox: { ...link.outbox, totals: encodeTotals(totals) } };
   });

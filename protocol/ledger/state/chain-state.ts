@@ -228,7 +228,7 @@ export function initialChainState(genesis: Genesis, chainId: Digest): ChainState
     queueRounds: 0,
     shares: initialShareTerms(genesis.paymentsPerDay, genesis.defaultShare),
     keyCounts: noKeyCounts,
-    ...initialSections(genesis.partition),
+    ...initialSections(genesis.shard),
   };
 }
 

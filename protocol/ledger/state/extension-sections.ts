@@ -2,8 +2,8 @@
 
 import { groupsSchema, type NettingGroup, needsWriter } from "../../netting/group.ts";
 import { restoredGroup } from "../../netting/notices.ts";
-import type { Partition } from "./links/peer.ts";
-import { type Links, linksOfPartition, linksRoot, linksSchema, restoredLinks } from "./links/state.ts";
+import type { Shard } from "./links/peer.ts";
+import { type Links, linksOfShard, linksRoot, linksSchema, restoredLinks } from "./links/state.ts";
 
 /** A section is absent while its extension is unused. */
 export interface Sections {
@@ -13,8 +13,7 @@ export interface Sections {
 
 export const sectionSchemas = { netting: groupsSchema.min(1).optional(), links: linksSchema.optional() };
 
-export const initialSections = (partition: Partition | undefined): Sections =>
-  partition ? { links: linksOfPartition(partition) } : {};
+export const initialSections = (shard: Shard | undefined): Sections => (shard ? { links: linksOfShard(shard) } : {});
 
 export const sectionNames = Object.keys(sectionSchemas) as readonly (keyof Sections)[];
 

@@ -12,7 +12,7 @@ import { currencyOf } from "./accounts/currencies.ts";
 import { dayMs, duplicateWindowDays } from "./executed-keys/duplicate-window.ts";
 import { leiSchema } from "./institutions/lei.ts";
 import { secondReferences } from "./institutions/second-reference.ts";
-import { partitionNameSchema, partitionSchema } from "./links/peer.ts";
+import { shardNameSchema, shardSchema } from "./links/peer.ts";
 import { maxLearners, maxMembers } from "./membership/seat-limits.ts";
 import {
   checkSeatsAsGranted,
@@ -137,8 +137,8 @@ export const institutionSchema = z.strictObject({
   reachableParties: z.array(partySchema).max(maxReachableParties).optional(),
   /** Absent if no delegate signs for the institution. */
   delegate: delegateSchema.optional(),
-  /** The partition in which it pays. Absent: the hub. */
-  home: partitionNameSchema.optional(),
+  /** The shard in which it pays. Absent: the hub. */
+  home: shardNameSchema.optional(),
 });
 
 export const accountSchema = z.strictObject({
@@ -232,8 +232,8 @@ export const genesisSchema = z
      * then come from that state.
      */
     restored: restorePointSchema.optional(),
-    /** Present if the chain is a partition. It begins empty, and copies banks and accounts from its hub. */
-    partition: partitionSchema.optional(),
+    /** Present if the chain is a shard. It begins empty, and copies banks and accounts from its hub. */
+    shard: shardSchema.optional(),
   })
   .superRefine((genesis, context) => {
     const issue = (path: (string | number)[], message: string) => context.addIssue({ code: "custom", path, message });
@@ -299,8 +299,8 @@ export const genesisSchema = z
       issue(["restored", "settledHeight"], "is below the checkpoint's height");
     if (restored && genesis.institutions.length + genesis.accounts.length > 0)
       issue(["restored"], "brings institutions and accounts of its own: the document has none");
-    if (genesis.partition && genesis.institutions.length + genesis.accounts.length > 0)
-      issue(["partition"], "copies institutions and accounts from its hub: the document has none");
+    if (genesis.shard && genesis.institutions.length + genesis.accounts.length > 0)
+      issue(["shard"], "copies institutions and accounts from its hub: the document has none");
   });
 
 function checkSites(sites: readonly Site[], members: readonly z.output<typeof memberSchema>[]): readonly string[] {

@@ -1,4 +1,4 @@
-/** A hub and its partitions as ledgers with real certificates and one clock. Packets travel only when a test says so. */
+/** A hub and its shards as ledgers with real certificates and one clock. Packets travel only when a test says so. */
 import { buildPacketMessage } from "../../codec/link-packet.ts";
 import { checkMessage, type PaymentMessage } from "../../codec/payment-message.ts";
 import { unwrap } from "../../codec/testing/unwrap.ts";
@@ -31,16 +31,16 @@ export class LinkedChains {
   now: number;
   private restores = 0;
 
-  /** Links the partitions, and relays until they have the directory and their banks' money. */
-  constructor(partitions: readonly string[], banks: Partial<GenesisDocument>) {
+  /** Links the shards, and relays until they have the directory and their banks' money. */
+  constructor(shards: readonly string[], banks: Partial<GenesisDocument>) {
     const hub = createSignedChain(testGenesis({ members: membersNamed(hubName), ...banks }));
     this.chains.set(hubName, hub);
     this.now = hub.now();
-    for (const name of partitions) this.add(name);
+    for (const name of shards) this.add(name);
     this.relayAll();
   }
 
-  get partitions(): string[] {
+  get shards(): string[] {
     return [...this.chains.keys()].filter((name) => name !== hubName);
   }
 
@@ -54,11 +54,11 @@ export class LinkedChains {
     this.govern(hubName, this.create(name));
   }
 
-  /** Starts a partition, and returns the action with which the hub links it. */
+  /** Starts a shard, and returns the action with which the hub links it. */
   create(name: string, verifyCertificate?: Parameters<typeof createSignedChain>[2]): ActionDocument {
-    const partition = { name, hub: this.peer(hubName) };
+    const shard = { name, hub: this.peer(hubName) };
     const empty = { institutions: [], accounts: [], time: this.now };
-    const genesis = testGenesis({ members: membersNamed(name), partition, ...empty });
+    const genesis = testGenesis({ members: membersNamed(name), shard, ...empty });
     this.chains.set(name, createSignedChain(genesis, undefined, verifyCertificate));
     return { kind: "set-link", name, peer: this.peer(name) };
   }
@@ -105,8 +105,8 @@ export class LinkedChains {
   /** Relays often enough for all money to reach its home. */
   relayAll(): void {
     for (let round = 0; round < 2; round++) {
-      for (const name of this.partitions) this.relay(name, hubName);
-      for (const name of this.partitions) this.relay(hubName, name);
+      for (const name of this.shards) this.relay(name, hubName);
+      for (const name of this.shards) this.relay(hubName, name);
     }
   }
 
@@ -116,7 +116,7 @@ export class LinkedChains {
     return () => void this.chains.set(name, createSignedChain(...point));
   }
 
-  /** Has both ends of a partition's link name each other's present chain. */
+  /** Has both ends of a shard's link name each other's present chain. */
   relink(name: string): void {
     this.govern(hubName, { kind: "set-link", name, peer: this.peer(name) });
     this.govern(name, { kind: "set-link", name, peer: this.peer(hubName) });

@@ -194,8 +194,7 @@ export const swarm: Dashboard = {
       },
       {
         title: "Link age",
-        description:
-          "Age of the newest packet in each direction of a partition's link. A gap means that it was unknown.",
+        description: "Age of the newest packet in each direction of a shard's link. A gap means that it was unknown.",
         view: "lines",
         unit: "s",
         queries: [{ expr: `max by (direction) (${of("swarm_link_age_seconds")})`, legend: "{{direction}}" }],

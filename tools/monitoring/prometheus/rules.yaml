@@ -453,25 +453,25 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: The link of partition {{ $labels.swarm }} carries no packets
-          description: Money between partitions waits, and suspensions may not arrive. The condition Linked says why.
+          summary: The link of shard {{ $labels.swarm }} carries no packets
+          description: Money between shards waits, and suspensions may not arrive. The condition Linked says why.
           runbook_url: /d/swarm-runbooks?viewPanel=652984&section=linkstale
-      - alert: PartitionUnreachable
-        expr: min by (swarm, partition) (gateway_partition_usable) == 0
+      - alert: ShardUnreachable
+        expr: min by (swarm, shard) (gateway_shard_usable) == 0
         for: 3m
         labels:
           severity: critical
         annotations:
-          summary: A gateway of {{ $labels.swarm }} cannot read partition {{ $labels.partition }}
+          summary: A gateway of {{ $labels.swarm }} cannot read shard {{ $labels.shard }}
           description: There its banks cannot pay, and every bank's balance and statements get 503.
-          runbook_url: /d/swarm-runbooks?viewPanel=462396&section=partitionunreachable
+          runbook_url: /d/swarm-runbooks?viewPanel=791637&section=shardunreachable
       - alert: LinkWithholdsMoney
         expr: max by (swarm) (operator_link_state{state="Withheld"}) == 1
         for: 3m
         labels:
           severity: critical
         annotations:
-          summary: The link of partition {{ $labels.swarm }} withholds money
+          summary: The link of shard {{ $labels.swarm }} withholds money
           description: One chain has sent more than the other may credit. Banks cannot spend that part.
           runbook_url: /d/swarm-runbooks?viewPanel=52538&section=linkwithholdsmoney
       - alert: NettingAgentDown

@@ -1,6 +1,6 @@
 /**
- * The validators run a hub or a partition, and bare ledgers the other chains. Bank 1 pays elsewhere, and a troubled bank
- * moves in or out. Relayers lose, delay, replay and forge, and one partition invents money. `checkers/links.ts` judges.
+ * The validators run a hub or a shard, and bare ledgers the other chains. Bank 1 pays elsewhere, and a troubled bank
+ * moves in or out. Relayers lose, delay, replay and forge, and one shard invents money. `checkers/links.ts` judges.
  */
 import { dateAt } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import { isMoving } from "../../../protocol/ledger/state/links/homes.ts";
@@ -17,13 +17,13 @@ import { livenessBoundMs } from "../run-history-types.ts";
 import type { HostileWorld } from "../world.ts";
 import type { Feature } from "./feature.ts";
 
-const partitions = ["p", "q"];
-/** A partition that is nobody's home, so that it may take nothing out. */
+const shards = ["p", "q"];
+/** A shard that is nobody's home, so that it may take nothing out. */
 const hostile = "hostile";
 const mover = troubledBanks[0]!;
 const relayMs = 400;
 
-/** Their workloads govern banks, money or governors, which a partition leaves to its hub. */
+/** Their workloads govern banks, money or governors, which a shard leaves to its hub. */
 const needHub = ["proposals", "admission", "funding", "limits", "theft", "suspension", "volumes"];
 
 export const links: Feature = {
@@ -45,7 +45,7 @@ export const links: Feature = {
         chains?.stop();
         chains = connect(world, carried, lost);
         const isOpen = () => !world.tip.state.links?.awaitsHub && Boolean(world.tip.state.issued["EUR"]);
-        if (!(await world.until(isOpen))) world.report("money arrives", "the partition does not hear from its hub");
+        if (!(await world.until(isOpen))) world.report("money arrives", "the shard does not hear from its hub");
       },
       round(world) {
         payElsewhere(world, dice);
@@ -82,8 +82,8 @@ function connect(world: HostileWorld, carried: Uint8Array[], lost: HostileWorld 
   const others = world.others!;
   const ends = new Map<string, End>([[here, shippedEnd(world, here)]]);
   const end = (name: string) => ends.get(name) ?? ends.set(name, bareEnd(world, name)).get(name)!;
-  const relayers: Relayer[] = (here === hubName ? [...partitions, hostile] : partitions).flatMap((name) => {
-    if (name !== here && !lost) others.addPartition(name, end(hubName).anchor());
+  const relayers: Relayer[] = (here === hubName ? [...shards, hostile] : shards).flatMap((name) => {
+    if (name !== here && !lost) others.addShard(name, end(hubName).anchor());
     return [
       createRelayer(world, end(name), end(hubName), carried),
       createRelayer(world, end(hubName), end(name), carried),
@@ -175,7 +175,7 @@ function readBooks({ world: { swarm, tip, others, running }, end }: Chains) {
   const node = running().find((each) => swarm.status(each).executedHeight === tip.height);
   if (node === undefined) return undefined;
   const { accounts } = swarm.driver(node).services.directory();
-  return [hubName, ...partitions].map((chain) => {
+  return [hubName, ...shards].map((chain) => {
     const columns = others!.chains.get(chain)?.ledger().accounts.columns;
     const banks = end(chain)
       .state()

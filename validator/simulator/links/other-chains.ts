@@ -44,10 +44,10 @@ export function createOtherChains({ here, homes }: Layout) {
       );
       if (here === hubName) return { ...unlinked, institutions };
       add(hubName, { time, governance, institutions, accounts });
-      return { ...unlinked, institutions: [], accounts: [], partition: { name: here, hub: peer(hubName, time) } };
+      return { ...unlinked, institutions: [], accounts: [], shard: { name: here, hub: peer(hubName, time) } };
     },
-    addPartition: (name: string, hub: Peer) =>
-      add(name, { time: hub.time, institutions: [], accounts: [], partition: { name, hub } }),
+    addShard: (name: string, hub: Peer) =>
+      add(name, { time: hub.time, institutions: [], accounts: [], shard: { name, hub } }),
     /** Executes a block, and returns the first receipt code of each message. */
     execute(name: string, time: number, messages: readonly PaymentMessage[] = []): readonly number[] {
       const chain = wake(name, time);

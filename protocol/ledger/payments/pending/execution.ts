@@ -43,7 +43,7 @@ export const maxDuePerBlock: Readonly<Record<Lane, number>> = { holds: 4_096, wa
 export const voided = 0;
 /** The same for a suspension, which ends the payment even if the bank is resumed first. */
 const stopped = 1;
-/** The same for a bank that has left this partition, whose money has gone with it. */
+/** The same for a bank that has left this shard, whose money has gone with it. */
 const moved = 2;
 
 /** What the payments of one block share. */

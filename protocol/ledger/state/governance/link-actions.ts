@@ -1,14 +1,14 @@
 /** The governance actions of links. */
 import { z } from "zod";
 import { accountSchema, institutionSchema } from "../genesis.ts";
-import { homeNameSchema, partitionNameSchema, peerSchema } from "../links/peer.ts";
+import { homeNameSchema, peerSchema, shardNameSchema } from "../links/peer.ts";
 
 /** Opens one end of a link, or renews it after expiry or a restore. Its totals stay. */
 const setLink = z.strictObject({
   kind: z.literal("set-link"),
-  name: partitionNameSchema,
+  name: shardNameSchema,
   peer: peerSchema,
-  /** Minor units that the partition may take out beyond what it was given. At least its banks' debit caps. */
+  /** Minor units that the shard may take out beyond what it was given. At least its banks' debit caps. */
   credit: z.record(accountSchema.shape.currency, z.int().nonnegative()).optional(),
 });
 

@@ -1,5 +1,5 @@
 /**
- * The events that end a bank's pending payments. The state records them, because a partition sees only some of the
+ * The events that end a bank's pending payments. The state records them, because a shard sees only some of the
  * hub's states, and a revocation may be followed by a new key before the next one.
  */
 import { z } from "zod";

@@ -16,11 +16,11 @@ export const homeSchema = z.strictObject({
 export type Home = z.output<typeof homeSchema>;
 
 interface Chain {
-  readonly links?: { readonly partition?: string | undefined; readonly awaitsHub?: true | undefined } | undefined;
+  readonly links?: { readonly shard?: string | undefined; readonly awaitsHub?: true | undefined } | undefined;
 }
 
 /** A chain without links is its own hub. */
-export const nameOf = ({ links }: Chain): string => links?.partition ?? hubName;
+export const nameOf = ({ links }: Chain): string => links?.shard ?? hubName;
 
 /** While a bank moves, this is where it is going. */
 export const homeOf = ({ home }: Home): string => home ?? hubName;

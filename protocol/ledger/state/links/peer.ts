@@ -6,10 +6,10 @@ import { siteSchema } from "../membership/site.ts";
 
 const hex = (bytes: number) => z.string().regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`));
 
-/** Names the hub as a bank's home. No partition has this name. */
+/** Names the hub as a bank's home. No shard has this name. */
 export const hubName = "hub";
 export const homeNameSchema = siteSchema.shape.name;
-export const partitionNameSchema = homeNameSchema.refine((name) => name !== hubName, `must not be "${hubName}"`);
+export const shardNameSchema = homeNameSchema.refine((name) => name !== hubName, `must not be "${hubName}"`);
 
 /** Only what a certificate's check needs, so that a proposal has room for the largest set. */
 export const peerSchema = z.strictObject({
@@ -25,17 +25,17 @@ export const peerSchema = z.strictObject({
 });
 export type Peer = z.output<typeof peerSchema>;
 
-/** What a partition's genesis says of it. */
-export const partitionSchema = z.strictObject({ name: partitionNameSchema, hub: peerSchema });
-export type Partition = z.output<typeof partitionSchema>;
+/** What a shard's genesis says of it. */
+export const shardSchema = z.strictObject({ name: shardNameSchema, hub: peerSchema });
+export type Shard = z.output<typeof shardSchema>;
 
-/** Returns a trust anchor as `set-link` and a partition's genesis name it. */
+/** Returns a trust anchor as `set-link` and a shard's genesis name it. */
 export function peerOf({ config, time }: { readonly config: EpochConfig; readonly time: number }): Peer {
   const { chainId, epoch, faultModel } = config;
   const members = config.members.map(({ blsKey, peerKey, power }) => ({ blsKey, peerKey, power }));
   return { chainId, epoch, faultModel, members, time };
 }
 
-/** True for the directory of a partition, and for that of a hub with partitions. */
-export const hasLinks = (directory: { readonly partition: string; readonly partitions: readonly unknown[] }): boolean =>
-  directory.partition !== "" || directory.partitions.length > 0;
+/** True for the directory of a shard, and for that of a hub with shards. */
+export const hasLinks = (directory: { readonly shard: string; readonly shards: readonly unknown[] }): boolean =>
+  directory.shard !== "" || directory.shards.length > 0;

@@ -1,11 +1,11 @@
-/** The section of chain state that a hub or a partition has, and its place under the state root (docs/internals/links.md). */
+/** The section of chain state that a hub or a shard has, and its place under the state root (docs/internals/links.md). */
 import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { z } from "zod";
 import { concat } from "../../../codec/binary-reader-writer.ts";
 import { flatHash } from "../../../codec/flat-hash.ts";
 import { buildMerkleTree, hashChunks, type MerkleTree, mixedRoot, treeRoot } from "../../../codec/merkle.ts";
 import { canonicalJson } from "../../canonical-json.ts";
-import { type Partition, type Peer, partitionNameSchema, peerSchema } from "./peer.ts";
+import { type Peer, peerSchema, type Shard, shardNameSchema } from "./peer.ts";
 
 /** Bounds of a linked chain. With them a packet fits a batch. */
 export const maxLinks = 256;
@@ -33,22 +33,22 @@ export const governorsSchema = z.strictObject({
 
 /** What the other end reads. It is state, not a log: the newest replaces all others. */
 export const outboxSchema = z.strictObject({
-  name: partitionNameSchema,
+  name: shardNameSchema,
   /** The receiver's chain id. */
   to: hashSchema,
   /** Money ever sent. */
   totals,
   /** From the hub: the hash of its directory's index. */
   directory: hashSchema.optional(),
-  /** From a partition: how many accounts it has, and the hash of whose they are. */
+  /** From a shard: how many accounts it has, and the hash of whose they are. */
   accounts: z.strictObject({ count, owners: hashSchema }).optional(),
   departures: departures.optional(),
 });
 export type Outbox = z.output<typeof outboxSchema>;
 
 const linkSchema = z.strictObject({
-  /** The partition's name, at both ends. */
-  name: partitionNameSchema,
+  /** The shard's name, at both ends. */
+  name: shardNameSchema,
   peer: peerSchema,
   /** Height of the peer's state in the newest packet taken, and that packet's time in ms; 0 before the first. */
   height: count,
@@ -68,8 +68,8 @@ export type Link = z.output<typeof linkSchema>;
 
 export const linksSchema = z.strictObject({
   /** This chain's name; absent at the hub. */
-  partition: partitionNameSchema.optional(),
-  /** A partition has one. */
+  shard: shardNameSchema.optional(),
+  /** A shard has one. */
   all: z.array(linkSchema).min(1).max(maxLinks),
   /** Money credited minus money sent, over all links. A balance without it is what this chain's payments have made. */
   swept: totals,
@@ -80,7 +80,7 @@ export const linksSchema = z.strictObject({
   departures,
   /** Height of the newest block that began a move or added a departure. The move waits for a checkpoint with it. */
   movedAt: count.optional(),
-  /** At a partition: the hashes of the directory's pages that it has adopted. */
+  /** At a shard: the hashes of the directory's pages that it has adopted. */
   pages: z.array(hashSchema).optional(),
   /** Debit caps, by account, that the hub has lowered below an overdraft. They tighten as it is paid off. */
   caps: z.record(index, count).optional(),
@@ -98,15 +98,15 @@ export function newLink(name: string, peer: Peer): Link {
 
 export const noLinks: Links = { all: [], swept: "", sweptAt: 0, departures: {} };
 
-export const linksOfPartition = ({ name, hub }: Partition): Links => ({
+export const linksOfShard = ({ name, hub }: Shard): Links => ({
   ...noLinks,
-  partition: name,
+  shard: name,
   all: [newLink(name, hub)],
 });
 
-/** A restored partition reads the whole directory again, because a correction may have changed its copy. */
+/** A restored shard reads the whole directory again, because a correction may have changed its copy. */
 export const restoredLinks = (links: Links): Links =>
-  links.partition ? { ...links, awaitsHub: true, pages: undefined, governors: undefined } : links;
+  links.shard ? { ...links, awaitsHub: true, pages: undefined, governors: undefined } : links;
 
 export const findLink = (links: Links | undefined, name: string): Link | undefined =>
   links?.all.find((link) => link.name === name);

@@ -2,12 +2,12 @@
 import type { Links } from "./state.ts";
 
 /**
- * Returns the least time between two sweeps, unless governance is urgent. Each of a partition's costs the hub some blocks,
+ * Returns the least time between two sweeps, unless governance is urgent. Each of a shard's costs the hub some blocks,
  * whereas the hub mostly sweeps in a block that a packet has caused.
  */
-export const sweepIntervalMs = ({ partition }: Pick<Links, "partition">): number => (partition ? 3_000 : 1_000);
+export const sweepIntervalMs = ({ shard }: Pick<Links, "shard">): number => (shard ? 3_000 : 1_000);
 
-/** Returns the least time between a link's packets. With 200 links it is still below a partition's sweep interval. */
+/** Returns the least time between a link's packets. With 200 links it is still below a shard's sweep interval. */
 export const relayIntervalMs = (links: number): number => Math.max(1_000, 12 * links);
 
 /** Pause between a relayer's rounds. A change of an outbox waits half of it on average. */

@@ -84,7 +84,7 @@ function divide({ shares, duplicateWindow, institutions }: Basis, resource: Reso
   const assigned = limits.reduce((sum, limit) => sum + limit, 0);
   // A tenth stays for other and later banks.
   const assignable = Math.floor((9 * capacity) / 10);
-  // A hub can shorten a partition's window, and with it the capacity, without `checkShares`.
+  // A hub can shorten a shard's window, and with it the capacity, without `checkShares`.
   const rest = capacity - Math.min(assigned, assignable);
   const equalPart = Math.floor(rest / Math.max(1, institutions.length - limits.length));
   return { assignable, assigned, byDefault: Math.min(equalPart, shares.defaultShare[resource] ?? equalPart) };

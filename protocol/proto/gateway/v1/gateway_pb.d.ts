@@ -284,11 +284,11 @@ export declare type FeedEntry = Message<"gateway.v1.FeedEntry"> & {
   traceparent: string;
 
   /**
-   * With partitions: the chain of `height`, `hub` or a partition.
+   * With shards: the chain of `height`, `hub` or a shard.
    *
-   * @generated from field: string partition = 13;
+   * @generated from field: string shard = 13;
    */
-  partition: string;
+  shard: string;
 };
 
 /**
@@ -321,11 +321,11 @@ export declare type CursorGone = Message<"gateway.v1.CursorGone"> & {
   restoredHeight?: bigint | undefined;
 
   /**
-   * With partitions: the chain that was restored. Entries of the others stay valid.
+   * With shards: the chain that was restored. Entries of the others stay valid.
    *
-   * @generated from field: string partition = 4;
+   * @generated from field: string shard = 4;
    */
-  partition: string;
+  shard: string;
 };
 
 /**

@@ -1628,21 +1628,21 @@ export declare type GetDirectoryResponse = Message<"validator.v1.GetDirectoryRes
   nettingMembers: string[];
 
   /**
-   * This chain's name if it is a partition.
+   * This chain's name if it is a shard.
    *
-   * @generated from field: string partition = 12;
+   * @generated from field: string shard = 12;
    */
-  partition: string;
+  shard: string;
 
   /**
-   * At a hub: the names of its partitions.
+   * At a hub: the names of its shards.
    *
-   * @generated from field: repeated string partitions = 13;
+   * @generated from field: repeated string shards = 13;
    */
-  partitions: string[];
+  shards: string[];
 
   /**
-   * True while a restored partition takes no payments, because it has not heard from its hub.
+   * True while a restored shard takes no payments, because it has not heard from its hub.
    *
    * @generated from field: bool awaits_hub = 14;
    */
@@ -1836,7 +1836,7 @@ export declare type Institution = Message<"validator.v1.Institution"> & {
   secondReference?: string | undefined;
 
   /**
-   * The partition in which it pays; absent or "hub": the hub (protocol/ledger/state/links/homes.ts).
+   * The shard in which it pays; absent or "hub": the hub (protocol/ledger/state/links/homes.ts).
    *
    * @generated from field: optional string home = 10;
    */

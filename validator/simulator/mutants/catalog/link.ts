@@ -1,4 +1,4 @@
-/** Mutants of the rules of links between a hub and its partitions. `world.ts` has more. */
+/** Mutants of the rules of links between a hub and its shards. `world.ts` has more. */
 import type { Mutant } from "../types.ts";
 
 const folder = "protocol/ledger/links";
@@ -6,7 +6,7 @@ const file = `${folder}/links.test.ts`;
 
 export const linkMutants: readonly Mutant[] = [
   {
-    name: "links: a restored partition pays at once",
+    name: "links: a restored shard pays at once",
     breaks: "a bank pays only in its home",
     edits: [{ file: "protocol/ledger/state/links/homes.ts", search: " && !chain.links?.awaitsHub", replace: "" }],
     test: { file, title: "pays nothing until it has heard from the hub" },

@@ -32,7 +32,7 @@ public record Bank(Gateway gateway) {
 
   /** Where the entry has settled. A cursor does not identify it: two readers can get different ones for it. */
   static String placeOf(FeedEntry entry) {
-    return Objects.requireNonNullElse(entry.getPartition(), "hub") + "-" + entry.getHeight() + "-" + entry.getPosition();
+    return Objects.requireNonNullElse(entry.getShard(), "hub") + "-" + entry.getHeight() + "-" + entry.getPosition();
   }
 
   /** Leaves an entry that cannot be read to a person, in a file, so that its sender stops no other's payments. */

@@ -1,4 +1,4 @@
-/** `npm start -- --partitions N`: links partitions to the hub, pays across them, and moves a bank. */
+/** `npm start -- --shards N`: links shards to the hub, pays across them, and moves a bank. */
 import { randomUUID } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -6,7 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { awaitSettlement, submitFile } from "../cli/client/gateway-client.ts";
 import { bold, dim, green } from "../cli/client/terminal-formatting.ts";
 import { openAccess } from "../cli/cluster/select-api-server.ts";
-import { addPartition } from "../cli/links/add-and-renew.ts";
+import { addShard } from "../cli/links/add-and-renew.ts";
 import { moveBanks } from "../cli/links/move.ts";
 import { showLinks } from "../cli/links/reports.ts";
 import type { Output } from "../cli/output/output.ts";
@@ -16,14 +16,14 @@ import type { SwarmView } from "./live-swarm-state.ts";
 import { buildPayment } from "./region-outage-demo.ts";
 import { exit, progress, reportFailure } from "./start-output.ts";
 
-/** Of manifests/partitions/hub.yaml. The debtor pays in p1, and the creditor in p2. */
+/** Of manifests/shards/hub.yaml. The debtor pays in p1, and the creditor in p2. */
 const governorSeed = "09".repeat(32);
 const debtor = "QSWADEFFXXX";
 const creditor = "QSWBUS33XXX";
 const commandSeconds = 300;
 const paymentMs = 60_000;
 
-/** A move waits for checkpoints. Partitions are modelled on the hub, and so get this store too. */
+/** A move waits for checkpoints. Shards are modelled on the hub, and so get this store too. */
 export function withCheckpoints(hub: Manifest): Manifest {
   const checkpoints = { schedule: "0 0 * * *", destination: { pvc: {} } };
   const spec = { ...Object(hub.object["spec"]), checkpoints };
@@ -44,7 +44,7 @@ const output: Output = {
 };
 
 /** Returns the exit code. `count`: at least 2. */
-export async function showPartitions(
+export async function showShards(
   { kubeconfig, directory }: EmbeddedCluster,
   view: SwarmView,
   count: number,
@@ -61,7 +61,7 @@ export async function showPartitions(
   try {
     const names = Array.from({ length: count }, (_, i) => `p${i + 1}`);
     for (const name of names) announce(`add ${hub} ${name} --sign ${key}`);
-    const added = await Promise.all(names.map((name) => addPartition(cluster, hub, name, options, output)));
+    const added = await Promise.all(names.map((name) => addShard(cluster, hub, name, options, output)));
     if (added.some((code) => code !== exit.ok)) return exit.failed;
     if (!sample) return exit.ok;
 
@@ -87,7 +87,7 @@ async function expectStatus(view: SwarmView, payment: string, expected: string, 
   const file = Buffer.from(payment.replace(/(?<=<MsgId>)\w+/, randomUUID().replaceAll("-", "")));
   const deadline = performance.now() + paymentMs;
   let sent = await submitFile(gateway, debtor, file);
-  // The gateway learns of a partition or a move a moment after the chains.
+  // The gateway learns of a shard or a move a moment after the chains.
   while ((sent.kind === "busy" || sent.kind === "unreachable") && performance.now() < deadline) {
     await delay(500);
     sent = await submitFile(gateway, debtor, file);

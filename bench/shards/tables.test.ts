@@ -16,6 +16,6 @@ test("fuller blocks do not hide what hub and relayers cost, and bring a warning"
     { count: 4, linked: [starved], unlinked: [unlinked] },
   ];
   expect(formatComparisons(comparisons, 20).match(/Do not trust[^:]*/g)).toEqual([
-    "Do not trust the ratio of 4 partitions",
+    "Do not trust the ratio of 4 shards",
   ]);
 });

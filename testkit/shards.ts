@@ -1,4 +1,4 @@
-/** A hub with partitions, under one real operator in one cluster. */
+/** A hub with shards, under one real operator in one cluster. */
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -17,22 +17,22 @@ import type { Pod } from "./swarm/pods.ts";
 import { launchSwarm, type Swarm, type SwarmOptions, startSwarm } from "./swarm.ts";
 import { eventually } from "./wait.ts";
 
-export interface PartitionsOptions extends SwarmOptions {
-  /** Merge patches of the specs in `manifests/partitions/`. The hub's banks have the homes p1 and p2. */
+export interface ShardsOptions extends SwarmOptions {
+  /** Merge patches of the specs in `manifests/shards/`. The hub's banks have the homes p1 and p2. */
   readonly hub?: object;
-  readonly partition?: object;
+  readonly shard?: object;
 }
 
-/** Chains are named as homes are: `hub`, or the partition's name. */
-export interface Partitions extends AsyncDisposable {
+/** Chains are named as homes are: `hub`, or the shard's name. */
+export interface Shards extends AsyncDisposable {
   /** Its gateways serve all banks. Closing it ends everything. */
   readonly hub: Swarm;
   readonly chain: (name: string) => Swarm;
-  /** Resolves when the partition's chain runs. Its link is not open yet. `spec`: a further merge patch. */
+  /** Resolves when the shard's chain runs. Its link is not open yet. `spec`: a further merge patch. */
   readonly add: (name: string, spec?: object) => Promise<Swarm>;
   /** Returns the document that `add` applies. */
   readonly manifest: (name: string, spec?: object) => object;
-  /** Has the hub's governance name the partition's present chain, and waits for packets in both directions. */
+  /** Has the hub's governance name the shard's present chain, and waits for packets in both directions. */
   readonly open: (name: string) => Promise<void>;
   /** Restores a chain from a SwarmCheckpoint as the swarm `next`, and deletes the former swarm. Nothing is linked again. */
   readonly restore: (chain: string, checkpoint: string, next: string) => Promise<Swarm>;
@@ -45,15 +45,15 @@ export interface Partitions extends AsyncDisposable {
   readonly doubleRelayer: (name: string) => Promise<AsyncDisposable>;
 }
 
-/** Starts the partitions p1 to p`count`, and resolves when their links are open. If it rejects, no process is left. */
-export async function startPartitions(count: number, options: PartitionsOptions = {}): Promise<Partitions> {
-  const hub = await startSwarm("partitions/hub", options.hub, options);
-  const partitions = partitionsOf(hub, options.partition ?? {});
+/** Starts the shards p1 to p`count`, and resolves when their links are open. If it rejects, no process is left. */
+export async function startShards(count: number, options: ShardsOptions = {}): Promise<Shards> {
+  const hub = await startSwarm("shards/hub", options.hub, options);
+  const shards = shardsOf(hub, options.shard ?? {});
   try {
     const names = Array.from({ length: count }, (_, i) => `p${i + 1}`);
-    await Promise.all(names.map((name) => partitions.add(name)));
-    for (const name of names) await partitions.open(name);
-    return partitions;
+    await Promise.all(names.map((name) => shards.add(name)));
+    for (const name of names) await shards.open(name);
+    return shards;
   } catch (error) {
     hub.keepLogs();
     await hub.close();
@@ -61,7 +61,7 @@ export async function startPartitions(count: number, options: PartitionsOptions 
   }
 }
 
-function partitionsOf(hub: Swarm, shared: object): Partitions {
+function shardsOf(hub: Swarm, shared: object): Shards {
   const chains = new Map([[hubName, hub]]);
   const chain = (name: string) => chains.get(name) ?? assert.fail(`there is no chain ${name}`);
   const peer = (name: string) =>
@@ -73,7 +73,7 @@ function partitionsOf(hub: Swarm, shared: object): Partitions {
     });
   function manifest(name: string, spec: object = {}): object {
     const links = [{ name, hub: { swarm: chain(hubName).name } }];
-    return { ...deriveManifest(deriveManifest("partitions/p1", { ...shared, links }), spec), metadata: { name } };
+    return { ...deriveManifest(deriveManifest("shards/p1", { ...shared, links }), spec), metadata: { name } };
   }
   return {
     hub,
@@ -84,10 +84,10 @@ function partitionsOf(hub: Swarm, shared: object): Partitions {
     relayer: (name) => chain(name).pods("relayer")[0] ?? assert.fail(`${name} has no relayer`),
     doubleRelayer: (name) => runRelayer(chain(hubName), chain(name).name),
     async add(name, spec) {
-      const partition = await launchSwarm(manifest(name, spec), {}, { beside: hub });
-      chains.set(name, partition);
-      await partition.ready();
-      return partition;
+      const shard = await launchSwarm(manifest(name, spec), {}, { beside: hub });
+      chains.set(name, shard);
+      await shard.ready();
+      return shard;
     },
     async restore(name, checkpoint, next) {
       const former = chain(name);
@@ -123,9 +123,9 @@ async function restoreBeside(former: Swarm, checkpoint: string, name: string): P
   return next;
 }
 
-async function runRelayer(hub: Swarm, partition: string): Promise<AsyncDisposable> {
+async function runRelayer(hub: Swarm, shard: string): Promise<AsyncDisposable> {
   const folder = mkdtempSync(join(hub.directory, "relayer-"));
-  const config = JSON.parse(await hub.objects.read(configMaps, relayerName(partition), "config.json"));
+  const config = JSON.parse(await hub.objects.read(configMaps, relayerName(shard), "config.json"));
   const tls = saveCredentials(folder, await hub.issue(exportSubject(hub.name, hub.namespace)));
   const file = join(folder, "config.json");
   writeFileSync(file, JSON.stringify({ ...config, tls, listen: undefined }));

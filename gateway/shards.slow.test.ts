@@ -1,14 +1,14 @@
-/** A gateway in front of a hub and two partitions: a bank pays at home, and nothing twice after a move. */
+/** A gateway in front of a hub and two shards: a bank pays at home, and nothing twice after a move. */
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { utcDayOf } from "../lib/utc-day.ts";
 import { dayMs } from "../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import { unfunded } from "../testkit/virtual-time/stepped-swarm.ts";
-import { asSender, harness, partitionsOf, serveGateway, statusesIn, until } from "./testing/harness.ts";
+import { asSender, harness, serveGateway, shardsOf, statusesIn, until } from "./testing/harness.ts";
 import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
 
 const [payer, payee] = ["QSWADEFFXXX", "QSWDSESSXXX"];
-const it = harness({ partitions: { p1: [payer], p2: [payee] } });
+const it = harness({ shards: { p1: [payer], p2: [payee] } });
 
 const summary = async (response: Response) => `${response.status} ${await statusesIn(response)}`.trim();
 const send = async (...request: Parameters<typeof it.post>) => summary(await it.post(...request));
@@ -35,18 +35,18 @@ test("a bank pays at its home, and both banks get the status", async () => {
   expect(await ask("/messages/FILE-1")).toBe("200 ACSC");
   expect(await ask(`/payments/${uetrAt(1)}`, payee)).toBe("200 ACSC");
   expect(await ask(`/payments/${uetrAt(2)}`)).toBe("404");
-  expect(await (await it.get("/metrics")).text()).toContain(`{partition="p1"} ${it.swarm.chain("p1").height}\n`);
+  expect(await (await it.get("/metrics")).text()).toContain(`{shard="p1"} ${it.swarm.chain("p1").height}\n`);
 });
 
-test("partitions come and go without a restart, and none is left out of a denial", async () => {
+test("shards come and go without a restart, and none is left out of a denial", async () => {
   const { validators } = it.swarm;
-  const partitions = partitionsOf(it.swarm);
-  it.gateway.useValidators({ validators, partitions: partitions.slice(0, 1) });
+  const shards = shardsOf(it.swarm);
+  it.gateway.useValidators({ validators, shards: shards.slice(0, 1) });
   await pay("p1");
   expect(await ask(`/payments/${uetrAt(2)}`)).toBe("503");
   await expect
     .poll(() => {
-      it.gateway.useValidators({ validators, partitions });
+      it.gateway.useValidators({ validators, shards });
       return ask(`/payments/${uetrAt(2)}`);
     })
     .toBe("404");
@@ -61,10 +61,10 @@ test("the probe names a bank whose home lacks its residency zone, although the h
   expect([await send(writeFile()), submitted("p1")]).toEqual(["503", 0]);
 });
 
-test("a gateway that lacks a partition is ready to serve, but does not prove a release", async () => {
-  const partitions = partitionsOf(it.swarm);
+test("a gateway that lacks a shard is ready to serve, but does not prove a release", async () => {
+  const shards = shardsOf(it.swarm);
   const answers = [];
-  for (const more of [{ partitions: partitions.slice(1) }, { partitions }])
+  for (const more of [{ shards: shards.slice(1) }, { shards }])
     for (const readyWithAllChains of [false, true]) {
       await it.restart({ ...more, readyWithAllChains });
       answers.push((await it.get("/readyz")).status);
@@ -72,7 +72,7 @@ test("a gateway that lacks a partition is ready to serve, but does not prove a r
   expect(answers).toEqual([200, 503, 200, 200]);
 });
 
-test("a gateway that starts while the hub is down takes the payments of a partition", async () => {
+test("a gateway that starts while the hub is down takes the payments of a shard", async () => {
   const { config } = it.gateway;
   await it.stop();
   it.swarm.scriptAll({ getDirectory: fail });

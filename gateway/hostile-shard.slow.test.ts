@@ -3,11 +3,11 @@ import { expect, test } from "vitest";
 import type { GetDirectoryResponse } from "../protocol/proto/validator/v1/validator_pb.js";
 import { isUnavailable } from "./chain/chains.ts";
 import { BANKS } from "./testing/directory-fixture.ts";
-import { harness, partitionsOf, serveGateway, until } from "./testing/harness.ts";
+import { harness, serveGateway, shardsOf, until } from "./testing/harness.ts";
 import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
 
 const [insider, victim, , payee] = BANKS;
-const it = harness({ partitions: { p1: [insider], p2: [victim] } });
+const it = harness({ shards: { p1: [insider], p2: [victim] } });
 const hostile = () => it.gateway.chains.followed().find(({ name }) => name === "p1")!;
 const feedOf = async (bic: string, name: string) => (await it.get(`/institutions/${bic}/${name}`, bic)).json();
 
@@ -93,7 +93,7 @@ test("it gives no status of a payment whose sender pays elsewhere", async () => 
   expect((await it.get(`/payments/${uetrAt(1)}`, payee)).status).toBe(503);
 });
 
-test("a change of its chain reopens that partition alone", async () => {
+test("a change of its chain reopens that shard alone", async () => {
   const { validator } = it.swarm.chain("p1");
   const before = hostile();
   let isOutdated = false;
@@ -103,7 +103,7 @@ test("a change of its chain reopens that partition alone", async () => {
   await it.swarm.chain("p1").restore(await validator.backup());
   before.submission.refreshDirectory();
   await until(() => {
-    it.gateway.useValidators({ validators: it.swarm.validators, partitions: partitionsOf(it.swarm) });
+    it.gateway.useValidators({ validators: it.swarm.validators, shards: shardsOf(it.swarm) });
     return isOutdated || Boolean(hostile()?.directory()?.restored);
   });
   expect(isOutdated).toBe(false);

@@ -1,10 +1,10 @@
-/** The tables of the figure `partitions`. */
+/** The tables of the figure `shards`. */
 import { spread } from "../../testkit/statistics.ts";
 import { formatMarkdownTable, formatNumber, formatSpread } from "../markdown.ts";
 import type { Values } from "../turns.ts";
 import { parts } from "./layout.ts";
 
-/** Rounds with so many partitions, and those of the swarm without links that took turns with them. */
+/** Rounds with so many shards, and those of the swarm without links that took turns with them. */
 export interface Comparison {
   readonly count: number;
   readonly linked: readonly Values[];
@@ -15,7 +15,7 @@ const targetRatio = 1.25;
 /** Chains whose blocks per second differ by a larger factor do not do the same work for a document. */
 const likeBlocksFactor = 1.2;
 
-/** Compares one run's rounds. `rate`: documents a second for each partition. CPU times are ms a second. */
+/** Compares one run's rounds. `rate`: documents a second for each shard. CPU times are ms a second. */
 export function costOfLinks(linked: Values, unlinked: Values, count: number, rate: number) {
   const hubAndRelayers = linked["hub"]! + linked["relayers"]!;
   const perLink = rate * Math.max(hubAndRelayers, linked["all"]! - unlinked["all"]!);
@@ -37,7 +37,7 @@ const medianOf = (rounds: readonly Values[], name: string) =>
 /** The row without links has the rounds of all comparisons. A ratio compares neighbouring rounds. */
 export function formatComparisons(comparisons: readonly Comparison[], rate: number): string {
   const linkedRows = comparisons.map(({ count, linked, unlinked }) => ({
-    title: count === 1 ? "1 partition" : `${count} partitions`,
+    title: count === 1 ? "1 shard" : `${count} shards`,
     count,
     rounds: linked,
     costs: linked.map((values, run) => costOfLinks(values, unlinked[run]!, count, rate)),
@@ -79,7 +79,7 @@ export function formatComparisons(comparisons: readonly Comparison[], rate: numb
     `Cells are min / median / max. The target is a ratio of at most ${targetRatio}. The gateway follows all chains, ` +
     "and takes all their documents. The links' fixed cost is all that exceeds as many swarms without links, " +
     "and at least that of hub and relayers. " +
-    `The rate for ${targetRatio}, in documents a second for each partition, is arithmetic, not a measurement: it ` +
+    `The rate for ${targetRatio}, in documents a second for each shard, is arithmetic, not a measurement: it ` +
     "holds that cost and the CPU time per document constant. The latter falls as blocks fill, so confirm it with --rate.";
   const unlike = linkedRows.filter(({ costs }) => costs.some(({ blocksFactor }) => blocksFactor > likeBlocksFactor));
   return [perDocument, perSecond, work, notes, ...unlike.map(({ title }) => warnOfBatching(title))].join("\n\n");

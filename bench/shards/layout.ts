@@ -1,8 +1,8 @@
-/** The measured swarms: a hub with partitions, or the same swarm without links. Neither has an archiver. */
+/** The measured swarms: a hub with shards, or the same swarm without links. Neither has an archiver. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { hubName } from "../../protocol/ledger/state/links/peer.ts";
-import { startPartitions } from "../../testkit/partitions.ts";
+import { startShards } from "../../testkit/shards.ts";
 import type { Pod } from "../../testkit/swarm/pods.ts";
 import { type Swarm, type SwarmOptions, startSwarm } from "../../testkit/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
@@ -53,11 +53,11 @@ const optionsOf = (context: Context, name: string): SwarmOptions => ({
   ownCertificates: true,
 });
 
-/** Has the banks of a hub with one partition. It ends with the stack. */
+/** Has the banks of a hub with one shard. It ends with the stack. */
 export async function startUnlinked(context: Context, stack: AsyncDisposableStack): Promise<Layout> {
   const homes = Array.from({ length: payersPerChain + 1 }, () => undefined);
   const spec = { ...chainSpec(context), genesis: genesisOf(homes) };
-  const swarm = stack.use(await startSwarm("partitions/hub", spec, optionsOf(context, "unlinked")));
+  const swarm = stack.use(await startSwarm("shards/hub", spec, optionsOf(context, "unlinked")));
   return describeLayout(
     swarm,
     [],
@@ -69,21 +69,21 @@ export async function startUnlinked(context: Context, stack: AsyncDisposableStac
 export async function startLinked(context: Context, count: number, stack: AsyncDisposableStack): Promise<Layout> {
   const names = Array.from({ length: count }, (_, at) => `p${at + 1}`);
   const homes = [...names.flatMap((name) => Array<string>(payersPerChain).fill(name)), hubName];
-  const partition = chainSpec(context);
-  const hub = { ...partition, genesis: genesisOf(homes) };
-  const swarms = stack.use(await startPartitions(count, { ...optionsOf(context, "linked"), hub, partition }));
+  const shard = chainSpec(context);
+  const hub = { ...shard, genesis: genesisOf(homes) };
+  const swarms = stack.use(await startShards(count, { ...optionsOf(context, "linked"), hub, shard }));
   return describeLayout(swarms.hub, names.map(swarms.chain), homes.map(swarms.chain));
 }
 
 /** `front`: the swarm with the gateway. `homes`: by bank. */
-async function describeLayout(front: Swarm, partitions: readonly Swarm[], homes: readonly Swarm[]): Promise<Layout> {
-  const chains = [front, ...partitions];
-  const isLinked = partitions.length > 0;
-  const paying = isLinked ? partitions : [front];
+async function describeLayout(front: Swarm, shards: readonly Swarm[], homes: readonly Swarm[]): Promise<Layout> {
+  const chains = [front, ...shards];
+  const isLinked = shards.length > 0;
+  const paying = isLinked ? shards : [front];
   const byPart = {
     validators: paying.flatMap((chain) => chain.pods("validator")),
     hub: isLinked ? front.pods("validator") : [],
-    relayers: partitions.flatMap((chain) => chain.pods("relayer")),
+    relayers: shards.flatMap((chain) => chain.pods("relayer")),
     gateway: front.pods("gateway"),
   };
   const layout: Layout = {

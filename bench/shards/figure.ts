@@ -1,4 +1,4 @@
-/** The figure `partitions`: what links add to the CPU time of a document. It says nothing about throughput. */
+/** The figure `shards`: what links add to the CPU time of a document. It says nothing about throughput. */
 import { setTimeout as delay } from "node:timers/promises";
 import { percentiles } from "../../testkit/statistics.ts";
 import { connectBanks } from "../documents/banks.ts";
@@ -10,16 +10,16 @@ import { inOwnDirectory, type Turn, takeTurns, type Values } from "../turns.ts";
 import { type Layout, parts, payersPerChain, startLinked, startUnlinked } from "./layout.ts";
 import { type Comparison, formatComparisons } from "./tables.ts";
 
-/** Documents a second for each paying chain. It is about the most that four partitions of one seat get on two slow cores. */
+/** Documents a second for each paying chain. It is about the most that four shards of one seat get on two slow cores. */
 const defaultRate = 100;
 
-export async function measurePartitions(context: Context): Promise<void> {
+export async function measureShards(context: Context): Promise<void> {
   const { counts, seats, runs, measureMs, rate = defaultRate } = context;
   const host = describeBuildAndHost(context.directory);
   const comparisons: Comparison[] = [];
   for (const count of counts) comparisons.push(await inOwnDirectory(context, (own) => compare(own, count, rate)));
   const caption =
-    `Each partition, and the swarm without links, gets ${rate} pacs.008 a second over gRPC from ${payersPerChain} ` +
+    `Each shard, and the swarm without links, gets ${rate} pacs.008 a second over gRPC from ${payersPerChain} ` +
     "banks. They pay all other banks in turn, one of which is at the hub and only receives. " +
     `Seats of every chain: ${seats}. One gateway, no archiver. Every payment settled, and the money arrived. ` +
     `${host}; ${runs} × ${measureMs / 1000} s.`;
@@ -30,7 +30,7 @@ export async function measurePartitions(context: Context): Promise<void> {
 /** Each count gets its own swarm without links, since an older process has more of its code compiled. */
 async function compare(context: Context, count: number, rate: number): Promise<Comparison> {
   await using stack = new AsyncDisposableStack();
-  context.progress(`starting a swarm without links, and a hub with partitions: ${count}`);
+  context.progress(`starting a swarm without links, and a hub with shards: ${count}`);
   const layouts = { unlinked: await startUnlinked(context, stack), linked: await startLinked(context, count, stack) };
   const loads = Object.entries(layouts).map(([system, layout]) => ({ system, ...createLoad(context, layout, rate) }));
   const [unlinked, linked] = await takeTurns(context, loads);

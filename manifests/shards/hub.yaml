@@ -1,4 +1,4 @@
-# A hub that governs four banks, which pay in the partitions p1 and p2. Its gateway serves them all.
+# A hub that governs four banks, which pay in the shards p1 and p2. Its gateway serves them all.
 apiVersion: validatorswarm.io/v1alpha1
 kind: ValidatorSwarm
 metadata:
@@ -23,7 +23,7 @@ spec:
       - { institution: QSWBUS33XXX, currency: EUR, balance: "100000000.00" }
       - { institution: QSWCSGSGXXX, currency: EUR, balance: "100000000.00" }
       - { institution: QSWDSESSXXX, currency: EUR, balance: "150000000.00" }
-    # Governance opens the links, and governs the partitions too. This key is for trials only: its seed is 09, 32 times.
+    # Governance opens the links, and governs the shards too. This key is for trials only: its seed is 09, 32 times.
     governance:
       threshold: 1
       keys: [fd1724385aa0c75b64fb78cd602fa1d991fdebf76b13c58ed702eac835e9f618]

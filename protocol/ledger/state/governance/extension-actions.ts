@@ -1,6 +1,6 @@
 /**
- * The table of the actions that extensions add to the ledger. An extension is a feature that the ledger knows only
- * through this folder: by its actions, its section of the state (`sections.ts`) and its rules (`rules.ts`).
+ * The table of the actions that extensions add to the ledger. An extension is an optional feature, which the ledger
+ * knows by its actions, its section of the state (`extension-sections.ts`) and its rules (`extension-rules.ts`).
  */
 
 import type { z } from "zod";
@@ -19,9 +19,9 @@ interface Row<Action> {
   readonly signer: "governance" | "institution" | "agent";
   /** Says in one line what it does. */
   summary(action: Action): string;
-  /** See `governance/urgency.ts`. The action may be an unchecked document. Absent: never. */
+  /** See `urgency.ts`. The action may be an unchecked document. Absent: never. */
   isUrgent?(action: Readonly<Record<string, unknown>>): boolean;
-  /** Whether a restore may repeat it (`restore-corrections.ts`). */
+  /** Whether a restore may repeat it (`restore/corrections.ts`). */
   readonly isCorrectable?: true;
 }
 

@@ -33,7 +33,6 @@ import {
   addWebhookCommands,
 } from "./payments/commands.ts";
 import { addSiteCommands } from "./sites/commands.ts";
-import { addSqlCommand } from "./sql/command.ts";
 import { addObjectCommands, addRolloutCommands, addSwarmCommands } from "./swarms/commands.ts";
 
 export interface Program {
@@ -165,7 +164,6 @@ function addCommands(program: Command, builder: CommandBuilder): void {
   addHoldCommands(program, builder);
   addWebhookCommands(program, builder);
   addNettingCommands(program, builder);
-  addSqlCommand(builder);
   program.commandsGroup("Proofs and audits:");
   addProofCommands(builder);
   addAnchorCommands(program, builder);

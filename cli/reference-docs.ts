@@ -55,7 +55,7 @@ Each command needs these RBAC permissions in the namespace:
 | \`console\` | those of \`proof\`; \`list\`, \`watch\` on \`validatorswarms\`, \`pods\` and \`configmaps\` |
 | \`chaos\` | those of \`console\`; \`get\` on \`pods/log\` and on the Secret with the banks' keys; \`create\`, \`list\`, \`watch\`, \`delete\` on the experiments' kinds in \`chaos-mesh.org\`; for \`nodeSelectors\`, \`list\` on \`nodes\`; for the symptoms \`cpu\` and \`memory\`, \`list\` on \`pods.metrics.k8s.io\`. If it may also list and execute in Chaos Mesh's daemons, it checks their kernels first |
 | \`verify-proof\` | \`get\` on \`configmaps\`, without \`--swarm\` \`list\` on \`validatorswarms\`; none with \`--anchor\` or \`--genesis\`, which work offline |
-| \`refresh-proof\`, \`anchor\`, \`sql\`, and others with \`--validator\` | those of \`proof\` and \`verify-proof\` |
+| \`refresh-proof\`, \`anchor\`, and others with \`--validator\` | those of \`proof\` and \`verify-proof\` |
 | \`verify-chain\` | \`get\` on \`configmaps\` and \`pods/proxy\`, \`list\` on \`pods\`, \`get\` (without a name: \`list\`) on \`validatorswarms\` |
 
 ## Options of all commands

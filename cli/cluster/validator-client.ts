@@ -25,14 +25,13 @@ export function rpcEndpointOf({ url, tls }: PodEndpoint): RpcEndpoint {
 const forwardedPingMs = 10_000;
 
 /** Connects with the first call. */
-export const connectEndpoint = ({ url, nodeOptions = {}, isForwarded }: RpcEndpoint, maxBytes?: number): Connection =>
-  connectValidator(url, { tls: () => nodeOptions, maxBytes, ...(isForwarded && { pingEveryMs: forwardedPingMs }) });
+export const connectEndpoint = ({ url, nodeOptions = {}, isForwarded }: RpcEndpoint): Connection =>
+  connectValidator(url, { tls: () => nodeOptions, ...(isForwarded && { pingEveryMs: forwardedPingMs }) });
 
 /** Finds the validators to ask. Connections open with the first call. */
 export async function connectValidators(
   open: OpenAccess,
   options: ValidatorOptions & { readonly archive?: string },
-  maxBytes?: number,
 ): Promise<
   | {
       readonly kind: "found";
@@ -43,13 +42,13 @@ export async function connectValidators(
 > {
   const given = readPemFiles(options);
   if (given.kind === "failed") return given;
-  const named = (url: string) => connectEndpoint({ url, nodeOptions: given.pems }, maxBytes);
+  const named = (url: string) => connectEndpoint({ url, nodeOptions: given.pems });
   const archives = options.archive === undefined ? undefined : [named(options.archive)];
   if (options.validator !== undefined)
     return { kind: "found", validators: [...new Set(options.validator)].map(named), archives: archives ?? [] };
   const found = await findValidators(open, options);
   if (found.kind === "failed") return found;
-  const connect = (endpoint: PodEndpoint) => connectEndpoint(rpcEndpointOf(endpoint), maxBytes);
+  const connect = (endpoint: PodEndpoint) => connectEndpoint(rpcEndpointOf(endpoint));
   return {
     kind: "found",
     validators: found.validators.map(connect),

@@ -454,7 +454,6 @@ export const outputSchemas = {
   "holds release": holdDecisionSchema,
   "holds reject": holdDecisionSchema,
   "holds decision": holdDecisionSchema,
-  sql: z.looseObject({}).describe("One line for each row, by column name. Values are PostgreSQL's text, or null."),
   statement: z.object({
     file: text("The file that was written; null if there are no bookings to notify.").nullable(),
     cursor: text("Pass it as --after for the bookings that follow."),

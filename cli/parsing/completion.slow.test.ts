@@ -18,7 +18,7 @@ describe("from the command tree", () => {
 
   test.each<[string[], unknown]>([
     [["statu"], ["status"]],
-    [["s"], ["status", "scale", "sign-recovery", "submit", "statement", "sql"]],
+    [["s"], ["status", "scale", "sign-recovery", "submit", "statement"]],
     [["nothing"], []],
     [
       ["status", "--output", ""],
@@ -105,7 +105,7 @@ printf '%s\\n' "\${COMPREPLY[@]}"`;
   }
 
   test("commands without their descriptions", async () => {
-    expect(await typed(["s"])).toBe("status\nscale\nsign-recovery\nsubmit\nstatement\nsql\n");
+    expect(await typed(["s"])).toBe("status\nscale\nsign-recovery\nsubmit\nstatement\n");
   });
 
   test("files are left to bash", async () => {

@@ -1,4 +1,4 @@
-/** One connection to PostgreSQL or PGlite. They convert values differently, so parameters are always text. */
+/** One connection to PostgreSQL or, in tests, to PGlite. They convert values differently, so parameters are always text. */
 export interface Database {
   query<Row>(sql: string, parameters?: string[]): Promise<{ readonly rows: Row[] }>;
   /** Runs several statements. */

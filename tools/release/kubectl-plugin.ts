@@ -91,8 +91,6 @@ export async function buildKubectlPlugin(): Promise<PluginFiles> {
     metafile: true,
     logLevel: "silent",
     define: { RELEASE_COMMIT: JSON.stringify(readCommit()) },
-    // `swarm sql` is for checkouts: its database would add 16 MB.
-    external: ["@electric-sql/pglite"],
     plugins: [nativeModulesPlugin(assets), koffi, repositoryFiles(pageFiles)],
   });
   const shipped = { node: packagedNode, packages: [...packagesOf(metafile), ...pagePackages] };

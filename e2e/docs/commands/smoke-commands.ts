@@ -79,7 +79,6 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "swarm approve-keys -f --sign": "e2e/faults/rollouts/key-approval.e2e.ts",
   "swarm approve-keys": "e2e/faults/rollouts/key-approval.e2e.ts",
   "swarm calendar": "e2e/payments/schemes/statements.e2e.ts",
-  "swarm sql": "e2e/extensions/exports/postgres.e2e.ts",
   "swarm statement": "e2e/payments/schemes/statements.e2e.ts",
   "swarm audit --auditor --genesis": "cli/audit/signed-days.slow.test.ts",
   "swarm audit --keys --genesis --anchor -o": "cli/audit/signed-days.slow.test.ts",

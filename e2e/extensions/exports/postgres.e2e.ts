@@ -1,7 +1,6 @@
-/** The life of a SwarmExport, with Secrets as CloudNativePG writes them, and `swarm sql`. */
+/** The life of a SwarmExport, with Secrets as CloudNativePG writes them. */
 import { randomUUID } from "node:crypto";
 import { beforeAll, expect } from "vitest";
-import { createHome } from "../../../cli/testing/run-cli-process.ts";
 import { contentOf } from "../../../gateway/iso20022/writers/statement.ts";
 import { newId, writeReturn } from "../../../gateway/testing/follow-up-documents.ts";
 import { writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
@@ -129,29 +128,4 @@ scenario("deleting the export removes its pod, and leaves the books", async () =
   await swarm.objects.delete(swarmExports, "books");
   await eventually(() => expect(swarm.pods("exporter")).toEqual([]));
   expect(await postgres.query("select from swarm.balances")).not.toEqual([]);
-});
-
-scenario("`swarm sql` sees a payment that just settled, keeps its copy, and only reads", async () => {
-  using home = createHome();
-  const files = { ...swarm.tlsFiles, genesis: swarm.view.layout.genesis };
-  const options = Object.entries(files).flatMap(([option, file]) => [`--${option}`, file]);
-  const urls = swarm.validators().map(({ url }) => url);
-  const sql = (...args: string[]) => home.run(["sql", "--validator", ...urls, ...options, ...args]);
-  const query = "select amount, 'a,\"b' as text, null as nothing from journal where amount = 10.50";
-  expect(await sql(query)).toEqual({
-    code: 0,
-    out: "amount  text  nothing\n",
-    err: expect.stringMatching(/^Creating/),
-  });
-  await swarm.bank(frankfurt).pay(stockholm, { cents: 1_050 }).expectSettledOnce();
-  const [json, csv] = await Promise.all([sql(query, "--json"), sql(query, "--csv")]);
-  expect(JSON.parse(json.out)).toEqual({ amount: "10.50", text: 'a,"b', nothing: null });
-  expect(csv.out).toBe('amount,text,nothing\n10.50,"a,""b",\n');
-  expect(json.err + csv.err).not.toContain("Creating");
-  expect(await sql("select 1; commit; drop view journal")).toMatchObject({ code: 2 });
-  const balances = await sql("select * from balances");
-  const late = await sql("select * from balances", "--rebuild", "--start-from-balances");
-  expect(late).toEqual({ code: 0, out: balances.out, err: expect.stringContaining("balances of block") });
-  await swarm.close();
-  expect(await sql(query)).toMatchObject({ code: 6, out: "" });
 });

@@ -26,6 +26,7 @@ import { lazy, scenario, step, useCleanup, useLogDirectory } from "../../../test
 import { startObjectStore } from "../../../testkit/servers/s3.ts";
 import { startShards } from "../../../testkit/shards.ts";
 import { bucketOf, storeCredentials } from "../../../testkit/swarm/checkpoints.ts";
+import { queryBooks } from "../../../testkit/swarm/exported-books.ts";
 import { governorSeed } from "../../../testkit/swarm/governance.ts";
 import { frankfurt, newYork, singapore, stockholm } from "../../../testkit/swarm/manifests.ts";
 import { reservePorts } from "../../../testkit/swarm/ports.ts";
@@ -395,16 +396,14 @@ scenario("the exports of all chains add up to each bank's books, and to the mone
   await hubRestored();
   const { swarms, market } = await started();
   const books = await market.expectPaidOnce();
-  // `swarm sql` keeps a copy of the books there.
-  process.env["XDG_CACHE_HOME"] = directory;
   const exports = ["hub", ...shards].map((chain) =>
-    run(0, "sql", "select bic, balance from balances", "--csv", "--swarm", swarms.chain(chain).name),
+    queryBooks<[bic: string, balance: string]>(swarms.chain(chain), "select bic, balance from balances"),
   );
-  const rows = (await Promise.all(exports)).flatMap((csv) => csv.trim().split("\n").slice(1));
-  const sumIn = (lines: string[]) => lines.reduce((sum, line) => sum + centsOf(line.split(",")[1]!), 0);
+  const rows = (await Promise.all(exports)).flat();
+  const sumIn = (some: typeof rows) => some.reduce((sum, [, balance]) => sum + centsOf(balance), 0);
   expect(rows).toHaveLength(exports.length * banks.length);
   for (const [bic, entries] of books)
-    expect(sumIn(rows.filter((line) => line.startsWith(bic))), bic).toBe(openingBalance + sumOf(entries));
+    expect(sumIn(rows.filter(([owner]) => owner === bic)), bic).toBe(openingBalance + sumOf(entries));
   expect(sumIn(rows)).toBe(banks.length * openingBalance);
 });
 

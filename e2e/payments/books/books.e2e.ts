@@ -7,6 +7,7 @@ import { utcDayOf } from "../../../lib/utc-day.ts";
 import { dayMs } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import { centsOf, type Entry, entriesIn, linesOf, sumOf } from "../../../testkit/bank/own-books.ts";
 import { step } from "../../../testkit/scenario.ts";
+import { queryBooks } from "../../../testkit/swarm/exported-books.ts";
 import { govern } from "../../../testkit/swarm/governance.ts";
 import { frankfurt, newYork, stockholm } from "../../../testkit/swarm/manifests.ts";
 import { banks, openingBalance } from "../../../testkit/swarm/three-banks.ts";
@@ -92,22 +93,7 @@ async function readStatement(bic: string, account: string, date: string): Promis
   return entriesIn(body, account);
 }
 
-async function select(query: string): Promise<string[][]> {
-  const { swarm } = await shared();
-  const files = Object.entries({ ...swarm.tlsFiles, genesis: swarm.view.layout.genesis });
-  const access = [
-    ...files.flatMap(([name, file]) => [`--${name}`, file]),
-    "--validator",
-    ...swarm.validators().map(({ url }) => url),
-  ];
-  const { stdout, stderr, code } = await swarm.cli("sql", query, "--csv", ...access);
-  expect(code, stderr).toBe(0);
-  return stdout
-    .trim()
-    .split("\n")
-    .slice(1)
-    .map((line) => line.replaceAll('"', "").split(","));
-}
+const select = async (query: string) => queryBooks<string[]>((await shared()).swarm, query);
 
 test("own books add up to the balances, and no payment has come back more than once", async () => {
   await traded();

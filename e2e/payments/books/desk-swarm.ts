@@ -39,8 +39,8 @@ export function useDeskSwarm(accounts: Readonly<Record<string, object>>, spec: o
   let shiftMs = 0;
   return lazy(async () => {
     const swarm = await shared();
-    // Commands sign with the time of day, and `swarm sql` keeps a copy of the books.
-    Object.assign(process.env, env, { XDG_CACHE_HOME: directory });
+    // Commands sign with the time of day.
+    Object.assign(process.env, env);
     await swarm.objects.createSecret("retail-agent", { "agent.key": hash("sha256", "agent") });
     await createAgent(swarm, { port: agentPort, cycleSeconds: 5 });
     const group = await groupOf(swarm);

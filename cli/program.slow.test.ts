@@ -13,7 +13,7 @@ describe("a command line", () => {
   test("help names the commands, and every command the exit codes", async () => {
     const { code, out } = await home.run(["--help"]);
     expect(code).toBe(0);
-    for (const word of ["apply", "status", "scale", "explain", "logs", "delete", "submit", "proof", "verify-proof"])
+    for (const word of ["apply", "status", "scale", "explain", "logs", "delete", "submit", "balance", "proof"])
       expect(out).toContain(`\n  ${word} `);
     const help = await home.run(["scale", "--help"]);
     for (const [exit, meaning] of exitMeanings) expect(help.out).toContain(`\n  ${exit}  ${meaning}\n`);
@@ -27,6 +27,9 @@ describe("a command line", () => {
 
   test.each<[string, string[], string]>([
     ["an unknown command", ["settle"], "unknown command 'settle'"],
+    ["a verb without its noun", ["approve"], "\n  swarm governance approve\n"],
+    ["an unknown verb", ["proof", "anchor", "drop"], "`swarm proof anchor --help` lists the commands."],
+    ["a noun without a verb", ["site"], "Usage: swarm site"],
     ["a missing argument", ["submit"], "missing required argument 'file'"],
     ["a missing option", ["scale", "x"], "required option '--replicas <count>' not specified"],
     ["an unknown option", ["status", "--colour"], "unknown option '--colour'"],

@@ -4,18 +4,19 @@ import { Argument, Command, CommanderError } from "commander";
 import { addAuditCommands } from "./audit/commands.ts";
 import { addChaosCommand } from "./chaos/command.ts";
 import { addConsoleCommand } from "./console/command.ts";
-import { addGovernanceCommands } from "./governance/commands.ts";
+import { addGovernanceCommands, addKeyCommands } from "./governance/commands.ts";
 import { addLinkCommands } from "./links/commands.ts";
 import { addNettingCommands } from "./netting/commands.ts";
 import { type ExitCode, exitCodes } from "./output/exit-codes.ts";
 import { type Output, sanitizeForTerminal } from "./output/output.ts";
 import type { OutputOptions } from "./parsing/arguments.ts";
 import {
-  type CommandBuilder,
+  type BuilderOptions,
   createCommandBuilder,
   exitCodeHelp,
   finishClusterCommands,
 } from "./parsing/command-builder.ts";
+import { adviseOnUnknownCommand } from "./parsing/command-tree.ts";
 import {
   completeCommandLine,
   completeWord,
@@ -26,14 +27,21 @@ import {
 } from "./parsing/completion.ts";
 import {
   addAnchorCommands,
-  addArchiveCommands,
+  addBankCommands,
   addHoldCommands,
   addPaymentCommands,
   addProofCommands,
+  addVerifyArchiveCommand,
+  addVerifyChainCommand,
   addWebhookCommands,
 } from "./payments/commands.ts";
 import { addSiteCommands } from "./sites/commands.ts";
-import { addObjectCommands, addRolloutCommands, addSwarmCommands } from "./swarms/commands.ts";
+import {
+  addConfirmDateCommand,
+  addInspectionCommands,
+  addLifecycleCommands,
+  addRolloutCommands,
+} from "./swarms/commands.ts";
 
 export interface Program {
   /** Runs one command line and resolves with the exit code. */
@@ -69,16 +77,17 @@ export function createProgram({ name = "swarm" } = {}): Program {
     .option("-V, --version", "print the release, the commit and the protocol version")
     .enablePositionalOptions()
     .exitOverride()
+    // Commander stops wrapping descriptions when a long usage, as under `governance`, leaves them under 40 columns.
+    .configureHelp({ minWidthToWrap: 30 })
     .addHelpText("after", exitCodeHelp);
 
-  const builder = createCommandBuilder(program, {
+  addCommands(program, {
     plugin,
     outputOf,
     end(given) {
       code = given;
     },
   });
-  addCommands(program, builder);
   finishClusterCommands(program);
 
   /**
@@ -119,6 +128,7 @@ export function createProgram({ name = "swarm" } = {}): Program {
         await program.parseAsync(args, { from: "user" });
       } catch (error) {
         if (!(error instanceof CommanderError)) throw error;
+        if (error.code === "commander.unknownCommand") printError(adviseOnUnknownCommand(program, args));
         // Help and version succeed; other errors are wrong arguments, which commander has already explained.
         return error.exitCode === 0 ? exitCodes.ok : exitCodes.usage;
       }
@@ -127,48 +137,51 @@ export function createProgram({ name = "swarm" } = {}): Program {
   };
 }
 
-/** Adds the commands, grouped by the role that uses them. */
-function addCommands(program: Command, builder: CommandBuilder): void {
-  const { command, run } = builder;
-  program.commandsGroup("Operating a swarm:");
-  addSwarmCommands(builder);
-  addObjectCommands(builder);
-  addConsoleCommand(builder);
-  addChaosCommand(builder);
-  program.commandsGroup("Sites and restores:");
-  addSiteCommands(builder);
-  program.commandsGroup("Shards:");
-  addLinkCommands(program, builder);
-  program.commandsGroup("Rollouts:");
-  addRolloutCommands(builder);
-  program.commandsGroup("Governance and keys:");
-  addGovernanceCommands(builder);
-  command("public-key", "Print the public key of a private key, and check that the private key can sign.")
-    .argument(
-      "<file>",
-      "key file, or what a key file can contain: a pkcs11: URI or the ARN of a KMS key (docs/operations/hardware-keys.md)",
-    )
-    .action((key: string, options: OutputOptions) =>
-      run(options, async (output) => (await import("./governance/public-key.ts")).showPublicKey(key, output)),
-    );
-  command(
-    "make-keys",
-    "Create trial keys for a swarm's file that names none, and print the file with them and their Secrets.",
-  )
-    .argument("<file>", "YAML file of a swarm, or - for standard input")
-    .action((file: string, options: OutputOptions) =>
-      run(options, async (output) => (await import("./governance/make-trial-keys.ts")).makeKeys(file, output)),
-    );
+/**
+ * Declares the tree of commands. A first payment and the first minutes of an incident need one word, as in
+ * `swarm submit` and `swarm status`. Every other command follows the noun that it is about.
+ */
+function addCommands(program: Command, options: BuilderOptions): void {
+  const top = createCommandBuilder(program, options);
+  function group(name: string, description: string, parent = program) {
+    const noun = parent.command(name).description(description);
+    return { noun, ...createCommandBuilder(noun, options) };
+  }
+
   program.commandsGroup("Payments:");
-  addPaymentCommands(builder);
-  addHoldCommands(program, builder);
-  addWebhookCommands(program, builder);
-  addNettingCommands(program, builder);
-  program.commandsGroup("Proofs and audits:");
-  addProofCommands(builder);
-  addAnchorCommands(program, builder);
-  addArchiveCommands(program, builder);
-  addAuditCommands(program, builder);
+  addPaymentCommands(top);
+  const bank = group("bank", "Check a bank's files, find its payments, and reach its statements, holds and webhook.");
+  addBankCommands(bank);
+  addHoldCommands(group("holds", "List, release and reject payments that screening has held.", bank.noun));
+  addWebhookCommands(group("webhook", "Inspect and replay a bank's webhook.", bank.noun));
+  const proof = group("proof", "Fetch, verify and refresh proofs of settlement, and keep a trust anchor for them.");
+  addProofCommands(proof);
+  addAnchorCommands(
+    group("anchor", "Keep a trust anchor: the recent validator set against which proofs are verified.", proof.noun),
+  );
+  addNettingCommands(group("netting", "Manage netting groups, and verify netted payments."));
+
+  program.commandsGroup("Looking at a swarm:");
+  addInspectionCommands(top);
+  addConsoleCommand(top);
+  const chain = group("chain", "Check whether the chain has forked, or confirm the date after a long outage.");
+  addVerifyChainCommand(chain);
+  addConfirmDateCommand(chain);
+  const audit = group("audit", "Verify and read the validators' audit trails, the archive, and an auditor's totals.");
+  addAuditCommands(audit);
+  addVerifyArchiveCommand(audit);
+
+  program.commandsGroup("Changing a swarm:");
+  addLifecycleCommands(top);
+  addRolloutCommands(group("rollout", "Promote, pause, resume or roll back an upgrade, or restart all validators."));
+  addChaosCommand(top);
+
+  program.commandsGroup("Running a chain with others:");
+  addGovernanceCommands(group("governance", "Propose, approve and order changes of sites, banks, money and keys."));
+  addKeyCommands(group("key", "Create signing keys, and print their public keys."));
+  addSiteCommands(group("site", "Found a chain, join one, or restore one from a checkpoint."));
+  addLinkCommands(group("link", "Add shards to a hub, move banks, and check the links (alpha)."));
+
   program.commandsGroup("Other:").helpCommand(true);
   program
     .command("completion")

@@ -3,6 +3,7 @@ import type { Argument, Command, Option } from "commander";
 import { z } from "zod";
 import { exitMeanings } from "./output/exit-codes.ts";
 import { outputSchemas } from "./output/schemas.ts";
+import { commandsOf, nameOf } from "./parsing/command-tree.ts";
 import { createProgram } from "./program.ts";
 
 /** Path from the repository's root, and the file's content. */
@@ -16,19 +17,23 @@ function renderPage(program: Command): string {
 
 \`swarm\` manages swarms through the Kubernetes API, on this machine (\`npm start\`) and in a cluster. For Linux the plugin is [one file of a release](../operations/install.md#the-plugin). From the repository run \`npx swarm\`; \`npm link\` puts \`swarm\` into the PATH, together with \`kubectl-swarm\`, which makes it the plugin \`kubectl swarm\`, and \`kubectl_complete-swarm\`, which completes the plugin's arguments.
 
+**Finding a command.** A first payment and the first minutes of an incident need one word, as in \`swarm submit\` and \`swarm status\`. Every other command follows the noun that it is about, as in \`swarm proof verify\`. \`--help\` after a noun lists its commands.
+
+${renderOverview(program)}
+
 **Which API server.** The first of these that exists: \`--kubeconfig FILE\`; \`KUBECONFIG\`; \`kubeconfig\` in \`SWARM_DIR\` (default \`.swarm\`), which the devnet writes there (used only if it leads to this machine and runs no program); \`~/.kube/config\`; the service account of the pod that \`swarm\` runs in. \`kubectl swarm\` skips the third: it uses kubectl's cluster. So does \`swarm\` with \`--context\`, \`--cluster\` or \`--server\`.
 
 **Kubeconfigs** are read and merged by kubectl's rules, with token files, exec plugins, proxies and impersonation. For \`auth-provider: oidc\`, kubectl is run to renew the token. These flags of kubectl work too, after the command's name: \`--as\`, \`--as-group\`, \`--as-uid\`, \`--cluster\`, \`--user\`, \`--server\`, \`--token\`, \`--client-certificate\`, \`--client-key\`, \`--certificate-authority\`, \`--tls-server-name\`, \`--insecure-skip-tls-verify\` and \`--request-timeout\`. Where \`--as\` names a bank, as in \`submit\`, kubectl's is \`--as-user\`.
 
 **Live figures.** Heights in \`swarm status\` are what validators report about themselves at the moment. In a cluster they are requested through the API server (\`get\` on \`pods/proxy\`); without that permission, or without a response, they are unknown and everything else is shown.
 
-**Payments and proofs.** Commands that ask a gateway, validators or archivers connect directly on this machine. In a cluster they forward a port through the API server, and present the swarm's own certificate, which may read everything and submit for every bank. With \`--cert\`, \`--key\` and \`--ca\` they present yours instead, and read no Secret; a gateway with \`spec.gateway.tls\` needs that. \`--gateway\` and \`--validator\` bypass the API server. \`verify-proof\` trusts the anchor of \`--anchor\` or \`--genesis\`, or else the one that the API server has, for 14 days. Fetch a proof within the duplicate window of its payment: validators find it only for so long. [Prove a payment](../integration/proofs.md) shows how to keep anchors and proofs current.
+**Payments and proofs.** Commands that ask a gateway, validators or archivers connect directly on this machine. In a cluster they forward a port through the API server, and present the swarm's own certificate, which may read everything and submit for every bank. With \`--cert\`, \`--key\` and \`--ca\` they present yours instead, and read no Secret; a gateway with \`spec.gateway.tls\` needs that. \`--gateway\` and \`--validator\` bypass the API server. \`proof verify\` trusts the anchor of \`--anchor\` or \`--genesis\`, or else the one that the API server has, for 14 days. Fetch a proof within the duplicate window of its payment: validators find it only for so long. [Prove a payment](../integration/proofs.md) shows how to keep anchors and proofs current.
 
-**The console.** \`console\` serves the devnet's page on 127.0.0.1 until Ctrl-C. It has no route that changes anything, so held payments are left to \`holds\`. Other web sites cannot read it, but every user of your machine can, as with \`kubectl port-forward\`.
+**The console.** \`console\` serves the devnet's page on 127.0.0.1 until Ctrl-C. It has no route that changes anything, so held payments are left to \`bank holds\`. Other web sites cannot read it, but every user of your machine can, as with \`kubectl port-forward\`.
 
-**Has the chain forked?** \`verify-chain\` asks every validator of the swarm for its newest final block, and validators that are ahead for their blocks at the others' heights; in a fork it finds the first blocks that differ. It verifies each certificate against the validator set that handovers lead to, from the swarm's published anchor or from genesis; blocks without proof do not count. In a cluster it asks validators through the API server, like \`status\`. With \`--genesis\` and \`--checkpoint\`, and without a name, it works offline.
+**Has the chain forked?** \`chain verify\` asks every validator of the swarm for its newest final block, and validators that are ahead for their blocks at the others' heights; in a fork it finds the first blocks that differ. It verifies each certificate against the validator set that handovers lead to, from the swarm's published anchor or from genesis; blocks without proof do not count. In a cluster it asks validators through the API server, like \`status\`. With \`--genesis\` and \`--checkpoint\`, and without a name, it works offline.
 
-**Rollouts.** \`promote\`, \`pause\`, \`resume\` and \`rollback\` write an order into the annotation \`validatorswarm.io/rollout\`: \`<word> <revision> <moment>\`. Only the last order counts, and only for the current rollout.
+**Rollouts.** \`rollout promote\`, \`pause\`, \`resume\` and \`rollback\` write an order into the annotation \`validatorswarm.io/rollout\`: \`<word> <revision> <moment>\`. Only the last order counts, and only for the current rollout.
 
 **Colours** are used on a terminal unless \`NO_COLOR\` is set.
 
@@ -41,22 +46,22 @@ Each command needs these RBAC permissions in the namespace:
 | \`status\` | \`get\`, \`list\` (\`--watch\`: \`watch\`) on \`validatorswarms\`; for pods and heights \`list\` (\`watch\`) on \`pods\` and \`get\` on \`pods/proxy\`; \`list\` (\`watch\`) on exports and agents to show those |
 | \`scale\` | \`get\` on \`validatorswarms\`, \`patch\` on \`validatorswarms\`; \`--wait\`: \`list\`, \`watch\` |
 | \`replace\` | \`list\`, \`patch\` on \`validatorswarms\` |
-| \`restart\`, \`hibernate\`, \`wake\`, \`confirm-date\` | \`get\`, \`patch\` on \`validatorswarms\` |
-| \`promote\`, \`pause\`, \`resume\`, \`rollback\` | the same; \`--wait\`: \`list\`, \`watch\` |
+| \`rollout restart\`, \`hibernate\`, \`wake\`, \`chain confirm-date\` | \`get\`, \`patch\` on \`validatorswarms\` |
+| \`rollout promote\`, \`rollout pause\`, \`rollout resume\`, \`rollout rollback\` | the same; \`--wait\`: \`list\`, \`watch\` |
 | \`explain\` | \`get\` on \`validatorswarms\` and \`configmaps\` |
 | \`logs\` | \`get\`, \`list\` on \`pods\`, \`get\` on \`pods/log\` |
 | \`delete\` | \`get\`, \`delete\` on \`validatorswarms\`; \`--wait\`: \`list\`, \`watch\` |
-| \`card\`, \`invite\` | \`get\` on \`validatorswarms\` and \`configmaps\`; with \`-f\` those of \`apply\` |
-| \`join\` | \`get\` on \`validatorswarms\`; \`get\`, \`create\`, \`patch\` on \`configmaps\` |
-| \`found\` | none for cards; for manifests those of \`card\` and \`join\`; \`--from\`: \`get\` on \`swarmcheckpoints\` |
-| \`proposals\` | \`get\` on \`validatorswarms\` |
-| \`propose\`, \`approve\`, \`approve-keys\`, \`relay\`, \`order\` | \`get\`, \`list\`, \`watch\`, \`patch\` on \`validatorswarms\` |
-| \`submit\`, \`check\`, \`balance\`, \`payments\`, \`statement\`, \`holds\`, \`proof\` | \`get\` (without \`--swarm\`: \`list\`) on \`validatorswarms\`, \`list\` on \`pods\`, \`get\` and \`create\` on \`pods/portforward\`, \`get\` on the Secret \`NAME-tls\`; none with \`--gateway\`, \`--validator\`, \`--offline\` |
-| \`console\` | those of \`proof\`; \`list\`, \`watch\` on \`validatorswarms\`, \`pods\` and \`configmaps\` |
+| \`site card\`, \`site invite\` | \`get\` on \`validatorswarms\` and \`configmaps\`; with \`-f\` those of \`apply\` |
+| \`site join\` | \`get\` on \`validatorswarms\`; \`get\`, \`create\`, \`patch\` on \`configmaps\` |
+| \`site found\` | none for cards; for manifests those of \`site card\` and \`site join\`; \`--from\`: \`get\` on \`swarmcheckpoints\` |
+| \`governance proposals\` | \`get\` on \`validatorswarms\` |
+| \`governance propose\`, \`governance approve\`, \`governance approve-keys\`, \`governance relay\`, \`governance order\` | \`get\`, \`list\`, \`watch\`, \`patch\` on \`validatorswarms\` |
+| \`submit\`, \`bank check\`, \`balance\`, \`bank payments\`, \`bank statement\`, \`bank holds\`, \`proof fetch\` | \`get\` (without \`--swarm\`: \`list\`) on \`validatorswarms\`, \`list\` on \`pods\`, \`get\` and \`create\` on \`pods/portforward\`, \`get\` on the Secret \`NAME-tls\`; none with \`--gateway\`, \`--validator\`, \`--offline\` |
+| \`console\` | those of \`proof fetch\`; \`list\`, \`watch\` on \`validatorswarms\`, \`pods\` and \`configmaps\` |
 | \`chaos\` | those of \`console\`; \`get\` on \`pods/log\` and on the Secret with the banks' keys; \`create\`, \`list\`, \`watch\`, \`delete\` on the experiments' kinds in \`chaos-mesh.org\`; for \`nodeSelectors\`, \`list\` on \`nodes\`; for the symptoms \`cpu\` and \`memory\`, \`list\` on \`pods.metrics.k8s.io\`. If it may also list and execute in Chaos Mesh's daemons, it checks their kernels first |
-| \`verify-proof\` | \`get\` on \`configmaps\`, without \`--swarm\` \`list\` on \`validatorswarms\`; none with \`--anchor\` or \`--genesis\`, which work offline |
-| \`refresh-proof\`, \`anchor\`, and others with \`--validator\` | those of \`proof\` and \`verify-proof\` |
-| \`verify-chain\` | \`get\` on \`configmaps\` and \`pods/proxy\`, \`list\` on \`pods\`, \`get\` (without a name: \`list\`) on \`validatorswarms\` |
+| \`proof verify\` | \`get\` on \`configmaps\`, without \`--swarm\` \`list\` on \`validatorswarms\`; none with \`--anchor\` or \`--genesis\`, which work offline |
+| \`proof refresh\`, \`proof anchor\`, and others with \`--validator\` | those of \`proof fetch\` and \`proof verify\` |
+| \`chain verify\` | \`get\` on \`configmaps\` and \`pods/proxy\`, \`list\` on \`pods\`, \`get\` (without a name: \`list\`) on \`validatorswarms\` |
 
 ## Options of all commands
 | | |
@@ -76,13 +81,16 @@ If a command does several things, the first failure decides.
 ${commandsOf(program).map(renderSection).join("\n")}`;
 }
 
-/** All commands that can be run, without those that only group others. */
-const commandsOf = ({ commands }: Command): readonly Command[] =>
-  commands.flatMap((each) => (each.commands.length > 0 ? commandsOf(each) : [each]));
-
-/** A command's full name, e.g. `audit verify`. */
-const nameOf = (command: Command): string =>
-  command.parent?.parent ? `${nameOf(command.parent)} ${command.name()}` : command.name();
+/** Returns a table of the first words, with links to the sections of the commands under each. */
+function renderOverview(program: Command): string {
+  const link = (command: Command, label: string) => `[${label}](#${nameOf(command).replaceAll(" ", "-")})`;
+  const rows = program.commands.map((first) => {
+    const inner = commandsOf(first).map((each) => link(each, nameOf(each).slice(first.name().length + 1)));
+    const word = `\`${first.name()}\``;
+    return `| ${inner.length === 0 ? link(first, word) : word} | ${first.description()} | ${inner.join(", ")} |`;
+  });
+  return ["| first word | purpose | commands |", "|---|---|---|", ...rows].join("\n");
+}
 
 function renderSection(command: Command): string {
   const name = nameOf(command);

@@ -501,7 +501,7 @@ spec:
                                 message: Must be an ed25519 public key, 64 lower-case hexadecimal digits.
                           x-kubernetes-list-type: set
                     keyApproval:
-                      description: Makes the chain refuse to give more than F power in a day to validator keys that the owner has not approved with `swarm approve-keys` (docs/operations/stolen-keys.md). If unset, the operator's key alone can replace every validator.
+                      description: Makes the chain refuse to give more than F power in a day to validator keys that the owner has not approved with `swarm governance approve-keys` (docs/operations/stolen-keys.md). If unset, the operator's key alone can replace every validator.
                       type: object
                       required:
                         - owner
@@ -539,7 +539,7 @@ spec:
                         - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                           message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
                 site:
-                  description: "Makes the swarm one site of a chain that several clusters share (docs/operations/sites.md). The operator publishes a card and waits for `swarm join`; weights, zones and governed parameters then need governance. Default: the swarm starts a chain of its own."
+                  description: "Makes the swarm one site of a chain that several clusters share (docs/operations/sites.md). The operator publishes a card and waits for `swarm site join`; weights, zones and governed parameters then need governance. Default: the swarm starts a chain of its own."
                   type: object
                   required:
                     - chainName
@@ -776,7 +776,7 @@ spec:
                       type: object
                       properties:
                         auto:
-                          description: "Promote the green fleet automatically. If false, promotion waits for `swarm promote`. Default: `true`."
+                          description: "Promote the green fleet automatically. If false, promotion waits for `swarm rollout promote`. Default: `true`."
                           type: boolean
                         stepPower:
                           description: "Maximum voting power that moves to the green fleet in one step, at most F. Default: F."
@@ -2353,7 +2353,7 @@ spec:
                           x-kubernetes-list-map-keys:
                             - name
                 restoreFrom:
-                  description: "Checkpoint from which the chain starts; the operator then waits for `swarm join` (docs/operations/checkpoints.md). Default: a new chain."
+                  description: "Checkpoint from which the chain starts; the operator then waits for `swarm site join` (docs/operations/checkpoints.md). Default: a new chain."
                   type: object
                   properties:
                     checkpoint:
@@ -3091,7 +3091,7 @@ spec:
                             - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                               message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
                     institutions:
-                      description: "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm propose`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone, screening or a webhook."
+                      description: "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm governance propose`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone, screening or a webhook."
                       type: array
                       default: []
                       maxItems: 500
@@ -4624,7 +4624,7 @@ spec:
                       type: string
                       maxLength: 64
                     unapproved:
-                      description: Members and learners here whose keys `swarm approve-keys` would approve.
+                      description: Members and learners here whose keys `swarm governance approve-keys` would approve.
                       type: array
                       maxItems: 256
                       items:
@@ -4956,7 +4956,7 @@ spec:
                             maxLength: 1024
                       x-kubernetes-list-type: atomic
                     members:
-                      description: Holders of voting power and their seats as JSON, for `swarm propose`.
+                      description: Holders of voting power and their seats as JSON, for `swarm governance propose`.
                       type: string
                       maxLength: 1048576
                 turn:

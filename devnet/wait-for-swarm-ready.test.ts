@@ -52,7 +52,7 @@ test("startup fails once a process has exited four times during it, ignoring ear
 test("startup prints a request to confirm the date once, and gives the swarm its full time afterwards", async () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
-  const ready = { type: "Ready", status: "False", reason: "DateUnconfirmed", message: "run: swarm confirm-date" };
+  const ready = { type: "Ready", status: "False", reason: "DateUnconfirmed", message: "run: swarm chain confirm-date" };
   let notify = () => {};
   const watch = (listener: () => void) => {
     notify = listener;

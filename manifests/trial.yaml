@@ -1,5 +1,5 @@
 # Four validators for a trial, on any nodes with capacity. If their one region, or a node with two of them, is lost, the
-# chain stops. The institutions have no keys yet: `kubectl swarm make-keys` adds them.
+# chain stops. The institutions have no keys yet: `kubectl swarm key make-trial` adds them.
 apiVersion: validatorswarm.io/v1alpha1
 kind: ValidatorSwarm
 metadata:

@@ -116,9 +116,9 @@ async function restoreBeside(former: Swarm, checkpoint: string, name: string): P
   const { save, run } = commandLine(former.cluster);
   save("next.yaml", manifest);
   save("signer.hex", governorSeed);
-  await run(`swarm found next.yaml --from ${checkpoint} > genesis.json`);
-  await run("swarm sign-recovery genesis.json --sign signer.hex > recovery.json");
-  await run(`swarm join ${name} genesis.json --recovery recovery.json --yes`);
+  await run(`swarm site found next.yaml --from ${checkpoint} > genesis.json`);
+  await run("swarm site sign-recovery genesis.json --sign signer.hex > recovery.json");
+  await run(`swarm site join ${name} genesis.json --recovery recovery.json --yes`);
   await next.ready();
   return next;
 }

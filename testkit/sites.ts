@@ -55,7 +55,7 @@ export function useSites() {
 
 /** Writes the site's signed card, and returns the file's name. */
 export async function writeCard({ name, ownerKey, run }: Site): Promise<string> {
-  await run(`swarm card ${name} --sign ${ownerKey} > ${name}.card`);
+  await run(`swarm site card ${name} --sign ${ownerKey} > ${name}.card`);
   return `${name}.card`;
 }
 
@@ -67,7 +67,7 @@ export async function foundConsortium(
   const cards = await Promise.all(sites.map(writeCard));
   const { save, run } = sites[0]!;
   save("terms.yaml", terms);
-  await run(`swarm found terms.yaml ${cards.join(" ")} > genesis.json`);
-  await Promise.all(sites.map((site) => site.run(`swarm join ${site.name} genesis.json --yes`)));
+  await run(`swarm site found terms.yaml ${cards.join(" ")} > genesis.json`);
+  await Promise.all(sites.map((site) => site.run(`swarm site join ${site.name} genesis.json --yes`)));
   await Promise.all(sites.map((site) => site.ready()));
 }

@@ -161,7 +161,7 @@ const configSchema = z.strictObject({
   }),
   anchor: path.optional().meta({
     description:
-      "File with a recent trust anchor (`swarm anchor`). A validator whose own state is more than 14 days old joins from it, and no longer believes retired keys. Default: the one that came with ProvideGenesis.",
+      "File with a recent trust anchor (`swarm proof anchor`). A validator whose own state is more than 14 days old joins from it, and no longer believes retired keys. Default: the one that came with ProvideGenesis.",
   }),
   log: z
     .strictObject({

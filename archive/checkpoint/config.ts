@@ -54,7 +54,7 @@ const schema = z.strictObject({
   drop: z.array(manifestKey).max(10_000).default([]).describe("Keys of manifests to remove, whatever their age."),
   manifest: manifestKey.optional().describe("Key of the manifest to verify or to restore from."),
   manifestDigest: hash.optional().describe("SHA-256 of the manifest, hexadecimal."),
-  genesis: path.optional().describe("File from `swarm found --from`, for `check`."),
+  genesis: path.optional().describe("File from `swarm site found --from`, for `check`."),
   restore: z
     .strictObject({
       height: z.int().min(1).describe("The state's height."),

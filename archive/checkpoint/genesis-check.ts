@@ -15,7 +15,7 @@ export async function checkGenesis({ config, store }: Pick<RunOptions, "config" 
   const text = await readFile(config.genesis ?? "", "utf8").catch(() => "");
   const chain = parseChain(Buffer.from(text.trim()));
   const point = chain?.genesis.restored;
-  if (!point) return toFailedOutcome(failed("NotFound", "`genesis` must name a file from `swarm found --from`"));
+  if (!point) return toFailedOutcome(failed("NotFound", "`genesis` must name a file from `swarm site found --from`"));
   const opened = await openRestoreManifest(store, { ...config, chainId: point.chainId }, point);
   if (opened.kind === "failed") return toFailedOutcome(opened);
   const scratch = join(config.scratch, "restore");

@@ -20,7 +20,7 @@ function run(cwd: string, config: object, ...args: readonly string[]) {
   return runProcess(process.execPath, [main, ...args, "--config", "config.json"], { cwd });
 }
 
-test("finds a checkpoint in the store without its cluster, with all that `swarm found --from` needs, and tries corrections on it", async () => {
+test("finds a checkpoint in the store without its cluster, with all that `swarm site found --from` needs, and tries corrections on it", async () => {
   const folder = temporaryFolder();
   const { chain } = await archiveCheckpoint(join(folder, "store"), join(folder, "scratch"));
   const genesis = encodeGenesis(chain.genesis);

@@ -10,8 +10,8 @@ async function auditAsPlugin(args: string): Promise<string> {
   const output = createRecordingOutput();
   const codes: number[] = [];
   const end = (code: number) => void codes.push(code);
-  addAuditCommands(program, createCommandBuilder(program, { plugin: true, outputOf: () => output, end }));
-  await program.parseAsync(["audit", ...args.split(" ")], { from: "user" });
+  addAuditCommands(createCommandBuilder(program, { plugin: true, outputOf: () => output, end }));
+  await program.parseAsync(args.split(" "), { from: "user" });
   return `${codes}: ${output.lines.join("\n")}`;
 }
 

@@ -28,13 +28,10 @@ const missingFolders = (folders: readonly string[]) =>
 const missingKeys = ({ keys }: SignDayOptions) =>
   keys === undefined ? "the auditor's keys with --keys FOLDER" : undefined;
 
-export function addAuditCommands(program: Command, builder: CommandBuilder): void {
+export function addAuditCommands(builder: CommandBuilder): void {
   const { command, withDevnetDefault } = builder;
-  const audit = program
-    .command("audit")
-    .description("Check and read audit trails, in which validators record every message and administrative action.");
   const trailCommand = (name: string, description: string) =>
-    command(name, description, audit).argument(
+    command(name, description).argument(
       "[folders...]",
       "folders that contain audit trails, at any depth; default, unless a cluster is selected: SWARM_DIR",
     );
@@ -79,16 +76,16 @@ export function addAuditCommands(program: Command, builder: CommandBuilder): voi
       ),
     );
   addIncidentCommand(trailCommand, builder);
-  addAuditorCommands(audit, builder);
+  addAuditorCommands(builder);
 }
 
-function addAuditorCommands(audit: Command, { command, run, withDevnetDefault }: CommandBuilder): void {
-  command("keys", "Create an auditor's keys, or those that are missing.", audit)
+function addAuditorCommands({ command, run, withDevnetDefault }: CommandBuilder): void {
+  command("keys", "Create an auditor's keys, or those that are missing.")
     .argument("<folder>", "folder for the keys, which only the auditor may read")
     .action((folder: string, options: OutputOptions) =>
       run(options, async (output) => (await import("./auditor-keys-command.ts")).generateAuditorKeys(folder, output)),
     );
-  command("sign", "Add up whole days from the archive, and sign their totals as the auditor.", audit)
+  command("sign", "Add up whole days from the archive, and sign their totals as the auditor.")
     .argument("<location>", "folder with the archive, or a JSON file with its `destination`")
     .option(
       "--checkpoints <location>",
@@ -109,7 +106,7 @@ function addAuditorCommands(audit: Command, { command, run, withDevnetDefault }:
         (await import("./signed-days.ts")).signDay(location, options, output),
       ),
     );
-  command("verify-day", "Verify a day's totals that an auditor signed, offline.", audit)
+  command("verify-day", "Verify a day's totals that an auditor signed, offline.")
     .argument("<file>", "file with the signed totals")
     .requiredOption("--auditor <file>", "file with the auditor's public keys")
     .requiredOption("--genesis <file>", "trusted genesis document")

@@ -9,7 +9,7 @@ export interface SwarmLayout {
   readonly root: string;
   /** A copy of the chain's genesis document. */
   readonly genesis: string;
-  /** A copy of the operator's trust anchor, for `verify-proof`. */
+  /** A copy of the operator's trust anchor, for `swarm proof verify`. */
   readonly anchor: string;
   readonly logs: string;
   readonly volumes: string;

@@ -112,7 +112,7 @@ async function fetchProofFrom(
   const senders = institutions.filter((_, at) => payments[at]?.state === State.SETTLED && payments[at].reason === 0);
   if (senders.length > 1) {
     const bics = senders.map(({ bic }) => bic).join(" and ");
-    return { kind: "none", reason: `${bics} each paid with this UETR. Choose one with: swarm proof --from BIC` };
+    return { kind: "none", reason: `${bics} each paid with this UETR. Choose one with: swarm proof fetch --from BIC` };
   }
   const institution = senders[0]?.index;
   if (institution !== undefined) {

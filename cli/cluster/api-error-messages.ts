@@ -12,7 +12,7 @@ export interface Failed {
 
 export const failed = (code: ExitCode, reason: string): Failed => ({ kind: "failed", code, reason });
 
-/** `what` names the object, e.g. `swarm quickstart`, in the not-found message. */
+/** `what` names the object, e.g. "swarm quickstart", in the not-found message. */
 export function failureOf({ name, namespace, isDevnet }: ApiAccess, failure: ApiFailure, what: string): Failed {
   const { kind, status, message, causes } = failure;
   if (failure.reason === noCredentials)

@@ -18,7 +18,7 @@ export type ListResult = { readonly kind: "listed"; readonly objects: readonly S
 export const sendRequest = ({ api }: ApiAccess, request: Omit<ApiRequest, "signal" | "deadlineMs">) =>
   api.request({ ...request, signal: noSignal, deadlineMs: requestTimeoutMs });
 
-/** Gets one object by name; `what` names it in error messages, e.g. `swarm quickstart`. */
+/** Gets one object by name; `what` names it in error messages, e.g. "swarm quickstart". */
 export async function getObject(cluster: ApiAccess, kind: Kind, name: string, what: string): Promise<GetResult> {
   const answer = await sendRequest(cluster, { method: "GET", path: pathOf(kind, cluster.namespace, name) });
   if (answer.kind === "failed") return failureOf(cluster, answer.failure, what);

@@ -1,4 +1,4 @@
-/** How `submit`, `proof` and `verify-proof` find a swarm when the command line does not name one. */
+/** How `submit`, `proof fetch` and `proof verify` find a swarm when the command line does not name one. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
@@ -30,8 +30,8 @@ beforeEach(async () => {
 afterEach(() => cluster[Symbol.asyncDispose]());
 
 const submit = (...more: string[]) => cluster.run(["submit", "x.xml", "--as", "QSWADEFFXXX", ...more]);
-const proof = (...more: string[]) => cluster.run(["proof", uetr, ...more]);
-const verify = (...more: string[]) => cluster.run(["verify-proof", "x.proof", ...more]);
+const proof = (...more: string[]) => cluster.run(["proof", "fetch", uetr, ...more]);
+const verify = (...more: string[]) => cluster.run(["proof", "verify", "x.proof", ...more]);
 
 describe("on a devnet", () => {
   beforeEach(() => markAsDevnet(cluster));
@@ -85,7 +85,7 @@ describe("on a devnet", () => {
       2,
       "- names no instructing agent. Say who sends it with --as BIC.\n",
     ]);
-    expect(await cluster.run(["proof", "E2E-1"])).toMatchObject(failure(2, "E2E-1 is not a UETR"));
+    expect(await cluster.run(["proof", "fetch", "E2E-1"])).toMatchObject(failure(2, "E2E-1 is not a UETR"));
   });
 
   test("a stopped devnet is reported as stopped", async () => {
@@ -102,7 +102,7 @@ test("a devnet is called directly from any folder", async () => {
   putQuickstart(cluster);
   setPodPorts(cluster, "quickstart-eu-west-0-g1", { rpc: nowhere });
   const env = { SWARM_DIR: "elsewhere", KUBECONFIG: join(cluster.home.path, ".swarm", "kubeconfig") };
-  const { code, err } = await cluster.run(["proof", uetr], { env });
+  const { code, err } = await cluster.run(["proof", "fetch", uetr], { env });
   expect([code, err]).toEqual([6, "Too few validators answer. Is the swarm still running?\n"]);
 });
 

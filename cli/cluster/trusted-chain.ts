@@ -55,14 +55,14 @@ export function loadAnchorFile(file: string): GenesisResult {
   const genesis = trustAnchorFile(text);
   return genesis
     ? { kind: "trusted", genesis }
-    : failed(exitCodes.usage, `${file} is not an anchor file. Make one with: swarm anchor create FILE`);
+    : failed(exitCodes.usage, `${file} is not an anchor file. Make one with: swarm proof anchor create FILE`);
 }
 
 /** What the user can do when a verifier cannot decide. */
 export const remedies: Readonly<Record<NonNullable<Refused["undecided"]>, string>> = {
-  "anchor-expired": "Name a current one with --anchor FILE; see swarm anchor --help.",
+  "anchor-expired": "Name a current one with --anchor FILE; see swarm proof anchor --help.",
   "signers-not-trusted":
-    "It is forged, or validators have had new keys since. If it is genuine, swarm refresh-proof FILE renews it.",
+    "It is forged, or validators have had new keys since. If it is genuine, swarm proof refresh FILE renews it.",
   "ahead-of-clock": "It is forged, or the clock is wrong.",
 };
 

@@ -1,4 +1,4 @@
-/** `swarm approve-keys`: a site's owner approves new validator keys, at the cluster or on a machine without access. */
+/** `swarm governance approve-keys`: a site's owner approves new validator keys, at the cluster or on a machine without access. */
 import { z } from "zod";
 import { tryParseJson } from "../../lib/json.ts";
 import { digest } from "../../protocol/consensus/types.ts";
@@ -63,14 +63,18 @@ export async function approveKeys(
   return submitTransaction(cluster, name, signed.bytes, options.timeout, output);
 }
 
-/** Needs no cluster, and prints the transaction for `swarm relay`. */
+/** Needs no cluster, and prints the transaction for `swarm governance relay`. */
 export async function approveKeysOffline(
   file: string,
   { sign }: ApproveKeysOptions,
   output: Output,
 ): Promise<ExitCode> {
   const { data } = requestSchema.safeParse(tryParseJson(readInput(file)?.toString("utf8") ?? ""));
-  if (!data) return output.fail(exitCodes.usage, `${file} cannot be read, or is not from swarm approve-keys --export.`);
+  if (!data)
+    return output.fail(
+      exitCodes.usage,
+      `${file} cannot be read, or is not from swarm governance approve-keys --export.`,
+    );
   const signed = await showAndSign(data, sign, output);
   if (signed.kind === "failed") return output.fail(signed.code, signed.reason);
   output.line(Buffer.from(signed.bytes).toString("base64"));

@@ -1,4 +1,4 @@
-/** `swarm calendar CURRENCY`: computes closing instants here, so that validators need no time-zone data. */
+/** `swarm governance calendar CURRENCY`: computes closing instants here, so that validators need no time-zone data. */
 import { Cron } from "croner";
 import { stringify } from "yaml";
 import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
@@ -38,7 +38,7 @@ export function showCalendar(currency: string, options: CalendarOptions, output:
   else output.line(stringify(change).trimEnd());
   const renewBy = new Date((days.at(-1)?.closesAt ?? 0) - 30 * dayMs).toISOString().slice(0, 10);
   output.error(
-    `${days.length} business days, for \`swarm propose NAME -f FILE\`. Propose the next ones by ${renewBy}.`,
+    `${days.length} business days, for \`swarm governance propose NAME -f FILE\`. Propose the next ones by ${renewBy}.`,
   );
   return exitCodes.ok;
 }

@@ -1,5 +1,5 @@
 /**
- * Parses changes that people write for `swarm propose` and `swarm order`: the action of a governance transaction (docs/operations/governance.md),
+ * Parses changes that people write for `swarm governance propose` and `swarm governance order`: the action of a governance transaction (docs/operations/governance.md),
  * with amounts in major units.
  */
 import { parse, stringify } from "yaml";

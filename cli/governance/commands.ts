@@ -1,7 +1,15 @@
 /** Commands that sign and submit governance transactions. Each command's code is loaded only when it runs. */
 import { Option } from "commander";
 import { exitCodes } from "../output/exit-codes.ts";
-import { parseCount, parseDay, parseName, parseSeconds, parseTimeOfDay, parseTimeZone } from "../parsing/arguments.ts";
+import {
+  type OutputOptions,
+  parseCount,
+  parseDay,
+  parseName,
+  parseSeconds,
+  parseTimeOfDay,
+  parseTimeZone,
+} from "../parsing/arguments.ts";
 import type { ClusterCommandOptions, CommandBuilder } from "../parsing/command-builder.ts";
 import type { ApproveKeysOptions } from "./approve-keys.ts";
 import type { CalendarOptions } from "./calendar.ts";
@@ -13,31 +21,51 @@ import type { WithdrawOptions } from "./withdraw-approval.ts";
 export const keysHelp =
   "governance keys: key files, or what a key file can contain (docs/operations/hardware-keys.md); without any, the proposal is only shown";
 const changeHelp = "YAML file with the change (docs/operations/governance.md), - for standard input";
-const exportHelp = "print the proposal as a file for `swarm approve -f`, which works offline";
+const exportHelp = "print the proposal as a file for `swarm governance approve -f`, which works offline";
 const proposalUsage = "Name either a swarm and a proposal's ID, or an exported proposal with -f.";
 const timeout = () =>
   new Option("--timeout <seconds>", "how long to wait for the chain's answer").argParser(parseSeconds).default(60);
 
+/** Adds the commands of `swarm governance`. */
 export function addGovernanceCommands(builder: CommandBuilder): void {
   addProposalCommands(builder);
   addWithdrawCommand(builder);
   addOrderCommands(builder);
   addApproveKeysCommand(builder);
   addCalendarCommand(builder);
-  addKeygenCommand(builder);
 }
 
-function addKeygenCommand({ command, run }: CommandBuilder): void {
-  command("keygen", "Create a key file with an Ed25519 and a post-quantum ML-DSA-65 key, and print its public key.")
+/** Adds the commands of `swarm key`. */
+export function addKeyCommands({ command, run }: CommandBuilder): void {
+  command("generate", "Create a key file with an Ed25519 and a post-quantum ML-DSA-65 key, and print its public key.")
     .argument("<file>", "key file to create; an existing one is never replaced")
     .option("--device <uri>", "use this Ed25519 key: a pkcs11: URI or the ARN of a KMS key")
     .action((file: string, options: ClusterCommandOptions<{ device?: string }>) =>
       run(options, async (output) => (await import("./keygen.ts")).generateKey(file, options.device, output)),
     );
+  command("public", "Print the public key of a private key, and check that the private key can sign.")
+    .argument(
+      "<file>",
+      "key file, or what a key file can contain: a pkcs11: URI or the ARN of a KMS key (docs/operations/hardware-keys.md)",
+    )
+    .action((key: string, options: OutputOptions) =>
+      run(options, async (output) => (await import("./public-key.ts")).showPublicKey(key, output)),
+    );
+  command(
+    "make-trial",
+    "Create trial keys for a swarm's file that names none, and print the file with them and their Secrets.",
+  )
+    .argument("<file>", "YAML file of a swarm, or - for standard input")
+    .action((file: string, options: OutputOptions) =>
+      run(options, async (output) => (await import("./make-trial-keys.ts")).makeKeys(file, output)),
+    );
 }
 
 function addCalendarCommand({ command, run }: CommandBuilder): void {
-  command("calendar", "Print a currency's business days for the next 13 months, as a change for `swarm propose`.")
+  command(
+    "calendar",
+    "Print a currency's business days for the next 13 months, as a change for `swarm governance propose`.",
+  )
     .argument("<currency>", "ISO 4217 code, such as EUR")
     .addOption(new Option("--days <calendar>", "opening days").choices(Object.keys(calendars)).makeOptionMandatory())
     .option("--closes <time>", "local time at which a day closes; default: the calendar's, or midnight", parseTimeOfDay)
@@ -83,7 +111,10 @@ function addProposalCommands({ command, onCluster, inCluster, run }: CommandBuil
   onCluster(command("approve", "Approve a proposal. The chain executes it once it has enough approvals."))
     .argument("[name]", "name of the swarm", parseName)
     .argument("[id]", "ID of the proposal, at least 40 characters")
-    .option("-f, --filename <file>", "exported proposal: sign it offline, and print the approval for `swarm relay`")
+    .option(
+      "-f, --filename <file>",
+      "exported proposal: sign it offline, and print the approval for `swarm governance relay`",
+    )
     .option("--sign <file...>", keysHelp)
     .addOption(timeout())
     .action(
@@ -107,7 +138,10 @@ function addWithdrawCommand({ command, onCluster, inCluster, run }: CommandBuild
   onCluster(command("withdraw-approval", "Take back your approval of a proposal, for good."))
     .argument("[name]", "name of the swarm", parseName)
     .argument("[id]", "ID of the proposal, at least 40 characters")
-    .option("-f, --filename <file>", "exported proposal: sign offline, and print the withdrawal for `swarm relay`")
+    .option(
+      "-f, --filename <file>",
+      "exported proposal: sign offline, and print the withdrawal for `swarm governance relay`",
+    )
     .requiredOption("--sign <file>", "the governance key that approved: a key file, or what one can contain")
     .addOption(timeout())
     .action(
@@ -133,7 +167,7 @@ function addOrderCommands({ command, onCluster, inCluster }: CommandBuilder): vo
     .requiredOption("-f, --filename <file>", changeHelp)
     .requiredOption("--sign <file>", "the institution's or the owner's key: a key file, or what one can contain")
     .option("--site <name>", "the owner's site; default: the one that the change names, or else the swarm's", parseName)
-    .option("--print", "print the signed transaction, for `swarm relay`", false)
+    .option("--print", "print the signed transaction, for `swarm governance relay`", false)
     .addOption(timeout())
     .action((name: string, options: ClusterCommandOptions<OrderOptions>) =>
       inCluster(options, async (cluster, output) =>
@@ -159,7 +193,10 @@ function addApproveKeysCommand({ command, onCluster, inCluster, run }: CommandBu
       "the owner's key: a key file, or what one can contain; without it, the keys are only shown",
     )
     .addOption(new Option("--export", "print the keys as a file for -f").default(false).conflicts(["sign", "filename"]))
-    .option("-f, --filename <file>", "exported keys: sign them offline, and print the approval for `swarm relay`")
+    .option(
+      "-f, --filename <file>",
+      "exported keys: sign them offline, and print the approval for `swarm governance relay`",
+    )
     .addOption(timeout())
     .action(async (name: string | undefined, options: ClusterCommandOptions<ApproveKeysOptions>) => {
       const { approveKeys, approveKeysOffline } = await import("./approve-keys.ts");

@@ -1,4 +1,4 @@
-/** `swarm keygen FILE`: writes a key file with an Ed25519 and an ML-DSA-65 key (docs/operations/post-quantum.md#second-keys). */
+/** `swarm key generate FILE`: writes a key file with an Ed25519 and an ML-DSA-65 key (docs/operations/post-quantum.md#second-keys). */
 import { writeFileSync } from "node:fs";
 import { generateKeyFile } from "../../lib/keys/hybrid.ts";
 import { isDeviceReference, parseReference } from "../../lib/keys/key-reference-parser.ts";

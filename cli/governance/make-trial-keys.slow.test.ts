@@ -10,7 +10,7 @@ const manifests = join(import.meta.dirname, "../../manifests");
 
 test("adds public keys to a trial's manifest, preceded by their Secrets", async () => {
   using home = createHome();
-  const { code, out } = await home.run(["make-keys", join(manifests, "trial.yaml")]);
+  const { code, out } = await home.run(["key", "make-trial", join(manifests, "trial.yaml")]);
   expect(code).toBe(0);
   const [institutions, operator, swarm] = parseAllDocuments(out).map((document) => document.toJS());
   expect([institutions.metadata.name, operator.metadata.name]).toEqual(["trial-institutions", "trial-governance"]);
@@ -28,7 +28,7 @@ test("the Secrets are for the namespace of the swarm, where its operator looks f
   using home = createHome();
   const trial = readFileSync(join(manifests, "trial.yaml"), "utf8");
   const input = trial.replace("metadata:", "metadata:\n  namespace: payments");
-  const { out } = await home.run(["make-keys", "-"], { input });
+  const { out } = await home.run(["key", "make-trial", "-"], { input });
   const namespaces = parseAllDocuments(out).map((document) => document.getIn(["metadata", "namespace"]));
   expect(namespaces).toEqual(["payments", "payments", "payments"]);
 });
@@ -36,14 +36,14 @@ test("the Secrets are for the namespace of the swarm, where its operator looks f
 test("an export in the swarm's file is passed on", async () => {
   using home = createHome();
   const input = ["extensions/export", "trial"].map((name) => readFileSync(join(manifests, `${name}.yaml`), "utf8"));
-  const { out } = await home.run(["make-keys", "-"], { input: input.join("---\n") });
+  const { out } = await home.run(["key", "make-trial", "-"], { input: input.join("---\n") });
   const kinds = parseAllDocuments(out).map((document) => document.get("kind"));
   expect(kinds).toEqual(["Secret", "Secret", "ValidatorSwarm", "SwarmExport"]);
 });
 
 test("keeps existing keys, and rejects a file that is not a swarm", async () => {
   using home = createHome();
-  const { out } = await home.run(["make-keys", join(manifests, "production/frankfurt.yaml")]);
+  const { out } = await home.run(["key", "make-trial", join(manifests, "production/frankfurt.yaml")]);
   expect(parseAllDocuments(out).map((document) => document.get("kind"))).toEqual(["Secret", "ValidatorSwarm"]);
-  expect((await home.run(["make-keys", "-"], { input: "kind: Pod" })).code).toBe(2);
+  expect((await home.run(["key", "make-trial", "-"], { input: "kind: Pod" })).code).toBe(2);
 });

@@ -1,5 +1,5 @@
 /**
- * `swarm make-keys FILE`: adds the missing keys to a swarm, for a trial. Read access to the namespace's Secrets exposes
+ * `swarm key make-trial FILE`: adds the missing keys to a swarm, for a trial. Read access to the namespace's Secrets exposes
  * these keys; institutions that move real money generate their own (docs/operations/on-call.md).
  */
 import { randomBytes } from "node:crypto";

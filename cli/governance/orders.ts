@@ -1,4 +1,4 @@
-/** `swarm order`, for what an institution or a site's owner decides alone, and `swarm relay`. */
+/** `swarm governance order`, for what an institution or a site's owner decides alone, and `swarm governance relay`. */
 import {
   buildInstitutionTransaction,
   buildSiteTransaction,

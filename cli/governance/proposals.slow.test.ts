@@ -31,8 +31,8 @@ const fund = "{ kind: fund, institution: QSWADEFFXXX, currency: EUR, amount: 100
 
 let cluster: Cluster;
 const file = (name: string) => join(cluster.home.path, name);
-const swarm = (command: string, ...args: string[]) => cluster.run([command, "quickstart", ...args]);
-const propose = (...args: string[]) => swarm("propose", ...args);
+const governance = (command: string, ...args: string[]) => cluster.run(["governance", command, "quickstart", ...args]);
+const propose = (...args: string[]) => governance("propose", ...args);
 
 function setGovernance(threshold: number, more: object = {}): void {
   cluster.put(swarmResource, "quickstart", {
@@ -98,7 +98,7 @@ test("an offline signer approves only a proposal that names its governors", asyn
   const exported = JSON.parse((await propose("-f", file("fund.yaml"), "--export")).out);
   const approve = (proposal: object) => {
     writeFileSync(file("proposal.json"), JSON.stringify({ ...exported, proposal }));
-    return cluster.run(["approve", "-f", file("proposal.json"), "--sign", file("1.hex")]);
+    return cluster.run(["governance", "approve", "-f", file("proposal.json"), "--sign", file("1.hex")]);
   };
   expect(await approve(exported.proposal)).toMatchObject({ code: 0 });
   expect(await approve({ ...exported.proposal, governors: undefined })).toMatchObject({
@@ -111,9 +111,16 @@ test("an approval is withdrawn through a swarm or offline", async () => {
   const exported = await propose("-f", file("fund.yaml"), "--export");
   writeFileSync(file("proposal.json"), exported.out);
   const id = proposalId(chainId, JSON.parse(exported.out).proposal);
-  const offline = await cluster.run(["withdraw-approval", "-f", file("proposal.json"), "--sign", file("1.hex")]);
+  const offline = await cluster.run([
+    "governance",
+    "withdraw-approval",
+    "-f",
+    file("proposal.json"),
+    "--sign",
+    file("1.hex"),
+  ]);
   const submitted = respondAsOperator("Granted", "");
-  expect(await swarm("withdraw-approval", id, "--sign", file("1.hex"))).toMatchObject({
+  expect(await governance("withdraw-approval", id, "--sign", file("1.hex"))).toMatchObject({
     code: 0,
     err: expect.stringContaining("Check its ID"),
   });
@@ -168,7 +175,7 @@ test("an institution rotates its signing key", async () => {
     `{ kind: rotate-institution, bic: QSWADEFFXXX, key: ${next}, overlapSeconds: 60 }`,
   );
   const submitted = respondAsOperator("Granted", "");
-  expect(await swarm("order", "--sign", file("1.hex"), "-f", file("rotate.yaml"))).toMatchObject({ code: 0 });
+  expect(await governance("order", "--sign", file("1.hex"), "-f", file("rotate.yaml"))).toMatchObject({ code: 0 });
   const parsed = parseTransaction(await submitted);
   if (parsed.kind !== "ok") throw new Error("no transaction");
   const { authority, action, signedBytes } = parsed.value;
@@ -183,7 +190,7 @@ test("an institution names a delegate with its limits, and says when it did", as
   const change = `{ kind: delegate-institution, bic: QSWADEFFXXX, delegate: { key: ${delegate}, limits: ${limits} } }`;
   writeFileSync(file("delegate.yaml"), change);
   const submitted = respondAsOperator("Granted", "");
-  const { code, err } = await swarm("order", "--sign", file("1.hex"), "-f", file("delegate.yaml"));
+  const { code, err } = await governance("order", "--sign", file("1.hex"), "-f", file("delegate.yaml"));
   expect([code, err]).toEqual([0, expect.stringContaining('perPaymentLimit: "10000.00"')]);
   const parsed = parseTransaction(await submitted);
   if (parsed.kind !== "ok") throw new Error("no transaction");
@@ -209,12 +216,15 @@ test("a refusal is reported, in JSON too", async () => {
   void respondAsOperator("Refused", "QSWADEFFXXX has no account in EUR");
   const { code, out } = await propose("--sign", file("0.hex"), "-f", file("fund.yaml"), "--output", "json");
   const message = "QSWADEFFXXX has no account in EUR";
-  expect([code, parseDocumentedOutput(outputSchemas.propose, out)]).toMatchObject([4, { outcome: "Refused", message }]);
+  expect([code, parseDocumentedOutput(outputSchemas["governance propose"], out)]).toMatchObject([
+    4,
+    { outcome: "Refused", message },
+  ]);
 });
 
 test("lists an expulsion in words, with what the rest can survive", async () => {
   setGovernance(3, proposedByBank({ kind: "expel-site", site: "d" }).status);
-  expect((await swarm("proposals")).out).toMatchInlineSnapshot(`
+  expect((await governance("proposals")).out).toMatchInlineSnapshot(`
     "Proposal b5d20bb490f64297aef7812b2d8831bc1417b65a: Expel site d
     On chain abababababababab, until 2027-01-15T08:00:00.000Z
 
@@ -232,8 +242,8 @@ test("lists an expulsion in words, with what the rest can survive", async () => 
     1 of 3 approvals: a
     "
   `);
-  const { out } = await swarm("proposals", "--json");
-  expect(parseDocumentedOutput(outputSchemas.proposals, out)).toMatchObject({
+  const { out } = await governance("proposals", "--json");
+  expect(parseDocumentedOutput(outputSchemas["governance proposals"], out)).toMatchObject({
     proposals: [{ summary: "Expel site d" }],
   });
 });
@@ -246,14 +256,14 @@ test("an admission is exported, approved offline and relayed, with the card as i
   const exported = await propose("admit", file("e.card"), "--account", "QSWECATTXXX:EUR:7.50", "--export");
   writeFileSync(file("proposal.json"), exported.out);
   const requests = cluster.server.requests.length;
-  const signed = await cluster.run(["approve", "-f", file("proposal.json"), "--sign", file("1.hex")]);
+  const signed = await cluster.run(["governance", "approve", "-f", file("proposal.json"), "--sign", file("1.hex")]);
   expect([signed.err, cluster.server.requests.length]).toEqual([
     expect.stringMatching(/power of e +- +12\n.*2 of 3 +3 of 4/s),
     requests,
   ]);
   writeFileSync(file("approval"), signed.out);
   const submitted = respondAsOperator("Recorded", "1 of 2 approvals");
-  expect(await swarm("relay", file("approval"))).toMatchObject({ code: 0 });
+  expect(await governance("relay", file("approval"))).toMatchObject({ code: 0 });
   expect(parseTransaction(await submitted)).toMatchObject({
     value: { authority: "approval", action: { card, accounts: [{ openingBalance: 750 }] } },
   });
@@ -263,7 +273,7 @@ test("does not approve a proposal that the status has swapped", async () => {
   const { id } = proposedByBank({ kind: "expel-site", site: "d" });
   const { status } = proposedByBank({ kind: "expel-site", site: "a" });
   setGovernance(2, { proposals: [{ ...status.proposals?.[0], id }] });
-  expect(await swarm("approve", id, "--sign", file("0.hex"))).toMatchObject(failure(4, "was altered"));
+  expect(await governance("approve", id, "--sign", file("0.hex"))).toMatchObject(failure(4, "was altered"));
 });
 
 test("two submitters at once both get their answer", async () => {
@@ -334,8 +344,9 @@ test("an owner approves exported validator keys offline, and no other key does",
   const keyApproval = { owner: keys[0]!, unapproved: [{ identity: "quickstart-eu-west-0-g2", ...pair }] };
   const status = healthyStatus({ governance: { threshold: 1, keys }, keyApproval });
   cluster.put(swarmResource, "quickstart", { ...quickstart(), status });
-  writeFileSync(file("keys.json"), (await swarm("approve-keys", "--export")).out);
-  const signWith = (key: string) => cluster.run(["approve-keys", "-f", file("keys.json"), "--sign", file(key)]);
+  writeFileSync(file("keys.json"), (await governance("approve-keys", "--export")).out);
+  const signWith = (key: string) =>
+    cluster.run(["governance", "approve-keys", "-f", file("keys.json"), "--sign", file(key)]);
   expect((await signWith("1.hex")).err).toContain(`The owner of quickstart is ${keys[0]}`);
   const { out, err } = await signWith("0.hex");
   expect(err).toContain(`quickstart-eu-west-0-g2  ${pair.blsKey}`);

@@ -1,4 +1,4 @@
-/** `swarm propose`, `swarm proposals` and `swarm approve`. */
+/** `swarm governance propose`, `swarm governance proposals` and `swarm governance approve`. */
 import { randomInt } from "node:crypto";
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { z } from "zod";
@@ -107,7 +107,7 @@ export function readExport(file: string): (Signable & { readonly kind: "export" 
 export const notAGovernor = (key: string, keys: readonly string[]): Failed =>
   failed(exitCodes.usage, `The key ${key} is not one of the ${keys.length} that govern this chain.`);
 
-/** Needs no cluster, and prints the transaction for `swarm relay`. */
+/** Needs no cluster, and prints the transaction for `swarm governance relay`. */
 export async function approveOffline(file: string, options: ApproveOptions, output: Output): Promise<ExitCode> {
   const exported = readExport(file);
   if (exported.kind === "failed") return output.fail(exported.code, exported.reason);
@@ -117,7 +117,7 @@ export async function approveOffline(file: string, options: ApproveOptions, outp
   if (exported.proposal.governors !== governorsDigest(exported.governance))
     return output.fail(
       exitCodes.refused,
-      "The proposal would outlast a change of the governors. Make it anew with swarm propose.",
+      "The proposal would outlast a change of the governors. Make it anew with swarm governance propose.",
     );
   output.error("The present power and keys come from the file, unverified. Only the proposal's own fields are signed.");
   return signAndSend(exported, options, output, async (bytes) => {

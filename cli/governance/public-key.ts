@@ -1,5 +1,5 @@
 /**
- * `swarm public-key KEY`: prints the public key to register on the chain, and proves that this machine can sign with
+ * `swarm key public KEY`: prints the public key to register on the chain, and proves that this machine can sign with
  * it.
  */
 import { bytesToHex } from "@noble/hashes/utils.js";

@@ -28,7 +28,7 @@ describe.skipIf(!hasSoftHsm)(`a PKCS #11 token (${needsSoftHsm})`, () => {
   test("shows its public key, and approves a proposal beside a key in a file", async () => {
     const { env } = device;
     const key = device.uri("council", "first");
-    expect(await cluster.run(["public-key", key], { env })).toEqual({ code: 0, out: `${keys[0]}\n`, err: "" });
+    expect(await cluster.run(["key", "public", key], { env })).toEqual({ code: 0, out: `${keys[0]}\n`, err: "" });
 
     const governance = { threshold: 3, keys };
     cluster.put(swarmResource, "quickstart", { ...quickstart(), status: healthyStatus({ governance }) });
@@ -40,9 +40,12 @@ describe.skipIf(!hasSoftHsm)(`a PKCS #11 token (${needsSoftHsm})`, () => {
     writeFileSync(file("2.hex"), seeds[1]!.toString("hex"));
     writeFileSync(
       file("proposal"),
-      (await cluster.run(["propose", "quickstart", "-f", file("fund.yaml"), "--export"])).out,
+      (await cluster.run(["governance", "propose", "quickstart", "-f", file("fund.yaml"), "--export"])).out,
     );
-    const { out, err } = await cluster.run(["approve", "-f", file("proposal"), "--sign", key, file("2.hex")], { env });
+    const { out, err } = await cluster.run(
+      ["governance", "approve", "-f", file("proposal"), "--sign", key, file("2.hex")],
+      { env },
+    );
     const approvals = keys.toSorted().map((each) => ({ key: each }));
     expect(parseTransaction(Buffer.from(out, "base64")), err).toMatchObject({ value: { approvals } });
   });

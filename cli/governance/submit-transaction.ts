@@ -135,7 +135,7 @@ export async function submitTransaction(
       `validatorswarm/${bold(name)}: ${(isGood ? green : red)(outcome.toLowerCase())}${message && `: ${message}`}`,
     );
   if (outcome === "Recorded")
-    output.error(`Others approve with: swarm approve THEIR-SWARM ${shortId(proposal)} --sign KEY`);
+    output.error(`Others approve with: swarm governance approve THEIR-SWARM ${shortId(proposal)} --sign KEY`);
   if (outcome !== "Pending") return isGood ? exitCodes.ok : exitCodes.refused;
   const late = `No answer within ${seconds} s; it may still come. ${message || "Is the operator running?"}`;
   return output.fail(exitCodes.timeout, followed.kind === "reached" ? message : late);

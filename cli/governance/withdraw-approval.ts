@@ -1,4 +1,4 @@
-/** `swarm withdraw-approval`. */
+/** `swarm governance withdraw-approval`. */
 import type { GovernanceStatus } from "../../operator/api/status.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
 import { buildWithdrawal, proposalId, type Signer } from "../../protocol/ledger/state/governance/transaction.ts";
@@ -35,7 +35,7 @@ export async function withdrawApproval(
   return submitTransaction(cluster, name, signed.bytes, options.timeout, output);
 }
 
-/** Needs no cluster, and prints the transaction for `swarm relay`. */
+/** Needs no cluster, and prints the transaction for `swarm governance relay`. */
 export async function withdrawOffline(file: string, options: WithdrawOptions, output: Output): Promise<ExitCode> {
   const exported = readExport(file);
   if (exported.kind === "failed") return output.fail(exported.code, exported.reason);

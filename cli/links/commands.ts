@@ -1,15 +1,13 @@
 /** The commands of `swarm link`. Each command's code is loaded only when it runs. */
-import type { Command } from "commander";
 import { keysHelp } from "../governance/commands.ts";
 import { parseName, parseSeconds } from "../parsing/arguments.ts";
 import type { ClusterCommandOptions, CommandBuilder } from "../parsing/command-builder.ts";
 import type { AddOptions } from "./add-and-renew.ts";
 import type { MoveOptions } from "./move.ts";
 
-export function addLinkCommands(program: Command, { command, onCluster, inCluster }: CommandBuilder): void {
-  const link = program.command("link").description("Add shards to a hub, move banks, and check the links (alpha).");
+export function addLinkCommands({ command, onCluster, inCluster }: CommandBuilder): void {
   const onHub = (verb: string, description: string) =>
-    onCluster(command(verb, description, link)).argument("<hub>", "name of the hub's swarm", parseName);
+    onCluster(command(verb, description)).argument("<hub>", "name of the hub's swarm", parseName);
   const governed = (verb: string, description: string) =>
     onHub(verb, `${description} Running it again continues.`)
       .option("--sign <file...>", keysHelp)

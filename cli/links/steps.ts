@@ -89,7 +89,7 @@ export async function govern(
   });
   if (open) {
     output.error(`This is proposed already, and has ${open.approvals.length} of ${threshold} approvals.`);
-    output.error(`Other governors approve with: swarm approve ${swarm} ${shortId(open.id)} --sign KEY`);
+    output.error(`Other governors approve with: swarm governance approve ${swarm} ${shortId(open.id)} --sign KEY`);
   } else {
     const timeout = Math.max(1, Math.ceil((deadline - performance.now()) / 1_000));
     const code = await proposeAction(cluster, swarm, action, { ...(sign && { sign }), timeout, export: false }, output);

@@ -1,6 +1,5 @@
 /** The commands of `swarm netting`. Each command's code is loaded only when it runs. */
 
-import type { Command } from "commander";
 import type { ValidatorOptions } from "../cluster/find-swarm-endpoints.ts";
 import type { TrustOptions } from "../cluster/trusted-chain.ts";
 import { parseCount, parseName, parseSeconds, parseUrl } from "../parsing/arguments.ts";
@@ -11,15 +10,14 @@ import type { AuditOptions } from "./audit.ts";
 import type { GroupOptions } from "./group-changes.ts";
 import type { OrderOptions } from "./orders.ts";
 
-export function addNettingCommands(program: Command, builder: CommandBuilder): void {
-  const netting = program.command("netting").description("Manage netting groups, and verify netted payments.");
-  addGroupCommands(netting, builder);
-  addMemberCommands(netting, builder);
-  addAuditCommand(netting, builder);
+export function addNettingCommands(builder: CommandBuilder): void {
+  addGroupCommands(builder);
+  addMemberCommands(builder);
+  addAuditCommand(builder);
 }
 
-function addAuditCommand(netting: Command, { command, onSwarm, withLazyCluster }: CommandBuilder): void {
-  withTrust(onValidators(onSwarm(command("audit", "List a cycle's payments, verified against the chain.", netting))))
+function addAuditCommand({ command, onSwarm, withLazyCluster }: CommandBuilder): void {
+  withTrust(onValidators(onSwarm(command("audit", "List a cycle's payments, verified against the chain."))))
     .argument("<group>", "name of the group", parseName)
     .requiredOption("--auditor-key <file>", "the auditor's trail.key")
     .option("--cycle <number>", "the cycle; default: the newest", parseCount)
@@ -33,9 +31,9 @@ function addAuditCommand(netting: Command, { command, onSwarm, withLazyCluster }
     );
 }
 
-function addGroupCommands(netting: Command, { command, run }: CommandBuilder): void {
+function addGroupCommands({ command, run }: CommandBuilder): void {
   const change = (verb: string) =>
-    command(verb, `Print the document for \`swarm propose\` that ${verb}s a group.`, netting)
+    command(verb, `Print the document for \`swarm governance propose\` that ${verb}s a group.`)
       .argument("<group>", "name of the group", parseName)
       .action((group: string, options: ClusterCommandOptions<GroupOptions>) =>
         run(options, async (output) =>
@@ -53,7 +51,7 @@ function addGroupCommands(netting: Command, { command, run }: CommandBuilder): v
       .option("--require-proof", "with --member: refuse cycles without a proof")
       .option("--notice <seconds>", "with --member: the notice period; default: 600", parseSeconds);
   change("close");
-  command("retire", "Print the document for `swarm propose` that retires a member at once.", netting)
+  command("retire", "Print the document for `swarm governance propose` that retires a member at once.")
     .argument("<group>", "name of the group", parseName)
     .argument("<bic>", "the member; its open payments end, and its prefunding returns")
     .action((group: string, member: string, options: ClusterCommandOptions<object>) =>
@@ -63,7 +61,7 @@ function addGroupCommands(netting: Command, { command, run }: CommandBuilder): v
     );
 }
 
-function addMemberCommands(netting: Command, { command, onSwarm, withLazyCluster }: CommandBuilder): void {
+function addMemberCommands({ command, onSwarm, withLazyCluster }: CommandBuilder): void {
   const orders = [
     ["prefund", "Reserve money of a bank's main account for a group.", "<amount>", "such as 250000.00"],
     [
@@ -74,7 +72,7 @@ function addMemberCommands(netting: Command, { command, onSwarm, withLazyCluster
     ],
   ] as const;
   for (const [verb, description, argument, help] of orders)
-    onValidators(onSwarm(command(verb, description, netting)))
+    onValidators(onSwarm(command(verb, description)))
       .argument("<group>", "name of the group", parseName)
       .argument(argument, help)
       .requiredOption("--as <bic>", "the member")
@@ -85,7 +83,7 @@ function addMemberCommands(netting: Command, { command, onSwarm, withLazyCluster
           (await import("./orders.ts")).sendOrder(open, { verb, group, amount }, options, output),
         ),
       );
-  onValidators(onSwarm(command("status", "Show groups with their prefunding, notices and last cycle.", netting)))
+  onValidators(onSwarm(command("status", "Show groups with their prefunding, notices and last cycle.")))
     .argument("[group]", "name of the group; default: all", parseName)
     .action((group: string | undefined, options: ClusterCommandOptions<ValidatorOptions>) =>
       withLazyCluster(options, async (open, output) =>
@@ -93,9 +91,7 @@ function addMemberCommands(netting: Command, { command, onSwarm, withLazyCluster
       ),
     );
   withProofToVerify(
-    withTrust(
-      onSwarm(command("verify", "Verify a netted payment's proof offline, from a trust anchor alone.", netting)),
-    ),
+    withTrust(onSwarm(command("verify", "Verify a netted payment's proof offline, from a trust anchor alone."))),
   ).action((file: string, options: ClusterCommandOptions<TrustOptions>) =>
     withLazyCluster(options, async (open, output) =>
       (await import("./verify.ts")).verifyNettedFile(open, file, options, output),

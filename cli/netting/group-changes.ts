@@ -1,4 +1,4 @@
-/** `swarm netting open`, `change`, `close` and `retire`: each prints a change for `swarm propose`. */
+/** `swarm netting open`, `change`, `close` and `retire`: each prints a change for `swarm governance propose`. */
 import { stringify } from "yaml";
 import { isVerifyingKey, loadProofVerifier } from "../../protocol/netting/groth16.ts";
 import { tryReadFile } from "../client/read-file.ts";

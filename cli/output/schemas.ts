@@ -297,7 +297,7 @@ const orderResultSchema = z.object({
   order: z.enum(["replace", "restart", "hibernate", "wake", "confirm-date"]).meta({ description: "The order." }),
   subject: text("Identity or swarm that the order is about."),
 });
-/** JSON output of `swarm replace`, `restart`, `hibernate`, `wake` and `confirm-date`. */
+/** JSON output of `swarm replace`, `hibernate`, `wake`, `rollout restart` and `chain confirm-date`. */
 export type OrderResult = Readonly<z.infer<typeof orderResultSchema>>;
 
 const rolloutControlResultSchema = orderResultSchema.extend({
@@ -310,7 +310,7 @@ const rolloutControlResultSchema = orderResultSchema.extend({
   seconds: amount("How long it took, s; 0 without --wait."),
   message: text("Reason for a rollback, or the stage at the timeout; may be empty."),
 });
-/** JSON output of `swarm promote`, `pause`, `resume` and `rollback`. */
+/** JSON output of `swarm rollout promote`, `pause`, `resume` and `rollback`. */
 export type RolloutControlResult = Readonly<z.infer<typeof rolloutControlResultSchema>>;
 
 const governResultSchema = z.object({
@@ -328,7 +328,7 @@ const governResultSchema = z.object({
 export type GovernResult = Readonly<z.infer<typeof governResultSchema>>;
 
 const publicKeyResultSchema = z.object({ publicKey: text("Ed25519 public key, 32 bytes in hexadecimal.") });
-/** JSON output of `swarm public-key`. */
+/** JSON output of `swarm key public`. */
 export type PublicKeyResult = Readonly<z.infer<typeof publicKeyResultSchema>>;
 
 const explainResultSchema = z.object({
@@ -439,33 +439,33 @@ const chainResultSchema = z.object({
     .optional()
     .meta({ description: "The fork; absent if there is none." }),
 });
-/** JSON output of `swarm verify-chain`. */
+/** JSON output of `swarm chain verify`. */
 export type ChainResult = Readonly<z.infer<typeof chainResultSchema>>;
 
 /** The schema of each command's JSON; of each line for commands that write NDJSON. */
 export const outputSchemas = {
   submit: submitResultSchema,
-  check: checkResultSchema,
+  "bank check": checkResultSchema,
   balance: balanceResultSchema,
-  payments: paymentsResultSchema,
-  "webhook status": webhookStatusSchema,
-  "webhook replay": webhookReplaySchema,
-  "holds list": holdsSchema,
-  "holds release": holdDecisionSchema,
-  "holds reject": holdDecisionSchema,
-  "holds decision": holdDecisionSchema,
-  statement: z.object({
+  "bank payments": paymentsResultSchema,
+  "bank webhook status": webhookStatusSchema,
+  "bank webhook replay": webhookReplaySchema,
+  "bank holds list": holdsSchema,
+  "bank holds release": holdDecisionSchema,
+  "bank holds reject": holdDecisionSchema,
+  "bank holds decision": holdDecisionSchema,
+  "bank statement": z.object({
     file: text("The file that was written; null if there are no bookings to notify.").nullable(),
     cursor: text("Pass it as --after for the bookings that follow."),
   }),
-  proof: proofResultSchema,
-  "verify-proof": verifyResultSchema,
-  "refresh-proof": proofResultSchema,
-  "anchor create": anchorOutputSchema,
-  "anchor update": anchorOutputSchema,
-  "anchor show": anchorOutputSchema,
-  "verify-chain": chainResultSchema,
-  "archive verify": archiveResultSchema,
+  "proof fetch": proofResultSchema,
+  "proof verify": verifyResultSchema,
+  "proof refresh": proofResultSchema,
+  "proof anchor create": anchorOutputSchema,
+  "proof anchor update": anchorOutputSchema,
+  "proof anchor show": anchorOutputSchema,
+  "chain verify": chainResultSchema,
+  "audit verify-archive": archiveResultSchema,
   "audit verify": trailsResultSchema,
   "audit show": recordOutputSchema,
   "audit residency": residencyOutputSchema,
@@ -474,28 +474,28 @@ export const outputSchemas = {
   apply: applyOutputSchema,
   scale: scaleResultSchema,
   replace: orderResultSchema,
-  restart: orderResultSchema,
+  "rollout restart": orderResultSchema,
   hibernate: orderResultSchema,
   wake: orderResultSchema,
-  "confirm-date": orderResultSchema,
-  promote: rolloutControlResultSchema,
-  pause: rolloutControlResultSchema,
-  resume: rolloutControlResultSchema,
-  rollback: rolloutControlResultSchema,
-  propose: governResultSchema,
-  proposals: governance.pick({ threshold: true, proposals: true }),
-  approve: governResultSchema,
-  "withdraw-approval": governResultSchema,
-  "approve-keys": governResultSchema,
-  order: governResultSchema,
-  relay: governResultSchema,
+  "chain confirm-date": orderResultSchema,
+  "rollout promote": rolloutControlResultSchema,
+  "rollout pause": rolloutControlResultSchema,
+  "rollout resume": rolloutControlResultSchema,
+  "rollout rollback": rolloutControlResultSchema,
+  "governance propose": governResultSchema,
+  "governance proposals": governance.pick({ threshold: true, proposals: true }),
+  "governance approve": governResultSchema,
+  "governance withdraw-approval": governResultSchema,
+  "governance approve-keys": governResultSchema,
+  "governance order": governResultSchema,
+  "governance relay": governResultSchema,
   "link add": linkChangeSchema,
   "link renew": linkChangeSchema,
   "link move": linkChangeSchema,
   "link status": linkStatusSchema,
   "link audit": linkAuditSchema,
-  keygen: publicKeyResultSchema,
-  "public-key": publicKeyResultSchema,
+  "key generate": publicKeyResultSchema,
+  "key public": publicKeyResultSchema,
   explain: explainResultSchema,
   logs: logLine,
   console: z.object({ url: z.string().meta({ description: "Address of the page." }) }),

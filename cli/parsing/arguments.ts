@@ -77,6 +77,6 @@ export const trustingPeriodOption = [
 
 export function parseFingerprint(text: string): string {
   if (!/^[0-9a-f]{64}$/i.test(text))
-    throw new InvalidArgumentError("Use the 64 hexadecimal digits that swarm anchor show prints.");
+    throw new InvalidArgumentError("Use the 64 hexadecimal digits that swarm proof anchor show prints.");
   return text.toLowerCase();
 }

@@ -24,7 +24,8 @@ ${exitMeanings.map(([code, meaning]) => `  ${code}  ${meaning}`).join("\n")}`;
 
 export type CommandBuilder = ReturnType<typeof createCommandBuilder>;
 
-export function createCommandBuilder(program: Command, { plugin, outputOf, end }: BuilderOptions) {
+/** Returns the functions with which a folder declares its commands as subcommands of `parent`. */
+export function createCommandBuilder(parent: Command, { plugin, outputOf, end }: BuilderOptions) {
   /** Finds the API server first; without one the command does not run. */
   async function inCluster<O extends ClusterCommandOptions>(
     options: O,
@@ -58,7 +59,7 @@ export function createCommandBuilder(program: Command, { plugin, outputOf, end }
   const withDevnetDefault = (options: OutputOptions, missing: string | undefined, use: Parameters<typeof run>[1]) =>
     run(options, async (output) => (await refuseDevnetDefault(missing, plugin, output)) ?? use(output));
 
-  const command = (name: string, description: string, parent: Command = program) =>
+  const command = (name: string, description: string) =>
     parent
       .command(name)
       .description(description)
@@ -94,7 +95,7 @@ async function refuseDevnetDefault(
   if (missing === undefined) return undefined;
   const { isClusterSelected } = await import("../cluster/select-api-server.ts");
   if (!isClusterSelected(plugin)) return undefined;
-  const selected = plugin ? "kubectl swarm is for a cluster" : "KUBECONFIG names a cluster";
+  const selected = plugin ? "`kubectl swarm` is for a cluster" : "KUBECONFIG names a cluster";
   return output.fail(exitCodes.usage, `${selected}, so the devnet's files are not the default. Name ${missing}.`);
 }
 

@@ -7,6 +7,7 @@ import { createProgram } from "../program.ts";
 import { createCluster, failure, podResource, swarmResource } from "../testing/api-server-fixture.ts";
 import { createHome, mainFile } from "../testing/run-cli-process.ts";
 import { putQuickstart } from "../testing/swarm-status-fixture.ts";
+import { commandsOf } from "./command-tree.ts";
 import { completeCommandLine } from "./completion.ts";
 
 describe("from the command tree", () => {
@@ -18,7 +19,16 @@ describe("from the command tree", () => {
 
   test.each<[string[], unknown]>([
     [["statu"], ["status"]],
-    [["s"], ["status", "scale", "sign-recovery", "submit", "statement"]],
+    [["s"], ["submit", "status", "scale", "site"]],
+    [["site", "s"], ["sign-recovery"]],
+    [
+      ["proof", ""],
+      ["fetch", "verify", "refresh", "anchor"],
+    ],
+    [["proof", "anchor", "u"], ["update"]],
+    [["proof", "anchor", "update", ""], { kind: "files" }],
+    [["bank", "holds", "list", "--gat"], ["--gateway"]],
+    [["rollout", "pause", ""], { kind: "names", of: "swarm", options: {} }],
     [["nothing"], []],
     [
       ["status", "--output", ""],
@@ -34,7 +44,7 @@ describe("from the command tree", () => {
     [["status", "--kubeconfig", ""], { kind: "files" }],
     [["status", "-n", ""], []],
     [["submit", ""], { kind: "files" }],
-    [["proof", ""], []],
+    [["proof", "fetch", ""], []],
     [
       ["completion", ""],
       ["bash", "zsh", "fish"],
@@ -50,7 +60,7 @@ describe("from the command tree", () => {
   });
 
   test("every command and every option has a description", () => {
-    for (const command of commands.commands) {
+    for (const command of [...commands.commands, ...commandsOf(commands)]) {
       expect(command.description(), command.name()).toMatch(/\.$/);
       for (const { flags, description } of command.options)
         expect(description, `${command.name()} ${flags}`).not.toBe("");
@@ -105,7 +115,7 @@ printf '%s\\n' "\${COMPREPLY[@]}"`;
   }
 
   test("commands without their descriptions", async () => {
-    expect(await typed(["s"])).toBe("status\nscale\nsign-recovery\nsubmit\nstatement\n");
+    expect(await typed(["s"])).toBe("submit\nstatus\nscale\nsite\n");
   });
 
   test("files are left to bash", async () => {

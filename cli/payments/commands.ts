@@ -28,7 +28,7 @@ import type { VerifyArchiveOptions } from "./verify-archive.ts";
 import type { VerifyChainOptions } from "./verify-chain.ts";
 import type { ReplayOptions } from "./webhook.ts";
 
-/** Adds the commands that use a gateway. */
+/** Adds `submit` and `balance`. */
 export function addPaymentCommands({ command, onGateway, withLazyCluster }: CommandBuilder): void {
   onGateway(command("submit", "Send an ISO 20022 document, such as a payment, return or recall, and show the answer."))
     .argument("<file>", "ISO 20022 document in XML, or - for standard input")
@@ -41,6 +41,18 @@ export function addPaymentCommands({ command, onGateway, withLazyCluster }: Comm
         (await import("./submit.ts")).submitPayments(open, file, options, output),
       ),
     );
+  onGateway(command("balance", "Show a bank's balances and limits, and what is held, queued and paid today."))
+    .argument("[bic]", "BIC of the bank; default: the only bank of the client certificate")
+    .option("--shares", "show what the bank uses of its shares of the ledger instead", false)
+    .action((bic: string | undefined, options: ClusterCommandOptions<BalanceOptions>) =>
+      withLazyCluster(options, async (open, output) =>
+        (await import("./balance.ts")).showBalance(open, bic, options, output),
+      ),
+    );
+}
+
+/** Adds the commands of `swarm bank`. */
+export function addBankCommands({ command, onGateway, withLazyCluster }: CommandBuilder): void {
   onGateway(command("check", "Check ISO 20022 documents as the gateway would, without sending them."))
     .argument("<files...>", "ISO 20022 documents in XML, or - for standard input")
     .option("--as <bic>", "institution that would send the files; default: each file's instructing agent")
@@ -53,14 +65,6 @@ export function addPaymentCommands({ command, onGateway, withLazyCluster }: Comm
     .action((files: readonly string[], options: ClusterCommandOptions<CheckOptions & GatewayOptions>) =>
       withLazyCluster(options, async (open, output) =>
         (await import("./validate-payment-files.ts")).checkFiles(open, files, options, output),
-      ),
-    );
-  onGateway(command("balance", "Show a bank's balances and limits, and what is held, queued and paid today."))
-    .argument("[bic]", "BIC of the bank; default: the only bank of the client certificate")
-    .option("--shares", "show what the bank uses of its shares of the ledger instead", false)
-    .action((bic: string | undefined, options: ClusterCommandOptions<BalanceOptions>) =>
-      withLazyCluster(options, async (open, output) =>
-        (await import("./balance.ts")).showBalance(open, bic, options, output),
       ),
     );
   onGateway(command("payments", "Find a bank's payments, with their recalls and returns."))
@@ -101,10 +105,10 @@ export function addPaymentCommands({ command, onGateway, withLazyCluster }: Comm
     );
 }
 
-export function addHoldCommands(program: Command, { command, onGateway, withLazyCluster }: CommandBuilder): void {
-  const holds = program.command("holds").description("List, release and reject payments that screening has held.");
+/** Adds the commands of `swarm bank holds`. */
+export function addHoldCommands({ command, onGateway, withLazyCluster }: CommandBuilder): void {
   const onDesk = (name: string, description: string) =>
-    onGateway(command(name, description, holds)).option(
+    onGateway(command(name, description)).option(
       "--as <bic>",
       "the desk's bank; default: the only one of the officer's certificate",
     );
@@ -119,7 +123,7 @@ export function addHoldCommands(program: Command, { command, onGateway, withLazy
   };
   for (const [action, description] of Object.entries(actions))
     onDesk(action, description)
-      .argument("<id>", "id of the hold, from `holds list`")
+      .argument("<id>", "id of the hold, from `swarm bank holds list`")
       .action((id: string, options: ClusterCommandOptions<DeskOptions>) =>
         withLazyCluster(options, async (open, output) =>
           (await import("./holds.ts")).actOnHold(open, id, action, options, output),
@@ -127,10 +131,10 @@ export function addHoldCommands(program: Command, { command, onGateway, withLazy
       );
 }
 
-export function addWebhookCommands(program: Command, { command, onGateway, withLazyCluster }: CommandBuilder): void {
-  const webhook = program.command("webhook").description("Inspect and replay a bank's webhook.");
+/** Adds the commands of `swarm bank webhook`. */
+export function addWebhookCommands({ command, onGateway, withLazyCluster }: CommandBuilder): void {
   const ofBank = (name: string, description: string) =>
-    onGateway(command(name, description, webhook)).argument("<bic>", "the bank");
+    onGateway(command(name, description)).argument("<bic>", "the bank");
   ofBank("status", "Show a webhook's backlog, cursors and last errors.").action(
     (bic: string, options: ClusterCommandOptions<GatewayOptions>) =>
       withLazyCluster(options, async (open, output) =>
@@ -139,7 +143,7 @@ export function addWebhookCommands(program: Command, { command, onGateway, withL
   );
   ofBank("replay", "Push a feed again from a cursor. A cursor ahead of the webhook skips entries.")
     .requiredOption("--from <cursor>", "cursor of that feed; 0 for its oldest entry")
-    .option("--feed <name>", "name of the feed, from `webhook status`", "feed")
+    .option("--feed <name>", "name of the feed, from `swarm bank webhook status`", "feed")
     .action((bic: string, options: ClusterCommandOptions<ReplayOptions>) =>
       withLazyCluster(options, async (open, output) =>
         (await import("./webhook.ts")).replayWebhook(open, bic, options, output),
@@ -166,14 +170,11 @@ export const withTrust = (target: Command) =>
     .option("--genesis <file>", "genesis document, which is an anchor for the chain's first trusting period")
     .option(...trustingPeriodOption);
 
-/** Adds the commands of `swarm anchor`. */
-export function addAnchorCommands(program: Command, { command, onSwarm, withLazyCluster, run }: CommandBuilder): void {
-  const anchor = program
-    .command("anchor")
-    .description("Keep a trust anchor: the recent validator set against which proofs are verified.");
+/** Adds the commands of `swarm proof anchor`. */
+export function addAnchorCommands({ command, onSwarm, withLazyCluster, run }: CommandBuilder): void {
   const load = () => import("./trust-anchor-commands.ts");
   const onFile = (name: string, description: string) =>
-    command(name, description, anchor)
+    command(name, description)
       .argument("<file>", "anchor file")
       .option(...trustingPeriodOption);
   const moving = (name: string, description: string) =>
@@ -202,9 +203,9 @@ export function addAnchorCommands(program: Command, { command, onSwarm, withLazy
   );
 }
 
-/** Adds the commands on proofs. */
-export function addProofCommands({ command, onCluster, onSwarm, withLazyCluster }: CommandBuilder): void {
-  onValidators(onSwarm(command("proof", "Fetch the proof that a payment settled.")))
+/** Adds `fetch`, `verify` and `refresh` of `swarm proof fetch`. */
+export function addProofCommands({ command, onSwarm, withLazyCluster }: CommandBuilder): void {
+  onValidators(onSwarm(command("fetch", "Fetch the proof that a payment settled.")))
     .argument("<uetr>", "UETR of the payment")
     .option(
       "--archive <url>",
@@ -218,14 +219,13 @@ export function addProofCommands({ command, onCluster, onSwarm, withLazyCluster 
         (await import("./fetch-proof-command.ts")).showProof(open, uetr, options, output),
       ),
     );
-  withProofToVerify(
-    withTrust(onSwarm(command("verify-proof", "Verify a proof offline, from a trust anchor alone."))),
-  ).action((file: string, options: ClusterCommandOptions<TrustOptions>) =>
-    withLazyCluster(options, async (open, output) =>
-      (await import("./verify-proof.ts")).verifyProofFile(open, file, options, output),
-    ),
+  withProofToVerify(withTrust(onSwarm(command("verify", "Verify a proof offline, from a trust anchor alone.")))).action(
+    (file: string, options: ClusterCommandOptions<TrustOptions>) =>
+      withLazyCluster(options, async (open, output) =>
+        (await import("./verify-proof.ts")).verifyProofFile(open, file, options, output),
+      ),
   );
-  withTrust(onValidators(onSwarm(command("refresh-proof", "Link a saved proof to a block of today's validators."))))
+  withTrust(onValidators(onSwarm(command("refresh", "Link a saved proof to a block of today's validators."))))
     .argument("<file>", "file with the proof")
     .option("--sealed", "add a post-quantum seal; one covers a payment within about a minute")
     .option("-o, --out <file>", "file for the new proof; default: the same file")
@@ -239,7 +239,11 @@ export function addProofCommands({ command, onCluster, onSwarm, withLazyCluster 
         (await import("./refresh-proof.ts")).refreshProofFile(open, file, options, output),
       ),
     );
-  onCluster(command("verify-chain", "Check whether the chain has forked: compare the final blocks of all validators."))
+}
+
+/** Adds `swarm chain verify`. */
+export function addVerifyChainCommand({ command, onCluster, withLazyCluster }: CommandBuilder): void {
+  onCluster(command("verify", "Check whether the chain has forked: compare the final blocks of all validators."))
     .argument("[name]", "name of the swarm; default: the only one, or none with --member or --checkpoint", parseName)
     .addOption(
       new Option("--member <urls...>", "addresses of the metrics ports of validators that run elsewhere").argParser(
@@ -258,11 +262,11 @@ export function addProofCommands({ command, onCluster, onSwarm, withLazyCluster 
     );
 }
 
-export function addArchiveCommands(program: Command, { command, onSwarm, withLazyCluster }: CommandBuilder): void {
-  const archive = program.command("archive").description("Check the archive of settled payments.");
+/** Adds `swarm audit verify-archive`. */
+export function addVerifyArchiveCommand({ command, onSwarm, withLazyCluster }: CommandBuilder): void {
   withTrust(
     onValidators(
-      onSwarm(command("verify", "Read a whole archive, and name every changed, missing or truncated object.", archive)),
+      onSwarm(command("verify-archive", "Read a whole archive, and name every changed, missing or truncated object.")),
     ),
   )
     .argument("<location>", "folder with the archive, or a JSON file with its `destination`")

@@ -1,4 +1,4 @@
-/** `swarm proof UETR` */
+/** `swarm proof fetch UETR` */
 
 import { writeFileSync } from "node:fs";
 import { agentName } from "../../gateway/iso20022/field-validation.ts";
@@ -59,7 +59,7 @@ export async function showProof(
       const { length } = proof.bytes;
       const swarm = options.swarm ? ` --swarm ${options.swarm}` : "";
       if (output.json) writeJson(output, { uetr, file, bytes: length } satisfies ProofResult);
-      else output.line(`${file}: ${length} bytes. Verify it with: swarm verify-proof ${file}${swarm}`);
+      else output.line(`${file}: ${length} bytes. Verify it with: swarm proof verify ${file}${swarm}`);
       return exitCodes.ok;
     }
   }

@@ -1,4 +1,4 @@
-/** `swarm payments [REFERENCE]` */
+/** `swarm bank payments [REFERENCE]` */
 import { problemOf } from "../client/gateway-client.ts";
 import { type GatewayAddress, requestGateway } from "../client/gateway-http.ts";
 import { groupThousands, table } from "../client/terminal-formatting.ts";
@@ -51,7 +51,7 @@ async function readPages(
     const answer = await requestGateway(gateway, request).catch((error: Error) => error);
     if (answer instanceof Error)
       return output.fail(exitCodes.unreachable, `The gateway does not answer (${answer.message}).`);
-    const page = outputSchemas.payments.safeParse(answer.body).data;
+    const page = outputSchemas["bank payments"].safeParse(answer.body).data;
     if (answer.status !== 200 || page === undefined) {
       const code = [429, 503].includes(answer.status) ? exitCodes.unreachable : exitCodes.refused;
       return output.fail(code, `The gateway refuses: ${problemOf(answer.body) ?? `HTTP ${answer.status}`}.`);

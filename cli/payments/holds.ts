@@ -1,4 +1,4 @@
-/** `swarm holds` */
+/** `swarm bank holds` */
 import { describeParticipants, readDesk, requestDecision } from "../client/desk-client.ts";
 import { groupThousands, table } from "../client/terminal-formatting.ts";
 import type { GatewayOptions, OpenAccess } from "../cluster/find-swarm-endpoints.ts";

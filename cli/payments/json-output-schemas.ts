@@ -67,7 +67,7 @@ export const checkResultSchema = z.object({
     .readonly()
     .meta({ description: "Files in the given order, without those that cannot be read." }),
 });
-/** JSON output of `swarm check`. */
+/** JSON output of `swarm bank check`. */
 export type CheckResult = Readonly<z.infer<typeof checkResultSchema>>;
 
 export const balanceResultSchema = z.object({
@@ -122,7 +122,7 @@ export const paymentsResultSchema = z.object({
       z.object({
         direction: text("`sent` or `received`."),
         type: text("The message, e.g. `pacs.008`."),
-        uetr: text("Its key in the ledger, which `swarm proof` takes."),
+        uetr: text("Its key in the ledger, which `swarm proof fetch` takes."),
         statedUetr: optional("The UETR that statements and exports show."),
         messageId: optional("MsgId of its sender's file."),
         instructionId: optional("`InstrId`."),
@@ -147,7 +147,7 @@ export const paymentsResultSchema = z.object({
   next: optional("Value for `--after`, if there may be older ones."),
   note: optional("What could not be searched."),
 });
-/** JSON output of `swarm payments`, and a gateway's answer at `/payments`. */
+/** JSON output of `swarm bank payments`, and a gateway's answer at `/payments`. */
 export type PaymentsResult = z.infer<typeof paymentsResultSchema>;
 
 const screeningResult = {
@@ -200,7 +200,7 @@ export const proofResultSchema = z.object({
   file: text("File with the proof."),
   bytes: count("Size of the proof."),
 });
-/** JSON output of `swarm proof`. */
+/** JSON output of `swarm proof fetch`. */
 export type ProofResult = Readonly<z.infer<typeof proofResultSchema>>;
 
 export const verifyResultSchema = z.object({
@@ -224,7 +224,7 @@ export const verifyResultSchema = z.object({
     .optional()
     .meta({ description: "Checks, in order." }),
 });
-/** JSON output of `swarm verify-proof`. */
+/** JSON output of `swarm proof verify`. */
 export type VerifyResult = Readonly<z.infer<typeof verifyResultSchema>>;
 
 export const anchorOutputSchema = z.object({
@@ -238,7 +238,7 @@ export const anchorOutputSchema = z.object({
   fingerprint: text("Digest of the set's keys and powers, to compare with other members', hexadecimal."),
   seats: z.array(z.string()).readonly().meta({ description: "Seats of the set." }),
 });
-/** JSON output of the `swarm anchor` commands. */
+/** JSON output of the `swarm proof anchor` commands. */
 export type AnchorOutput = Readonly<z.infer<typeof anchorOutputSchema>>;
 
 export const archiveResultSchema = z.object({

@@ -1,4 +1,4 @@
-/** `swarm refresh-proof FILE` */
+/** `swarm proof refresh FILE` */
 
 import { Code, ConnectError } from "@connectrpc/connect";
 import type { Connection } from "../../client/connect.ts";

@@ -1,4 +1,4 @@
-/** `swarm statement CURRENCY` */
+/** `swarm bank statement CURRENCY` */
 import { createWriteStream, renameSync, rmSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { pipeline } from "node:stream/promises";

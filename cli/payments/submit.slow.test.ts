@@ -1,4 +1,4 @@
-/** `submit`, `balance`, `proof` and `verify-proof` with the gateway or validator named on the command line. */
+/** `submit`, `balance`, `proof fetch` and `proof verify` with the gateway or validator named on the command line. */
 import { writeFileSync } from "node:fs";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { join } from "node:path";
@@ -62,14 +62,14 @@ describe("check", () => {
   const cases = join(import.meta.dirname, "../../gateway/cases");
   const wrong = join(cases, "20c-charge-bearer-unknown.xml");
   const copy = join(cases, "11a-copy-for-information.xml");
-  const runCheck = (...args: string[]) => home.run(["check", "--today", ...args]);
+  const runCheck = (...args: string[]) => home.run(["bank", "check", "--today", ...args]);
 
   test("dry-runs files at the gateway, and submits none", async () => {
     const before = swarm.submissions.length;
     const files = [sample, wrong, copy];
     const { code, out, err } = await runCheck(...files, "--json", "--gateway", gateway, ...tls);
     expect([code, err, swarm.submissions.length]).toEqual([1, "", before]);
-    const { files: checked } = parseDocumentedOutput(outputSchemas.check, out);
+    const { files: checked } = parseDocumentedOutput(outputSchemas["bank check"], out);
     expect(checked.map(({ file, by }) => [file, by])).toEqual(files.map((file) => [file, "gateway"]));
     // The bank of these tests has a negative balance.
     expect(checked[0]?.faults).toContainEqual({
@@ -167,12 +167,12 @@ describe("proof --validator", () => {
   const uetr = "00000000-0000-4000-8000-000000000000";
 
   test("asks for the payments of every institution that the chain has", async () => {
-    const found = await home.run(["proof", uetr, "--validator", swarm.validators[0]?.url ?? ""]);
+    const found = await home.run(["proof", "fetch", uetr, "--validator", swarm.validators[0]?.url ?? ""]);
     expect(found).toMatchObject(failure(3, "no payment has this UETR."));
   });
 
-  test("verify-proof says what it cannot read", async () => {
-    const none = await home.run(["verify-proof", "x.proof", "--genesis", "genesis.json"]);
+  test("proof verify says what it cannot read", async () => {
+    const none = await home.run(["proof", "verify", "x.proof", "--genesis", "genesis.json"]);
     expect([none.code, none.err]).toEqual([2, "x.proof cannot be read.\n"]);
   });
 });

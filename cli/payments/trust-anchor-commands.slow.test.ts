@@ -43,19 +43,19 @@ afterAll(async () => {
 });
 
 test("an expired genesis verifies nothing, and gives an anchor only with today's fingerprint", async () => {
-  const verify = "verify-proof forged.proof --genesis genesis.json";
+  const verify = "proof verify forged.proof --genesis genesis.json";
   expect(await run(`${verify} --trusting-period 36500`)).toMatchObject({ code: 0 });
   expect(await run(verify)).toMatchObject({
     code: 4,
     out: expect.stringMatching(/^NOT VERIFIED .* expired at .* --anchor/),
   });
-  const create = `anchor create new.json --genesis genesis.json --validator ${forger.url}`;
+  const create = `proof anchor create new.json --genesis genesis.json --validator ${forger.url}`;
   expect(await run(create)).toMatchObject(failure(4, "name it with --fingerprint"));
   expect(await run(`${create} --fingerprint ${fingerprint}`)).toMatchObject(failure(1, "has another fingerprint"));
   expect(existsSync(path("new.json"))).toBe(false);
   expect(await run(`${create} ${honest.url} --fingerprint ${fingerprint}`)).toMatchObject({ code: 0, err: "" });
-  const { out } = await run("anchor show new.json --json");
-  expect(parseDocumentedOutput(outputSchemas["anchor show"], out)).toMatchObject({
+  const { out } = await run("proof anchor show new.json --json");
+  expect(parseDocumentedOutput(outputSchemas["proof anchor show"], out)).toMatchObject({
     epoch: 4,
     expired: false,
     fingerprint,
@@ -65,7 +65,7 @@ test("an expired genesis verifies nothing, and gives an anchor only with today's
 test("an anchor moves across new keys on every seat, unless validators disagree or date their blocks ahead", async () => {
   const before = encodeAnchor("test", { ...anchorOf(real.swarm), time: Date.now() - 13 * dayMs });
   writeFileSync(path("old.json"), before);
-  const update = "anchor update old.json --validator";
+  const update = "proof anchor update old.json --validator";
   expect(await run(`${update} ${honest.url} ${forger.url}`)).toMatchObject(failure(1, "show different sets"));
   const down = [1, 2, 3].map((port) => `http://127.0.0.1:${port}`).join(" ");
   expect(await run(`${update} ${forger.url} ${down}`)).toMatchObject(failure(exitCodes.unreachable, "too few"));
@@ -77,12 +77,12 @@ test("an anchor moves across new keys on every seat, unless validators disagree 
 
 test("a saved proof is replaced only by one that verifies", async () => {
   writeFileSync(path("anchor.json"), encodeAnchor("test", await real.anchor()));
-  const verify = "verify-proof real.proof --anchor anchor.json";
-  expect(await run(verify)).toMatchObject({ code: 4, out: expect.stringContaining("swarm refresh-proof") });
+  const verify = "proof verify real.proof --anchor anchor.json";
+  expect(await run(verify)).toMatchObject({ code: 4, out: expect.stringContaining("swarm proof refresh") });
   const from = `--anchor anchor.json --validator ${forger.url} ${honest.url}`;
-  expect(await run(`refresh-proof forged.proof ${from}`)).toMatchObject(failure(3, "not in this chain's history"));
+  expect(await run(`proof refresh forged.proof ${from}`)).toMatchObject(failure(3, "not in this chain's history"));
   expect(readFileSync(path("forged.proof")).equals(forged.saved)).toBe(true);
-  expect(await run(`refresh-proof real.proof ${from}`)).toMatchObject({ code: 0, err: "" });
+  expect(await run(`proof refresh real.proof ${from}`)).toMatchObject({ code: 0, err: "" });
   expect(await run(verify)).toMatchObject({
     code: 0,
     out: expect.stringContaining("0.01 EUR from QSWADEFFXXX to QSWBDEFFXXX"),

@@ -1,4 +1,4 @@
-/** `swarm anchor create`, `update` and `show`: the file with the validator set that a verifier trusts. */
+/** `swarm proof anchor create`, `update` and `show`: the file with the validator set that a verifier trusts. */
 import { existsSync } from "node:fs";
 import { ConnectError } from "@connectrpc/connect";
 import type { Connection } from "../../client/connect.ts";
@@ -47,7 +47,7 @@ export async function createAnchor(
   output: Output,
 ): Promise<ExitCode> {
   if (existsSync(file))
-    return output.fail(exitCodes.usage, `${file} exists. Move it on with: swarm anchor update ${file}`);
+    return output.fail(exitCodes.usage, `${file} exists. Move it on with: swarm proof anchor update ${file}`);
   const start = await loadTrust(open, options);
   if (start.kind === "failed") return output.fail(start.code, start.reason);
   const { anchor } = start.genesis;
@@ -91,7 +91,7 @@ async function moveAnchor(open: OpenAccess, anchor: TrustAnchor, options: Anchor
   if (expired)
     return failed(
       exitCodes.refused,
-      `${expired.reason}, and its keys may have been retired since. Ask members that you trust for today's fingerprint (swarm anchor show), and name it with --fingerprint.`,
+      `${expired.reason}, and its keys may have been retired since. Ask members that you trust for today's fingerprint (swarm proof anchor show), and name it with --fingerprint.`,
     );
   const found = await connectValidators(open, options);
   if (found.kind === "failed") return found;
@@ -111,7 +111,7 @@ async function moveAnchor(open: OpenAccess, anchor: TrustAnchor, options: Anchor
   if (byKeys.size > 1)
     return failed(
       exitCodes.failed,
-      "validators show different sets. Try again; if that lasts, run swarm verify-chain.",
+      "validators show different sets. Try again; if that lasts, run swarm chain verify.",
     );
   const failures = answers.filter((each) => each.kind === "failed");
   const code = failures.find((each) => each.code !== exitCodes.unreachable)?.code ?? exitCodes.unreachable;

@@ -1,4 +1,4 @@
-/** `swarm check FILE…` */
+/** `swarm bank check FILE…` */
 
 import { ADVICE } from "../../gateway/iso20022/reason-code-advice.ts";
 import { isReasonCode } from "../../gateway/iso20022/reason-codes.ts";

@@ -22,7 +22,7 @@ test("an archive is compared with what validators were told: a forged and a lost
   await sync();
   writeFileSync(join(home.path, "anchor.json"), encodeAnchor("test", { ...anchor, time: Date.now() }));
   const verify = async (...options: string[]) =>
-    (await home.run(["archive", "verify", "store", "--anchor", "anchor.json", ...options])).out;
+    (await home.run(["audit", "verify-archive", "store", "--anchor", "anchor.json", ...options])).out;
   const store = openDirectoryStore(folder);
   const head = (await loadHead(store, chainId))!;
   expect((await verify("--validator", url)).trim().split("\n")).toEqual([

@@ -1,4 +1,4 @@
-/** `swarm archive verify LOCATION` */
+/** `swarm audit verify-archive LOCATION` */
 
 import { type ArchiveVerdict, verifyArchive } from "../../archive/archiver/verify.ts";
 import type { ObjectStore } from "../../archive/stores/object-store.ts";

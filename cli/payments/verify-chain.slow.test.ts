@@ -1,4 +1,4 @@
-/** `verify-chain` over scripted validators whose blocks a real quorum signed. */
+/** `swarm chain verify` over scripted validators whose blocks a real quorum signed. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
@@ -46,7 +46,7 @@ async function serve(...shown: readonly Pick<typeof main, "show">[]): Promise<vo
 describe("on a devnet", () => {
   test("reports a single chain, with the validators that prove it", async () => {
     await serve(main, behind, main, byzantine);
-    expect(await cluster.run(["verify-chain", "quickstart"])).toEqual({
+    expect(await cluster.run(["chain", "verify", "quickstart"])).toEqual({
       code: 0,
       err: "",
       out: `ONE CHAIN up to height 30: 3 of 4 have the same blocks.
@@ -57,13 +57,13 @@ describe("on a devnet", () => {
 
   test("a fork is shown with both certificates, and those who signed both", async () => {
     await serve(main, other, main, behind);
-    const { code, out } = await cluster.run(["verify-chain", "--output", "json"]);
+    const { code, out } = await cluster.run(["chain", "verify", "--output", "json"]);
     expect(code).toBe(1);
-    const { fork, ...result } = parseDocumentedOutput(outputSchemas["verify-chain"], out);
+    const { fork, ...result } = parseDocumentedOutput(outputSchemas["chain verify"], out);
     expect(result).toMatchObject({ verdict: "forked", height: 21, uncounted: [{ name: podOf(3) }] });
     expect(fork?.signedBoth).toEqual({ seats: ["seat-1", "seat-2"], power: 2, fault: 1, proven: true });
     expect(fork?.sides.map(({ block }) => block).sort()).toEqual([main, other].map((b) => b.blocks[20]!.hash).sort());
-    const text = await cluster.run(["verify-chain"]);
+    const text = await cluster.run(["chain", "verify"]);
     expect(text.code).toBe(1);
     expect(text.out).toMatch(/^FORKED at height 21: 2 blocks are final\.\nblock /);
     for (const { proof, block } of fork?.sides ?? []) {
@@ -76,7 +76,7 @@ describe("on a devnet", () => {
 
   test("too few responses give no verdict", async () => {
     await serve(main);
-    const { code, out } = await cluster.run(["verify-chain"]);
+    const { code, out } = await cluster.run(["chain", "verify"]);
     expect([code, out.split("\n")[0]]).toEqual([
       6,
       "NOTHING TO COMPARE: no two of 4 show a final block of one height.",
@@ -91,10 +91,10 @@ test("in a cluster validators are asked through the API server, and others where
     if (path.resource !== podResource || below !== "proxy/final-block") return undefined;
     return (response) => response.end(JSON.stringify(main.show(Number(query.get("height")))));
   });
-  expect((await cluster.run(["verify-chain", "quickstart"])).out).toBe(
+  expect((await cluster.run(["chain", "verify", "quickstart"])).out).toBe(
     "ONE CHAIN up to height 30: 4 of 4 have the same blocks.\n",
   );
-  const forked = await cluster.run(["verify-chain", "quickstart", "--member", elsewhere.url]);
+  const forked = await cluster.run(["chain", "verify", "quickstart", "--member", elsewhere.url]);
   expect([forked.code, forked.out.split("\n")[0]]).toEqual([1, "FORKED at height 21: 2 blocks are final."]);
 });
 
@@ -127,7 +127,7 @@ test("checkpoints are compared offline, in folders and where a configuration say
   await cluster.server.close();
 
   const verify = (...locations: string[]) =>
-    home.run(["verify-chain", "--genesis", "genesis.json", "--checkpoint", ...locations]);
+    home.run(["chain", "verify", "--genesis", "genesis.json", "--checkpoint", ...locations]);
   expect(await verify("ours", "copy")).toMatchObject({
     code: 0,
     out: "ONE CHAIN up to height 24: 2 of 2 have the same blocks.\n",

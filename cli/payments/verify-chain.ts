@@ -1,4 +1,4 @@
-/** `swarm verify-chain [SWARM]`: has the chain forked? */
+/** `swarm chain verify [SWARM]`: has the chain forked? */
 
 import { type DoubleSigners, findDoubleSigners, type Side } from "../../operator/fork/bisect.ts";
 import { type Comparison, compareChains, createHttpMember, type Member } from "../../operator/fork/compare-chains.ts";

@@ -1,4 +1,4 @@
-/** `swarm verify-proof FILE`: works offline, with only a trust anchor. */
+/** `swarm proof verify FILE`: works offline, with only a trust anchor. */
 
 import { type TrustedChain, verifyOffline } from "../../client/trusted-chain.ts";
 import { formatMinorUnits } from "../../gateway/iso20022/money.ts";

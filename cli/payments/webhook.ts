@@ -1,4 +1,4 @@
-/** `swarm webhook` */
+/** `swarm bank webhook` */
 import type { z } from "zod";
 import { askGateway } from "../client/ask-gateway.ts";
 import { table } from "../client/terminal-formatting.ts";

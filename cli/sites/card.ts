@@ -1,4 +1,4 @@
-/** `swarm card`: applies a site's manifest, waits for the card that its operator makes, and signs it. */
+/** `swarm site card`: applies a site's manifest, waits for the card that its operator makes, and signs it. */
 import { checkValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import { signCard } from "../../operator/sites/card.ts";
 import type { RecoverySigner } from "../../protocol/checkpoint/recovery-statement.ts";

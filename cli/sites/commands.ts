@@ -9,6 +9,7 @@ const keyHelp = "key files, or what a key file can contain (docs/operations/hard
 const timeout = ["--timeout <seconds>", "how long to wait for the operator", parseSeconds, 600] as const;
 const yes = ["--yes", "do not ask for confirmation", false] as const;
 
+/** Adds the commands of `swarm site`. */
 export function addSiteCommands({ command, onCluster, inCluster, run, plugin }: CommandBuilder): void {
   onCluster(command("card", "Print a site's signed card, with which it founds or joins a chain."))
     .argument("[name]", "name of a swarm that is applied already", parseName)
@@ -57,8 +58,8 @@ export function addSiteCommands({ command, onCluster, inCluster, run, plugin }: 
     );
   onCluster(command("join", "Show who holds power, who governs and what money there is, then join that chain."))
     .argument("<name>", "name of the swarm", parseName)
-    .argument("<file>", "genesis from swarm found, or invitation from swarm invite")
-    .option("--recovery <file...>", "for a restore: statements from swarm sign-recovery")
+    .argument("<file>", "genesis from swarm site found, or invitation from swarm site invite")
+    .option("--recovery <file...>", "for a restore: statements from swarm site sign-recovery")
     .option(...yes)
     .option(...timeout)
     .action((named: string, file: string, options: ClusterCommandOptions<JoinOptions>) =>
@@ -74,7 +75,7 @@ export function addSiteCommands({ command, onCluster, inCluster, run, plugin }: 
       ),
     );
   command("sign-recovery", "Print a signed statement that allows one genesis to continue a chain from its checkpoint.")
-    .argument("<file>", "genesis from swarm found --from")
+    .argument("<file>", "genesis from swarm site found --from")
     .requiredOption(
       "--sign <file...>",
       `governance keys of the checkpoint, and those that a correction names: ${keyHelp}`,

@@ -1,4 +1,4 @@
-/** `swarm found`: makes a genesis from cards, from a company's clusters, or for a single cluster's restore. */
+/** `swarm site found`: makes a genesis from cards, from a company's clusters, or for a single cluster's restore. */
 import { dirname, join } from "node:path";
 import { parseUnambiguousJson } from "../../lib/json.ts";
 import { found, foundFromCards, type GenesisResult } from "../../operator/sites/found.ts";
@@ -87,7 +87,7 @@ async function makeGenesis(termsFile: string, files: readonly string[], founding
   const cards: Card[] = [];
   for (const file of files) {
     const card = cardSchema.safeParse(parseUnambiguousJson(tryReadFile(file)?.toString("utf8") ?? "")).data;
-    if (!card) return failed(exitCodes.usage, `${file} cannot be read as a card: swarm card makes one.`);
+    if (!card) return failed(exitCodes.usage, `${file} cannot be read as a card: swarm site card makes one.`);
     cards.push(card);
   }
   return present(foundFromCards(parsed.terms, cards, Date.now(), restored), output);

@@ -1,4 +1,4 @@
-/** `swarm join` and `swarm invite`. */
+/** `swarm site join` and `swarm site invite`. */
 import { parseUnambiguousJson } from "../../lib/json.ts";
 import { type JoinRequest, joinRequestSchema } from "../../operator/sites/join.ts";
 import { readInput } from "../client/read-file.ts";

@@ -1,4 +1,4 @@
-/** Restoring a chain: the checkpoint that `swarm found --from` names, and `swarm sign-recovery`. */
+/** Restoring a chain: the checkpoint that `swarm site found --from` names, and `swarm site sign-recovery`. */
 import { hash } from "node:crypto";
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { tryParseJson } from "../../lib/json.ts";
@@ -76,7 +76,7 @@ export async function printRecovery(file: string, keys: readonly string[], outpu
   const chain = openChain({ genesis }, Date.now());
   if (chain.kind === "invalid") return output.fail(exitCodes.usage, chain.reason);
   if (!chain.genesis.restored)
-    return output.fail(exitCodes.usage, `${file} restores no checkpoint: see swarm found --from.`);
+    return output.fail(exitCodes.usage, `${file} restores no checkpoint: see swarm site found --from.`);
   output.error(describeChain(chain));
   const signed = await withSigners(keys, (signers) => signRecovery(chain.directory.chainId, signers));
   if ("kind" in signed) return output.fail(signed.code, signed.reason);

@@ -81,22 +81,24 @@ async function startBanks(additions: object = {}) {
 }
 
 const each = (suffix: string) => banks.map((bank) => `${bank}.${suffix}`).join(" ");
-const cardOf = (bank: string) => `card -f ${bank}.yaml --sign ${bank}.hex --context ${bank} > ${bank}.card`;
+const cardOf = (bank: string) => `site card -f ${bank}.yaml --sign ${bank}.hex --context ${bank} > ${bank}.card`;
 
 test("four banks found a chain with two commands each and one to assemble, and see who governs before they join", async () => {
   const { swarm, read, write, get, servers } = await startBanks();
   for (const bank of banks) await swarm(cardOf(bank));
-  expect(await swarm("card frankfurt --sign stockholm.hex --context frankfurt", 2)).toContain("spec.site.owner");
-  await swarm(`found terms.yaml ${each("card")} > genesis.json`);
+  expect(await swarm("site card frankfurt --sign stockholm.hex --context frankfurt", 2)).toContain("spec.site.owner");
+  await swarm(`site found terms.yaml ${each("card")} > genesis.json`);
 
-  const asked = await swarm("join frankfurt genesis.json --context frankfurt", 4);
+  const asked = await swarm("site join frankfurt genesis.json --context frankfurt", 4);
   expect(asked).toMatch(/new-york +12 \(25 %\) +1 +us-east +QSWBUS33XXX/);
   expect(asked).toContain("Any 3 of these 4 keys can create money");
   expect(asked).toContain(`${keyOf("singapore")}  owner of singapore`);
   expect(asked).toMatch(/QSWADEFFXXX +100,000,000.00 EUR/);
   expect(asked).not.toContain("Warning");
   write("seized.json", read("genesis.json").replace('"threshold":3', '"threshold":1'));
-  expect(await swarm("join frankfurt seized.json --context frankfurt", 4)).toContain("Warning: a single key governs.");
+  expect(await swarm("site join frankfurt seized.json --context frankfurt", 4)).toContain(
+    "Warning: a single key governs.",
+  );
 
   const forged = read("genesis.json").replace(
     JSON.parse(read("frankfurt.card")).content.institutions[0].key,
@@ -104,7 +106,7 @@ test("four banks found a chain with two commands each and one to assemble, and s
   );
   const refusal = "alters the card of frankfurt: institution QSWADEFFXXX";
   write("forged.json", forged);
-  expect(await swarm("join frankfurt forged.json --context frankfurt --yes", 4)).toContain(refusal);
+  expect(await swarm("site join frankfurt forged.json --context frankfurt --yes", 4)).toContain(refusal);
   const bypass = Object(joinRecord.build(get("frankfurt"), { genesis: forged }));
   servers
     .get("frankfurt")!
@@ -112,15 +114,17 @@ test("four banks found a chain with two commands each and one to assemble, and s
   await expect.poll(() => JSON.stringify(get("frankfurt").status.conditions)).toContain(refusal);
   expect(get("frankfurt").status.chainId).toBe("");
 
-  for (const bank of banks) await swarm(`join ${bank} genesis.json --context ${bank} --yes`);
+  for (const bank of banks) await swarm(`site join ${bank} genesis.json --context ${bank} --yes`);
   for (const bank of banks) expect(get(bank).status.chainId).toBe(hash("sha256", read("genesis.json")));
-  expect(await swarm("join frankfurt seized.json --context frankfurt --yes", 4)).toContain("belongs to another chain");
+  expect(await swarm("site join frankfurt seized.json --context frankfurt --yes", 4)).toContain(
+    "belongs to another chain",
+  );
   expect(await swarm("status stockholm --context stockholm", 1)).toMatch(/stockholm \(here\) +12 +2/);
 });
 
 test("a company founds its chain with one command, which can be repeated", async () => {
   const { swarm, read, write, get } = await startBanks();
-  const command = `found terms.yaml --context ${banks.join()} --sign ${each("hex")} --yes`;
+  const command = `site found terms.yaml --context ${banks.join()} --sign ${each("hex")} --yes`;
   await swarm(`${command} > genesis.json`);
   for (const bank of banks) expect(get(bank).status.chainId).toBe(hash("sha256", read("genesis.json")));
   await swarm(`${command} > again.json`);
@@ -133,7 +137,7 @@ test("banks restore with three commands each, and their statements allow no othe
   const s3 = { bucket: "backup", region: "eu-central-1", credentialsSecret: "store", manifest: "m.json" };
   const { swarm, write, get } = await startBanks({ restoreFrom: { s3 } });
   const point = { chainId: "ab".repeat(32), height: 1_000, stateRoot: "cd".repeat(32) };
-  const found = `found terms.yaml ${each("card")} --from checkpoint.json`;
+  const found = `site found terms.yaml ${each("card")} --from checkpoint.json`;
   for (const bank of banks) await swarm(cardOf(bank));
   write("checkpoint.json", JSON.stringify(point));
   expect(await swarm(found, 4)).toContain("is not verified");
@@ -143,9 +147,9 @@ test("banks restore with three commands each, and their statements allow no othe
   write("since.yaml", "- { kind: relimit, institution: QSWADEFFXXX, currency: EUR, perDayLimit: 5 }");
   expect(await swarm(`${found} --corrections since.yaml > genesis.json`)).toMatch(/Correction 1.*perDayLimit: "5.00"/s);
   expect(await swarm(`${found} > other.json`)).toContain("keys that were revoked since are valid again");
-  for (const bank of banks) await swarm(`sign-recovery genesis.json --sign ${bank}.hex > ${bank}.recovery`);
+  for (const bank of banks) await swarm(`site sign-recovery genesis.json --sign ${bank}.hex > ${bank}.recovery`);
 
-  const join = (file: string) => `join frankfurt ${file} --context frankfurt --yes`;
+  const join = (file: string) => `site join frankfurt ${file} --context frankfurt --yes`;
   expect(await swarm(join("genesis.json"), 4)).toContain("No recovery statement allows this genesis");
   expect(await swarm(`${join("other.json")} --recovery ${each("recovery")}`, 4)).toContain(
     "signed for another genesis",

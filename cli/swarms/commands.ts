@@ -9,8 +9,41 @@ import type { RolloutControlOptions } from "./rollout.ts";
 import type { ScaleOptions } from "./scale.ts";
 import type { StatusOptions } from "./status.ts";
 
-/** Adds the commands on a swarm's spec and status. */
-export function addSwarmCommands({ command, onCluster, inCluster }: CommandBuilder): void {
+/** Adds the commands that only read a swarm. */
+export function addInspectionCommands({ command, onCluster, inCluster }: CommandBuilder): void {
+  onCluster(command("status", "Show the state of one swarm by region and seat, or of all swarms."))
+    .argument("[name]", "name of the swarm; default: all swarms of the namespace, one line each", parseName)
+    .option("--watch", "show the state again whenever it changes", false)
+    .action((named: string | undefined, options: ClusterCommandOptions<StatusOptions>) =>
+      inCluster(options, async (cluster, output) =>
+        (await import("./status.ts")).showStatus(cluster, named, options, output),
+      ),
+    );
+  onCluster(command("explain", "Show what the operator will do next and why, and what blocks it."))
+    .argument("<name>", "name of the swarm", parseName)
+    .action((named: string, options: ClusterCommandOptions) =>
+      inCluster(options, async (cluster, output) =>
+        (await import("./explain-operator-plan.ts")).explainSwarm(cluster, named, output),
+      ),
+    );
+  onCluster(command("logs", "Show the log of a validator or another pod of a swarm."))
+    .argument(
+      "<seat|pod>",
+      "name of a seat, such as quickstart-eu-west-0, or of a pod, an export or an agent's group",
+      parseName,
+    )
+    .option("--follow", "show new lines as they come, until the container ends", false)
+    .option("--previous", "show the log of the container before the last restart", false)
+    .option("--tail <lines>", "show only this many lines from the end", parseCount)
+    .action((target: string, options: ClusterCommandOptions<LogsOptions>) =>
+      inCluster(options, async (cluster, output) =>
+        (await import("./logs.ts")).showLogs(cluster, target, options, output),
+      ),
+    );
+}
+
+/** Adds the commands that change a swarm, from its creation to its deletion. */
+export function addLifecycleCommands({ command, onCluster, inCluster }: CommandBuilder): void {
   onCluster(command("apply", "Create or change the swarms, checkpoints, exports and agents that files describe."))
     .requiredOption("-f, --filename <files...>", "YAML files, - for standard input")
     .option("--dry-run", "let the server check the files and show what would change, without changing anything", false)
@@ -18,14 +51,6 @@ export function addSwarmCommands({ command, onCluster, inCluster }: CommandBuild
     .action((options: ClusterCommandOptions<ApplyOptions>) =>
       inCluster(options, async (cluster, output) =>
         (await import("./apply.ts")).applyManifests(cluster, options, output),
-      ),
-    );
-  onCluster(command("status", "Show the state of one swarm by region and seat, or of all swarms."))
-    .argument("[name]", "name of the swarm; default: all swarms of the namespace, one line each", parseName)
-    .option("--watch", "show the state again whenever it changes", false)
-    .action((named: string | undefined, options: ClusterCommandOptions<StatusOptions>) =>
-      inCluster(options, async (cluster, output) =>
-        (await import("./status.ts")).showStatus(cluster, named, options, output),
       ),
     );
   onCluster(command("scale", "Change the number of seats of a swarm."))
@@ -49,21 +74,6 @@ export function addSwarmCommands({ command, onCluster, inCluster }: CommandBuild
         (await import("./lifecycle.ts")).requestReplacement(cluster, seat, output),
       ),
     );
-  onCluster(command("restart", "Restart all validators of a swarm, a few at a time, so that payments continue."))
-    .argument("<name>", "name of the swarm", parseName)
-    .action((named: string, options: ClusterCommandOptions) =>
-      inCluster(options, async (cluster, output) =>
-        (await import("./lifecycle.ts")).requestRestart(cluster, named, output),
-      ),
-    );
-  onCluster(command("confirm-date", "Let a chain go on that has had no block for more than consensus.maxTimeGap days."))
-    .argument("<name>", "name of the swarm", parseName)
-    .argument("<date>", "today's date in UTC, such as 2027-03-01; the confirmation lasts a day")
-    .action((named: string, date: string, options: ClusterCommandOptions) =>
-      inCluster(options, async (cluster, output) =>
-        (await import("./lifecycle.ts")).confirmDate(cluster, named, date, output),
-      ),
-    );
   const descriptions = {
     hibernate: "Stop all pods of a swarm and keep its volumes.",
     wake: "Start a hibernating swarm again, on its volumes, and confirm today's date.",
@@ -76,9 +86,19 @@ export function addSwarmCommands({ command, onCluster, inCluster }: CommandBuild
           (await import("./lifecycle.ts")).setHibernation(cluster, named, verb, output),
         ),
       );
+  onCluster(command("delete", "Delete a swarm. Its volumes are kept unless storage.retainPolicy is Delete."))
+    .argument("<name>", "name of the swarm", parseName)
+    .option("--delete-volumes", "confirm that the volumes are deleted too, if retainPolicy is Delete", false)
+    .option("--wait", "wait until the swarm is deleted", false)
+    .option("--timeout <seconds>", "how long to wait", parseSeconds, 600)
+    .action((named: string, options: ClusterCommandOptions<DeleteOptions>) =>
+      inCluster(options, async (cluster, output) =>
+        (await import("./delete.ts")).deleteSwarm(cluster, named, options, output),
+      ),
+    );
 }
 
-/** Adds the commands on blue-green rollouts. */
+/** Adds the commands of `swarm rollout`. */
 export function addRolloutCommands({ command, onCluster, inCluster }: CommandBuilder): void {
   const rollouts = {
     promote: "Promote the green fleet as soon as it has proven itself, even if promotion.auto is false.",
@@ -102,39 +122,23 @@ export function addRolloutCommands({ command, onCluster, inCluster }: CommandBui
           (await import("./rollout.ts")).controlRollout(cluster, named, verb, options, output),
         ),
       );
-}
-
-/** Adds `explain`, `logs` and `delete`. */
-export function addObjectCommands({ command, onCluster, inCluster }: CommandBuilder): void {
-  onCluster(command("explain", "Show what the operator will do next and why, and what blocks it."))
+  onCluster(command("restart", "Restart all validators of a swarm, a few at a time, so that payments continue."))
     .argument("<name>", "name of the swarm", parseName)
     .action((named: string, options: ClusterCommandOptions) =>
       inCluster(options, async (cluster, output) =>
-        (await import("./explain-operator-plan.ts")).explainSwarm(cluster, named, output),
+        (await import("./lifecycle.ts")).requestRestart(cluster, named, output),
       ),
     );
-  onCluster(command("logs", "Show the log of a validator or another pod of a swarm."))
-    .argument(
-      "<seat|pod>",
-      "name of a seat, such as quickstart-eu-west-0, or of a pod, an export or an agent's group",
-      parseName,
-    )
-    .option("--follow", "show new lines as they come, until the container ends", false)
-    .option("--previous", "show the log of the container before the last restart", false)
-    .option("--tail <lines>", "show only this many lines from the end", parseCount)
-    .action((target: string, options: ClusterCommandOptions<LogsOptions>) =>
-      inCluster(options, async (cluster, output) =>
-        (await import("./logs.ts")).showLogs(cluster, target, options, output),
-      ),
-    );
-  onCluster(command("delete", "Delete a swarm. Its volumes are kept unless storage.retainPolicy is Delete."))
+}
+
+/** Adds `swarm chain confirm-date`. */
+export function addConfirmDateCommand({ command, onCluster, inCluster }: CommandBuilder): void {
+  onCluster(command("confirm-date", "Let a chain go on that has had no block for more than consensus.maxTimeGap days."))
     .argument("<name>", "name of the swarm", parseName)
-    .option("--delete-volumes", "confirm that the volumes are deleted too, if retainPolicy is Delete", false)
-    .option("--wait", "wait until the swarm is deleted", false)
-    .option("--timeout <seconds>", "how long to wait", parseSeconds, 600)
-    .action((named: string, options: ClusterCommandOptions<DeleteOptions>) =>
+    .argument("<date>", "today's date in UTC, such as 2027-03-01; the confirmation lasts a day")
+    .action((named: string, date: string, options: ClusterCommandOptions) =>
       inCluster(options, async (cluster, output) =>
-        (await import("./delete.ts")).deleteSwarm(cluster, named, options, output),
+        (await import("./lifecycle.ts")).confirmDate(cluster, named, date, output),
       ),
     );
 }

@@ -53,15 +53,18 @@ test("a new validator that never gets its seat can be replaced too, by its own n
 });
 
 test("a restart is requested as kubectl does for a Deployment", async () => {
-  const { out } = await cluster.run(["restart", "quickstart", "--output", "json"]);
-  expect(parseDocumentedOutput(outputSchemas.restart, out)).toMatchObject({ order: "restart", subject: "quickstart" });
+  const { out } = await cluster.run(["rollout", "restart", "quickstart", "--output", "json"]);
+  expect(parseDocumentedOutput(outputSchemas["rollout restart"], out)).toMatchObject({
+    order: "restart",
+    subject: "quickstart",
+  });
   expect(annotations()).toMatchObject({
     annotations: { "kubectl.kubernetes.io/restartedAt": expect.stringMatching(/^\d{4}-.*Z$/) },
   });
 });
 
 test("only today's date can be confirmed", async () => {
-  const confirm = (date: string) => cluster.run(["confirm-date", "quickstart", date]);
+  const confirm = (date: string) => cluster.run(["chain", "confirm-date", "quickstart", date]);
   expect(await confirm("always")).toMatchObject(failure(2, "is not a date"));
   expect(await confirm("2099-01-01")).toMatchObject(failure(4, "Only today's date"));
   expect(await confirm(new Date().toISOString())).toMatchObject({ code: 0 });

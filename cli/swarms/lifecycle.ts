@@ -1,4 +1,4 @@
-/** `swarm replace`, `restart`, `hibernate`, `wake`, `confirm-date`: one merge patch on a swarm each. */
+/** `swarm replace`, `hibernate`, `wake`, `rollout restart`, `chain confirm-date`: one merge patch on a swarm each. */
 
 import { parseIsoTime } from "../../lib/iso-time.ts";
 import { readStatus } from "../../operator/api/status.ts";

@@ -44,7 +44,7 @@ test("a command names its revision, and repeating it writes a new order", async 
   setRollout(rolloutStatus("AwaitingPromotion"));
   const orders = new Set<string>();
   for (const command of ["pause", "resume", "pause", "rollback"]) {
-    const { code, out } = await cluster.run([command, "quickstart"]);
+    const { code, out } = await cluster.run(["rollout", command, "quickstart"]);
     expect([code, out]).toEqual([0, expect.stringContaining(`validatorswarm/quickstart: revision ${revision} `)]);
     expect(lastOrder()).toMatch(new RegExp(`^${command} ${revision} \\d{4}-\\S+Z$`));
     orders.add(lastOrder());
@@ -64,7 +64,12 @@ describe("a command that would change nothing is refused", () => {
       rolloutStatus("Shadowing"),
       "is promoted automatically once it has proven itself",
     ],
-    ["promote", "what is paused", rolloutStatus("Promoting", 1, { paused: true }), "It is paused: swarm resume"],
+    [
+      "promote",
+      "what is paused",
+      rolloutStatus("Promoting", 1, { paused: true }),
+      "It is paused: swarm rollout resume",
+    ],
     ["pause", "what is promoted", rolloutStatus("Promoted", 4), "there is nothing to pause."],
     ["pause", "what is paused", rolloutStatus("Promoting", 1, { paused: true }), "is paused already.", "pause"],
     ["pause", "what goes on in a moment", rolloutStatus("Promoting", 1, { paused: true }), undefined, "resume"],
@@ -86,7 +91,7 @@ describe("a command that would change nothing is refused", () => {
   });
 
   test("with its exit code, and nothing is sent", async () => {
-    expect(await cluster.run(["promote", "quickstart"])).toEqual({
+    expect(await cluster.run(["rollout", "promote", "quickstart"])).toEqual({
       code: 4,
       out: "",
       err: "Swarm quickstart has no green fleet, so there is nothing to promote.\n",
@@ -98,7 +103,7 @@ describe("a command that would change nothing is refused", () => {
 describe("--wait", () => {
   /** Writes the operator's next status after each line that the program shows. */
   async function runThroughRollouts(args: readonly string[], rollouts: readonly JsonObject[]) {
-    const running = cluster.start([...args, "--wait"]);
+    const running = cluster.start(["rollout", ...args, "--wait"]);
     const lines: string[] = [];
     const next = rollouts.values();
     for await (const line of running.lines) {
@@ -111,14 +116,14 @@ describe("--wait", () => {
 
   test("shows the stages as they pass, and ends when greens hold every seat", async () => {
     requireManualPromotion();
-    setRollout(rolloutStatus("AwaitingPromotion", 0, { waitingFor: "It waits for swarm promote." }));
+    setRollout(rolloutStatus("AwaitingPromotion", 0, { waitingFor: "It waits for swarm rollout promote." }));
     const { code, lines } = await runThroughRollouts(
       ["promote", "quickstart"],
       [rolloutStatus("Promoting", 0), rolloutStatus("Promoting", 2), rolloutStatus("Promoted", 4)],
     );
     expect(lines).toEqual([
       `validatorswarm/quickstart: revision ${revision} is promoted once it has proven itself`,
-      "AwaitingPromotion: It waits for swarm promote.",
+      "AwaitingPromotion: It waits for swarm rollout promote.",
       "Promoting, 0 of 4 seats green",
       "Promoting, 2 of 4 seats green",
       "promoted after … s",
@@ -159,10 +164,10 @@ describe("--wait", () => {
 
   test("times out, with what the rollout waits for", async () => {
     setRollout(rolloutStatus("Promoted", 4, { waitingFor: "The former fleet follows." }));
-    const args = ["rollback", "quickstart", "--wait", "--timeout", "0.5", "--output", "json"];
+    const args = ["rollout", "rollback", "quickstart", "--wait", "--timeout", "0.5", "--output", "json"];
     const { code, out, err } = await cluster.run(args);
     expect([code, err]).toEqual([5, expect.stringContaining("Last seen: Promoted: The former fleet follows.")]);
-    expect(parseDocumentedOutput(outputSchemas.rollback, out)).toMatchObject({
+    expect(parseDocumentedOutput(outputSchemas["rollout rollback"], out)).toMatchObject({
       order: "rollback",
       subject: revision,
       outcome: "timeout",

@@ -1,4 +1,4 @@
-/** `swarm promote`, `pause`, `resume`, `rollback`: manual control of the current blue-green rollout. */
+/** `swarm rollout promote`, `pause`, `resume`, `rollback`: manual control of the current blue-green rollout. */
 
 import { isRecord, type StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { formatRolloutCommand, readRolloutCommand, rolloutAnnotation } from "../../operator/objects/names.ts";
@@ -86,7 +86,7 @@ export function refusalReason(
   const order = readRolloutCommand(swarm);
   // The annotation counts as well, because the operator may not have seen the last order yet.
   const isLast = (each: RolloutVerb) => order?.revision === revision && order.word === each;
-  const resumes = paused ? ` It is paused: swarm resume ${name} continues it.` : "";
+  const resumes = paused ? ` It is paused: swarm rollout resume ${name} continues it.` : "";
   switch (verb) {
     case "promote":
       if (stage === "Promoting" || stage === "Promoted")

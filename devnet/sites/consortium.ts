@@ -1,4 +1,4 @@
-/** Founds a chain among devnet sites as `swarm card`, `found` and `join` do, and pays between their banks. */
+/** Founds a chain among devnet sites as `swarm site card`, `found` and `join` do, and pays between their banks. */
 import { setTimeout as delay } from "node:timers/promises";
 import { fetchGenesis } from "../../cli/sites/site-steps.ts";
 import { foundFromCards } from "../../operator/sites/found.ts";

@@ -1,6 +1,8 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { findCommand, nameOf } from "../../cli/parsing/command-tree.ts";
+import { createProgram } from "../../cli/program.ts";
 import { docsDirectory, matchesOutput, readSections } from "../../testkit/docs/command-runner.ts";
 import { gate } from "../../tools/verify/suites.ts";
 import { coveredElsewhere, quickstartCommands, smokeCommands } from "./commands/smoke-commands.ts";
@@ -38,14 +40,24 @@ interface Command {
   readonly options: readonly string[];
 }
 
+const { commands: tree } = createProgram();
+
+/** Returns the `swarm` command that a line runs, without its arguments, such as `swarm proof verify`. */
+function fullNameOf(line: string): string | undefined {
+  const [program, ...words] = line.split(/ +/);
+  const { command } = findCommand(tree, words);
+  return program === "swarm" && command !== tree ? `swarm ${nameOf(command)}` : undefined;
+}
+
 /** Finds lines that begin with a program, possibly after variables. A synopsis (`[options]`) only names the program. */
 function parseCommands(text: string): readonly Command[] {
   const line =
     /^((?:\w+=(?:"[^"]*"|\S+) )*)((?:npm run|npm|npx node|npx swarm|kubectl swarm|swarm|npx|node|kubectl|helm|kind|skopeo) [\w./:-]+)(.*)/gm;
   return [...text.replaceAll("\\\n", " ").matchAll(line)].map(([, variables = "", program = "", rest = ""]) => {
     const words = rest.replace(/ #.*|.*\[options\]/, "");
+    const spelled = program.replace(/^(npx|kubectl) swarm/, "swarm");
     return {
-      program: program.replace(/^(npx|kubectl) swarm/, "swarm"),
+      program: fullNameOf(`${spelled}${rest}`) ?? spelled,
       options: [...variables.matchAll(/\w+(?==)/g), ...words.matchAll(/(?<= )--?\w[\w-]*/g)].map(([word]) => word),
     };
   });
@@ -121,9 +133,12 @@ test("an image for several platforms is not left to Docker's default builder, wh
 test("on-call commands appear only in code blocks, since only those are run", () => {
   const loose = ["operations/on-call.md", "operations/runbooks.md"].flatMap(readSections).flatMap(({ link, text }) => {
     const prose = text.replace(/^```.*?^```$/gms, "");
-    return [...prose.matchAll(/`((?:kubectl|helm|swarm|openssl) [^`]+ [^`]+)`/g)].map(
-      ([, command]) => `${link}: ${command}`,
+    const commands = [...prose.matchAll(/`((?:kubectl|helm|swarm|openssl) [^`]+ [^`]+)`/g)].map(
+      ([, each = ""]) => each,
     );
+    // A command's name without arguments only refers to it.
+    const withArguments = commands.filter((command) => command !== fullNameOf(command));
+    return withArguments.map((command) => `${link}: ${command}`);
   });
   expect(loose).toEqual([]);
   const others = ["operations/on-call.md", "operations/runbooks.md"].flatMap(

@@ -28,7 +28,7 @@ function openClone(oldNode: "node-18" | "node-20") {
 test("with Node 18, `npx swarm` installs first and prints only its own output; linked programs work too", async () => {
   const { run } = openClone("node-18");
   expect((await run("node --version")).stdout).toMatch(/^v18\./);
-  const { code, stdout, stderr } = await run("npx --no swarm make-keys manifests/trial.yaml");
+  const { code, stdout, stderr } = await run("npx --no swarm key make-trial manifests/trial.yaml");
   expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringContaining("Installing packages") });
   expect(stdout).not.toContain("Installing");
   expect(parseAllDocuments(stdout).map((document) => document.get("kind"))).toContain("ValidatorSwarm");

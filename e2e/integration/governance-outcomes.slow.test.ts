@@ -31,10 +31,12 @@ test("a refused or superseded request shows its reason within seconds, and a gra
   const exemption = { kind: "relimit", institution: bic, currency: "EUR", exemptToday: "0.01" };
   const naming = { kind: "change-site", site: "quickstart", owner: keys[0] };
   await Promise.all([exemption, naming].map((change) => expectOutcome(governor, change, /recorded: 1 of 2/)));
-  const listed = (await swarm.cli("proposals", "quickstart")).stdout;
+  const listed = (await swarm.cli("governance", "proposals", "quickstart")).stdout;
   const approve = async (summary: string) => {
     const [, id = ""] = new RegExp(`Proposal (\\w+): ${summary}`).exec(listed) ?? [];
-    return (await swarm.cli("approve", "quickstart", id, "--sign", "second.hex", "--timeout", timeoutSeconds)).stdout;
+    return (
+      await swarm.cli("governance", "approve", "quickstart", id, "--sign", "second.hex", "--timeout", timeoutSeconds)
+    ).stdout;
   };
   expect(await Promise.all(["Change site", "Change the EUR"].map(approve))).toEqual([
     expect.stringContaining("granted"),

@@ -122,7 +122,7 @@ const recovered = step(
         const { feeds } = await swarm.bank(stockholm).at(at).get(`/institutions/${stockholm}/webhook`);
         expect(feeds[0]).toMatchObject(failing);
       });
-    const { stdout } = await swarm.cli("webhook", "status", stockholm);
+    const { stdout } = await swarm.cli("bank", "webhook", "status", stockholm);
     expect(stdout).toMatch(/feed +failing +10 .*Last error of feed: HTTP 503/s);
 
     const sender = await senderOf(swarm);
@@ -146,7 +146,7 @@ scenario("a webhook is replayed through a gateway that does not send it, and by 
   const path = `/institutions/${stockholm}/webhook/replay?from=${pushed.at(-1)}`;
   expect(await bank.send(path, { method: "POST" })).toMatchObject({ status: 202 });
   await expectDeliveries(swarm, 60);
-  const replay = (cursor: string) => swarm.cli("webhook", "replay", stockholm, "--from", cursor);
+  const replay = (cursor: string) => swarm.cli("bank", "webhook", "replay", stockholm, "--from", cursor);
   expect((await replay(`${pushed[0]}0000`)).stderr).toContain("beyond the chain");
   pushed.length = 0;
   expect(await replay("0")).toMatchObject({ code: 0 });

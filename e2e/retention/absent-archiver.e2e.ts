@@ -41,8 +41,8 @@ scenario("a rollout while the archiver is away", async () => {
   const { run } = commandLine(swarm.cluster);
   const { cert, key, ca } = swarm.tlsFiles;
   const sources = `--archive https://localhost:${archiver.port("rpc")} --validator ${urls.join(" ")}`;
-  await run(`swarm proof ${payment.uetrs[0]} --cert ${cert} --key ${key} --ca ${ca} ${sources}`);
-  expect(await run(`swarm verify-proof ${payment.uetrs[0]}.proof`)).toContain("VALID");
+  await run(`swarm proof fetch ${payment.uetrs[0]} --cert ${cert} --key ${key} --ca ${ca} ${sources}`);
+  expect(await run(`swarm proof verify ${payment.uetrs[0]}.proof`)).toContain("VALID");
   expect(findTrailFolders(archiver.volume())).toHaveLength(8);
-  return await run(`swarm archive verify ${archiver.volume()}`);
+  return await run(`swarm audit verify-archive ${archiver.volume()}`);
 });

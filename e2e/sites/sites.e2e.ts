@@ -42,8 +42,8 @@ function accessTo({ tlsFiles, site, view }: Site): string {
 /** Seals the first payment's proof at the second site, whose only seat needs the other's signatures and links for that. */
 async function expectSealedFromGenesis(site: Site): Promise<void> {
   const proof = "first.proof --sealed --genesis genesis.json";
-  await eventually(() => site.run(`swarm refresh-proof ${proof} ${accessTo(site)}`), 150_000);
-  await site.run(`swarm verify-proof ${proof}`);
+  await eventually(() => site.run(`swarm proof refresh ${proof} ${accessTo(site)}`), 150_000);
+  await site.run(`swarm proof verify ${proof}`);
 }
 
 /** Waits until the status has an entry with these fields in the list. */
@@ -71,13 +71,13 @@ const restoreSingleCluster = lazy(async () => {
 
   const regions = [{ name: "us-east", weight: 36 }];
   const pay = await apply("us", "pay", { ...single, replicas: 4, regions, restoreFrom: { checkpoint: "first" } });
-  await pay.run("swarm found pay.yaml --from first > genesis.json");
-  await pay.run(`swarm sign-recovery genesis.json --sign ${pay.ownerKey} > wrong.recovery`);
-  await pay.run("swarm join pay genesis.json --recovery wrong.recovery --yes");
+  await pay.run("swarm site found pay.yaml --from first > genesis.json");
+  await pay.run(`swarm site sign-recovery genesis.json --sign ${pay.ownerKey} > wrong.recovery`);
+  await pay.run("swarm site join pay genesis.json --recovery wrong.recovery --yes");
   await until(pay, "conditions", { type: "Ready", message: expect.stringContaining("0 good signatures") });
   pay.save("governor.hex", hash("sha256", "governor"));
-  await pay.run("swarm sign-recovery genesis.json --sign governor.hex > right.recovery");
-  await pay.run("swarm join pay genesis.json --recovery right.recovery --yes");
+  await pay.run("swarm site sign-recovery genesis.json --sign governor.hex > right.recovery");
+  await pay.run("swarm site join pay genesis.json --recovery right.recovery --yes");
   await until(pay, "conditions", { type: "Ready", status: "True" });
   return pay;
 });
@@ -95,17 +95,17 @@ const admitSecondSite = lazy(async () => {
   await pay.patchSpec({ site: { chainName: "pay", owner }, exposure: { type: "LoadBalancer", announce } });
   await until(pay, "conditions", { reason: "GovernanceRequired", message: expect.stringContaining("spec.site.owner") });
   pay.save("owner.yaml", { kind: "change-site", site: "pay", owner });
-  await pay.run("swarm propose pay -f owner.yaml --sign governor.hex");
+  await pay.run("swarm governance propose pay -f owner.yaml --sign governor.hex");
 
   const asia = await apply("asia", "asia", asiaSpec);
   await writeCard(asia);
-  await pay.run("swarm invite pay > invitation.json");
-  await asia.run("swarm join asia invitation.json --yes");
+  await pay.run("swarm site invite pay > invitation.json");
+  await asia.run("swarm site join asia invitation.json --yes");
   await until(asia, "conditions", { type: "Ready", reason: "AwaitingAdmission" });
-  await pay.run(`swarm propose pay admit asia.card --account ${singapore}:EUR:100 --sign governor.hex`);
+  await pay.run(`swarm governance propose pay admit asia.card --account ${singapore}:EUR:100 --sign governor.hex`);
   await until(pay, "sites", { name: "asia", power: 12, voting: "yes" });
   const [first] = await payEachOther([pay.ownBank, asia.ownBank]);
-  await eventually(() => pay.run(`swarm proof ${first!.uetrs[0]} -o first.proof ${accessTo(pay)}`));
+  await eventually(() => pay.run(`swarm proof fetch ${first!.uetrs[0]} -o first.proof ${accessTo(pay)}`));
   return { pay, asia };
 });
 scenario(
@@ -138,11 +138,11 @@ scenario("two sites are restored, each from its own checkpoint, and pay each oth
   const east = await apply("asia", "east", { restoreFrom: { checkpoint } });
   await Promise.all([west, east].map(writeCard));
   west.save("terms.yaml", { ...termsFor([]), surviveSiteLoss: false });
-  await west.run(`swarm found terms.yaml west.card east.card --from ${checkpoint} > genesis.json`);
-  await west.run("swarm sign-recovery genesis.json --sign governor.hex > west.recovery");
-  await east.run(`swarm sign-recovery genesis.json --sign ${east.ownerKey} > east.recovery`);
+  await west.run(`swarm site found terms.yaml west.card east.card --from ${checkpoint} > genesis.json`);
+  await west.run("swarm site sign-recovery genesis.json --sign governor.hex > west.recovery");
+  await east.run(`swarm site sign-recovery genesis.json --sign ${east.ownerKey} > east.recovery`);
   for (const { name, run } of [west, east])
-    await run(`swarm join ${name} genesis.json --recovery west.recovery east.recovery --yes`);
+    await run(`swarm site join ${name} genesis.json --recovery west.recovery east.recovery --yes`);
   for (const site of [west, east]) await until(site, "conditions", { type: "Ready", status: "True" });
   await payEachOther([west.ownBank, east.ownBank]);
   await expectSealedFromGenesis(east);

@@ -18,7 +18,7 @@ const found = lazy(async () => {
 });
 
 const sign = async ({ name, ownerKey, run }: Site, command: string, subject: string) =>
-  JSON.parse(await run(`swarm ${command} ${name} ${subject} --sign ${ownerKey} --json`));
+  JSON.parse(await run(`swarm governance ${command} ${name} ${subject} --sign ${ownerKey} --json`));
 
 async function decide(change: string, proposer: Site, approver: Site): Promise<void> {
   const { proposal } = await sign(proposer, "propose", change);
@@ -32,11 +32,11 @@ async function decide(change: string, proposer: Site, approver: Site): Promise<v
 scenario("a wrong funding is withdrawn and cancelled, and the right one is booked once", async () => {
   const [first, second, third] = await found();
   const funding = { kind: "fund", institution: third.ownBank.bic, currency: "EUR", reference: "T2-1" };
-  const relay = (site: Site) => site.run(`swarm relay ${site.name} ${site.name}.approval --json`);
+  const relay = (site: Site) => site.run(`swarm governance relay ${site.name} ${site.name}.approval --json`);
   first.save("wrong.yaml", { ...funding, amount: "1000.00" });
-  await first.run(`swarm propose ${first.name} -f wrong.yaml --export > wrong.json`);
+  await first.run(`swarm governance propose ${first.name} -f wrong.yaml --export > wrong.json`);
   for (const { run, name, ownerKey } of [first, second, third])
-    await run(`swarm approve -f wrong.json --sign ${ownerKey} > ${name}.approval`);
+    await run(`swarm governance approve -f wrong.json --sign ${ownerKey} > ${name}.approval`);
   const { proposal } = JSON.parse(await relay(first));
   expect(await sign(first, "withdraw-approval", proposal)).toMatchObject({ outcome: "Granted" });
   expect(JSON.parse(await relay(third))).toMatchObject({ outcome: "Recorded", message: "1 of 2 approvals" });

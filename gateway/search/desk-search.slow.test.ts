@@ -1,4 +1,4 @@
-/** `GET /payments`, and `swarm payments` on top of it. */
+/** `GET /payments`, and `swarm bank payments` on top of it. */
 import { Code } from "@connectrpc/connect";
 import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
@@ -195,7 +195,7 @@ test.for([
 
 async function print(reference: string, bic: string): Promise<string> {
   const cli = new URL("../../cli/main.ts", import.meta.url).pathname;
-  const args = ["payments", reference, "--as", bic, "--gateway", it.base];
+  const args = ["bank", "payments", reference, "--as", bic, "--gateway", it.base];
   const { stdout, stderr } = await runProcess(process.execPath, [cli, ...args]);
   return stderr + stdout.replaceAll(today, "2027-01-08");
 }

@@ -1,7 +1,7 @@
 # Four banks with a cluster and a quarter of the votes each, so none can manipulate or stop settlement alone. Payments
 # private to the EU wait while Frankfurt or Stockholm is down as a whole: a zone needs four banks to tolerate that.
 #
-# This is no Kubernetes object, but the input of `swarm found` (docs/operations/sites.md).
+# This is no Kubernetes object, but the input of `swarm site found` (docs/operations/sites.md).
 chainName: consortium
 # Any three of the sites' owners can create money, and admit or expel a site.
 governance:

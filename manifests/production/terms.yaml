@@ -3,7 +3,7 @@
 #
 # This is no Kubernetes object. With kube contexts that are named like the manifests (docs/operations/sites.md):
 #
-#   swarm found terms.yaml --context dublin,frankfurt,milan,mumbai,stockholm,virginia --sign owner.hex > genesis.json
+#   swarm site found terms.yaml --context dublin,frankfurt,milan,mumbai,stockholm,virginia --sign owner.hex > genesis.json
 chainName: production
 faultModel: Byzantine
 surviveRegionLoss: true

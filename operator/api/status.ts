@@ -105,7 +105,7 @@ const keyApproval = z.strictObject({
       }),
     )
     .max(maxMembers)
-    .meta({ description: "Members and learners here whose keys `swarm approve-keys` would approve." }),
+    .meta({ description: "Members and learners here whose keys `swarm governance approve-keys` would approve." }),
 });
 
 const transactionKind = () =>
@@ -523,7 +523,7 @@ const packed = (description: string) => anyText(1_048_576).optional().meta({ des
 export const storedStatus = status.extend({
   governance: governance
     .omit({ holders: true, seats: true })
-    .extend({ members: packed("Holders of voting power and their seats as JSON, for `swarm propose`.") })
+    .extend({ members: packed("Holders of voting power and their seats as JSON, for `swarm governance propose`.") })
     .optional()
     .meta(status.shape.governance.meta() ?? {}),
   operatorState: packed("Internal state that the operator persists between reconciles, as JSON. Do not edit."),

@@ -1,4 +1,4 @@
-/** Chooses a swarm's genesis: its own, or the one that `swarm join` has handed over. */
+/** Chooses a swarm's genesis: its own, or the one that `swarm site join` has handed over. */
 import { inheritFromHub } from "../links/family.ts";
 import { swarmSubject } from "../objects/names.ts";
 import type { Validators } from "../observe/validator-client-interface.ts";

@@ -69,7 +69,7 @@ export type Action = ActionReason &
     /** Refused when an eviction has changed the budget since this version; "" creates the budget. */
     | ({ readonly kind: "ensure-budget" } & Budget)
     | { readonly kind: "delete-budget"; readonly budget: string; readonly version: string }
-    /** Writes the immutable genesis object: from these members and the spec, or the one of `swarm join`. */
+    /** Writes the immutable genesis object: from these members and the spec, or the one of `swarm site join`. */
     | { readonly kind: "write-genesis"; readonly members: readonly MemberChange[] }
     | { readonly kind: "delete-genesis" }
     /** Calls ProvideGenesis on a validator that waits for it. */

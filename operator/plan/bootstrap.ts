@@ -156,7 +156,7 @@ export function planGenesis(facts: Facts): readonly Decision[] {
     return [wait("Bootstrap", "AddressesMissing", message)];
   }
   if (desired.joins && !snapshot.isJoinRequested) {
-    const message = `The seats have their keys, and wait for \`swarm join ${desired.name} FILE\`.`;
+    const message = `The seats have their keys, and wait for \`swarm site join ${desired.name} FILE\`.`;
     return [wait("Bootstrap", "AwaitingGenesis", message)];
   }
   const message = `${members.length} seats reported their keys: the chain can start.`;

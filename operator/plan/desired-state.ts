@@ -81,7 +81,7 @@ export interface Desired {
   readonly surviveRegionLoss: boolean;
   /** Present if the spec describes one site of a shared chain. */
   readonly site?: { readonly chainName: string; readonly owner: string } | undefined;
-  /** True if the genesis comes from `swarm join`: for a site, and for a restore. */
+  /** True if the genesis comes from `swarm site join`: for a site, and for a restore. */
   readonly joins?: boolean;
   /** Governed parameters that the spec names. */
   readonly parameters: Readonly<Record<string, number | string>>;

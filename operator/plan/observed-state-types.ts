@@ -399,7 +399,7 @@ export interface Snapshot {
   readonly remote?: RemoteView | undefined;
   /** How other sites reach and recognise this one now; absent without `spec.site`. */
   readonly connectivity?: Omit<SiteProfile, "protocolVersion"> | undefined;
-  /** True once `swarm join` has handed over a genesis. */
+  /** True once `swarm site join` has handed over a genesis. */
   readonly isJoinRequested?: boolean;
   /** Measurements of the seats, while `Plan.watch` asks for them. */
   readonly analysis?: Samples;

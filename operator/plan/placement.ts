@@ -72,7 +72,7 @@ function placeSeats(desired: Desired, nodes: readonly Node[] | undefined, others
   });
   const message =
     desired.site && !others
-      ? `${seats.length} seats in ${desired.regions.length} regions; \`swarm found\` checks the whole chain.`
+      ? `${seats.length} seats in ${desired.regions.length} regions; \`swarm site found\` checks the whole chain.`
       : describeLayout([...seats, ...(others ?? [])], desired.faultModel);
   return { kind: "placed", seats, message };
 }

@@ -50,6 +50,6 @@ export function planStanding({ standing, desired, snapshot }: Facts): readonly D
 export function planUngranted({ spec, chain, snapshot }: Facts): readonly Decision[] {
   const fields = chain?.state === "current" ? findUngranted(spec, chain, snapshot) : [];
   if (fields.length === 0) return [];
-  const message = `The spec differs from what governance has granted: ${fields.join("; ")}. The operator follows the chain. Correct the spec, or propose the change with \`swarm propose\`.`;
+  const message = `The spec differs from what governance has granted: ${fields.join("; ")}. The operator follows the chain. Correct the spec, or propose the change with \`swarm governance propose\`.`;
   return [wait("Membership", "GovernanceRequired", message)];
 }

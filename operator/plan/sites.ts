@@ -67,7 +67,7 @@ export function describeStanding(standing: Standing, { name }: Desired, { remote
   const problem = remote?.problem ? ` Until then other sites refuse its connections. ${remote.problem}` : "";
   return {
     reason: "AwaitingAdmission",
-    message: `Site ${name} is not known to be admitted. A member proposes its card with \`swarm propose NAME admit CARD\`.${problem}`,
+    message: `Site ${name} is not known to be admitted. A member proposes its card with \`swarm governance propose NAME admit CARD\`.${problem}`,
   };
 }
 

@@ -340,7 +340,7 @@ function dateCondition(
       "Block time is ahead of the validators' clocks, so payments may expire early. Check the nodes' clocks, and see the runbook ChainAheadOfClocks.",
     );
   const advice = problems.includes("unconfirmed")
-    ? `Correct the nodes' clocks or, if they are right, run: swarm confirm-date ${desired.name} YYYY-MM-DD`
+    ? `Correct the nodes' clocks or, if they are right, run: swarm chain confirm-date ${desired.name} YYYY-MM-DD`
     : "The date is confirmed here. Members with a quorum's power must run, and have it confirmed by their operators.";
   return no(
     "DateUnconfirmed",

@@ -1,6 +1,6 @@
 /**
  * Says whether what the spec asks for runs: in progress until it does, and failed where it will not without a person.
- * A wait that the spec itself asks for, such as one for `swarm promote`, is no failure.
+ * A wait that the spec itself asks for, such as one for `swarm rollout promote`, is no failure.
  */
 import {
   type ConditionValue,

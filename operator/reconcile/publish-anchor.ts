@@ -1,6 +1,6 @@
 /**
  * Publishes the light client's trust anchor in the ConfigMap `<swarm>-anchor`. The next operator, checkpoint runs and
- * `swarm verify-proof` start from it instead of genesis.
+ * `swarm proof verify` start from it instead of genesis.
  */
 
 import { trustAnchorFile } from "../../client/trusted-chain.ts";

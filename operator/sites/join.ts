@@ -1,4 +1,4 @@
-/** What a site checks before it accepts a genesis. `swarm join` and the operator both do. */
+/** What a site checks before it accepts a genesis. `swarm site join` and the operator both do. */
 import { hash } from "node:crypto";
 import { z } from "zod";
 import { trustAnchorFile, trustGenesis } from "../../client/trusted-chain.ts";
@@ -49,7 +49,7 @@ export function openChain({ genesis: text, invitation }: JoinRequest, now: numbe
   if (anchor?.config.chainId !== chainId) return invalid("The invitation's trust anchor is not one of its chain.");
   const untimely = checkExpiry(anchor, { now }) ?? checkHeaderTime(anchor, { now });
   if (untimely)
-    return invalid(`The file cannot be trusted: ${untimely.reason}. Ask a member for a new one (swarm invite).`);
+    return invalid(`The file cannot be trusted: ${untimely.reason}. Ask a member for a new one (swarm site invite).`);
   const corrections = parseCorrections(genesis.restored?.corrections);
   if (typeof corrections === "string") return invalid(`The genesis is not valid: ${corrections}.`);
   const first = initialChainState(genesis, chainId);
@@ -57,7 +57,9 @@ export function openChain({ genesis: text, invitation }: JoinRequest, now: numbe
   const { directory } = invitation;
   const { members, epoch } = directoryOf({ ...first, set: anchor.set });
   if (directory.chainId !== chainId || directory.epoch !== epoch || !isSame(directory.members, members))
-    return invalid("The invitation's sites do not match its trust anchor. Ask a member for a new one (swarm invite).");
+    return invalid(
+      "The invitation's sites do not match its trust anchor. Ask a member for a new one (swarm site invite).",
+    );
   return {
     kind: "ok",
     genesis,
@@ -93,14 +95,14 @@ function checkRestore({ recovery }: JoinRequest, { restored }: Genesis, chainId:
   if (!restores) return "The genesis restores a checkpoint. Set spec.restoreFrom to say where this site reads it.";
   return parseRecovery(recovery ?? "")?.genesis === chainId
     ? ""
-    : "No recovery statement allows this genesis. Pass the files of swarm sign-recovery with --recovery.";
+    : "No recovery statement allows this genesis. Pass the files of swarm site sign-recovery with --recovery.";
 }
 
 function checkFounder(genesis: Genesis, card: UnsignedCard): string {
   const { name } = card.site;
   const site = genesis.governance.sites?.find((each) => each.name === name);
   if (!site)
-    return `The genesis has no site ${name}. To join a running chain, use the file of a member's swarm invite.`;
+    return `The genesis has no site ${name}. To join a running chain, use the file of a member's swarm site invite.`;
   // Learners read payloads, and appear in no summary of power.
   if (genesis.learners?.length) return "The genesis has learners, which are on no card.";
   const fields = Object.keys({ ...site, ...card.site }) as (keyof typeof site)[];

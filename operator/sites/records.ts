@@ -1,4 +1,4 @@
-/** A site's ConfigMaps: its unsigned card, the request of `swarm join`, and the last proven sites. All are public. */
+/** A site's ConfigMaps: its unsigned card, the request of `swarm site join`, and the last proven sites. All are public. */
 import { z } from "zod";
 import { tryParseJson } from "../../lib/json.ts";
 import { canonicalJson } from "../../protocol/ledger/canonical-json.ts";

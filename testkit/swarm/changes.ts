@@ -28,7 +28,7 @@ export async function waitUntilReconciled(swarm: Swarm, ms = 120_000): Promise<v
   }, ms);
 }
 
-/** Orders the current rollout to go back, as `swarm rollback` does. */
+/** Orders the current rollout to go back, as `swarm rollout rollback` does. */
 export function orderRollback(swarm: Swarm): Promise<void> {
   const revision = swarm.status()?.rollout?.revision;
   assert(revision, "there is no rollout");

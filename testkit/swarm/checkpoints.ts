@@ -59,10 +59,10 @@ export function restoreSwarm(spec: object, backup: Backup, options: SwarmOptions
     save("since.yaml", corrections);
     save("signer.hex", manifest.spec.genesis.governance.keys ? governorSeed : seeds.get("")!);
     await run(
-      `swarm found next.yaml --from checkpoint.json --settled-height ${settledHeight} --corrections since.yaml > genesis.json`,
+      `swarm site found next.yaml --from checkpoint.json --settled-height ${settledHeight} --corrections since.yaml > genesis.json`,
     );
-    await run("swarm sign-recovery genesis.json --sign signer.hex > recovery.json");
-    await run("swarm join quickstart genesis.json --recovery recovery.json --yes");
+    await run("swarm site sign-recovery genesis.json --sign signer.hex > recovery.json");
+    await run("swarm site join quickstart genesis.json --recovery recovery.json --yes");
   }
   return startSwarm(manifest, {}, { ...options, prepare });
 }

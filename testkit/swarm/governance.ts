@@ -10,7 +10,7 @@ export const publicKeyOf = (seed: string): string => readSeed(seed)!.publicKey;
 /** For `spec.genesis.governance`. */
 export const oneGovernor = { threshold: 1, keys: [publicKeyOf(governorSeed)] };
 
-/** Runs `swarm propose` or `swarm order` with a change: a document or its text. `seed`: hexadecimal. */
+/** Runs `swarm governance propose` or `swarm governance order` with a change: a document or its text. `seed`: hexadecimal. */
 export async function signChange(
   swarm: Swarm,
   command: "propose" | "order",
@@ -24,7 +24,7 @@ export async function signChange(
   const changeFile = join(folder, "change.yaml");
   writeFileSync(keyFile, seed, { mode: 0o600 });
   writeFileSync(changeFile, typeof change === "string" ? change : JSON.stringify(change));
-  return swarm.cli(command, swarm.name, "--sign", keyFile, "-f", changeFile, ...flags);
+  return swarm.cli("governance", command, swarm.name, "--sign", keyFile, "-f", changeFile, ...flags);
 }
 
 /** Proposes a change to a swarm with `oneGovernor`. Rejects unless it is granted. */

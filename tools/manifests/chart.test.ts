@@ -34,7 +34,7 @@ test("user-chosen names are quoted, because YAML does not read `no` or `123` as 
 });
 
 test("the notes give the README's next step", () => {
-  const [step] = /^.* make-keys .*$/m.exec(readFileSync(join(chart, "../../README.md"), "utf8"))!;
+  const [step] = /^.* key make-trial .*$/m.exec(readFileSync(join(chart, "../../README.md"), "utf8"))!;
   expect(readFileSync(join(chart, "templates/NOTES.txt"), "utf8")).toContain(step);
 });
 

@@ -58,7 +58,7 @@ export const alerts: readonly Alert[] = [
     forMinutes: 0,
     summary: `The chain of ${swarm} has forked`,
     description:
-      "Two different blocks are final at height {{ $value }}. Stop accepting payments; `swarm verify-chain` shows both blocks.",
+      "Two different blocks are final at height {{ $value }}. Stop accepting payments; `swarm chain verify` shows both blocks.",
   },
   {
     alert: "SwarmNotSettling",
@@ -289,7 +289,7 @@ or ${of("storage_available_bytes")} < 1.5 * ${of("storage_reserve_bytes")})`,
     expr: `min by (swarm) (${of("operator_proposal_expiry_timestamp_seconds")}) - time() < 86400`,
     forMinutes: 15,
     summary: `A proposal on the chain of ${swarm} expires within a day`,
-    description: "It lacks approvals. `swarm proposals` shows it.",
+    description: "It lacks approvals. `swarm governance proposals` shows it.",
   },
   {
     alert: "SwarmSeatMissing",

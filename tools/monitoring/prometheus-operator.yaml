@@ -61,7 +61,7 @@ spec:
             severity: critical
           annotations:
             summary: The chain of {{ $labels.swarm }} has forked
-            description: Two different blocks are final at height {{ $value }}. Stop accepting payments; `swarm verify-chain` shows both blocks.
+            description: Two different blocks are final at height {{ $value }}. Stop accepting payments; `swarm chain verify` shows both blocks.
             runbook_url: /d/swarm-runbooks?viewPanel=967840&section=swarmforked
         - alert: SwarmNotSettling
           expr: |-
@@ -304,7 +304,7 @@ spec:
             severity: warning
           annotations:
             summary: A proposal on the chain of {{ $labels.swarm }} expires within a day
-            description: It lacks approvals. `swarm proposals` shows it.
+            description: It lacks approvals. `swarm governance proposals` shows it.
             runbook_url: /d/swarm-runbooks?viewPanel=626801&section=proposalexpiring
         - alert: SwarmSeatMissing
           expr: sum by (swarm, seat, region) (operator_seat_power{voting=~"no|unknown"}) > 0 and on (swarm) swarm:seats_to_spare > 0

@@ -33,7 +33,7 @@ test("validators that all start a year ahead wait, and pay again once their cloc
   const { swarm, chainDay, restartOnDay } = await start();
   await restartOnDay(365);
   const { view, notReady } = swarm.status(0);
-  expect(notReady).toMatch(/2027-01-01.*2026-01-01.*swarm confirm-date/);
+  expect(notReady).toMatch(/2027-01-01.*2026-01-01.*swarm chain confirm-date/);
   expect(await submitAndAwait(swarm, 0, "during")).toMatchObject({ kind: "not-ready" });
   expect(swarm.driver(0).services.confirmDate(swarm.chain.genesis.time)).toContain("clock shows 2027-01-01");
   await swarm.world.runFor(20_000);

@@ -35,17 +35,17 @@ npm run bench -- --figure roles --runs 1 --seconds 1 --warmup 0`,
 /** Commands for the swarm of `npm start`, after README.md's. */
 export const quickstartCommands = `
 npx swarm --version
-npx swarm check --today manifests/samples/pacs.008.001.02.xml
+npx swarm bank check --today manifests/samples/pacs.008.001.02.xml
 npx swarm submit --today manifests/samples/camt.056.xml
 npx swarm submit --today manifests/samples/pacs.004.xml
-npx swarm payments FIRST-PAYMENT --as QSWADEFFXXX | grep "return"
+npx swarm bank payments FIRST-PAYMENT --as QSWADEFFXXX | grep "return"
 npx swarm status quickstart | grep "tolerates 1 of 4 validators"
 npx swarm scale quickstart --replicas 7 --wait
 npx swarm explain quickstart
-npx swarm verify-chain quickstart
-npx swarm anchor create anchor.json
-npx swarm anchor update anchor.json
-npx swarm refresh-proof proof.bin --anchor anchor.json
+npx swarm chain verify quickstart
+npx swarm proof anchor create anchor.json
+npx swarm proof anchor update anchor.json
+npx swarm proof refresh proof.bin --anchor anchor.json
 # The chain does not know the trails of validators yet that joined a moment ago.
 until npx swarm audit verify; do sleep 1; done
 npx swarm audit show --view 5
@@ -75,41 +75,65 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "npx node archive/checkpoint/main.ts --config": "archive/checkpoint/main.slow.test.ts",
   "npx node e2e/kubernetes/cluster/main.ts": "e2e/kubernetes/kubernetes.e2e.ts starts the same cluster",
   "npx node validator/main.ts --config": "every devnet",
-  "swarm approve-keys --export": "e2e/faults/rollouts/key-approval.e2e.ts",
-  "swarm approve-keys -f --sign": "e2e/faults/rollouts/key-approval.e2e.ts",
-  "swarm approve-keys": "e2e/faults/rollouts/key-approval.e2e.ts",
-  "swarm calendar": "e2e/payments/schemes/statements.e2e.ts",
-  "swarm statement": "e2e/payments/schemes/statements.e2e.ts",
-  "swarm audit --auditor --genesis": "cli/audit/signed-days.slow.test.ts",
-  "swarm audit --keys --genesis --anchor -o": "cli/audit/signed-days.slow.test.ts",
-  "swarm audit --html": "cli/audit/verify-trail-anchors.slow.test.ts",
-  "swarm audit --zone": "cli/audit/verify-trail-anchors.slow.test.ts",
-  "swarm anchor --genesis --fingerprint --validator": "cli/payments/trust-anchor-commands.slow.test.ts",
-  "swarm anchor --validator": "cli/payments/trust-anchor-commands.slow.test.ts",
-  "swarm anchor --sealed --genesis --validator": "e2e/extensions/post-quantum/seals.e2e.ts",
-  "swarm refresh-proof --sealed": "e2e/extensions/post-quantum/seals.e2e.ts",
-  "swarm verify-proof --sealed": "e2e/extensions/post-quantum/seals.e2e.ts",
-  "swarm archive": "e2e/retention/age/age.e2e.ts",
-  "swarm card": "e2e/sites/sites.e2e.ts",
-  "swarm card -f --sign": "cli/sites/sites.slow.test.ts",
-  "swarm found --context --sign": "cli/sites/sites.slow.test.ts",
-  "swarm holds": "e2e/extensions/exports/screening-desk.e2e.ts",
-  "swarm invite": "e2e/sites/sites.e2e.ts",
-  "swarm keygen": "e2e/extensions/post-quantum/second-keys.e2e.ts",
-  "swarm link": "e2e/extensions/links/commands.e2e.ts",
-  "swarm netting": "e2e/extensions/netting/commands.e2e.ts",
-  "swarm netting --genesis": "e2e/extensions/netting/commands.e2e.ts",
-  "swarm netting --as --sign": "e2e/extensions/netting/commands.e2e.ts",
-  "swarm netting --currency --agent --agent-key --auditor-key --member --verifying-key":
-    "e2e/extensions/netting/commands.e2e.ts",
-  "swarm pause": "cli/swarms/rollout.slow.test.ts",
-  "swarm promote": "cli/swarms/rollout.slow.test.ts",
-  "swarm propose --account": "e2e/sites/sites.e2e.ts",
-  "swarm restart": "cli/swarms/lifecycle.slow.test.ts",
-  "swarm resume": "cli/swarms/rollout.slow.test.ts",
+  "swarm audit incident": "cli/audit/verify-trail-anchors.slow.test.ts",
+  "swarm audit incident --html": "cli/audit/verify-trail-anchors.slow.test.ts",
+  "swarm audit keys": "cli/audit/signed-days.slow.test.ts",
+  "swarm audit residency": "cli/audit/verify-trail-anchors.slow.test.ts",
+  "swarm audit residency --zone": "cli/audit/verify-trail-anchors.slow.test.ts",
+  "swarm audit sign": "cli/audit/signed-days.slow.test.ts",
+  "swarm audit sign --keys --genesis --anchor -o": "cli/audit/signed-days.slow.test.ts",
+  "swarm audit verify": "cli/audit/verify-trail-anchors.slow.test.ts",
+  "swarm audit verify-archive": "e2e/retention/age/age.e2e.ts",
+  "swarm audit verify-day": "cli/audit/signed-days.slow.test.ts",
+  "swarm audit verify-day --auditor --genesis": "cli/audit/signed-days.slow.test.ts",
+  "swarm bank holds decision": "e2e/extensions/exports/screening.e2e.ts",
+  "swarm bank holds list": "e2e/extensions/exports/screening.e2e.ts",
+  "swarm bank holds reject": "e2e/extensions/exports/screening.e2e.ts",
+  "swarm bank holds release": "e2e/extensions/exports/screening.e2e.ts",
+  "swarm bank statement": "e2e/payments/schemes/statements.e2e.ts",
+  "swarm bank webhook replay": "e2e/payments/webhooks.e2e.ts",
+  "swarm bank webhook status": "e2e/payments/webhooks.e2e.ts",
+  "swarm chain confirm-date": "e2e/retention/age/long-gap.e2e.ts",
   "swarm chaos": "e2e/kubernetes/chaos.ts",
   "swarm console": "e2e/kubernetes/plugin/commands.ts",
-  "swarm confirm-date": "e2e/retention/age/long-gap.e2e.ts",
+  "swarm governance approve-keys": "e2e/faults/rollouts/key-approval.e2e.ts",
+  "swarm governance approve-keys --export": "e2e/faults/rollouts/key-approval.e2e.ts",
+  "swarm governance approve-keys -f --sign": "e2e/faults/rollouts/key-approval.e2e.ts",
+  "swarm governance calendar": "e2e/payments/schemes/statements.e2e.ts",
+  "swarm governance propose --account": "e2e/sites/sites.e2e.ts",
+  "swarm key generate": "e2e/extensions/post-quantum/second-keys.e2e.ts",
+  "swarm link add": "e2e/extensions/links/commands.e2e.ts",
+  "swarm link audit": "e2e/extensions/links/commands.e2e.ts",
+  "swarm link move": "e2e/extensions/links/commands.e2e.ts",
+  "swarm link renew": "e2e/extensions/links/commands.e2e.ts",
+  "swarm link status": "e2e/extensions/links/commands.e2e.ts",
+  "swarm netting audit": "e2e/extensions/netting/operator.e2e.ts",
+  "swarm netting change": "e2e/extensions/netting/commands.e2e.ts",
+  "swarm netting close": "e2e/extensions/netting/commands.e2e.ts",
+  "swarm netting notice": "e2e/extensions/netting/commands.e2e.ts",
+  "swarm netting notice --as --sign": "e2e/extensions/netting/commands.e2e.ts",
+  "swarm netting open": "e2e/extensions/netting/commands.e2e.ts",
+  "swarm netting open --currency --agent --agent-key --auditor-key --member --verifying-key":
+    "e2e/extensions/netting/commands.e2e.ts",
+  "swarm netting prefund": "e2e/extensions/netting/commands.e2e.ts",
+  "swarm netting prefund --as --sign": "e2e/extensions/netting/commands.e2e.ts",
+  "swarm netting retire": "e2e/extensions/netting/controls.e2e.ts",
+  "swarm netting status": "e2e/extensions/netting/commands.e2e.ts",
+  "swarm netting verify": "e2e/extensions/netting/commands.e2e.ts",
+  "swarm netting verify --genesis": "e2e/extensions/netting/commands.e2e.ts",
+  "swarm proof anchor create --genesis --fingerprint --validator": "cli/payments/trust-anchor-commands.slow.test.ts",
+  "swarm proof anchor create --sealed --genesis --validator": "e2e/extensions/post-quantum/seals.e2e.ts",
+  "swarm proof anchor show": "cli/payments/trust-anchor-commands.slow.test.ts",
+  "swarm proof anchor update --validator": "cli/payments/trust-anchor-commands.slow.test.ts",
+  "swarm proof refresh --sealed": "e2e/extensions/post-quantum/seals.e2e.ts",
+  "swarm proof verify --sealed": "e2e/extensions/post-quantum/seals.e2e.ts",
+  "swarm rollout pause": "cli/swarms/rollout.slow.test.ts",
+  "swarm rollout promote": "cli/swarms/rollout.slow.test.ts",
+  "swarm rollout restart": "cli/swarms/lifecycle.slow.test.ts",
+  "swarm rollout resume": "cli/swarms/rollout.slow.test.ts",
+  "swarm site card": "e2e/sites/sites.e2e.ts",
+  "swarm site card -f --sign": "cli/sites/sites.slow.test.ts",
+  "swarm site found --context --sign": "cli/sites/sites.slow.test.ts",
+  "swarm site invite": "e2e/sites/sites.e2e.ts",
   "swarm wake": "e2e/faults/identities.e2e.ts",
-  "swarm webhook": "e2e/payments/webhooks.e2e.ts",
 };

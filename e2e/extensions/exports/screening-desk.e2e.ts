@@ -1,4 +1,4 @@
-/** The screening guide on the devnet: the hook from a ValidatorSwarm, `swarm holds`, and the console in a browser. */
+/** The screening guide on the devnet: the hook from a ValidatorSwarm, `swarm bank holds`, and the console in a browser. */
 import { randomUUID } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -32,7 +32,7 @@ test("the console releases one held payment and rejects another", async () => {
   const submitted = await swarm("submit", at("payments.xml"));
   expect(submitted.out).toContain("waits for review");
   expect(submitted.code).not.toBe(0);
-  expect((await swarm("holds", "list")).out).toMatch(/(hold +CASE-.*){2}all clear/s);
+  expect((await swarm("bank", "holds", "list")).out).toMatch(/(hold +CASE-.*){2}all clear/s);
 
   const browser = await openBrowser();
   defer(() => browser.close());

@@ -98,6 +98,7 @@ async function swarmHolds(gateway: number, ...args: readonly string[]): Promise<
   const files = saveCredentials(at("officer"), await swarm.issue("CN=officer-7"));
   const options = Object.entries(files).flatMap(([option, file]) => [`--${option}`, file]);
   const { code, stdout, stderr } = await swarm.cli(
+    "bank",
     "holds",
     ...args,
     "--gateway",

@@ -71,8 +71,8 @@ scenario("a restored hub is renewed and audited, and a move waits for a second g
   await link(5, ...move, "--timeout", "8");
   await swarms.chain("hub").waitForStatus("the proposal", ({ governance }) => governance?.proposals?.length === 1);
   const proposal = shortId(swarms.chain("hub").status()!.governance!.proposals![0]!.id);
-  expect(await link(5, ...move, "--timeout", "1")).toContain(`swarm approve hub2 ${proposal} --sign KEY`);
-  expect((await hub.cli("approve", "hub2", proposal, "--sign", second)).code).toBe(0);
+  expect(await link(5, ...move, "--timeout", "1")).toContain(`swarm governance approve hub2 ${proposal} --sign KEY`);
+  expect((await hub.cli("governance", "approve", "hub2", proposal, "--sign", second)).code).toBe(0);
   await eventually(async () => expect(await link(1, "status", "hub2")).toContain(`${frankfurt} cannot pay until`));
   expect((await hub.cli("balance", frankfurt, "--swarm", "p1")).stderr).toContain("Use --swarm hub2.");
   expect(await link(0, ...move, second)).toContain(`The home of ${frankfurt} is hub.`);

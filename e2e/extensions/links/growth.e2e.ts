@@ -282,9 +282,9 @@ scenario("a creditor decides an instant payment in another shard, whose proof ve
   const proof = join(directory, "instant.proof");
   const anchorOf = async (name: string) =>
     save(`${name}.anchor`, await swarms.hub.objects.read(configMaps, anchorName(name), "anchor.json"));
-  await run(0, "proof", instant.uetr, "--swarm", "p3", "--out", proof);
-  expect(await run(0, "verify-proof", proof, "--anchor", await anchorOf("p3"))).toContain(instant.uetr);
-  expect((await swarms.hub.cli("verify-proof", proof, "--anchor", await anchorOf("hub"))).code).not.toBe(0);
+  await run(0, "proof", "fetch", instant.uetr, "--swarm", "p3", "--out", proof);
+  expect(await run(0, "proof", "verify", proof, "--anchor", await anchorOf("p3"))).toContain(instant.uetr);
+  expect((await swarms.hub.cli("proof", "verify", proof, "--anchor", await anchorOf("hub"))).code).not.toBe(0);
 });
 
 scenario("own books agree with the statements after the move", async () => {

@@ -71,7 +71,7 @@ scenario("a group is opened, prefunded, settled, verified, exported and closed f
     validator.refreshProof({ proof: Buffer.from(saved.block, "hex"), height, sealed: true });
   await eventually(() => sealAt(BigInt(saved.height)), 150_000);
   for (const line of ["real.json", "real.json --sealed -o sealed.json", "sealed.json"]) {
-    const args = `refresh-proof ${line} --genesis ${genesisFile} ${access}`.split(" ");
+    const args = `proof refresh ${line} --genesis ${genesisFile} ${access}`.split(" ");
     expect(await swarm.cli(...args)).toMatchObject({ code: 0, stderr: "" });
   }
   expect(await verify("sealed.json --sealed")).toContain("3.00 EUR");

@@ -124,12 +124,14 @@ async function succeeds(line: string): Promise<string> {
 
 const sealed = step("a genuine proof passes --sealed across three new sets, from genesis and an anchor", async () => {
   const { url } = await runHistory("real", 1, () => withArchiver(({ sync }) => sync()));
-  await succeeds(`refresh-proof real.proof --sealed -o real.sealed ${genesis} --validator ${url}`);
-  expect(await succeeds(`verify-proof real.sealed --sealed ${genesis}`)).toMatch(/of epoch 3: \d ML-DSA-65 signatures/);
-  expect(await succeeds(`anchor create anchor.json --sealed ${genesis} --validator ${url}`)).toContain("of epoch 3");
-  await succeeds(`anchor update anchor.json --sealed --validator ${url}`);
-  await succeeds(`refresh-proof real.sealed -o again.sealed --anchor anchor.json --validator ${url}`);
-  await succeeds("verify-proof again.sealed --sealed --anchor anchor.json");
+  await succeeds(`proof refresh real.proof --sealed -o real.sealed ${genesis} --validator ${url}`);
+  expect(await succeeds(`proof verify real.sealed --sealed ${genesis}`)).toMatch(/of epoch 3: \d ML-DSA-65 signatures/);
+  expect(await succeeds(`proof anchor create anchor.json --sealed ${genesis} --validator ${url}`)).toContain(
+    "of epoch 3",
+  );
+  await succeeds(`proof anchor update anchor.json --sealed --validator ${url}`);
+  await succeeds(`proof refresh real.sealed -o again.sealed --anchor anchor.json --validator ${url}`);
+  await succeeds("proof verify again.sealed --sealed --anchor anchor.json");
 });
 
 scenario("a checkpoint and a signed day carry a seal", async () => {
@@ -160,7 +162,7 @@ scenario("the archive seals a proof when no validator is left", async () => {
     await sync();
     await killAll();
     const sources = `--validator ${validators[3]!.url} --archive http://127.0.0.1:${port}`;
-    await succeeds(`refresh-proof real.proof --sealed -o archived.sealed ${genesis} ${sources}`);
+    await succeeds(`proof refresh real.proof --sealed -o archived.sealed ${genesis} ${sources}`);
     // The same block, asked for as that of a netting cycle.
     const saved = unwrap(decodeProof(readFileSync(path("real.proof"))));
     const { height } = saved;
@@ -173,7 +175,7 @@ scenario("the archive seals a proof when no validator is left", async () => {
     expect(checkStateProof(leaf, height, decodeRangeProof(proof)!)).toBeUndefined();
     expect(isUnderSeal(leaf, height, root, root.seals.at(-1)!)).toBe(true);
   }, second);
-  expect(await succeeds(`verify-proof archived.sealed --sealed ${genesis}`)).toMatch(/of epoch 3: \d ML-DSA-65/);
+  expect(await succeeds(`proof verify archived.sealed --sealed ${genesis}`)).toMatch(/of epoch 3: \d ML-DSA-65/);
 });
 
 scenario("a proof forged with all BLS and Ed25519 keys passes without --sealed, and fails with it", async () => {
@@ -190,19 +192,20 @@ scenario("a proof forged with all BLS and Ed25519 keys passes without --sealed, 
     [proof, 4, "too few seal keys of the trusted set"],
     [grafted, 1, "the payment is not under the sealed root"],
   ] as const;
-  const moved = await swarm(`anchor update anchor.json --validator ${url}`);
+  const moved = await swarm(`proof anchor update anchor.json --validator ${url}`);
   expect(moved).toMatchObject({ code: 1, err: expect.stringContaining("too few seal keys") });
-  const fingerprintOf = async (line: string) => /fingerprint +(\w{64})/.exec(await succeeds(`anchor ${line}`))![1];
-  const pin = `anchor create pinned.json --sealed ${genesis} --validator ${url} --fingerprint`;
+  const fingerprintOf = async (line: string) =>
+    /fingerprint +(\w{64})/.exec(await succeeds(`proof anchor ${line}`))![1];
+  const pin = `proof anchor create pinned.json --sealed ${genesis} --validator ${url} --fingerprint`;
   expect((await swarm(`${pin} ${await fingerprintOf("show anchor.json")}`)).err).toContain("another fingerprint");
   // No seal leads from genesis to this set, as after a lasting gap.
   await succeeds(`${pin} ${await fingerprintOf(`create classical.json ${genesis} --validator ${url}`)}`);
   await killAll();
   for (const [bytes, code, reason] of forgeries) {
     writeFileSync(path("forgery"), bytes);
-    expect(await succeeds(`verify-proof forgery ${genesis}`)).toContain("9,000,000.00 EUR");
+    expect(await succeeds(`proof verify forgery ${genesis}`)).toContain("9,000,000.00 EUR");
     for (const trust of [genesis, "--anchor anchor.json"])
-      expect(await swarm(`verify-proof forgery --sealed ${trust}`)).toMatchObject({
+      expect(await swarm(`proof verify forgery --sealed ${trust}`)).toMatchObject({
         code,
         out: expect.stringContaining(reason),
       });

@@ -119,18 +119,19 @@ scenario("governance can require second keys only after the last bank has regist
   await swarm.waitForStatus("the governance set", ({ governance }) => Boolean(governance));
   const governors = governorKeys.map((text, i) => save(`governor-${i}`, text));
   const requirement = save("requirement.yaml", "kind: require-second-keys");
-  const propose = (signers: readonly string[]) => cli("propose", swarm.name, "-f", requirement, "--sign", ...signers);
+  const propose = (signers: readonly string[]) =>
+    cli("governance", "propose", swarm.name, "-f", requirement, "--sign", ...signers);
   expect(await propose(governors)).toContain(`${newYork} has none`);
 
-  const key = (await cli("keygen", "next.key")).trim();
-  expect(await cli("keygen", "next.key")).toContain("exists already");
+  const key = (await cli("key", "generate", "next.key")).trim();
+  expect(await cli("key", "generate", "next.key")).toContain("exists already");
   const previous = (await swarm.seeds()).get(newYork)!;
   const next = readFileSync(join(swarm.directory, "next.key"), "utf8");
   await swarm.objects.patch(secrets, "quickstart-institutions", { data: { [`${newYork}.hex`]: btoa(next) } });
   expect(await rotate(previous, key)).toContain("granted");
 
   const [, id = ""] = /THEIR-SWARM (\w+)/.exec(await propose(governors.slice(1))) ?? [];
-  expect(await cli("approve", swarm.name, id, "--sign", governors[0]!)).toContain("granted");
+  expect(await cli("governance", "approve", swarm.name, id, "--sign", governors[0]!)).toContain("granted");
   expect(await rotate(next, "11".repeat(32))).toContain("second keys are required");
   // The gateway rereads its key files only every minute.
   const gateway = swarm.gateway(0);

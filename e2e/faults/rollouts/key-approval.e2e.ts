@@ -32,13 +32,22 @@ scenario("key approval: a rollout waits for the owner's offline signature", asyn
   expect(swarm.status()?.rollout?.updatedSeats).toBe(0);
   const { stdout } = await swarm.cli("status", swarm.name);
   expect(stdout).toContain("quickstart holds 48 power, above F = 15");
-  expect(stdout).toContain("swarm approve-keys quickstart");
+  expect(stdout).toContain("swarm governance approve-keys quickstart");
 
-  const request = save("keys.json", (await swarm.cli("approve-keys", swarm.name, "--export")).stdout);
-  const stranger = await swarm.cli("approve-keys", "-f", request, "--sign", save("other.hex", "0b".repeat(32)));
+  const request = save("keys.json", (await swarm.cli("governance", "approve-keys", swarm.name, "--export")).stdout);
+  const stranger = await swarm.cli(
+    "governance",
+    "approve-keys",
+    "-f",
+    request,
+    "--sign",
+    save("other.hex", "0b".repeat(32)),
+  );
   expect(stranger.stderr).toContain("The owner of quickstart is");
-  const approval = await swarm.cli("approve-keys", "-f", request, "--sign", owner);
-  expect((await swarm.cli("relay", swarm.name, save("keys.approval", approval.stdout))).stdout).toContain("granted");
+  const approval = await swarm.cli("governance", "approve-keys", "-f", request, "--sign", owner);
+  expect((await swarm.cli("governance", "relay", swarm.name, save("keys.approval", approval.stdout))).stdout).toContain(
+    "granted",
+  );
   await swarm.waitForStatus("every seat is green's", inStage("Promoted"), timeoutMs);
   await orderRollback(swarm);
   await swarm.waitForStatus("every seat is blue's again", isIdle, timeoutMs);
@@ -47,5 +56,5 @@ scenario("key approval: a rollout waits for the owner's offline signature", asyn
   await swarm.patchSpec({ replicas: 5, monitoring: { logLevel } });
   await swarm.waitForStatus("a fifth seat, within F", ({ replicas }) => replicas === 5, timeoutMs);
   await waitUntilReconciled(swarm);
-  expect((await swarm.cli("approve-keys", swarm.name, "--sign", owner)).stdout).toContain("granted");
+  expect((await swarm.cli("governance", "approve-keys", swarm.name, "--sign", owner)).stdout).toContain("granted");
 });

@@ -27,9 +27,9 @@ async function replaceGovernors(swarm: Swarm): Promise<void> {
   save("operator.hex", (await swarm.seeds()).get("")!);
   save("governors.yaml", { kind: "set-governance", threshold: 2, keys: people.map(keyOf), withUnprovenKeys: true });
   save("fund.yaml", { kind: "fund", institution: frankfurt, currency: "EUR", amount: "1.00", reference: "T2-1" });
-  await run("swarm propose quickstart -f governors.yaml --sign founder.hex");
-  await expect(run("swarm propose quickstart -f fund.yaml --sign operator.hex")).rejects.toThrow();
-  await run("swarm propose quickstart -f fund.yaml --sign ada.hex ben.hex");
+  await run("swarm governance propose quickstart -f governors.yaml --sign founder.hex");
+  await expect(run("swarm governance propose quickstart -f fund.yaml --sign operator.hex")).rejects.toThrow();
+  await run("swarm governance propose quickstart -f fund.yaml --sign ada.hex ben.hex");
 }
 
 scenario("adjacent releases replace each other, then protocol version 2 gets new governors and a seat", async () => {

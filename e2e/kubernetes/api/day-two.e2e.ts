@@ -70,7 +70,7 @@ beforeAll(async () => {
     disruption: { allowSettlementPause: true },
   });
   writeFileSync(join(directory, "swarm.yaml"), JSON.stringify(swarm));
-  manifest = await node.cli("make-keys", "swarm.yaml");
+  manifest = await node.cli("key", "make-trial", "swarm.yaml");
 });
 
 /** Starts the swarm in a new namespace, unless it runs. */

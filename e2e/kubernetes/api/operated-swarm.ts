@@ -84,7 +84,7 @@ export async function applyQuickstart(suite: Suite<PlaneForDevnet>, directory: s
     podTemplate: { resources: { requests: { memory: "64Mi" } } },
   });
   writeFileSync(join(directory, "quickstart.yaml"), JSON.stringify(manifest));
-  await suite.kubectl(["apply", "-f", "-"], await cli("make-keys", "quickstart.yaml"));
+  await suite.kubectl(["apply", "-f", "-"], await cli("key", "make-trial", "quickstart.yaml"));
   const watcher = watchSwarm(suite, "default", "quickstart");
   defer(watcher.stop);
   return {

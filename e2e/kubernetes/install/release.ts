@@ -85,13 +85,13 @@ export function defineReleaseScenarios({ plane }: Suite): void {
     const words = await run("__complete", "swarm", "sta");
     assert(words.text.includes("status"), words.text);
     // The command loads the signature library before it reads the proof, so this tests that the plugin contains it.
-    const proof = await run("swarm", "verify-proof", "none", "--genesis", "none");
+    const proof = await run("swarm", "proof", "verify", "none", "--genesis", "none");
     assert(proof.text === "none cannot be read.\n", proof.text);
     // The plugin also contains the program for keys in devices, which runs as a separate process.
     const [module, pin] = ["/no-module.so", join(home, "pin")];
     writeFileSync(pin, "1234");
     const key = `pkcs11:token=a;object=b?module-path=${module}&pin-source=file:${pin}`;
-    const device = await run("swarm", "public-key", key);
+    const device = await run("swarm", "key", "public", key);
     assert(device.text.includes(`${module} is no PKCS #11 module`), device.text);
     // It contains the experiments, whose files are not on this machine.
     const chaos = await run("swarm", "chaos", "none", "--server", "https://127.0.0.1:1");

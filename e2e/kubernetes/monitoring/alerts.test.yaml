@@ -125,7 +125,7 @@ tests:
       - { alertname: SwarmForked, eval_time: 4m }
       - alertname: SwarmForked
         eval_time: 5m
-        exp_alerts: [{ exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: The chain of b/q has forked, description: "Two different blocks are final at height 812. Stop accepting payments; `swarm verify-chain` shows both blocks.", runbook_url: "/d/swarm-runbooks?viewPanel=967840&section=swarmforked" } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: The chain of b/q has forked, description: "Two different blocks are final at height 812. Stop accepting payments; `swarm chain verify` shows both blocks.", runbook_url: "/d/swarm-runbooks?viewPanel=967840&section=swarmforked" } }]
 
   - name: one chain waits before a gap, and another is ahead of its clocks
     interval: 1m
@@ -571,7 +571,7 @@ tests:
       - { alertname: ProposalExpiring, eval_time: 24m }
       - alertname: ProposalExpiring
         eval_time: 27m
-        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: A proposal on the chain of b/q expires within a day, description: "It lacks approvals. `swarm proposals` shows it.", runbook_url: "/d/swarm-runbooks?viewPanel=626801&section=proposalexpiring" } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: A proposal on the chain of b/q expires within a day, description: "It lacks approvals. `swarm governance proposals` shows it.", runbook_url: "/d/swarm-runbooks?viewPanel=626801&section=proposalexpiring" } }]
 
   - name: an export stops and then loses its pod, beside one that is current
     interval: 1m

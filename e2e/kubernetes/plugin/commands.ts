@@ -103,18 +103,20 @@ export function defineCommandScenarios(suite: Suite<PlaneForDevnet>, directory: 
   scenario("a payment's proof is fetched, verified and refreshed, and an anchor is made", async () => {
     await pay();
     const { swarm } = await as("auditor", ...toReach, ["get", "configmaps"]);
-    expect(await swarm("proof", uetr, "-o", "proof.bin")).toMatch(/^0: proof.bin: \d+ bytes/);
-    expect(await swarm("verify-proof", "proof.bin")).toMatch(/^0: VALID/);
-    expect(await swarm("anchor", "create", "anchor.json")).toMatch(/^0: /);
-    expect(await swarm("refresh-proof", "proof.bin", "--anchor", "anchor.json")).toMatch(/^0: /);
+    expect(await swarm("proof", "fetch", uetr, "-o", "proof.bin")).toMatch(/^0: proof.bin: \d+ bytes/);
+    expect(await swarm("proof", "verify", "proof.bin")).toMatch(/^0: VALID/);
+    expect(await swarm("proof", "anchor", "create", "anchor.json")).toMatch(/^0: /);
+    expect(await swarm("proof", "refresh", "proof.bin", "--anchor", "anchor.json")).toMatch(/^0: /);
   });
 
   scenario("a missing right is named", async () => {
     const viewer = await as("viewer", ...toFind);
-    expect(await viewer.swarm("proof", uetr)).toMatch(/^4: .*User "viewer" cannot get resource "secrets"/);
+    expect(await viewer.swarm("proof", "fetch", uetr)).toMatch(/^4: .*User "viewer" cannot get resource "secrets"/);
     expect(await viewer.swarm("console")).toMatch(/^4: You lack .*\n {2}watch on validatorswarms.*pods\/portforward/s);
     const reader = await as("reader", ...toFind, toReadCertificate);
-    expect(await reader.swarm("proof", uetr)).toMatch(/^4: .*User "reader" cannot \w+ resource "pods\/portforward"/);
+    expect(await reader.swarm("proof", "fetch", uetr)).toMatch(
+      /^4: .*User "reader" cannot \w+ resource "pods\/portforward"/,
+    );
   });
 
   scenario("chaos reaches the namespace's only swarm, and says what it lacks", async () => {

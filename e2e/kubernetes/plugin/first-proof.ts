@@ -17,8 +17,8 @@ export async function testFirstProof({ directory, env }: Terminal, namespace: st
     return stdout;
   }
   await swarm("submit", "--today", "manifests/samples/first-payment.xml");
-  await swarm("proof", uetr, "-o", "proof.bin");
-  const [verdict = ""] = (await swarm("verify-proof", "proof.bin")).split("\n");
+  await swarm("proof", "fetch", uetr, "-o", "proof.bin");
+  const [verdict = ""] = (await swarm("proof", "verify", "proof.bin")).split("\n");
 
   using child = spawn("kubectl", ["swarm", "console", "-n", namespace], {
     ...options,

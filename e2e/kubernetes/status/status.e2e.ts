@@ -54,7 +54,7 @@ startListWatch({
 
 const cluster = lazy(async () => {
   const prepared = await prepareOperators(suite, directory, defer);
-  const made = await prepared.cli("make-keys", join(root, "manifests/trial.yaml"));
+  const made = await prepared.cli("key", "make-trial", join(root, "manifests/trial.yaml"));
   const documents = parseAllDocuments(made).map((each) => each.toJS());
   const trial = documents.find(({ kind }) => kind === "ValidatorSwarm");
   for (const secret of documents.filter((each) => each !== trial))

@@ -38,7 +38,7 @@ const traded = step("2,000 operations through kills, a suspension, a weekend and
     operations.days = [dateAfter(open), dateAfter(next)];
   }
   void operations.decide();
-  await govern(swarm, (await swarm.cli(..."calendar EUR --days weekdays --closes 17:00".split(" "))).stdout);
+  await govern(swarm, (await swarm.cli(..."governance calendar EUR --days weekdays --closes 17:00".split(" "))).stdout);
   await moveTo(9, 0, 3);
   await run(500, () => swarm.gateway(0).kill());
   await moveTo(18, 3, 4);

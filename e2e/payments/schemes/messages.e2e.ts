@@ -76,13 +76,14 @@ const eachType = step(
   },
 );
 
-scenario("swarm check and swarm submit take each sample", async () => {
+scenario("swarm bank check and swarm submit take each sample", async () => {
   await eachType();
   const swarm = (...args: string[]) => banks.cli(...args, "--today");
   const files = [...ORDERS.map(([name]) => name), "pacs.028", "pacs.002"].map(
     (name) => `${root}/manifests/samples/${name}.xml`,
   );
-  for (const where of [["--offline"], []]) expect(await swarm("check", ...files, ...where)).toMatchObject({ code: 0 });
+  for (const where of [["--offline"], []])
+    expect(await swarm("bank", "check", ...files, ...where)).toMatchObject({ code: 0 });
   for (const file of files.slice(1, -1))
     expect(await swarm("submit", file), file).toMatchObject({
       code: 0,

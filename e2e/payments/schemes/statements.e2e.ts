@@ -80,7 +80,7 @@ const closedDay = step(
       reference: newReference(),
     });
     expect(await unanswered).toContain("AB05");
-    expect(await cli(`statement EUR --as ${frankfurt}`)).toMatchObject({
+    expect(await cli(`bank statement EUR --as ${frankfurt}`)).toMatchObject({
       code: 3,
       stderr: expect.stringContaining("not closed"),
     });
@@ -93,7 +93,7 @@ const closedDay = step(
     await expect.poll(async () => (await call(newYork, `/payments/${uetr}`)).body, patience).toContain("RJCT");
     await expect.poll(async () => (await call(singapore, "/accounts/EUR/statement")).status, patience).toBe(200);
     for (const { institution } of accounts)
-      expect(await cli(`statement EUR --as ${institution} -o ${institution}.xml`)).toMatchObject({ code: 0 });
+      expect(await cli(`bank statement EUR --as ${institution} -o ${institution}.xml`)).toMatchObject({ code: 0 });
     for (const { institution } of accounts) closing.push(await swarm.bank(institution).balance());
     const documents = files.map(textOf);
     expect(validateWithXmllint("camt.053.001.08", documents).filter(Boolean)).toEqual([]);
@@ -106,10 +106,10 @@ const nextDay = step("the next day has a valid camt.052, and camt.054 pages thro
   await closedDay();
   expect(await pay(frankfurt, [{ amount: "0.07" }])).toContain("ACSC");
   await expect.poll(async () => (await call(stockholm, "/accounts/EUR/report")).body, patience).toContain("<Ntry>");
-  await cli(`statement EUR --as ${stockholm} --intraday --no-details -o report.xml`);
+  await cli(`bank statement EUR --as ${stockholm} --intraday --no-details -o report.xml`);
   for (let cursor = "0"; ; ) {
     const next = JSON.parse(
-      (await cli(`statement EUR --as ${stockholm} --after ${cursor} -o ${cursor}.xml --json`)).stdout,
+      (await cli(`bank statement EUR --as ${stockholm} --after ${cursor} -o ${cursor}.xml --json`)).stdout,
     );
     if (!next.file) break;
     names.push(next.file);
@@ -123,8 +123,8 @@ const nextDay = step("the next day has a valid camt.052, and camt.054 pages thro
 
 test("the longest calendar fits one proposal, and leaves the closed day's statement unchanged", async () => {
   await closedDay();
-  await govern(swarm, (await cli("calendar EUR --days fednow")).stdout);
-  expect((await cli(`statement EUR --as ${stockholm}`)).stdout).toBe(textOf(files[3]!));
+  await govern(swarm, (await cli("governance calendar EUR --days fednow")).stdout);
+  expect((await cli(`bank statement EUR --as ${stockholm}`)).stdout).toBe(textOf(files[3]!));
 });
 
 // The readers block this process, which hosts the cluster, so they come last.

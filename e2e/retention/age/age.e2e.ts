@@ -114,7 +114,7 @@ async function connectAs(bic: string, urls: readonly string[]) {
   return connections.map(({ settlement }) => settlement);
 }
 
-/** Does what `swarm proof` does, without starting a process. */
+/** Does what `swarm proof fetch` does, without starting a process. */
 async function proofOf({ from, uetr }: Payment) {
   const validators = await connectAs(from, validatorUrls());
   const proof = await fetchProofWithArchives(validators, uetr, from, await connectAs(from, [archiveUrl()]));
@@ -139,7 +139,7 @@ async function moveToDay(day: number): Promise<void> {
     expect(Date.parse(anchor.time)).toBeGreaterThan(time - 60_000);
     assert(isSteady(swarm.status()!), JSON.stringify(swarm.status()?.conditions));
   });
-  await Promise.all([operatorFollows, runAs(frankfurt, "swarm anchor update anchor.json")]);
+  await Promise.all([operatorFollows, runAs(frankfurt, "swarm proof anchor update anchor.json")]);
 }
 
 async function liveUntil(day: number): Promise<void> {
@@ -180,13 +180,13 @@ async function expectErased(): Promise<void> {
 }
 
 async function expectValidProof({ from, uetr }: Payment): Promise<void> {
-  await runAs(from, `swarm proof ${uetr} --archive ${archiveUrl()}`);
-  const verdict = JSON.parse(await run(`swarm verify-proof ${uetr}.proof --anchor anchor.json --json`));
+  await runAs(from, `swarm proof fetch ${uetr} --archive ${archiveUrl()}`);
+  const verdict = JSON.parse(await run(`swarm proof verify ${uetr}.proof --anchor anchor.json --json`));
   expect(verdict).toMatchObject({ valid: true, uetr, from, amount: "1.00" });
 }
 
 const firstDay = step("day 0: three payments, whose IBANs the search finds only where they belong", async () => {
-  await runAs(frankfurt, "swarm anchor create anchor.json --genesis genesis.json");
+  await runAs(frankfurt, "swarm proof anchor create anchor.json --genesis genesis.json");
   first = newPayment(frankfurt, stockholm, "EUR", "DE02120300000000202051");
   erased = [
     newPayment(stockholm, frankfurt, "EUR", "SE3550000000054910000003"),
@@ -293,7 +293,7 @@ check("no validator has the first payment any more", async () => {
 check("its proof verifies under the bank's anchor, in Go too, and no longer under genesis", async () => {
   await expectValidProof(first);
   const file = pathTo(`${first.uetr}.proof`);
-  expect(await swarm.cli("verify-proof", file, "--genesis", "genesis.json")).toMatchObject({ code: 4 });
+  expect(await swarm.cli("proof", "verify", file, "--genesis", "genesis.json")).toMatchObject({ code: 4 });
   const verifier = await buildVerifier(directory);
   const verdicts = runVerifier(verifier, ["-anchor", pathTo("anchor.json"), "-now", String(Date.now()), file]);
   expect(verdicts).toMatchObject([{ payment: { debtor: frankfurt, creditor: stockholm, amount: "100" } }]);
@@ -357,8 +357,8 @@ check("the residency report names the zone's validators, the gateways and the ar
 check("both archives verify, and a changed, a missing and a truncated object are named", async () => {
   async function verify(bucket: string) {
     const { code, stdout } = await swarm.cli(
-      "archive",
-      "verify",
+      "audit",
+      "verify-archive",
       `${bucket}.json`,
       "--anchor",
       "anchor.json",

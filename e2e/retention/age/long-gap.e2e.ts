@@ -35,7 +35,7 @@ scenario("after an outage of 40 days the status asks for the date, and one comma
   const swarm = await shared();
   await moveClocksTo(Date.now() + 40 * dayMs);
   await awaitReason(swarm, "DateUnconfirmed");
-  expect(findCondition(swarm.status()!, "Ready")?.message).toContain("swarm confirm-date quickstart");
-  expect(await swarm.cli("confirm-date", swarm.name, new Date().toISOString())).toMatchObject({ code: 0 });
+  expect(findCondition(swarm.status()!, "Ready")?.message).toContain("swarm chain confirm-date quickstart");
+  expect(await swarm.cli("chain", "confirm-date", swarm.name, new Date().toISOString())).toMatchObject({ code: 0 });
   await awaitReason(swarm, "AllSeatsVoting");
 });

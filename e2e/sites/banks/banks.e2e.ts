@@ -53,7 +53,9 @@ scenario("a second start continues the chain, and the console shows sites, the t
   const page = await (await browser.newContext()).newPage();
   await page.goto(consoleUrl);
   const key = join(folderOf("stockholm"), "owner.hex");
-  expect(await swarm("stockholm", "propose", "stockholm", "expel", "singapore", "--sign", key)).toMatchObject({
+  expect(
+    await swarm("stockholm", "governance", "propose", "stockholm", "expel", "singapore", "--sign", key),
+  ).toMatchObject({
     code: 0,
   });
   await eventually(async () => {

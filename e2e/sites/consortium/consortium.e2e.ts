@@ -72,10 +72,10 @@ for (const [round, kinds] of rounds.slice(0, sized({ usual: 2, long: 10 })).entr
 
 /** The first site proposes, and the others approve through their own clusters. They must be exactly the threshold. */
 async function govern(change: string, proposer: Site, ...approvers: readonly Site[]): Promise<void> {
-  await proposer.run(`swarm propose ${proposer.name} ${change} --sign ${proposer.ownerKey}`);
+  await proposer.run(`swarm governance propose ${proposer.name} ${change} --sign ${proposer.ownerKey}`);
   for (const { name, ownerKey, run, status, waitForStatus } of approvers) {
     await waitForStatus(`${name} shows the proposal`, ({ governance }) => governance?.proposals?.length === 1);
-    await run(`swarm approve ${name} ${status()?.governance?.proposals?.[0]?.id} --sign ${ownerKey}`);
+    await run(`swarm governance approve ${name} ${status()?.governance?.proposals?.[0]?.id} --sign ${ownerKey}`);
   }
   for (const site of [proposer, ...approvers])
     await site.waitForStatus("it is executed", ({ governance }) => !governance?.proposals?.length);
@@ -148,8 +148,8 @@ const admitToronto = lazy(async () => {
     toronto.save("other.card", card.replace("localhost", "localghost"));
     await expect(govern("admit other.card", newYork)).rejects.toThrow(/altered|signature/);
     await govern(`admit toronto.card --account ${toronto.ownBank.bic}:EUR:100000000.00`, newYork, stockholm, frankfurt);
-    await newYork.run("swarm invite newyork > invitation.json");
-    await toronto.run("swarm join toronto invitation.json --yes");
+    await newYork.run("swarm site invite newyork > invitation.json");
+    await toronto.run("swarm site join toronto invitation.json --yes");
     await toronto.waitForStatus("it votes", ({ power }) => power?.available === 60, twoCyclesMs);
   });
   await waitUntilReconciled(toronto, twoCyclesMs);

@@ -11,7 +11,7 @@ const celUnknown = `${celRequired}.filter(n, !(n in ${cel.regionNames}))`;
 const celOver = `${celRequired}.filter(n, n in ${cel.regionNames} && ${celRequired}[n] > ${cel.powerOf("n")})`;
 const ifRequired = (rule: string) => `!has(${celRequired}) || ${rule}`;
 
-/** A site's spec shows only a part of the chain, so `swarm found` and the planner check such a rule instead. */
+/** A site's spec shows only a part of the chain, so `swarm site found` and the planner check such a rule instead. */
 const ofWholeChain = (rule: Rule): Rule => ({ ...rule, cel: `has(self.site) || ${rule.cel}` });
 
 /** Rules in the order in which they are reported. */

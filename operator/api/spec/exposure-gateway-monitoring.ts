@@ -189,7 +189,7 @@ export const gateway = z
       }),
     institutions: listMap(gatewayInstitution, ["bic"], 500).default([]).meta({
       description:
-        "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm propose`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone, screening or a webhook.",
+        "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm governance propose`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone, screening or a webhook.",
     }),
     schemeReleases: schemeReleases.optional().meta({
       description: "Releases of payment schemes' rules, which override the built-in ones from their first day on.",

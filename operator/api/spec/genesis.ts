@@ -158,7 +158,7 @@ const keyApproval = z
   .optional()
   .meta({
     description:
-      "Makes the chain refuse to give more than F power in a day to validator keys that the owner has not approved with `swarm approve-keys` (docs/operations/stolen-keys.md). If unset, the operator's key alone can replace every validator.",
+      "Makes the chain refuse to give more than F power in a day to validator keys that the owner has not approved with `swarm governance approve-keys` (docs/operations/stolen-keys.md). If unset, the operator's key alone can replace every validator.",
   });
 
 /** A settlement account of one institution in one currency. */

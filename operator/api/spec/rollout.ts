@@ -47,7 +47,7 @@ export const rollout = z
     promotion: z
       .strictObject({
         auto: z.boolean().default(true).meta({
-          description: "Promote the green fleet automatically. If false, promotion waits for `swarm promote`.",
+          description: "Promote the green fleet automatically. If false, promotion waits for `swarm rollout promote`.",
         }),
         stepPower: integer(1, 64_000_000).optional().meta({
           description: "Maximum voting power that moves to the green fleet in one step, at most F. Default: F.",

@@ -45,7 +45,7 @@ export const spec = z.strictObject({
   authority: authority.meta({ description: "The operator's key on chain." }),
   site: site.optional().meta({
     description:
-      "Makes the swarm one site of a chain that several clusters share (docs/operations/sites.md). The operator publishes a card and waits for `swarm join`; weights, zones and governed parameters then need governance. Default: the swarm starts a chain of its own.",
+      "Makes the swarm one site of a chain that several clusters share (docs/operations/sites.md). The operator publishes a card and waits for `swarm site join`; weights, zones and governed parameters then need governance. Default: the swarm starts a chain of its own.",
   }),
   links: links.optional().meta({
     description:
@@ -63,7 +63,7 @@ export const spec = z.strictObject({
   }),
   restoreFrom: restoreFrom.optional().meta({
     description:
-      "Checkpoint from which the chain starts; the operator then waits for `swarm join` (docs/operations/checkpoints.md). Default: a new chain.",
+      "Checkpoint from which the chain starts; the operator then waits for `swarm site join` (docs/operations/checkpoints.md). Default: a new chain.",
   }),
   capacity: capacity.meta({
     description: "Load from which default memory requests and volumes are computed (docs/operations/sizing.md).",

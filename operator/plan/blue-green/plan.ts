@@ -64,7 +64,7 @@ function admitGreens(facts: Facts, chain: Chain, rollout: GreenRollout): readonl
   return waits.length === 0 && isPaused(facts, rollout) ? [wait("BlueGreen", "Paused", pausedMessage)] : waits;
 }
 
-const pausedMessage = "The rollout is paused; continue it with swarm resume.";
+const pausedMessage = "The rollout is paused; continue it with swarm rollout resume.";
 
 const inTopic = (decision: Decision | undefined): readonly Decision[] =>
   decision?.kind === "wait" ? [{ ...decision, topic: "BlueGreen" }] : [];
@@ -98,7 +98,7 @@ function awaitPromotion(facts: Facts, rollout: GreenRollout): Decision {
   const unapproved = waitForFleetApproval(facts);
   if (unapproved) return unapproved;
   if (!rollout.approved)
-    return wait("BlueGreen", "AwaitingPromotion", `${proven} The rollout waits for swarm promote.`);
+    return wait("BlueGreen", "AwaitingPromotion", `${proven} The rollout waits for swarm rollout promote.`);
   const window = promotionWindow(facts, rollout);
   if (window !== undefined) return wait("BlueGreen", "MaintenanceWindow", `${proven} ${window}`);
   const checkpoint = prePromotionCheckpointName(desired.name, rollout);
@@ -266,7 +266,7 @@ export const windowEnd = ({ desired }: Facts, { since }: GreenRollout): number =
 export function describeRollbackWindow(facts: Facts, rollout: GreenRollout): string {
   // Ending the window unasked would take the way back just when the new release may be the cause.
   const advice = findStall(facts) ? ` ${stallAdvice}` : "";
-  return `The former fleet keeps running until ${formatTime(windowEnd(facts, rollout))}. Until then swarm rollback takes effect ${facts.memory.turnAt === undefined ? "at once" : "in this site's next turn"}.${advice}`;
+  return `The former fleet keeps running until ${formatTime(windowEnd(facts, rollout))}. Until then swarm rollout rollback takes effect ${facts.memory.turnAt === undefined ? "at once" : "in this site's next turn"}.${advice}`;
 }
 
 const stallAdvice = "Blocks are late. If both fleets are too much for the nodes, lower rollout.rollbackWindowSeconds.";

@@ -28,7 +28,7 @@ test("a rollout moves no seat until the keys in the status are approved", () => 
   const { members } = world.chain!.current;
   const waiting = planWith(world, scenario, approvalOf(members));
   expect(waiting.status.memory.rollout?.stage).toBe("AwaitingPromotion");
-  expect(conditionIn(waiting, "Reconciling")?.message).toContain("`swarm approve-keys s --sign OWNER_KEY`");
+  expect(conditionIn(waiting, "Reconciling")?.message).toContain("`swarm governance approve-keys s --sign OWNER_KEY`");
   const { unapproved } = toStatus(waiting.status, observe(world, scenario), "").keyApproval!;
   expect(unapproved.map(({ identity }) => identity)).toEqual(members.map(({ id }) => `${id}-g2`));
   expect(planWith(world, scenario, approvalOf([...members, ...unapproved])).status.memory.rollout?.stage).toBe(

@@ -27,7 +27,7 @@ export function describeKeyApproval({ desired, chain, identities }: Facts) {
 }
 
 function awaitOwner({ desired }: Facts, topic: Topic, why: string): Decision {
-  const how = `The owner approves the keys in status.keyApproval with \`swarm approve-keys ${desired.name} --sign OWNER_KEY\`.`;
+  const how = `The owner approves the keys in status.keyApproval with \`swarm governance approve-keys ${desired.name} --sign OWNER_KEY\`.`;
   return wait(topic, "AwaitingKeyApproval", `${why} ${how}`);
 }
 

@@ -57,7 +57,7 @@ export function planProtocol(facts: Facts): readonly Decision[] {
     return waits("RehearsalsDiffer", `${then} ${trial.fault} Find out why before it is in force.`);
   if (approved?.version === wanted) return waits("ProtocolApproved", `${then} the chain is about to schedule it.`);
   if (isGoverned(desired, chain))
-    return waits("GovernanceRequired", `${then} propose activate-protocol with \`swarm propose\`.`);
+    return waits("GovernanceRequired", `${then} propose activate-protocol with \`swarm governance propose\`.`);
   const busy = waitIfChainBusy(facts, chain);
   if (busy) return [busy];
   return [

@@ -155,7 +155,7 @@ export const swarm: Dashboard = {
       },
       {
         title: "Open proposals",
-        description: "Governance proposals that wait for approvals. `swarm proposals` shows them.",
+        description: "Governance proposals that wait for approvals. `swarm governance proposals` shows them.",
         view: "number",
         unit: "count",
         queries: [{ expr: `max(${of("operator_open_proposals")})`, legend: "open" }],

@@ -206,7 +206,7 @@ const dateProblemOf = ({ state, clock, target }: StatusOptions) =>
   target() > state().finalized.height + maxReadyLagBlocks ? undefined : findDateProblem(state(), clock.now().wall);
 
 const dateAdvice: Readonly<Record<DateProblem, string>> = {
-  unconfirmed: "correct the clock or, if it is right, confirm the date with `swarm confirm-date`",
+  unconfirmed: "correct the clock or, if it is right, confirm the date with `swarm chain confirm-date`",
   confirmed: "the date is confirmed here, and the operators of a quorum must do the same",
   ahead: "block time is ahead of the clock",
 };

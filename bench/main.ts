@@ -2,6 +2,7 @@
 import { mkdirSync } from "node:fs";
 import { hostSpeed } from "../lib/testing/cpu-speed.ts";
 import { compareAges } from "./age/compare-ages.ts";
+import { measureBounds } from "./bounds/figure.ts";
 import { measureCost } from "./cost/figure.ts";
 import { measureDocuments } from "./documents/figure.ts";
 import { isInMemory } from "./host-info.ts";
@@ -17,6 +18,7 @@ import { measureRoles } from "./wan/roles-figure.ts";
 
 const figures: Readonly<Record<FigureName, (context: Context) => Promise<void>>> = {
   documents: measureDocuments,
+  bounds: measureBounds,
   cost: measureCost,
   start: measureStart,
   singles: (context) => measureLedgers(context, "singles"),

@@ -16,7 +16,15 @@ test("an age has a unit", () => {
   expect(parse("--figure age --age 1d")).toMatchObject({ options: { age: 86_400 } });
 });
 
+test("bounds are selected by the beginnings of their names", () => {
+  const boundNames = ["payments/late-reader", "payments/late-reader-backlog", "sites/maintenance-gap"];
+  expect(parse("--bounds sites payments/late")).toMatchObject({ options: { figure: "bounds", boundNames } });
+});
+
 test.each([
+  ["--bounds late", `no bound's name begins with "late"`],
+  ["--bounds --figure cost", "--bounds excludes"],
+  ["--long", "takes no --long"],
   ["--figure x", "--figure"],
   ["--figure files --scenario post", "takes no --scenario"],
   ["--scenario post,x", "--scenario"],

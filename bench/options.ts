@@ -3,10 +3,17 @@ import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { z } from "zod";
 import { maxLinks } from "../protocol/ledger/state/links/state.ts";
+import { bounds } from "./bounds/table.ts";
 import { loadNames, programs } from "./cost/counters.ts";
 import { scenarioNames } from "./documents/scenarios.ts";
 
 export const usage = `npm run bench -- [--figure NAME] [options]
+npm run bench -- --bounds [NAME…] [--long] [--json FILE] [--directory DIR]
+
+--bounds
+  Runs the scenarios that measure a duration or a rate, and lists each bound as met, missed or not run. All take hours.
+  NAME…             only the bounds whose names begin so, such as faults or payments/late-reader
+  --long            with the scenarios' nightly sizes
 
 documents (the default)
   What a bank gets: from its pacs.008 to the final pacs.002 and the delivery. 3 runs of 5 s after 20 s.
@@ -87,6 +94,7 @@ const ageSeconds = z
 
 const figureName = z.enum([
   "documents",
+  "bounds",
   "cost",
   "start",
   "singles",
@@ -119,6 +127,7 @@ const schema = z.object({
   load: list.pipe(z.array(z.enum(loadNames))).prefault(loadNames.join()),
   record: z.boolean().default(false),
   sites: z.enum(programs).optional(),
+  long: z.boolean().default(false),
   honest: z.boolean().default(false),
   age: ageSeconds.prefault("1h"),
   soak: positive.default(0.5),
@@ -140,6 +149,7 @@ const common: readonly OptionName[] = ["figure", "runs", "seconds", "warmup", "j
 const saturation: Settings = { seconds: 10, warmup: 20, takes: ["window", "peer", "profile"] };
 const settings: Readonly<Record<FigureName, Settings>> = {
   documents: { seconds: 5, warmup: 20, takes: ["scenario", "window", "rate", "peer", "sweep", "write", "profile"] },
+  bounds: { seconds: 0, warmup: 0, takes: ["long"] },
   cost: { seconds: 0, warmup: 0, takes: ["load", "record", "sites", "profile"] },
   start: { seconds: 0, warmup: 0, takes: ["peer"] },
   singles: saturation,
@@ -156,6 +166,8 @@ const settings: Readonly<Record<FigureName, Settings>> = {
 
 /** Paths are absolute. `age` is in seconds, and `soak` in minutes. */
 export interface Options extends Omit<z.output<typeof schema>, "seconds" | "warmup"> {
+  /** The selected names of `bounds/table.ts`. */
+  readonly boundNames: readonly string[];
   readonly warmupMs: number;
   readonly measureMs: number;
 }
@@ -174,14 +186,16 @@ export type ParsedOptions =
 const wrong = (reason: string): ParsedOptions => ({ kind: "wrong", reason });
 
 export function parseOptions(args: readonly string[]): ParsedOptions {
-  let values: ReturnType<typeof readArguments>;
+  let read: ReturnType<typeof readArguments>;
   try {
-    values = readArguments(args);
+    read = readArguments(args);
   } catch (error) {
     return wrong(error instanceof Error ? error.message : String(error));
   }
+  const { bounds: isBounds, ...values } = read.values;
   if (values.help) return { kind: "help" };
-  const parsed = schema.safeParse(values);
+  if (isBounds && "figure" in values) return wrong("--bounds excludes --figure");
+  const parsed = schema.safeParse(isBounds ? { ...values, figure: "bounds" } : values);
   if (!parsed.success)
     return wrong(parsed.error.issues.map(({ path, message }) => `--${String(path[0])}: ${message}`).join("\n"));
   const own = settings[parsed.data.figure];
@@ -194,11 +208,19 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
   if (options.record && ["load", "sites", "profile"].some((name) => name in values))
     return wrong("--record excludes --load, --sites and --profile");
   if (options.sites && options.profile) return wrong("--sites excludes --profile");
-  return { kind: "run", options: { ...options, warmupMs: 1000 * warmup, measureMs: 1000 * seconds } };
+  const prefixes = read.positionals;
+  const names = Object.keys(bounds);
+  const unknown = prefixes.find((prefix) => !names.some((name) => name.startsWith(prefix)));
+  if (unknown !== undefined) return wrong(`no bound's name begins with "${unknown}". They are:\n${names.join("\n")}`);
+  const boundNames = names.filter(
+    (name) => prefixes.length === 0 || prefixes.some((prefix) => name.startsWith(prefix)),
+  );
+  return { kind: "run", options: { ...options, boundNames, warmupMs: 1000 * warmup, measureMs: 1000 * seconds } };
 }
 
 function readArguments(args: readonly string[]) {
   const texts = Object.fromEntries(Object.keys(schema.shape).map((name) => [name, { type: "string" } as const]));
   const flag = { type: "boolean" } as const;
-  return parseArgs({ args: [...args], options: { ...texts, honest: flag, record: flag, help: flag } }).values;
+  const options = { ...texts, bounds: flag, long: flag, honest: flag, record: flag, help: flag };
+  return parseArgs({ args: [...args], options, allowPositionals: args.includes("--bounds") });
 }

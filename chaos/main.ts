@@ -8,6 +8,7 @@ import { isClusterSelected } from "../cli/cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../cli/output/exit-codes.ts";
 import type { OutputOptions } from "../cli/parsing/arguments.ts";
 import { createProgram, outputOf } from "../cli/program.ts";
+import { hostSpeed } from "../lib/testing/cpu-speed.ts";
 import { openDevnet } from "./devnet/connect.ts";
 import { validateForDevnet } from "./devnet/injector.ts";
 
@@ -50,6 +51,8 @@ async function runOnDevnet(names: readonly string[], options: ChaosOptions & Out
     );
   const unsupported = read.experiments.flatMap(validateForDevnet);
   if (unsupported.length > 0) return refuse("Not supported on the devnet:", ...unsupported);
+  // The load is scaled by it, so it is measured before a swarm starts.
+  hostSpeed();
   const signal = stopSignal();
   const opened = await openDevnet(read.experiments, options.swarm, (line) => printProgress(output, line), signal);
   if (opened.kind === "failed") return output.fail(opened.code, opened.reason);

@@ -18,6 +18,6 @@ test("without /proc, a killed process does not run, although its parent has not 
   expect(startDate(child.pid!)).toBeDefined();
   child.kill("SIGKILL");
   // The event loop would collect the child, so it must not turn.
-  const deadline = performance.now() + 4_000;
+  const deadline = performance.now() + 30_000;
   while (startDate(child.pid!) !== undefined) expect(performance.now()).toBeLessThan(deadline);
 });

@@ -1,7 +1,7 @@
 /** A bank for tests. Every call rejects if a response violates the gateway's OpenAPI document. */
 import assert from "node:assert/strict";
 import type { SecureContextOptions } from "node:tls";
-import { scaledNow, sleepScaled } from "../lib/testing/cpu-speed-clock.ts";
+import { patientNow, sleepScaled } from "../lib/testing/cpu-speed-clock.ts";
 import {
   type BankRequest,
   type BankResponse,
@@ -70,15 +70,15 @@ export class Bank {
 
   /** Repeats the request at the next gateway after 429, 503 or no response, for two minutes of scaled time. */
   async send(path: string, request?: BankRequest): Promise<BankResponse> {
-    const deadline = scaledNow() + patienceMs;
+    const deadline = patientNow() + patienceMs;
     for (;;) {
       const failovers = this.#failovers;
       try {
         const response = await this.request(path, request);
         if (response.status !== 429 && response.status !== 503) return response;
-        assert(scaledNow() < deadline, `${path}: still ${response.status} ${response.body}`);
+        assert(patientNow() < deadline, `${path}: still ${response.status} ${response.body}`);
       } catch (error) {
-        if (!(error instanceof NoResponse) || scaledNow() >= deadline) throw error;
+        if (!(error instanceof NoResponse) || patientNow() >= deadline) throw error;
       }
       // Requests that fail together move on by one gateway, not by one each.
       if (this.#failovers === failovers) this.#failovers++;
@@ -107,12 +107,12 @@ export class Bank {
   /** Reads a feed to its present end: all of it, or what follows the entry `after`. */
   async feed(name = "feed", after?: FeedEntry): Promise<FeedEntry[]> {
     const entries: FeedEntry[] = [];
-    let deadline = scaledNow() + patienceMs;
+    let deadline = patientNow() + patienceMs;
     for (;;) {
       const page = await this.#page(name, entries.at(-1) ?? after, 0);
       if (page.isEnd) return entries;
-      if (page.entries.length > 0) deadline = scaledNow() + patienceMs;
-      assert(scaledNow() < deadline, `${name} of ${this.bic} still waits for a slow sender`);
+      if (page.entries.length > 0) deadline = patientNow() + patienceMs;
+      assert(patientNow() < deadline, `${name} of ${this.bic} still waits for a slow sender`);
       entries.push(...page.entries);
     }
   }
@@ -131,11 +131,11 @@ export class Bank {
   async entry(name: string, uetr: string, skip = 0): Promise<FeedEntry> {
     const feed = this.#feeds.get(name) ?? { entries: [] };
     this.#feeds.set(name, feed);
-    const deadline = scaledNow() + patienceMs;
+    const deadline = patientNow() + patienceMs;
     for (;;) {
       const found = feed.entries.filter(({ uetrs }) => uetrs.includes(uetr))[skip];
       if (found) return found;
-      assert(scaledNow() < deadline, `${name} of ${this.bic} lacks ${uetr}`);
+      assert(patientNow() < deadline, `${name} of ${this.bic} lacks ${uetr}`);
       feed.polling ??= this.#page(name, feed.entries.at(-1), longPollSeconds)
         .then((page) => feed.entries.push(...page.entries))
         .finally(() => {

@@ -1,24 +1,22 @@
 /** vitest helpers of the end-to-end suites. Call the `use…` functions at the top of a file or of a `describe`. */
 import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeEach, expect, type RunnerTask, test } from "vitest";
-import { startStopwatch } from "../lib/testing/cpu-speed-clock.ts";
+import { afterAll, beforeEach, expect, type RunnerTask, type TestContext, test } from "vitest";
 import { createSwarmDirectory } from "./swarm/directory.ts";
 import { type Swarm, startSwarm } from "./swarm.ts";
 
-/** Defines a test that is annotated with the host's slowdown, and with the figures that `run` returns as a string. */
-export function scenario(name: string, run: () => unknown): void {
-  test(name, async ({ annotate }) => {
-    const watch = startStopwatch();
-    let figures: unknown;
-    try {
-      figures = await run();
-    } finally {
-      const host = `host slowdown ${watch().slowdown.toFixed(1)}`;
-      await annotate(typeof figures === "string" && figures !== "" ? `${figures} (${host})` : host);
-    }
+/** Defines a test that is annotated with the figures that `run` returns as a string. */
+export function scenario(name: string, run: (context: Pick<TestContext, "skip">) => unknown): void {
+  test(name, async ({ annotate, skip }) => {
+    const figures = await run({ skip });
+    if (typeof figures === "string" && figures !== "") await annotate(figures);
   });
+}
+
+/** Skips a scenario on a host with fewer cores, so that it is reported as not run. Give it a smaller size that does. */
+export function requireCores({ skip }: Pick<TestContext, "skip">, cores: number): void {
+  if (availableParallelism() < cores) skip(`needs ${cores} cores`);
 }
 
 /** Fails the test with the first five faults, if there are any. Returns `claim`. */

@@ -1,9 +1,9 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { scaledNow, withScaledTimeout } from "../lib/testing/cpu-speed-clock.ts";
+import { patientNow, withHangLimit } from "../lib/testing/cpu-speed-clock.ts";
 
 /**
  * Evaluates `holds` now and at each notification, and returns the milliseconds until it held. `subscribe` returns its
- * own cancellation. Rejects with `describe()` after `timeoutMs` of scaled time.
+ * own cancellation. Rejects with `describe()` after `timeoutMs` on the patient clock.
  */
 export async function waitForCondition(
   subscribe: (listener: () => void) => () => void,
@@ -16,7 +16,7 @@ export async function waitForCondition(
   const check = () => holds() && resolve();
   const unsubscribe = subscribe(check);
   check();
-  await withScaledTimeout(timeoutMs, describe, promise).finally(unsubscribe);
+  await withHangLimit(timeoutMs, describe, promise).finally(unsubscribe);
   return Math.round(performance.now() - started);
 }
 
@@ -25,14 +25,14 @@ export const subscribeTo = (listeners: Set<() => void>) => (listener: () => void
   return () => listeners.delete(listener);
 };
 
-/** Repeats `check` until it does not throw, and returns its result. Throws its error after `ms` of scaled time. */
+/** Repeats `check` until it does not throw, and returns its result. Throws its error after `ms` on the patient clock. */
 export async function eventually<Result>(check: () => Result | Promise<Result>, ms = 60_000): Promise<Result> {
-  const deadline = scaledNow() + ms;
+  const deadline = patientNow() + ms;
   for (;;) {
     try {
       return await check();
     } catch (error) {
-      if (scaledNow() > deadline) throw error;
+      if (patientNow() > deadline) throw error;
     }
     await delay(50);
   }

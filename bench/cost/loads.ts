@@ -1,6 +1,6 @@
 /** Loads in lock step: a step sends its documents at once, and the next begins when all of them are complete. */
 
-import { withScaledTimeout } from "../../lib/testing/cpu-speed-clock.ts";
+import { withHangLimit } from "../../lib/testing/cpu-speed-clock.ts";
 import { eraBlocks } from "../../protocol/ledger/trees/receipt-history-tree.ts";
 import { type Banks, connectBanks } from "../documents/banks.ts";
 import { grpcTransport } from "../documents/grpc-transport.ts";
@@ -45,7 +45,7 @@ function runStep(banks: Banks, { documents, payments }: Load): Promise<void> {
   for (let at = 0; at < documents; at++)
     banks.send(at % banks.count, () => banks.inFlight() > 0 || resolve(), payments);
   const describe = () => `${banks.inFlight()} payments lack their answer, report or delivery`;
-  return withScaledTimeout(60_000, describe, promise).finally(() => banks.failure.removeEventListener("abort", fail));
+  return withHangLimit(60_000, describe, promise).finally(() => banks.failure.removeEventListener("abort", fail));
 }
 
 /** Connects the banks and warms the swarm up, and calls `work` with a function that runs a step. */

@@ -9,8 +9,8 @@ import { validateForDevnet } from "../../chaos/devnet/injector.ts";
 import { readExperiments } from "../../cli/chaos/experiment-parser.ts";
 import { isRole, regionsOf } from "../../cli/chaos/retarget.ts";
 import { readShippedExperiments } from "../../cli/chaos/shipped-experiments.ts";
-import { startStopwatch } from "../../lib/testing/cpu-speed-clock.ts";
-import { copyExperiments, findExceededBounds } from "../../testkit/faults/chaos-experiments.ts";
+import { recordBound } from "../../testkit/bounds.ts";
+import { copyExperiments, sharesOfBounds } from "../../testkit/faults/chaos-experiments.ts";
 import { scenario, useCleanup } from "../../testkit/scenario.ts";
 import { sized } from "../../testkit/size.ts";
 
@@ -55,14 +55,17 @@ function defineScenarios(experiments: readonly string[]): void {
 }
 
 async function expectNextToHold(results: AsyncIterator<string>): Promise<string> {
-  const watch = startStopwatch();
   const { value, done } = await results.next();
   if (done) throw new Error("the experiment did not run; see standard error");
   const result = JSON.parse(value);
   const { outcome, reason, verdict, failures, doubts, symptom, measurements, safety } = result;
   if (outcome !== "done") throw new Error(`${outcome}: ${reason}`);
-  const objections = [...failures, ...doubts, ...findExceededBounds(result, watch().slowdown)];
+  const objections = [...failures, ...doubts];
   if (verdict !== "held" || objections.length > 0) throw new Error(`${verdict}: ${objections.join("\n        ")}`);
+  const shares = sharesOfBounds(result);
+  recordBound("faults/chaos-commit-gap", shares.commitGap);
+  recordBound("faults/chaos-settlement-gap", shares.settlementGap);
+  recordBound("faults/chaos-recovery", shares.recovery);
   const { commitGap, settlementGap, recovery } = measurements;
   return (
     `${symptom.detail}; commit gap ${commitGap} ms, settlement gap ${settlementGap} ms, recovery ${recovery} ms; ` +

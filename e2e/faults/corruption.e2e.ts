@@ -7,6 +7,7 @@ import { describe, expect } from "vitest";
 import { findUnsettled, type Load } from "../../cli/live/load/load-generator.ts";
 import { startStopwatch } from "../../lib/testing/cpu-speed-clock.ts";
 import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { recordBound, timeBound } from "../../testkit/bounds.ts";
 import { underLoad } from "../../testkit/faults/load.ts";
 import { install } from "../../testkit/programs.ts";
 import { scenario, useSwarm } from "../../testkit/scenario.ts";
@@ -14,13 +15,11 @@ import { waitUntilReconciled } from "../../testkit/swarm/changes.ts";
 import type { Validator } from "../../testkit/swarm/pods.ts";
 import type { Swarm } from "../../testkit/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
-import { maxRecoveryMs, validatorsOnly } from "./bounds.ts";
+import { validatorsOnly } from "./specs.ts";
 
 /** Files of executed keys come with the first checkpoint. */
 const spec = { ...validatorsOnly, consensus: { checkpointInterval: 100 } };
-const load = { intervalMs: 200, paymentsPerMessage: 20, settleMs: 30_000 };
-/** In scaled time. */
-const maxDetectionMs = 30_000;
+const load = { intervalMs: 200, paymentsPerMessage: 20 };
 const rulesFile = join(import.meta.dirname, "../../tools/monitoring/prometheus/rules.yaml");
 // Before any swarm runs: a first installation blocks this process, and with it the operator.
 const promtool = install("promtool");
@@ -71,7 +70,9 @@ async function corrupt(swarm: Swarm, victim: Validator, folder: Folder, running:
   const watch = startStopwatch();
   damage(join(victim.volume(), folder));
   const event = { file: expect.stringContaining(`/${folder}/`), offset: expect.any(Number) };
-  await eventually(() => expect(eventsOf(swarm, name, "storage-corrupt")[0]).toMatchObject(event), maxDetectionMs);
+  await timeBound("faults/corruption-found", () =>
+    eventually(() => expect(eventsOf(swarm, name, "storage-corrupt")[0]).toMatchObject(event)),
+  );
   const foundMs = Math.round(watch().scaledMs);
 
   const after = await ask({ settlement }, running, keys);
@@ -105,16 +106,19 @@ async function corruptUnderLoad(swarm: Swarm, seats: readonly number[], folder: 
   const powers = () => swarm.view.seats.map(({ power }) => power);
   const before = powers();
   const figures: string[] = [];
-  const { summary } = await underLoad(swarm, load, async (running) => {
+  const { lastSettledMs, summary } = await underLoad(swarm, load, async (running) => {
     const hasCheckpoint = (victim: Validator) => readdirSync(join(victim.volume(), "checkpoints")).length > 0;
     await eventually(() => expect(victims.every(hasCheckpoint) && running.acknowledged.size >= 16).toBe(true), 90_000);
     const watch = startStopwatch();
     figures.push(...(await Promise.all(victims.map((victim) => corrupt(swarm, victim, folder, running)))));
     const areReplaced = () => victims.every(({ name }) => !identities.includes(name));
-    await swarm.waitForStatus("the identities are replaced", areReplaced, victims.length * maxRecoveryMs);
-    await waitUntilReconciled(swarm, maxRecoveryMs);
+    const replacing = startStopwatch();
+    await swarm.waitForStatus("the identities are replaced", areReplaced, victims.length * 120_000);
+    recordBound("faults/corrupt-replaced", replacing().scaledMs / victims.length);
+    await timeBound("faults/corrupt-reconciled", () => waitUntilReconciled(swarm));
     figures.push(`back after ${Math.round(watch().scaledMs)} ms`);
   });
+  recordBound("faults/load-settles", lastSettledMs);
   expect(powers()).toEqual(before);
   for (const { name } of swarm.validators()) expect(eventsOf(swarm, name, "storage-corrupt"), name).toEqual([]);
   expect(

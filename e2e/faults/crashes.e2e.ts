@@ -3,6 +3,7 @@ import { expect, onTestFinished } from "vitest";
 import { watchGaps } from "../../cli/live/load/commit-gaps.ts";
 import { findUnsettled } from "../../cli/live/load/load-generator.ts";
 import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
+import { recordBound, timeBound } from "../../testkit/bounds.ts";
 import { underLoad, waitForBlocks } from "../../testkit/faults/load.ts";
 import { scenario, useSwarm } from "../../testkit/scenario.ts";
 import { sized } from "../../testkit/size.ts";
@@ -13,10 +14,7 @@ import type { Swarm } from "../../testkit/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
 
 /** Few large messages: two cores cannot execute many blocks on seven validators. */
-const load = { intervalMs: 250, paymentsPerMessage: 100, settleMs: 30_000 };
-/** Bounds derived from the protocol's parameters plus a margin, in scaled time. */
-const maxCommitGapMs = 2_000;
-const maxSettlementGapMs = 10_000;
+const load = { intervalMs: 250, paymentsPerMessage: 100 };
 /** Scaled time without a commit that proves quorum loss: with a quorum, commits are at most a tenth of it apart. */
 const stallMs = 3_000;
 
@@ -25,9 +23,10 @@ const shared = useSwarm("quickstart");
 /** Runs `work` under load. Every validator, a killed one too, must then find each acknowledged message. */
 async function withoutLoss(swarm: Swarm, work: () => Promise<unknown>) {
   const figures = await underLoad(swarm, load, work);
-  const { payer, messages } = figures;
+  const { payer, messages, lastSettledMs } = figures;
+  recordBound("faults/load-settles", lastSettledMs);
   for (const link of swarm.view.links)
-    await eventually(async () => expect(await findUnsettled(link, payer, messages)).toEqual([]), load.settleMs);
+    await eventually(async () => expect(await findUnsettled(link, payer, messages)).toEqual([]));
   return figures;
 }
 
@@ -59,7 +58,7 @@ async function scaleUpAndDown(seats: number): Promise<string> {
       expect(shown.epoch).toBeGreaterThan(epoch);
     }
   });
-  expect(commitGapMs).toBeLessThanOrEqual(maxCommitGapMs);
+  recordBound("faults/scaling-commit-gap", commitGapMs);
   return summary;
 }
 
@@ -73,13 +72,15 @@ for (const index of sized({ usual: [0, 1], long: [0, 1, 2, 3] }))
       const gaps = watchGaps(swarm, { clock: scaledNow });
       onTestFinished(gaps.stop);
       await crash(swarm, [swarm.validator(index)], async () => {
-        await eventually(() => {
-          const others = swarm.view.state.seats().toSpliced(index, 1);
-          for (const { status } of others) expect(status?.degradedRegions).toContain(region);
-        }, maxSettlementGapMs);
+        await timeBound("faults/crash-noticed", () =>
+          eventually(() => {
+            const others = swarm.view.state.seats().toSpliced(index, 1);
+            for (const { status } of others) expect(status?.degradedRegions).toContain(region);
+          }),
+        );
         await waitForBlocks(swarm, 5);
-        expect(gaps.commit()).toBeLessThanOrEqual(maxCommitGapMs);
-        expect(gaps.settlement()).toBeLessThanOrEqual(maxSettlementGapMs);
+        recordBound("faults/crash-commit-gap", gaps.commit());
+        recordBound("faults/crash-settlement-gap", gaps.settlement());
       });
     });
     return summary;

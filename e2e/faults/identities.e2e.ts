@@ -1,7 +1,9 @@
 /** The operator replaces an identity that is lost or stolen, and keeps those that are only stopped. */
 import { expect } from "vitest";
+import { hostSpeed } from "../../lib/testing/cpu-speed.ts";
 import { scaleInterval, sleepScaled } from "../../lib/testing/cpu-speed-clock.ts";
 import { pods, validatorSwarms } from "../../operator/kube/kinds.ts";
+import { recordBound, timeBound } from "../../testkit/bounds.ts";
 import { equivocate } from "../../testkit/faults/stolen-key.ts";
 import { scenario, useSwarm } from "../../testkit/scenario.ts";
 import { waitUntilReconciled } from "../../testkit/swarm/changes.ts";
@@ -9,11 +11,11 @@ import { deriveManifest } from "../../testkit/swarm/manifests.ts";
 import { findCondition } from "../../testkit/swarm/status.ts";
 import type { Swarm } from "../../testkit/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
-import { logVotes, maxRecoveryMs } from "./bounds.ts";
 import { followIdentity } from "./lost-identity.ts";
+import { logVotes } from "./specs.ts";
 
-/** In scaled time: a validator checks its volume each second, and earlier votes may still arrive. */
-const maxLastVoteDelayMs = 5_000;
+/** Scaled time without a vote that shows an identity to be silent: a voter repeats its vote every second. */
+const silenceMs = 5_000;
 /** In scaled time: twice as long as a seat takes to change hands. */
 const observationMs = 20_000;
 
@@ -26,7 +28,7 @@ scenario("a volume vanishes under its process", async () => {
   const lostAt = Date.now();
   swarm.validator(0).loseVolume();
   await lost.expectReplaced();
-  expect(lost.lastVoteAt() - lostAt).toBeLessThanOrEqual(scaleInterval(maxLastVoteDelayMs));
+  recordBound("faults/last-vote", (lost.lastVoteAt() - lostAt) * hostSpeed());
 });
 
 scenario("an administrator replaces a voting identity", async () => {
@@ -43,13 +45,12 @@ scenario("a seat whose key equivocated is reported until an administrator replac
   const victim = swarm.validator(2);
   const stolen = await followIdentity(swarm, victim);
   await equivocate(swarm, victim);
-  await swarm.waitForStatus(
-    "the status requests manual intervention",
-    (status) =>
+  await timeBound("faults/conviction-reported", () =>
+    swarm.waitForStatus("the status requests manual intervention", (status) =>
       ["Ready", "ValidatorsRunning", "Reconciling"].every(
         (type) => findCondition(status, type)?.reason === "SeatConvicted",
       ),
-    maxRecoveryMs,
+    ),
   );
   // Three seats would tolerate no failure, so it keeps its power.
   expect(swarm.view.seats[2]).toMatchObject({ name: victim.seat, power: 12 });
@@ -63,7 +64,7 @@ scenario("a swarm hibernates and resumes from its volumes", async () => {
   expect(await swarm.cli("hibernate", swarm.name)).toMatchObject({ code: 0 });
   await eventually(async () => expect(await swarm.objects.list(pods, "validator")).toHaveLength(0));
   expect(await swarm.cli("wake", swarm.name)).toMatchObject({ code: 0 });
-  await waitUntilReconciled(swarm, maxRecoveryMs);
+  await timeBound("faults/swarm-back", () => waitUntilReconciled(swarm));
   expect(identitiesOf(swarm)).toEqual(before);
 });
 
@@ -75,7 +76,9 @@ scenario("a swarm is deleted and recreated from its retained volumes", async () 
   for (const kind of [validatorSwarms, pods])
     await eventually(async () => expect(await swarm.objects.list(kind)).toHaveLength(0));
   await swarm.objects.create(validatorSwarms, swarm.name, deriveManifest("quickstart", logVotes));
-  await swarm.waitForStatus("it has pods again", () => swarm.pods("validator").length === 4, maxRecoveryMs);
+  await timeBound("faults/swarm-back", () =>
+    swarm.waitForStatus("it has pods again", () => swarm.pods("validator").length === 4),
+  );
   await swarm.ready();
   expect(identitiesOf(swarm)).toEqual(before);
   expect(swarm.status()?.chainId).toBe(chainId);
@@ -91,9 +94,12 @@ scenario("more power than F is lost at once", async () => {
   const advice = () => findCondition(swarm.status()!, "QuorumAvailable")?.message;
   for (const victim of victims) victim.loseVolume();
   await eventually(() => expect(advice()).toContain("spec.restoreFrom"));
-  const silentFrom = Date.now() + scaleInterval(maxLastVoteDelayMs);
+  const advisedAt = Date.now();
   await sleepScaled(observationMs);
   expect(swarm.status()?.epoch).toBe(epoch);
   expect(advice()).toContain("spec.restoreFrom");
-  for (const { lastVoteAt } of lost) expect(lastVoteAt()).toBeLessThanOrEqual(silentFrom);
+  for (const { lastVoteAt } of lost) {
+    await eventually(() => expect(Date.now() - lastVoteAt()).toBeGreaterThan(scaleInterval(silenceMs)));
+    recordBound("faults/last-vote", (lastVoteAt() - advisedAt) * hostSpeed());
+  }
 });

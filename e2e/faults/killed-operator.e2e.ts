@@ -4,8 +4,9 @@ import { once } from "node:events";
 import { expect, onTestFinished } from "vitest";
 import { findDoubleVotes } from "../../cli/chaos/double-votes.ts";
 import { createRandom } from "../../lib/random.ts";
-import { scaleInterval, withScaledTimeout } from "../../lib/testing/cpu-speed-clock.ts";
+import { scaleInterval, withHangLimit } from "../../lib/testing/cpu-speed-clock.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/status.ts";
+import { recordBound } from "../../testkit/bounds.ts";
 import { startDevnetProcess } from "../../testkit/docs/devnet-process.ts";
 import { underLoad } from "../../testkit/faults/load.ts";
 import { launchWithOperatorProcess, type OperatorProcess } from "../../testkit/faults/operator-process.ts";
@@ -17,8 +18,8 @@ import { reservePorts } from "../../testkit/swarm/ports.ts";
 import { isSteady } from "../../testkit/swarm/status.ts";
 import type { Swarm } from "../../testkit/swarm.ts";
 import { root } from "../../tools/image/bundle.ts";
-import { logVotes, maxRolloutGapMs, validatorsOnly } from "./bounds.ts";
 import { followIdentity } from "./lost-identity.ts";
+import { logVotes, validatorsOnly } from "./specs.ts";
 
 const seed = Number(process.env["SEED"] ?? Date.now() % 1_000_000);
 const random = createRandom(seed);
@@ -27,7 +28,7 @@ const directory = useLogDirectory("killed-devnet-");
 
 /** An operator lives for one to so many of the writes on which a plan depends. */
 const maxWrites = sized({ usual: 8, long: 1 });
-/** From one write to the next, in scaled time. */
+/** From one write to the next, against hangs. */
 const stepTimeoutMs = 30_000;
 
 /** Starts one short-lived operator after the other until the status is as described. Returns how many died. */
@@ -42,7 +43,7 @@ async function crashUntil(
   while (!isOver()) {
     const writes = 1 + Math.floor(random() * maxWrites);
     const late = () => `a write after ${lastWrites.at(-1)}. ${JSON.stringify(swarm.status())}`;
-    lastWrites.push(await withScaledTimeout(writes * stepTimeoutMs, late, operator.run(writes)));
+    lastWrites.push(await withHangLimit(writes * stepTimeoutMs, late, operator.run(writes)));
   }
   stopWatching();
   expect(lastWrites.filter(Boolean), "writes after which an operator died").not.toEqual([]);
@@ -106,6 +107,6 @@ scenario("the operator is killed again and again through a promotion and its rol
     await Promise.race([operator.run(), swarm.waitForStatus("nothing is left to do", isSteady, 60_000)]);
   });
   expect(findDoubleVotes(swarm.logs())).toEqual([]);
-  expect(commitGapMs).toBeLessThanOrEqual(maxRolloutGapMs);
+  recordBound("faults/killed-operator-commit-gap", commitGapMs);
   return `killed ${deaths} times; ${summary}`;
 });

@@ -1,13 +1,12 @@
 /** Follows an identity that is about to be lost, by the votes that the others log. The swarm needs `logVotes`. */
 import { expect } from "vitest";
-import { startStopwatch } from "../../lib/testing/cpu-speed-clock.ts";
 import { persistentVolumeClaims } from "../../operator/kube/kinds.ts";
+import { timeBound } from "../../testkit/bounds.ts";
 import { waitForBlocks } from "../../testkit/faults/load.ts";
 import { waitUntilReconciled } from "../../testkit/swarm/changes.ts";
 import type { Validator } from "../../testkit/swarm/pods.ts";
 import type { Swarm } from "../../testkit/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
-import { maxRecoveryMs } from "./bounds.ts";
 import { lastVotes } from "./last-votes.ts";
 
 export async function followIdentity(swarm: Swarm, validator: Validator) {
@@ -23,10 +22,10 @@ export async function followIdentity(swarm: Swarm, validator: Validator) {
 
   /** Waits until another identity has the seat and its power on chain. This one must be silent from then on. */
   async function expectReplaced(): Promise<void> {
-    const watch = startStopwatch();
-    await swarm.waitForStatus(`${identity} is replaced`, () => seatNow()?.identity !== identity, maxRecoveryMs);
-    await waitUntilReconciled(swarm, maxRecoveryMs);
-    expect(watch().scaledMs).toBeLessThanOrEqual(maxRecoveryMs);
+    await timeBound("faults/identity-replaced", async () => {
+      await swarm.waitForStatus(`${identity} is replaced`, () => seatNow()?.identity !== identity);
+      await waitUntilReconciled(swarm);
+    });
     expect(seatNow()?.power).toBe(power);
     const replacedAt = Date.now();
     await waitForBlocks(swarm, 3);

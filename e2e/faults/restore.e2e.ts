@@ -8,6 +8,7 @@ import { startLoad } from "../../cli/live/load/load-generator.ts";
 import { trustGenesis, verifyOffline } from "../../client/trusted-chain.ts";
 import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
 import { chunkKey, decodeManifest, maxManifestBytes } from "../../protocol/checkpoint/manifest.ts";
+import { recordBound } from "../../testkit/bounds.ts";
 import { waitForBlocks } from "../../testkit/faults/load.ts";
 import { scenario, useLogDirectory } from "../../testkit/scenario.ts";
 import { type ObjectStoreServer, startObjectStore } from "../../testkit/servers/s3.ts";
@@ -17,7 +18,7 @@ import type { Validator } from "../../testkit/swarm/pods.ts";
 import { reservePorts } from "../../testkit/swarm/ports.ts";
 import { type Swarm, startSwarm } from "../../testkit/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
-import { minPaymentsPerSecond, validatorsOnly } from "./bounds.ts";
+import { validatorsOnly } from "./specs.ts";
 
 const spec = { ...validatorsOnly, consensus: { checkpointInterval: 20 } };
 const paymentsPerMessage = 400;
@@ -46,7 +47,7 @@ async function backUpUnderLoad(server: ObjectStoreServer) {
   // Payments after the checkpoint are lost with the volumes, acknowledged or not.
   await sendUntil(load.acknowledged.size + 16);
   const seconds = (scaledNow() - began) / 1_000;
-  expect((load.acknowledged.size * paymentsPerMessage) / seconds).toBeGreaterThanOrEqual(minPaymentsPerSecond);
+  recordBound("faults/checkpoint-rate", (load.acknowledged.size * paymentsPerMessage) / seconds);
   await load.stop();
   const { settledHeight } = await swarm.validator(0).admin.getStatus({});
   const genesis = readFileSync(swarm.view.layout.genesis, "utf8");

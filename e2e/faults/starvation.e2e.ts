@@ -8,21 +8,21 @@ import { startStopwatch } from "../../lib/testing/cpu-speed-clock.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { encodeGenesis, parseGenesis } from "../../protocol/ledger/state/genesis.ts";
 import { createIdentity, createValidator, type Validator } from "../../testkit/bare/validator.ts";
+import { recordBound } from "../../testkit/bounds.ts";
 import { canLimitCpu, createCpuQuota } from "../../testkit/faults/cpu-quota.ts";
 import { cpuSeconds } from "../../testkit/process-stats.ts";
 import { scenario, useLogDirectory } from "../../testkit/scenario.ts";
 import { reservePorts } from "../../testkit/swarm/ports.ts";
 import { eventually } from "../../testkit/wait.ts";
 import { createMessages, signerNamed } from "../../validator/driver/testing/payment-messages.ts";
-import { maxRecoveryMs } from "./bounds.ts";
 
 const seats = [..."abcdefgh"];
 const names = [...seats, ...seats.map((seat) => `learner-${seat}`)];
 const banks = ["QSWADEFFXXX", "QSWBDEFFXXX"];
 /** All sixteen get this part of what the members alone use, for so many seconds. */
 const starvation = { share: 0.75, seconds: 60 };
-/** More than the two that may be under way when it begins. */
-const minStarvedBlocks = 3;
+/** So many blocks may be under way when it begins, and show no progress. */
+const blocksUnderWay = 2;
 
 /** Founds a chain in the directory. Returns its members and learners, which are not started, and its banks' messages. */
 async function foundChain(directory: string) {
@@ -68,10 +68,11 @@ async function measureCores(members: readonly Validator[]): Promise<number> {
   return (1_000 * (used() - before)) / (performance.now() - began);
 }
 
-describe.runIf(canLimitCpu)("with root and cgroup v1", () => {
+describe("with root and cgroup v1", () => {
   const directory = useLogDirectory("swarm-starvation-");
 
-  scenario("sixteen starved validators go on slowly, and recover once they get CPU time", async () => {
+  scenario("sixteen starved validators go on slowly, and recover once they get CPU time", async ({ skip }) => {
+    if (!canLimitCpu) skip("needs root and cgroup v1");
     const { members, learners, messages } = await foundChain(directory);
     const status = () => members[0]!.admin.getStatus({});
     using quota = createCpuQuota();
@@ -92,9 +93,12 @@ describe.runIf(canLimitCpu)("with root and cgroup v1", () => {
     for (const { pid } of [...members, ...learners]) quota.add(pid());
     quota.limit(cores);
     await eventually(() => expect(quota.throttledSeconds()).toBeGreaterThan(starvation.seconds), 120_000);
+    const blocks = Number((await status()).finalizedHeight - finalizedHeight);
+    recordBound("faults/starved-blocks", blocks);
+    await eventually(async () =>
+      expect((await status()).finalizedHeight - finalizedHeight).toBeGreaterThan(blocksUnderWay),
+    );
     const starved = await status();
-    const blocks = Number(starved.finalizedHeight - finalizedHeight);
-    expect(blocks).toBeGreaterThanOrEqual(minStarvedBlocks);
 
     quota.lift();
     const stopwatch = startStopwatch();
@@ -103,7 +107,8 @@ describe.runIf(canLimitCpu)("with root and cgroup v1", () => {
         const { peers, settledPayments } = await admin.getStatus({});
         expect(peers.filter(({ connected }) => !connected)).toEqual([]);
         expect(settledPayments).toBeGreaterThan(starved.settledPayments);
-      }, maxRecoveryMs - stopwatch().scaledMs);
+      }, 120_000);
+    recordBound("faults/starved-recovery", stopwatch().scaledMs);
     const disconnects = countLogged(members, "peer-disconnected");
     return `${blocks} blocks on ${cores.toFixed(2)} cores, ${disconnects} disconnects; all 16 were connected and settling after ${Math.round(stopwatch().ms)} ms`;
   });

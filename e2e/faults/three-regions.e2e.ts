@@ -2,6 +2,7 @@
 import { expect } from "vitest";
 import { findUnsettled } from "../../cli/live/load/load-generator.ts";
 import { textAt } from "../../operator/kube/object-types-and-accessors.ts";
+import { recordBound } from "../../testkit/bounds.ts";
 import { underLoad, waitForBlocks } from "../../testkit/faults/load.ts";
 import { scenario, useSwarm } from "../../testkit/scenario.ts";
 import { waitUntilReconciled } from "../../testkit/swarm/changes.ts";
@@ -10,10 +11,9 @@ import { shareLedBy } from "../../testkit/swarm/leaders.ts";
 import type { Pod } from "../../testkit/swarm/pods.ts";
 import { type Swarm, startSwarm } from "../../testkit/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
-import { validatorsOnly } from "./bounds.ts";
+import { validatorsOnly } from "./specs.ts";
 
-const load = { intervalMs: 100, paymentsPerMessage: 20, settleMs: 30_000 };
-const maxCommitGapMs = 5_000;
+const load = { intervalMs: 100, paymentsPerMessage: 20 };
 
 const seatIn = (swarm: Swarm, region: string) => swarm.validator(`three-regions--${region}-0`);
 const nodeOf = ({ observer }: Swarm, { name }: Pod) => textAt(observer.pod(name)?.["spec"], "nodeName");
@@ -42,11 +42,12 @@ async function expectLedBy(swarm: Swarm, region: string): Promise<void> {
 async function withoutLoss(swarm: Swarm, work: () => Promise<void>): Promise<string> {
   const settled = async () => Number((await swarm.validator(0).admin.getStatus({})).settledPayments);
   const before = await settled();
-  const { payer, messages, payments, commitGapMs, summary } = await underLoad(swarm, load, work);
+  const { payer, messages, payments, commitGapMs, lastSettledMs, summary } = await underLoad(swarm, load, work);
+  recordBound("faults/load-settles", lastSettledMs);
   for (const link of swarm.view.links)
-    await eventually(async () => expect(await findUnsettled(link, payer, messages)).toEqual([]), load.settleMs);
+    await eventually(async () => expect(await findUnsettled(link, payer, messages)).toEqual([]));
   expect((await settled()) - before).toBe(payments);
-  expect(commitGapMs).toBeLessThanOrEqual(maxCommitGapMs);
+  recordBound("faults/region-commit-gap", commitGapMs);
   return summary;
 }
 

@@ -2,16 +2,23 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { recordBound } from "../../testkit/bounds.ts";
 import { governorSeed, publicKeyOf, signChange } from "../../testkit/swarm/governance.ts";
 import { frankfurt } from "../../testkit/swarm/manifests.ts";
 import { startSwarm } from "../../testkit/swarm.ts";
 
 const secondSeed = "0a".repeat(32);
 const keys = [governorSeed, secondSeed].map(publicKeyOf);
-/** Below the 30 s for which the operator waits for a proof. The command fails with another code after that. */
-const timeoutSeconds = "20";
+const againstHangs = ["--timeout", "240"];
 
-test("a refused or superseded request shows its reason within seconds, and a granted one is never called so", async () => {
+async function timed<Result>(command: () => Promise<Result>): Promise<Result> {
+  const began = performance.now();
+  const result = await command();
+  recordBound("integration/governance-outcome", performance.now() - began);
+  return result;
+}
+
+test("a refused or superseded request shows its reason, and a granted one is never called so", async () => {
   const genesis = { governance: { threshold: 2, keys } };
   await using swarm = await startSwarm("quickstart", { genesis, gateway: { replicas: 0 } });
   const bic = frankfurt;
@@ -20,7 +27,7 @@ test("a refused or superseded request shows its reason within seconds, and a gra
   const bank = { command: "order", seed: (await swarm.seeds()).get(bic) ?? "" } as const;
 
   async function expectOutcome({ command, seed }: typeof governor | typeof bank, change: object, outcome: RegExp) {
-    const { code, stdout, stderr } = await signChange(swarm, command, seed, change, "--timeout", timeoutSeconds);
+    const { code, stdout, stderr } = await timed(() => signChange(swarm, command, seed, change, ...againstHangs));
     expect(stdout, stderr).toMatch(outcome);
     expect(code).toBe(/granted|recorded/.test(stdout) ? 0 : 4);
   }
@@ -35,7 +42,7 @@ test("a refused or superseded request shows its reason within seconds, and a gra
   const approve = async (summary: string) => {
     const [, id = ""] = new RegExp(`Proposal (\\w+): ${summary}`).exec(listed) ?? [];
     return (
-      await swarm.cli("governance", "approve", "quickstart", id, "--sign", "second.hex", "--timeout", timeoutSeconds)
+      await timed(() => swarm.cli("governance", "approve", "quickstart", id, "--sign", "second.hex", ...againstHangs))
     ).stdout;
   };
   expect(await Promise.all(["Change site", "Change the EUR"].map(approve))).toEqual([

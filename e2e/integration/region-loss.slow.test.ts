@@ -7,12 +7,14 @@ import { found, foundAlone } from "../../operator/sites/found.ts";
 import { cardInputOf, sampleCards, valid } from "../../operator/sites/testing/cards.ts";
 import { paymentFile } from "../../testkit/bank/payments.ts";
 import type { Bank } from "../../testkit/bank.ts";
+import { recordBound } from "../../testkit/bounds.ts";
 import { frankfurt, newYork, singapore } from "../../testkit/swarm/manifests.ts";
 import { findCondition } from "../../testkit/swarm/status.ts";
 import { startSwarm } from "../../testkit/swarm.ts";
 import { startSwarm as startVirtualSwarm } from "../../validator/driver/testing/swarm.ts";
 import { submitUntilSettled } from "../../validator/driver/testing/swarm-helpers.ts";
 
+/** In virtual time. */
 const boundMs = 3_000;
 const manifests = join(import.meta.dirname, "../../manifests");
 
@@ -106,7 +108,7 @@ async function pay(bank: Bank, { xml, messageId } = paymentFile(bank.bic, singap
   return scaledNow() - began;
 }
 
-test("real processes: while an EU region is down, New York pays within 3 s and Frankfurt is told why it cannot", async () => {
+test("real processes: while an EU region is down, New York pays and Frankfurt is told why it cannot", async () => {
   await using swarm = await startSwarm("quickstart", { gateway: { institutions: [{ bic: frankfurt, zone: "EU" }] } });
   const inEu = swarm.bank(frankfurt);
   const inUs = swarm.bank(newYork);
@@ -118,7 +120,7 @@ test("real processes: while an EU region is down, New York pays within 3 s and F
   await seatIn("eu-north").hold();
   const waiting = paymentFile(frankfurt, singapore);
   const answer = inEu.request("/iso20022", { body: waiting.xml });
-  for (let n = 0; n < 4; n++) expect(await pay(inUs)).toBeLessThan(boundMs);
+  for (let n = 0; n < 4; n++) recordBound("integration/region-loss-payment", await pay(inUs));
   const outage = "residency zone EU cannot sign: its payments wait for quickstart-eu-north-0";
   expect(await answer).toMatchObject({ status: 503, body: expect.stringContaining(outage) });
   const ready = await fetch(`http://127.0.0.1:${seatIn("eu-west").port("metrics")}/readyz`);
@@ -133,5 +135,5 @@ test("real processes: while an EU region is down, New York pays within 3 s and F
   // A lost machine closes no connection. The gateway takes the validators in turn, so one of these goes there first.
   seatIn("ap-south").signal("SIGSTOP");
   const took = await Promise.all(Array.from({ length: 4 }, () => pay(inUs)));
-  expect(Math.max(...took)).toBeLessThan(boundMs);
+  recordBound("integration/region-loss-payment", Math.max(...took));
 });

@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { connect } from "node:http2";
-import { withScaledTimeout } from "../../lib/testing/cpu-speed-clock.ts";
+import { withHangLimit } from "../../lib/testing/cpu-speed-clock.ts";
 import {
   gatewayName,
   gatewaysLabel,
@@ -38,7 +38,7 @@ async function assertRejectedWithoutCertificate(address: string): Promise<void> 
       seen.response = true;
       session.destroy();
     });
-  await withScaledTimeout(30_000, () => `${address} keeps the connection`, ended).finally(() => session.destroy());
+  await withHangLimit(30_000, () => `${address} keeps the connection`, ended).finally(() => session.destroy());
   assert.deepEqual(seen, { handshake: true, response: false });
 }
 

@@ -1,8 +1,8 @@
 /** Runs experiments of `chaos/` in a cluster with Chaos Mesh, as docs/operations/chaos.md says. */
 import assert from "node:assert/strict";
-import { startStopwatch } from "../../lib/testing/cpu-speed-clock.ts";
 import { runProcess } from "../../lib/testing/run-process.ts";
-import { copyExperiments, findExceededBounds } from "../../testkit/faults/chaos-experiments.ts";
+import { recordBound } from "../../testkit/bounds.ts";
+import { copyExperiments, sharesOfBounds } from "../../testkit/faults/chaos-experiments.ts";
 import { sized } from "../../testkit/size.ts";
 import { installChaosMeshChart, installCompiledChaosMesh } from "./cluster/chaos-mesh.ts";
 import { terminalOf } from "./on-call-shell-fixture.ts";
@@ -25,14 +25,16 @@ export async function testChaosExperiments({ suite, cluster, isLocal }: Scenario
   const started = performance.now();
   await (isLocal ? installCompiledChaosMesh(suite, cluster) : installChaosMeshChart(suite));
   const installed = `Chaos Mesh is ready after ${Math.round(performance.now() - started)} ms`;
-  const watch = startStopwatch();
   const { code, stdout, stderr } = await run(...copyExperiments(experiments));
-  const { slowdown } = watch();
   const lines = stdout.split("\n").filter(Boolean);
   const results = lines.map(describeResult);
   assert(code === 0, [...results, stderr].join("\n"));
-  const late = lines.flatMap((line) => findExceededBounds(JSON.parse(line), slowdown));
-  assert(late.length === 0, [...results, ...late].join("\n"));
+  for (const line of lines) {
+    const shares = sharesOfBounds(JSON.parse(line));
+    recordBound("kubernetes/chaos-commit-gap", shares.commitGap);
+    recordBound("kubernetes/chaos-settlement-gap", shares.settlementGap);
+    recordBound("kubernetes/chaos-recovery", shares.recovery);
+  }
   return [installed, ...results].join("\n        ");
 }
 

@@ -2,7 +2,7 @@
 import { cpSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { useCleanup, useFailureCheck } from "../../testkit/scenario.ts";
-import { createSuite } from "./api/api-clients-fixture.ts";
+import { createSuite, type Suite } from "./api/api-clients-fixture.ts";
 import { type AnyCluster, type Cluster, startCluster } from "./cluster/cluster.ts";
 import { openExistingCluster } from "./existing-cluster.ts";
 import { namespace } from "./production-manifest-fixture.ts";
@@ -16,17 +16,27 @@ export const existingKubeconfig = process.env["E2E_KUBECONFIG"];
 /** Loads an OCI archive, passed as its last argument, into every node of the existing cluster. */
 const load = process.env["E2E_LOAD_COMMAND"] ?? "kind load image-archive";
 /** The last node is in the first one's region, so that one of them can be drained. */
-const regions = ["eu-west-1", "eu-north-1", "us-east-1", "ap-south-1", "eu-central-1", "eu-south-1", "eu-west-1"];
+const sevenNodes = ["eu-west-1", "eu-north-1", "us-east-1", "ap-south-1", "eu-central-1", "eu-south-1", "eu-west-1"];
 const labels = { "bank.example/pool": "settlement" };
 const output = join(import.meta.dirname, "../output/kubernetes");
 
-/** Returns a function that opens the cluster. After a failure, diagnostics are saved before it stops. */
-export function useCluster() {
+export interface OpenCluster {
+  readonly suite: Suite;
+  readonly cluster: AnyCluster;
+  /** It is set when the cluster's nodes run on this machine. */
+  readonly own: Cluster | undefined;
+}
+
+/**
+ * Returns a function that opens a cluster with a node for each of `regions`. After a failure, diagnostics are saved
+ * before it stops.
+ */
+export function useCluster(regions = sevenNodes): () => Promise<OpenCluster> {
   const defer = useCleanup();
   const hasFailed = useFailureCheck();
   return async () => {
     const began = performance.now();
-    const { cluster, own } = await openCluster();
+    const { cluster, own } = await openCluster(regions);
     defer(() => cluster.stop());
     const suite = createSuite(cluster.plane);
     defer(() => suite.close());
@@ -37,11 +47,10 @@ export function useCluster() {
   };
 }
 
-/** `own` is set when the cluster's nodes run on this machine. */
-async function openCluster(): Promise<{ readonly cluster: AnyCluster; readonly own?: Cluster }> {
+async function openCluster(regions: readonly string[]): Promise<Omit<OpenCluster, "suite">> {
   const kubeconfig = existingKubeconfig;
   if (kubeconfig !== undefined) {
-    return { cluster: await openExistingCluster({ kubeconfig, load, regions, labels }) };
+    return { cluster: await openExistingCluster({ kubeconfig, load, regions, labels }), own: undefined };
   }
   const own = await startCluster({ regions, labels });
   return { cluster: own, own };

@@ -43,12 +43,17 @@ const buildStubCrd = (kind: string, plural: string) => ({
   },
 });
 
-export async function applySwarm(suite: Suite, watcher: SwarmWatcher, { objects }: Bank): Promise<string> {
+export async function applySwarm(
+  suite: Suite,
+  watcher: SwarmWatcher,
+  { objects }: Bank,
+  seats: number,
+): Promise<string> {
   const { kubectl } = suite;
   for (const object of objects) await kubectl(["apply", "-f", "-"], JSON.stringify(object));
   const started = performance.now();
   await runDocCommands("operations/on-call.md#create-a-swarm", terminalOf(suite));
-  await watcher.waitFor("every seat votes", readyTimeoutMs, isReconciled(8));
+  await watcher.waitFor("every seat votes", readyTimeoutMs, isReconciled(seats));
   const ms = Math.round(performance.now() - started);
   return `${swarm} is ready after ${ms} ms\n        ${indented(await kubectl(["get", "vsw", "-n", namespace]))}`;
 }

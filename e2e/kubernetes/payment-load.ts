@@ -4,7 +4,7 @@ import { frankfurt, stockholm } from "../../testkit/swarm/manifests.ts";
 import { gatewayHost } from "./production-manifest-fixture.ts";
 import type { ScenarioContext } from "./scenario-context.ts";
 
-/** A low rate, because two cores run seven nodes and sixteen validators while a release is replaced. */
+/** A low rate, because one machine runs all nodes, and twice the validators while a release is replaced. */
 const load = { count: Infinity, perFile: 20, intervalMs: 3_000 };
 
 /** Pays Stockholm until the result is disposed of or checked. `debtor`: a BIC among the bank's clients. */

@@ -11,6 +11,7 @@ import { readSample } from "../../operator/api/testing/samples.ts";
 import { type Authority, createAuthority, type IssuedCertificate } from "../../operator/certificates/authority.ts";
 import { gatewayName } from "../../operator/objects/names.ts";
 import { runDocCommands, type Terminal } from "../../testkit/docs/command-runner.ts";
+import { withFourSeats } from "../../testkit/swarm/manifests.ts";
 import type { Suite } from "./api/api-clients-fixture.ts";
 
 export const swarm = "production";
@@ -46,8 +47,9 @@ const smallArchive = {
 };
 
 /** Writes the manifest, keys and certificates into the terminal's folder. */
-export async function openBank({ kubectl }: Suite, terminal: Terminal): Promise<Bank> {
+export async function openBank({ kubectl }: Suite, terminal: Terminal, seats: 4 | 8): Promise<Bank> {
   const manifest = parse(readSample(swarm));
+  if (seats === 4) manifest.spec = withFourSeats(manifest.spec);
   const { spec } = manifest;
   const authority = await createAuthority({ subject: "CN=bank", validMs, now: Date.now });
   const issueServer = () => authority.issue({ subject: `CN=${gatewayHost}`, names: [gatewayHost], validMs });

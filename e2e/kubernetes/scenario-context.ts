@@ -1,14 +1,17 @@
 import type { Suite } from "./api/api-clients-fixture.ts";
 import type { AnyCluster, Cluster } from "./cluster/cluster.ts";
 import type { Bank } from "./production-manifest-fixture.ts";
-import type { SwarmWatcher } from "./swarm-watcher.ts";
+import type { BlockTimes, SwarmWatcher } from "./swarm-watcher.ts";
 
 export interface ScenarioContext {
   readonly suite: Suite;
   readonly cluster: AnyCluster;
   /** Whether the cluster's nodes run on this machine, and enforce NetworkPolicies. */
   readonly isLocal: boolean;
+  /** The sample has eight. */
+  readonly seats: 4 | 8;
   readonly watcher: SwarmWatcher;
+  readonly blocks: BlockTimes;
   /** Addresses of gateways, `address:port`; any may be down. */
   readonly gateways: readonly string[];
   readonly bank: Bank;

@@ -24,7 +24,7 @@ import { namespace, swarm } from "./production-manifest-fixture.ts";
 
 export interface SwarmWatcher {
   readonly status: () => ValidatorSwarmStatus | undefined;
-  /** Waits at most `ms` of scaled time for a matching status; returns the elapsed milliseconds. */
+  /** Waits at most `ms` on the patient clock for a matching status; returns the elapsed milliseconds. */
   readonly waitFor: (what: string, ms: number, holds: (status: ValidatorSwarmStatus) => boolean) => Promise<number>;
   readonly stop: () => Promise<void>;
 }

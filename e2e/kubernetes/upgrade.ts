@@ -20,7 +20,6 @@ import { namespace, repository, swarm } from "./production-manifest-fixture.ts";
 import type { ScenarioContext } from "./scenario-context.ts";
 import { isReconciled, listValidatorPods } from "./swarm-watcher.ts";
 
-const seats = 8;
 const rolloutTimeoutMs = 300_000;
 
 /**
@@ -53,7 +52,7 @@ export async function testOperatorUpgrade({ suite }: ScenarioContext): Promise<s
 
 /** Runs the guide's upgrade and rollback, while Prometheus scrapes the swarm if its nodes are on this machine. */
 export async function testUpgrade(context: ScenarioContext): Promise<string> {
-  const { suite, watcher } = context;
+  const { suite, watcher, seats } = context;
   await using scraper = context.isLocal ? await startScraper(context) : undefined;
   const terminal = terminalOf(suite);
   const started = performance.now();
@@ -80,7 +79,7 @@ export async function testUpgrade(context: ScenarioContext): Promise<string> {
 
 /** Promotes `release`, and then lets the former fleet go. */
 export async function testPromotion(context: ScenarioContext, release: string): Promise<string> {
-  const { watcher } = context;
+  const { watcher, seats } = context;
   await using scraper = context.isLocal ? await startScraper(context) : undefined;
   await applyRelease(context, release);
   const ms = await watcher.waitFor("the rollout ends", 3 * rolloutTimeoutMs, ({ rollout }) =>
@@ -113,7 +112,7 @@ async function upgradeBesideBusyCore(context: ScenarioContext): Promise<string> 
     outcome = isWithdrawn ? rollout.waitingFor : (rollout?.stage ?? "");
     return isWithdrawn || outcome === "Promoted";
   });
-  await scraper?.expectScraped(seats);
+  await scraper?.expectScraped(context.seats);
   const cores = busy.cores();
   assert(cores >= 0.8, `the busy process has had only ${cores} cores`);
   return `beside ${cores.toFixed(2)} busy cores, after ${ms} ms and with up to ${mostGreens} greens: ${outcome}`;
@@ -135,7 +134,7 @@ async function restoreImage(context: ScenarioContext): Promise<void> {
   await waitUntilAlone(context, "0.1.0");
 }
 
-async function waitUntilAlone({ suite, watcher }: ScenarioContext, release: string): Promise<void> {
+async function waitUntilAlone({ suite, watcher, seats }: ScenarioContext, release: string): Promise<void> {
   await watcher.waitFor(
     `every seat runs ${release}`,
     rolloutTimeoutMs,

@@ -2,6 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { beforeAll, expect } from "vitest";
 import { fetchProof } from "../../cli/client/fetch-payment-proof.ts";
+import { patientNow } from "../../lib/testing/cpu-speed-clock.ts";
 import { secrets } from "../../operator/kube/kinds.ts";
 import { creditBundle } from "../../protocol/codec/payment-message.ts";
 import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
@@ -60,8 +61,8 @@ async function pay(bic: string, cents = 100, bank = swarm.bank(bic)): Promise<"d
 
 /** Unlike `eventually`, fails if a payment on the way does not settle. */
 async function payUntilBundled(bic: string): Promise<void> {
-  const deadline = performance.now() + 180_000;
-  while ((await pay(bic)) !== "delegate") expect(performance.now(), "no bundle in time").toBeLessThan(deadline);
+  const deadline = patientNow() + 180_000;
+  while ((await pay(bic)) !== "delegate") expect(patientNow(), "no payment is bundled").toBeLessThan(deadline);
 }
 
 scenario("the gateways' key and the operator's key cannot turn bundles on", async () => {

@@ -8,8 +8,8 @@ import { type BankState, connectBanks } from "../../bench/documents/banks.ts";
 import { grpcTransport } from "../../bench/documents/grpc-transport.ts";
 import { describeSwarms, portsOf, stateOf } from "../../bench/documents/processes.ts";
 import type { Connection, Listener } from "../../bench/documents/transport.ts";
-import { withScaledTimeout } from "../../lib/testing/cpu-speed-clock.ts";
 import { paymentFile } from "../../testkit/bank/payments.ts";
+import { recordBound, timeBound } from "../../testkit/bounds.ts";
 import { scenario, useSwarm } from "../../testkit/scenario.ts";
 import { frankfurt, newYork, stockholm } from "../../testkit/swarm/manifests.ts";
 import { type Swarm, startSwarm } from "../../testkit/swarm.ts";
@@ -50,7 +50,7 @@ function connectTwice(at: readonly BankState[], lateAt: readonly BankState[]) {
 }
 
 for (const [gateway, where] of ["the gateway that took the payments", "another gateway"].entries())
-  scenario(`a late reader catches up in a tenth of the time that it was away, at ${where}`, async () => {
+  scenario(`a late reader catches up at ${where}`, async () => {
     await using swarm = await startSwarm("quickstart", twoGateways, { ownCertificates: true });
     using stack = new DisposableStack();
     const { banks: described } = await describeSwarms([swarm]);
@@ -81,18 +81,18 @@ for (const [gateway, where] of ["the gateway that took the payments", "another g
     banks.failure.throwIfAborted();
     // The prompt reader's last reports are not counted above.
     await eventually(() => expect(orders.late).toEqual(orders.prompt));
-    expect(backlog, "the load was too low to tell").toBeGreaterThan((paymentsPerSecond * awayMs) / 1_000 / 2);
-    expect(tookMs, figures).toBeLessThanOrEqual(awayMs / 10);
+    expect(backlog, "there was nothing to catch up on").toBeGreaterThan(0);
+    recordBound("payments/late-reader-backlog", backlog);
+    recordBound("payments/late-reader", tookMs);
     return figures;
   });
 
 const shared = useSwarm("quickstart", twoGateways);
 
-/** New York pays Stockholm at gateway 0. Both must have their entries there long before any upload or call times out. */
+/** New York pays Stockholm at gateway 0. Both must have their entries there while the other sender still stalls. */
 async function expectPromptEntries(swarm: Swarm): Promise<void> {
   const payments = swarm.bank(newYork).at(0).pay(swarm.bank(stockholm).at(0), { count: 20 });
-  const settled = payments.expectSettledOnce({ balances: false });
-  await withScaledTimeout(3_000, () => "the other sender's entries are delayed", settled);
+  await timeBound("payments/beside-stalled-sender", () => payments.expectSettledOnce({ balances: false }));
 }
 
 scenario("a sender that stalls in the middle of a file delays no other sender's entries", async () => {

@@ -1,7 +1,8 @@
 /** A bank sends the same payments to two gateways. Each is made once, and both gateways report the same. */
 import { expect } from "vitest";
-import { withScaledTimeout } from "../../lib/testing/cpu-speed-clock.ts";
+import { withHangLimit } from "../../lib/testing/cpu-speed-clock.ts";
 import type { Bank } from "../../testkit/bank.ts";
+import { timeBound } from "../../testkit/bounds.ts";
 import { scenario, useSwarm } from "../../testkit/scenario.ts";
 import { sized } from "../../testkit/size.ts";
 import { frankfurt, stockholm } from "../../testkit/swarm/manifests.ts";
@@ -15,7 +16,7 @@ const shared = useSwarm("quickstart", threeBanks(), mixedSigning);
 function timedScenario(name: string, run: () => Promise<void>): void {
   scenario(name, async () => {
     await shared();
-    await withScaledTimeout(120_000, () => name, run());
+    await timeBound("payments/gateway-failover", () => withHangLimit(120_000, () => name, run()));
   });
 }
 

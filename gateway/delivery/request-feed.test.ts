@@ -1,5 +1,6 @@
 import { Code, ConnectError } from "@connectrpc/connect";
 import { expect, onTestFinished, test } from "vitest";
+import { recordBound } from "../../testkit/bounds.ts";
 import { BANKS } from "../testing/directory-fixture.ts";
 import { harness, until } from "../testing/harness.ts";
 import { writeHeld } from "../testing/instant-fixtures.ts";
@@ -42,7 +43,7 @@ test.for(["hang", "are withheld"])("a sender whose payloads %s delays only its o
     const start = performance.now();
     expect(await poll("wait=5")).toEqual([uetrAt(first + 1)]);
     await until(() => streamed.includes(uetrAt(first + 1)));
-    expect(performance.now() - start).toBeLessThan(1_400);
+    recordBound("components/request-beside-hung-sender", performance.now() - start);
   }
 
   it.swarm.forgePrivate = undefined;

@@ -1,5 +1,6 @@
 import { Code } from "@connectrpc/connect";
 import { expect, onTestFinished, test } from "vitest";
+import { recordBound } from "../../testkit/bounds.ts";
 import { failWith } from "../../testkit/virtual-time/lying-proxy.ts";
 import { formatCursor, lastCursorOfBlock } from "../delivery/feed-cursor.ts";
 import { harness } from "../testing/harness.ts";
@@ -85,7 +86,7 @@ test("neither a poll nor a stream stays silent, and a stream asks proxies not to
   changeLimits({ waitSeconds: 0.01, heartbeatSeconds: 0.01 });
   const began = performance.now();
   expect(await ask(`${feed}?wait=60`)).toMatchObject({ entries: [] });
-  expect(performance.now() - began).toBeLessThan(59_000);
+  recordBound("components/shortened-poll", performance.now() - began);
   const { headers, body } = await it.get(`${feed}?follow=true`, payee);
   expect(headers.get("x-accel-buffering")).toBe("no");
   const reader = body!.pipeThrough(new TextDecoderStream()).getReader();

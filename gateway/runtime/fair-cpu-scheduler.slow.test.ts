@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { type ProgramProcess, startProgram } from "../../lib/testing/program-process.ts";
 import { sharedFolder } from "../../lib/testing/temporary-folder.ts";
 import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { limitOf, recordBound } from "../../testkit/bounds.ts";
 import { isLong, sized } from "../../testkit/size.ts";
 import { isAwaited, SteppedSwarm } from "../../testkit/virtual-time/stepped-swarm.ts";
 import { BANKS } from "../testing/directory-fixture.ts";
@@ -17,8 +18,6 @@ import { uetrAt } from "../testing/pacs008-fixtures.ts";
 import { startWebhookServer } from "../testing/webhook-server.ts";
 import { runAsInstitution, runCooperatively, stringifyChunks } from "./fair-cpu-scheduler.ts";
 
-/** Longest allowed turn, ms of CPU time. */
-const LONGEST_TURN = 50;
 const ATTEMPTS = 8;
 /** Size of the file of payments, bytes. Gateways accept up to 64 MiB. */
 const largest = sized({ usual: 8 * 1024 * 1024, long: 66_000_000 });
@@ -68,7 +67,7 @@ afterAll(() => stopGateway().finally(hook.close));
 const get = (path: string, bic = "QSWADEFFXXX") =>
   fetchChecked(`${base}${path}`, { headers: { "x-institution": bic } });
 
-/** Returns the longest turn since the last call. */
+/** Returns the longest turn since the last call, ms of CPU time. */
 async function longestTurn(): Promise<number> {
   const answered = once(gateway.child, "message");
   gateway.child.send("longest turn?");
@@ -80,14 +79,15 @@ async function longestTurn(): Promise<number> {
  * Repeats the work: only a turn that is really too long is so each time. A virtual machine counts its host's pauses as
  * CPU time, and under load even an empty loop had a turn of 100 ms every ten seconds, which one attempt may take.
  */
-async function expectShortTurns(work: (attempt: number) => Promise<void>): Promise<void> {
+async function measureTurns(work: (attempt: number) => Promise<void>): Promise<void> {
+  const limit = limitOf("components/gateway-turn");
   const longest: number[] = [];
-  for (let attempt = 1; attempt <= ATTEMPTS && !longest.some((turn) => turn < LONGEST_TURN); attempt++) {
+  for (let attempt = 1; attempt <= ATTEMPTS && !longest.some((turn) => turn < limit); attempt++) {
     await longestTurn();
     await work(attempt);
     longest.push(await longestTurn());
   }
-  expect(Math.min(...longest)).toBeLessThan(LONGEST_TURN);
+  recordBound("components/gateway-turn", Math.min(...longest));
 }
 
 /** Files of small elements take more work for their size, so they are made smaller except in the long run. */
@@ -103,8 +103,8 @@ async function post(body: Buffer<ArrayBuffer>): Promise<number> {
   return answer.status;
 }
 
-test.each(kinds)("no turn is long for a file of: $kind", async ({ file }) => {
-  await expectShortTurns(async (attempt) => {
+test.each(kinds)("the gateway answers a large file of: $kind", async ({ file }) => {
+  await measureTurns(async (attempt) => {
     // All files have the same UETRs, and a pending copy would postpone a refusal, so none stays pending.
     swarm.scriptAll({
       submit: (one) => (isAwaited(one.message, one.private) ? undefined : { outcome: Outcome.ACCEPTED }),
@@ -113,13 +113,13 @@ test.each(kinds)("no turn is long for a file of: $kind", async ({ file }) => {
   });
 });
 
-test("no turn is long while large files settle, are reported, delivered and asked for", async () => {
+test("large files settle, and are reported, delivered and asked for", async () => {
   // This gateway would resubmit all files from above as soon as blocks lack them.
   await stopGateway();
   await startGateway();
   // The first parts of those files were delivered.
   pushed = 0;
-  await expectShortTurns(async (attempt) => {
+  await measureTurns(async (attempt) => {
     const messageId = `SETTLES-${attempt}`;
     expect(await post(LARGE_FILES["payments"]!(largest, messageId))).toBe(202);
     while (swarm.validator.services.status().queuedPayments > 0) await swarm.settle();

@@ -1,5 +1,6 @@
 import { performance } from "node:perf_hooks";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { recordBound } from "../../testkit/bounds.ts";
 import { createLinger, createReadPause } from "./linger.ts";
 
 test.each([
@@ -31,8 +32,11 @@ test("a validator's advice delays a bundle until it is full, and at most for a m
     return performance.now() - start;
   }
   expect(await waitOf(1, 100)).toBeGreaterThanOrEqual(100);
-  expect(await waitOf(512, 3_600_000)).toBeLessThan(400);
-  expect(await waitOf(1, 3_600_000)).toBeLessThan(3_000);
+  const queued = vi.fn(() => 512);
+  await createLinger()(queued, performance.now() + 3_600_000);
+  expect(queued, "once against the advice, and once for saturation").toHaveBeenCalledTimes(2);
+  recordBound("components/full-bundle-wait", await waitOf(512, 3_600_000));
+  recordBound("components/advised-bundle-wait", await waitOf(1, 3_600_000));
 });
 
 test("readers share a pause that ends well before the bundle leaves, whatever a validator advises", async () => {

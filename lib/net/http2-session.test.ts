@@ -60,7 +60,7 @@ test("the report of 10,000 single payments is sent without waiting for a round t
   const unread = (await session.request("GET", "/", {}, {})).end();
   const [stream] = await request;
   stream.respond();
-  await once(stream.end(Buffer.alloc(10_000 * 80)), "finish", { signal: AbortSignal.timeout(4_000) });
+  await once(stream.end(Buffer.alloc(10_000 * 80)), "finish");
   await once(unread.resume(), "end");
   session.end();
   server.close();

@@ -1,14 +1,13 @@
 import { expect, test } from "vitest";
-import { scaledNow, withScaledTimeout } from "./cpu-speed-clock.ts";
+import { patientNow, withHangLimit } from "./cpu-speed-clock.ts";
 
-test("rejects a pending promise once the scaled timeout has elapsed", async () => {
-  const began = [performance.now(), scaledNow()] as const;
-  await expect(withScaledTimeout(200, () => "it comes", new Promise(() => {}))).rejects.toThrow("it comes");
-  const took = [performance.now() - began[0], scaledNow() - began[1]] as const;
-  expect(took[1]).toBeGreaterThanOrEqual(200);
-  expect(took[0]).toBeGreaterThanOrEqual(took[1]);
+test("rejects a pending promise once its limit has passed on the patient clock", async () => {
+  const began = { wall: performance.now(), patient: patientNow() };
+  await expect(withHangLimit(20, () => "it comes", new Promise(() => {}))).rejects.toThrow("it comes");
+  expect(patientNow() - began.patient).toBeGreaterThanOrEqual(20);
+  expect(performance.now() - began.wall).toBeGreaterThanOrEqual(60);
 });
 
 test("returns the value of a promise that resolves in time", async () => {
-  expect(await withScaledTimeout(60_000, () => "it comes", Promise.resolve("here"))).toBe("here");
+  expect(await withHangLimit(60_000, () => "it comes", Promise.resolve("here"))).toBe("here");
 });

@@ -8,13 +8,12 @@ import { hostSpeed } from "./cpu-speed.ts";
 /** Milliseconds of the reference machine that have passed; never faster than the wall clock. */
 export const scaledNow = (): number => performance.now() * hostSpeed();
 
-/** Measures elapsed time on both clocks, and the host's slowdown relative to the reference machine. */
-export function startStopwatch(): () => { readonly ms: number; readonly scaledMs: number; readonly slowdown: number } {
-  const [started, scaledStarted] = [performance.now(), scaledNow()];
+/** Measures elapsed time on the wall clock and on the scaled one. */
+export function startStopwatch(): () => { readonly ms: number; readonly scaledMs: number } {
+  const started = performance.now();
   return () => {
     const ms = performance.now() - started;
-    const scaledMs = scaledNow() - scaledStarted;
-    return { ms, scaledMs, slowdown: ms / scaledMs };
+    return { ms, scaledMs: ms * hostSpeed() };
   };
 }
 
@@ -37,15 +36,24 @@ function setScaledTimeout(ms: number, call: () => void): () => void {
 /** Resolves after `ms` of scaled time. */
 export const sleepScaled = (ms: number): Promise<void> => new Promise((resolve) => void setScaledTimeout(ms, resolve));
 
-/** Settles like `promise`, or rejects with the message from `describeTimeout` after `ms` of scaled time. */
-export function withScaledTimeout<Value>(
+/**
+ * The host's speed was measured while it was idle, but a test shares the cores with its swarm, and perhaps with other
+ * work. Limits against hangs allow for a host that has become so many times slower since.
+ */
+const busyFactor = 3;
+
+/** The clock of limits against hangs, ms. It runs slower than `scaledNow`, so a limit promises no speed. */
+export const patientNow = (): number => scaledNow() / busyFactor;
+
+/** Settles like `promise`, or rejects with the message from `describeTimeout` after `ms` on the patient clock. */
+export function withHangLimit<Value>(
   ms: number,
   describeTimeout: () => string,
   promise: Promise<Value>,
 ): Promise<Value> {
   const { promise: timeout, reject } = Promise.withResolvers<never>();
-  const cancel = setScaledTimeout(ms, () =>
-    reject(new Error(`not in ${ms} ms of the reference machine: ${describeTimeout()}`)),
+  const cancel = setScaledTimeout(busyFactor * ms, () =>
+    reject(new Error(`not in ${scaleInterval(busyFactor * ms)} ms: ${describeTimeout()}`)),
   );
   return Promise.race([promise, timeout]).finally(cancel);
 }

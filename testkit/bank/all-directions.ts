@@ -1,7 +1,7 @@
 /** Every bank pays every other. */
 import assert from "node:assert/strict";
 import { setTimeout as delay } from "node:timers/promises";
-import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
+import { patientNow } from "../../lib/testing/cpu-speed-clock.ts";
 import type { Bank } from "../bank.ts";
 import { eventually } from "../wait.ts";
 import type { Payments } from "./payments.ts";
@@ -15,8 +15,8 @@ const directionsOf = (banks: readonly Bank[]) =>
 
 /** `ms`: scaled time for all runs together. */
 async function expectAllSettled(runs: readonly Payments[], ms = 90_000): Promise<void> {
-  const deadline = scaledNow() + ms;
-  for (const payments of runs) await payments.expectSettledOnce({ balances: false, ms: deadline - scaledNow() });
+  const deadline = patientNow() + ms;
+  for (const payments of runs) await payments.expectSettledOnce({ balances: false, ms: deadline - patientNow() });
 }
 
 /** Pays once in each direction, and rejects unless each payment is settled and delivered once. */

@@ -4,7 +4,7 @@ import { randomUUID } from "node:crypto";
 import { EventEmitter, once } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
 import { writeFile } from "../../gateway/testing/pacs008-fixtures.ts";
-import { scaledNow, sleepScaled } from "../../lib/testing/cpu-speed-clock.ts";
+import { patientNow, sleepScaled } from "../../lib/testing/cpu-speed-clock.ts";
 import { eventually } from "../wait.ts";
 import type { BankResponse, FeedEntry } from "./connection.ts";
 import { judgeFeeds } from "./exactly-once.ts";
@@ -119,13 +119,13 @@ export class Payments {
     assert(uetrs.length > 0, "no payment was sent");
     let reports: FeedEntry[] = [];
     let deliveries: FeedEntry[] = [];
-    for (const deadline = scaledNow() + ms; ; await sleepScaled(100)) {
+    for (const deadline = patientNow() + ms; ; await sleepScaled(100)) {
       reports = reports.concat(await this.#debtor.feed("reports", reports.at(-1)));
       deliveries = deliveries.concat(await this.#creditor.feed("feed", deliveries.at(-1)));
       const { missing, wrong } = judgeFeeds(uetrs, reports, deliveries);
       assert(wrong.length === 0, `${wrong[0]} (1 of ${wrong.length} faults)`);
       if (missing.length === 0) break;
-      assert(scaledNow() < deadline, `${missing[0]} (1 of ${missing.length} missing entries)`);
+      assert(patientNow() < deadline, `${missing[0]} (1 of ${missing.length} missing entries)`);
     }
     if (!balances) return;
     const sum = uetrs.length * this.#options.cents;

@@ -6,7 +6,7 @@ import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { request } from "node:https";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
+import { patientNow } from "../../lib/testing/cpu-speed-clock.ts";
 import { findFreePort } from "../../lib/testing/free-port.ts";
 import { type ProcessResult, runProcess } from "../../lib/testing/run-process.ts";
 import type { Authority, IssuedCertificate } from "../../operator/certificates/authority.ts";
@@ -316,10 +316,10 @@ async function waitUntilReady(
   admin: IssuedCertificate,
   path: string,
 ): Promise<void> {
-  const until = scaledNow() + readyTimeoutMs;
+  const until = patientNow() + readyTimeoutMs;
   while ((await fetchStatus(`${server}${path}`, authority, admin)) !== 200) {
     if (component.ended.aborted) throw new Error(`${component.name} ended:\n${component.tail()}`);
-    if (scaledNow() > until)
+    if (patientNow() > until)
       throw new Error(`no ${path} after ${readyTimeoutMs} ms of ${component.name}:\n${component.tail()}`);
     await delay(50);
   }

@@ -5,7 +5,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { lockFilePath } from "../../cli/client/devnet-directory-layout.ts";
-import { withScaledTimeout } from "../../lib/testing/cpu-speed-clock.ts";
+import { withHangLimit } from "../../lib/testing/cpu-speed-clock.ts";
 
 export interface DevnetProcess {
   /** The page's address. */
@@ -64,7 +64,7 @@ export async function startDevnetProcess(
     processes: () => readPids(join(directory, "run")),
     async stop() {
       kill("SIGINT");
-      await withScaledTimeout(timeoutMs, () => `the devnet did not stop:\n${lines.slice(-30).join("\n")}`, ended);
+      await withHangLimit(timeoutMs, () => `the devnet did not stop:\n${lines.slice(-30).join("\n")}`, ended);
       return child.exitCode;
     },
   };
@@ -85,11 +85,7 @@ async function waitForMatchingLine(
   waiting.add(matchLine);
   void ended.then(() => reject(new Error(`the devnet exited:\n${lines.slice(-30).join("\n")}`)));
   try {
-    return await withScaledTimeout(
-      timeoutMs,
-      () => `no line matches ${pattern}:\n${lines.slice(-30).join("\n")}`,
-      promise,
-    );
+    return await withHangLimit(timeoutMs, () => `no line matches ${pattern}:\n${lines.slice(-30).join("\n")}`, promise);
   } finally {
     waiting.delete(matchLine);
   }

@@ -1,6 +1,7 @@
-/** Judges the `chaos/` experiments in suites: bounds scale with the host's speed. */
+/** Runs the `chaos/` experiments in suites, which leave the judging of their durations to the benchmarks. */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { hostSpeed } from "../../lib/testing/cpu-speed.ts";
 
 const boundPattern = /(?<=^ +validatorswarm\.io\/[a-z-]+: )(\d+)s$/gm;
 /** Multiplier for a copy's bounds; an experiment that exceeds them is stuck. */
@@ -11,7 +12,7 @@ const directory = join(import.meta.dirname, "../../.cache/experiments");
 
 /**
  * Copies the experiments with relaxed bounds and returns their paths. Those bounds only abort a stuck experiment;
- * `findExceededBounds` checks the measurements.
+ * `sharesOfBounds` compares the measurements with the original ones.
  */
 export function copyExperiments(names: readonly string[]): readonly string[] {
   mkdirSync(directory, { recursive: true });
@@ -28,12 +29,9 @@ export function copyExperiments(names: readonly string[]): readonly string[] {
 
 type Measurements = Readonly<Record<"commitGap" | "settlementGap" | "recovery", number>>;
 
-/** Returns a message for each measurement that exceeds the original bound multiplied by the host's `slowdown`. */
-export function findExceededBounds(
-  { bounds, measurements }: { readonly bounds: Measurements; readonly measurements: Measurements },
-  slowdown: number,
-): readonly string[] {
-  return (["commitGap", "settlementGap", "recovery"] as const)
-    .filter((name) => measurements[name] > (bounds[name] / boundMultiplier) * slowdown)
-    .map((name) => `${name} ${measurements[name]} ms on a machine ${slowdown.toFixed(1)} times slower`);
+/** Returns each measurement of a copy's result, in scaled time, as a share of the original experiment's bound. */
+export function sharesOfBounds(result: Readonly<Record<"bounds" | "measurements", Measurements>>): Measurements {
+  const { bounds, measurements } = result;
+  const share = (name: keyof Measurements) => (measurements[name] * hostSpeed()) / (bounds[name] / boundMultiplier);
+  return { commitGap: share("commitGap"), settlementGap: share("settlementGap"), recovery: share("recovery") };
 }

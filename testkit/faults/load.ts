@@ -13,8 +13,6 @@ interface LoadOptions {
   readonly paymentsPerMessage: number;
   /** Waits between messages. Default: in scaled time, so that a slower host gets less load. */
   readonly sleep?: (ms: number) => Promise<void>;
-  /** Scaled time for the last messages to settle. Default: two minutes. */
-  readonly settleMs?: number;
 }
 
 /** All times are scaled. */
@@ -26,6 +24,8 @@ export interface LoadFigures {
   readonly payer: Payer;
   readonly paymentsPerSecond: number;
   readonly commitGapMs: number;
+  /** From the end of the load until its last message had settled. */
+  readonly lastSettledMs: number;
   readonly summary: string;
 }
 
@@ -34,7 +34,7 @@ export function requestBlocks({ view }: Pick<Swarm, "view">): void {
   for (const { settlement } of view.links) settlement.requestBlocks({}, { timeoutMs: 1_000 }).catch(() => {});
 }
 
-/** Resolves when some seat has finalized this many more blocks, which an idle chain is asked for. `ms`: scaled time. */
+/** Resolves when some seat has finalized this many more blocks, which an idle chain is asked for. `ms` is against hangs. */
 export async function waitForBlocks(swarm: Swarm, count: number, ms?: number): Promise<void> {
   const { state } = swarm.view;
   using _ = setInterval(requestBlocks, 1_000, swarm);
@@ -49,7 +49,7 @@ export async function waitForBlocks(swarm: Swarm, count: number, ms?: number): P
  */
 export async function underLoad(
   swarm: Swarm,
-  { intervalMs, paymentsPerMessage, sleep, settleMs }: LoadOptions,
+  { intervalMs, paymentsPerMessage, sleep }: LoadOptions,
   work: (load: Load) => Promise<unknown>,
 ): Promise<LoadFigures> {
   await using running = new AsyncDisposableStack();
@@ -67,11 +67,13 @@ export async function underLoad(
   const payments = load.acknowledged.size * paymentsPerMessage;
   const paymentsPerSecond = Math.floor((1_000 * payments) / (scaledNow() - began));
   assert(payments > 0, "no message was acknowledged");
-  await assertAllSettled(swarm, load, new Set(), settleMs);
+  const stoppedAt = scaledNow();
+  await assertAllSettled(swarm, load, new Set(), 360_000);
+  const lastSettledMs = scaledNow() - stoppedAt;
   await assertSeatsAgree(swarm);
   const summary = `${payments} payments settled at ${paymentsPerSecond}/s; commit gap ${commitGapMs} ms, settlement gap ${settlementGapMs} ms`;
   const messages = [...load.acknowledged.values()];
-  return { payments, messages, payer: load.payer, paymentsPerSecond, commitGapMs, summary };
+  return { payments, messages, payer: load.payer, paymentsPerSecond, commitGapMs, lastSettledMs, summary };
 }
 
 /** Compares heights and roots, because an identity that joined late cannot look up the earlier messages. */
@@ -81,6 +83,6 @@ async function assertSeatsAgree({ view }: Swarm): Promise<void> {
   await eventually(() => {
     for (const { seat, status } of view.state.seats())
       assert(status && status.settledHeight >= height, `${seat.name} has not settled block ${height}`);
-  }, 30_000);
+  });
   assert(view.state.divergedAt() === undefined, `state roots differ at block ${view.state.divergedAt()}`);
 }

@@ -6,7 +6,7 @@ import { closeSync, mkdirSync, openSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { CreateBucketCommand, S3Client } from "@aws-sdk/client-s3";
-import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
+import { patientNow } from "../../lib/testing/cpu-speed-clock.ts";
 import { install } from "../programs.ts";
 
 const region = "us-east-1";
@@ -86,8 +86,8 @@ export async function startStoreProcess(options: StoreProcessOptions): Promise<O
 }
 
 async function waitUntilListening(server: ChildProcess, endpoint: string): Promise<void> {
-  const until = scaledNow() + startTimeoutMs;
-  while (scaledNow() < until) {
+  const until = patientNow() + startTimeoutMs;
+  while (patientNow() < until) {
     if (server.exitCode !== null) throw new Error(`the object store ended with ${server.exitCode}`);
     try {
       // Any answer shows that the server is ready, even a refusal of the unsigned request.

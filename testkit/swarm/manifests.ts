@@ -22,3 +22,17 @@ export function deriveManifest(manifest: string | object, spec: object) {
   derived.spec = mergePatch(derived.spec, copy(spec));
   return derived;
 }
+
+/** Returns the spec of the merged production sample with four seats instead of eight, two of them in its zone. */
+export function withFourSeats<Spec extends { readonly regions: readonly object[] }>(spec: Spec): Spec {
+  return {
+    ...spec,
+    replicas: 4,
+    regions: spec.regions.slice(0, 4).map((region) => ({ ...region, weight: 12 })),
+    autoscaling: undefined,
+    // The zone cannot lose one of only two regions.
+    placement: undefined,
+    // A required region now has only one seat, which could not be replaced otherwise.
+    disruption: { allowSettlementPause: true },
+  };
+}

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
-import { withScaledTimeout } from "../../../lib/testing/cpu-speed-clock.ts";
+import { withHangLimit } from "../../../lib/testing/cpu-speed-clock.ts";
 import { type Command, openApiText } from "./builds.ts";
 
 export interface Connection {
@@ -88,7 +88,7 @@ export function startDriver([program, ...args]: Command): Driver {
       child.stdin.write(`${JSON.stringify(call)}\n`);
       const answered = new Promise<Result>((resolve) => waiting.set(call.id, resolve));
       const ended = exited.then(() => assert.fail(`the driver ended during ${operation}`));
-      return withScaledTimeout(120_000, () => `${operation} hangs`, Promise.race([answered, ended]));
+      return withHangLimit(120_000, () => `${operation} hangs`, Promise.race([answered, ended]));
     },
     async [Symbol.asyncDispose]() {
       child.kill("SIGKILL");

@@ -22,6 +22,7 @@ import { dayMs } from "../../../protocol/ledger/state/executed-keys/duplicate-wi
 import { linksSchema } from "../../../protocol/ledger/state/links/state.ts";
 import { SubmitResponse_Outcome } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { centsOf, euros, sumOf } from "../../../testkit/bank/own-books.ts";
+import { recordBound } from "../../../testkit/bounds.ts";
 import { lazy, scenario, step, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { startObjectStore } from "../../../testkit/servers/s3.ts";
 import { startShards } from "../../../testkit/shards.ts";
@@ -150,7 +151,7 @@ const grown = step("a third shard is added while banks pay", async () => {
   return `${paid.length} payments meanwhile`;
 });
 
-scenario("a suspension reaches every shard within 5 s", async () => {
+scenario("a suspension reaches every shard", async () => {
   await grown();
   const { swarms } = await started();
   const shows = (chain: string, suspended: boolean) =>
@@ -163,7 +164,7 @@ scenario("a suspension reaches every shard within 5 s", async () => {
   await suspending;
   await swarms.govern("hub", { kind: "resume-institution", bic: singapore });
   await Promise.all(shards.map((name) => shows(name, false)));
-  expect(scaledMs).toBeLessThanOrEqual(5_000);
+  recordBound("extensions/suspension-reaches-shards", scaledMs);
   return `${Math.round(ms)} ms by the wall clock`;
 });
 

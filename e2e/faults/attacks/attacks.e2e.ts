@@ -1,13 +1,14 @@
 /**
  * A bank sends ten payments a second while unauthorized clients and another bank attack the swarm. No payment may be
- * rejected, p99 latency must stay within twice the baseline, and health probes must succeed. While another bank's
- * largest files settle, the bound applies to p50.
+ * rejected, and health probes must succeed. Its p99 latency is compared with that of a quiet swarm, or its p50 while
+ * another bank's largest files settle.
  */
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
-import { sleepScaled, withScaledTimeout } from "../../../lib/testing/cpu-speed-clock.ts";
+import { sleepScaled, withHangLimit } from "../../../lib/testing/cpu-speed-clock.ts";
+import { limitOf, recordBound } from "../../../testkit/bounds.ts";
 import { lazy, scenario, useSwarm } from "../../../testkit/scenario.ts";
 import { sized } from "../../../testkit/size.ts";
 import { type Percentiles, percentiles } from "../../../testkit/statistics.ts";
@@ -20,25 +21,29 @@ import { banks, type Target, targetOf } from "./target.ts";
 const firstSampleMs = sized({ usual: 7_000, long: 15_000 });
 const secondSampleMs = sized({ usual: 25_000, long: 30_000 });
 const attackerTimeoutMs = 60_000;
-/** Maximum ratio of p99 under attack to the baseline. */
-const maxSlowdown = 2;
 /** Interval, timeout and allowed failures in a row of a kubelet's probes. */
 const probeIntervalMs = 1_000;
 const probeTimeoutMs = 1_000;
 const probeFailureThreshold = 3;
 
-/** Probes every process until it is stopped; rejects with the first that fails. */
+/** Probes every process until it is stopped. Rejects if one says so often that it is unhealthy that a kubelet would act. */
 async function watchProbes({ validators, gateway }: Target, stopped: AbortSignal): Promise<void> {
   const ports = [gateway.metrics, ...validators.map(({ metrics }) => metrics)];
   const urls = ports.flatMap((port) => ["healthz", "readyz"].map((path) => `http://127.0.0.1:${port}/${path}`));
+  const ask = async (url: string) => {
+    const response = await fetch(url);
+    return `${response.status} ${await response.text()}`;
+  };
   const watch = async (url: string) => {
+    // A kubelet counts a late answer as a failure too. That is a matter of speed, so only the bound counts those.
+    let refusals = 0;
     for (let failures = 0; !stopped.aborted; await sleepScaled(probeIntervalMs)) {
-      const answer = await withScaledTimeout(probeTimeoutMs, () => "no answer", fetch(url)).catch(
-        (error: Error) => error.message,
-      );
-      const result = typeof answer === "string" ? answer : `${answer.status} ${await answer.text()}`;
-      failures = result.startsWith("200 ") ? 0 : failures + 1;
-      if (failures >= probeFailureThreshold) throw new Error(`${url}: ${result}`);
+      const answer = await Promise.race([ask(url).catch((error: Error) => error.message), sleepScaled(probeTimeoutMs)]);
+      const isHealthy = answer?.startsWith("200 ");
+      failures = isHealthy ? 0 : failures + 1;
+      recordBound("faults/attack-probes", failures);
+      if (answer !== undefined) refusals = isHealthy ? 0 : refusals + 1;
+      if (refusals >= probeFailureThreshold) throw new Error(`${url}: ${answer}`);
     }
   };
   await Promise.all(urls.map(watch));
@@ -54,11 +59,7 @@ async function startAttack(name: string, target: Target): Promise<() => Promise<
   });
   async function ask(message: object | string): Promise<unknown> {
     attacker.send(message);
-    const [answer] = await withScaledTimeout(
-      attackerTimeoutMs,
-      () => "the attacker's answer",
-      once(attacker, "message"),
-    );
+    const [answer] = await withHangLimit(attackerTimeoutMs, () => "the attacker's answer", once(attacker, "message"));
     return answer;
   }
   await ask({ name, target });
@@ -109,9 +110,9 @@ for (const name of Object.keys(attacks))
   scenario(name, async () => {
     const { target, baseline } = await measureQuiet();
     const percentile = name === LARGEST_FILES ? "p50" : "p99";
-    const boundMs = maxSlowdown * baseline[percentile];
+    const boundMs = limitOf("faults/attack-latency") * baseline[percentile];
     const underAttack = await measureLatency(target, boundMs, name);
     const figures = `${formatPercentiles(underAttack)}; quiet: ${formatPercentiles(baseline)}`;
-    expect(underAttack[percentile], figures).toBeLessThanOrEqual(boundMs);
+    recordBound("faults/attack-latency", underAttack[percentile] / baseline[percentile]);
     return figures;
   });

@@ -1,6 +1,6 @@
 /**
  * One bank, and then one delegate, floods the validators with each kind of record for two minutes. The payments of all
- * banks that it does not sign for settle, and a suspension executes within 5 s.
+ * banks that it does not sign for settle, and a suspension executes.
  */
 import { setTimeout } from "node:timers/promises";
 import { expect } from "vitest";
@@ -11,6 +11,7 @@ import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { type Digest, digest } from "../../../protocol/consensus/types.ts";
 import type { ActionDocument } from "../../../protocol/ledger/state/governance/action.ts";
 import { decisionOf } from "../../../protocol/ledger/testing/chain.ts";
+import { recordBound, timeBound } from "../../../testkit/bounds.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { govern, governorSeed, oneGovernor, publicKeyOf } from "../../../testkit/swarm/governance.ts";
 import { frankfurt, newYork, singapore, stockholm } from "../../../testkit/swarm/manifests.ts";
@@ -21,9 +22,6 @@ import { startFlood } from "./record-flood.ts";
 const floodMs = 120_000;
 /** Time between two payments of each other bank. */
 const intervalMs = 200;
-const suspensionMs = 5_000;
-/** Time in which the others' last payments settle, while the flood goes on. */
-const settleMs = 10_000;
 /** A flooded bank's share, enough to fill its slots first. Two cores do not reach the default in two minutes. */
 const keys = 1_000_000;
 const delegateSeed = "0d".repeat(32);
@@ -81,7 +79,9 @@ async function expectOthersUnharmed(swarm: Swarm, seed: string, flooded: readonl
   await eventually(async () => expect(await useOf(swarm, frankfurt, "keys")).toBeGreaterThan(keys / 3), floodMs);
   const atPeakMs = await suspend(swarm, chainId, bystander);
   await floodEnd;
-  await Promise.all(runs.map((run) => run.expectSettledOnce({ balances: false, ms: settleMs })));
+  await timeBound("faults/flood-last-payments", () =>
+    Promise.all(runs.map((run) => run.expectSettledOnce({ balances: false }))),
+  );
   const paid = runs.map(({ uetrs }) => uetrs.length);
   const received = paid.reduce((sum, count, i) => sum + (others[i] === stockholm ? -count : count), 0);
   expect(await swarm.bank(stockholm).balance()).toBe(opening + 100 * received);
@@ -97,9 +97,9 @@ async function expectOthersUnharmed(swarm: Swarm, seed: string, flooded: readonl
   const tookMs = await suspend(swarm, chainId, frankfurt);
   await eventually(async () => expect(await useOf(swarm, frankfurt, "waiting")).toBe(0));
   const figures = `${paid.join(" + ")} payments settled; suspended in ${atPeakMs} and ${tookMs} ms; ${answers}`;
-  expect(Math.max(atPeakMs, tookMs), figures).toBeLessThanOrEqual(suspensionMs);
+  recordBound("faults/flood-suspension", Math.max(atPeakMs, tookMs));
   // A bank that is kept waiting sends fewer.
-  expect(Math.min(...paid), figures).toBeGreaterThan((0.75 * floodMs) / intervalMs);
+  recordBound("faults/flood-rate", Math.min(...paid) / (floodMs / intervalMs));
   return figures;
 }
 

@@ -8,7 +8,7 @@ import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { openFeed, openSubmission } from "../../../gateway/testing/grpc-client.ts";
 import { parseContract } from "../../../gateway/testing/openapi-client.ts";
-import { scaledNow, sleepScaled, withScaledTimeout } from "../../../lib/testing/cpu-speed-clock.ts";
+import { scaledNow, sleepScaled, withHangLimit } from "../../../lib/testing/cpu-speed-clock.ts";
 import { Feed, Outcome } from "../../../protocol/proto/gateway/v1/gateway_pb.js";
 import { paymentFile } from "../../../testkit/bank/payments.ts";
 import { banks, type Target } from "./target.ts";
@@ -118,7 +118,7 @@ export async function openPayments(target: Target): Promise<Payments> {
         sent.push(payment);
       }
       const late = () => `${open.size} of ${sent.length} payments have not settled`;
-      return withScaledTimeout(settleTimeoutMs, late, Promise.race([Promise.all(sent), broken.promise]));
+      return withHangLimit(settleTimeoutMs, late, Promise.race([Promise.all(sent), broken.promise]));
     },
     close() {
       for (const each of transports) each.close();

@@ -6,6 +6,7 @@ import { findDoubleVotes } from "../../../cli/chaos/double-votes.ts";
 import { trustGenesis } from "../../../client/trusted-chain.ts";
 import { verifySeals } from "../../../protocol/seals/seal.ts";
 import { decodeSealedRoot } from "../../../protocol/seals/sealed-proof.ts";
+import { recordBound } from "../../../testkit/bounds.ts";
 import { underLoad } from "../../../testkit/faults/load.ts";
 import { buildReleaseImage, nextRelease } from "../../../testkit/releases/builds.ts";
 import { scenario } from "../../../testkit/scenario.ts";
@@ -14,7 +15,7 @@ import { orderRollback } from "../../../testkit/swarm/changes.ts";
 import type { Validator } from "../../../testkit/swarm/pods.ts";
 import { inStage, isIdle } from "../../../testkit/swarm/status.ts";
 import { type Swarm, startSwarm } from "../../../testkit/swarm.ts";
-import { logVotes, maxRolloutGapMs, minPaymentsPerSecond, validatorsOnly } from "../bounds.ts";
+import { logVotes, validatorsOnly } from "../specs.ts";
 
 const seats = sized({ usual: 4, long: 7 });
 /** Few large messages: on two cores 14 validators spend their time on messages, not on payments. */
@@ -56,7 +57,7 @@ scenario("blue-green: a release is promoted under load, and rolled back on reque
   });
   await expectSealedFromGenesis(swarm);
   expect(findDoubleVotes(swarm.logs())).toEqual([]);
-  expect(commitGapMs).toBeLessThanOrEqual(maxRolloutGapMs);
-  expect(paymentsPerSecond).toBeGreaterThanOrEqual(minPaymentsPerSecond);
+  recordBound("faults/blue-green-commit-gap", commitGapMs);
+  recordBound("faults/blue-green-rate", paymentsPerSecond);
   return summary;
 });

@@ -3,12 +3,13 @@ import assert from "node:assert/strict";
 import { expect } from "vitest";
 import type { ValidatorSwarmStatus } from "../../../operator/api/status.ts";
 import { configMaps, pods } from "../../../operator/kube/kinds.ts";
+import { recordBound } from "../../../testkit/bounds.ts";
 import { setLinks } from "../../../testkit/faults/links.ts";
 import { underLoad } from "../../../testkit/faults/load.ts";
 import { scenario, useSwarm } from "../../../testkit/scenario.ts";
 import { findCondition, isSteady } from "../../../testkit/swarm/status.ts";
 import type { Swarm } from "../../../testkit/swarm.ts";
-import { minPaymentsPerSecond, validatorsOnly } from "../bounds.ts";
+import { validatorsOnly } from "../specs.ts";
 
 /** Long enough to show, with a few hundred views, that a rate is not a percentage point higher. Worse shows sooner. */
 const durationSeconds = 120;
@@ -40,7 +41,7 @@ async function runTrial(swarm: Swarm, distanceMs: number, settings: object, verd
     expect(canary()?.stage, canary()?.message).toBe(verdict);
     await waitForOutcome(swarm, `Canary${verdict}`);
   });
-  expect(paymentsPerSecond).toBeGreaterThanOrEqual(minPaymentsPerSecond);
+  recordBound("faults/canary-rate", paymentsPerSecond);
   return canary()!;
 }
 

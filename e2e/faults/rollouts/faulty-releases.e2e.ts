@@ -2,19 +2,19 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
+import { recordBound, timeBound } from "../../../testkit/bounds.ts";
 import { underLoad } from "../../../testkit/faults/load.ts";
 import { brokenReleases, buildReleaseImage, type Release } from "../../../testkit/releases/builds.ts";
 import { scenario, useSwarm } from "../../../testkit/scenario.ts";
 import { isLong, sized } from "../../../testkit/size.ts";
 import { findCondition, inStage, isIdle } from "../../../testkit/swarm/status.ts";
 import type { Swarm } from "../../../testkit/swarm.ts";
-import { maxRolloutGapMs, minPaymentsPerSecond, validatorsOnly } from "../bounds.ts";
+import { validatorsOnly } from "../specs.ts";
 
 /** Few large messages: on two cores eight validators spend their time on messages, not on payments. */
 const load = { intervalMs: 400, paymentsPerMessage: 1_000 };
 /** A learner with wrong roots must not slow the swarm even at this load. */
 const heavyLoad = { ...load, intervalMs: sized({ usual: 400, long: 200 }) };
-const rollbackTimeoutMs = 60_000;
 
 /** For a fault that must show in the shadow. */
 const beforePromotion = { shadow: { minBlocks: 5_000, minPayments: 1_000_000 }, maxMovedSeats: 0 };
@@ -52,11 +52,11 @@ for (const { release, when, diagnosis } of faults)
       await swarm.waitForStatus("the fault is detected", inStage("RollingBack"));
       expect(diagnosisOf(swarm)).toMatch(diagnosis);
       expect(swarm.status()?.operatorState?.rollout?.failure?.moved).toBeLessThanOrEqual(when.maxMovedSeats);
-      await swarm.waitForStatus("the release is gone", isIdle, rollbackTimeoutMs);
+      await timeBound("faults/rollback", () => swarm.waitForStatus("the release is gone", isIdle));
     });
     if (diverges) {
-      expect(figures.commitGapMs).toBeLessThanOrEqual(maxRolloutGapMs);
-      expect(figures.paymentsPerSecond).toBeGreaterThanOrEqual(minPaymentsPerSecond);
+      recordBound("faults/wrong-root-commit-gap", figures.commitGapMs);
+      recordBound("faults/wrong-root-rate", figures.paymentsPerSecond);
     }
     return figures.summary;
   });
@@ -73,7 +73,7 @@ scenario("a faulty release dies on every seat at once, and the former one contin
     writeFileSync(trigger, "");
     await swarm.waitForStatus("all of them died", inStage("Recovering"));
     expect(diagnosisOf(swarm)).toMatch(/^GreenFleetCrashed:/);
-    await swarm.waitForStatus("the former release votes", isIdle, rollbackTimeoutMs);
+    await timeBound("faults/rollback", () => swarm.waitForStatus("the former release votes", isIdle));
   });
   return summary;
 });

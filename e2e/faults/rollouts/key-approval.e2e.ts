@@ -7,7 +7,7 @@ import { orderRollback, waitUntilReconciled } from "../../../testkit/swarm/chang
 import { publicKeyOf } from "../../../testkit/swarm/governance.ts";
 import { inStage, isIdle } from "../../../testkit/swarm/status.ts";
 import { startSwarm } from "../../../testkit/swarm.ts";
-import { logVotes, validatorsOnly } from "../bounds.ts";
+import { logVotes, validatorsOnly } from "../specs.ts";
 
 const ownerSeed = "0a".repeat(32);
 const timeoutMs = 180_000;

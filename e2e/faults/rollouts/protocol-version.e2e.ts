@@ -2,6 +2,7 @@
 import { hash } from "node:crypto";
 import { expect } from "vitest";
 import { readSeed } from "../../../operator/apply/read-key-secrets.ts";
+import { recordBound } from "../../../testkit/bounds.ts";
 import { underLoad } from "../../../testkit/faults/load.ts";
 import { buildReleaseImage, laterRelease, release } from "../../../testkit/releases/builds.ts";
 import { scenario, useLogDirectory } from "../../../testkit/scenario.ts";
@@ -10,10 +11,10 @@ import { commandLine } from "../../../testkit/swarm/command-line.ts";
 import { frankfurt } from "../../../testkit/swarm/manifests.ts";
 import { type Swarm, startSwarm } from "../../../testkit/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
-import { validatorsOnly } from "../bounds.ts";
+import { validatorsOnly } from "../specs.ts";
 
 /** Many messages cause many blocks: the next protocol version begins 64 blocks later. */
-const load = { intervalMs: 50, paymentsPerMessage: 20, settleMs: 30_000 };
+const load = { intervalMs: 50, paymentsPerMessage: 20 };
 const directory = useLogDirectory("protocol-version-");
 
 const seedOf = (person: string) => hash("sha256", person);
@@ -41,15 +42,16 @@ scenario("adjacent releases replace each other, then protocol version 2 gets new
     await swarm.patchSpec(spec);
     await waitUntilReconciled(swarm, 60_000);
   }
-  const { payments, summary } = await underLoad(swarm, load, async () => {
+  const { payments, lastSettledMs, summary } = await underLoad(swarm, load, async () => {
     await change({ image: current.image });
     await change({ image: later.image });
     await change({ protocolVersion: 2 });
     await replaceGovernors(swarm);
     await change({ replicas: 5 });
   });
+  recordBound("faults/load-settles", lastSettledMs);
   await eventually(() => {
     for (const { status } of swarm.view.state.seats()) expect(status?.settledPayments).toBeGreaterThanOrEqual(payments);
-  }, load.settleMs);
+  });
   return summary;
 });

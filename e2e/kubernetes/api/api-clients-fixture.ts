@@ -1,4 +1,4 @@
-import { scaledNow } from "../../../lib/testing/cpu-speed-clock.ts";
+import { patientNow } from "../../../lib/testing/cpu-speed-clock.ts";
 import type { ProcessResult } from "../../../lib/testing/run-process.ts";
 import {
   type ApiClient,
@@ -77,7 +77,7 @@ export function createSuite<P extends ApiServerAccess>(plane: P): Suite<P> {
 }
 
 /**
- * Resolves when the condition holds; throws after `timeoutMs` of scaled time. Polls, because events in another process
+ * Resolves when the condition holds; throws after `timeoutMs` on the patient clock. Polls, because events in another process
  * cannot be awaited.
  */
 export async function pollUntil(
@@ -86,9 +86,9 @@ export async function pollUntil(
   condition: () => boolean | Promise<boolean>,
 ): Promise<number> {
   const started = performance.now();
-  const until = scaledNow() + timeoutMs;
+  const until = patientNow() + timeoutMs;
   while (!(await condition())) {
-    if (scaledNow() > until) throw new Error(`not within ${timeoutMs} ms: ${what}`);
+    if (patientNow() > until) throw new Error(`not within ${timeoutMs} ms: ${what}`);
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
   return Math.round(performance.now() - started);

@@ -15,6 +15,7 @@ import { systemClock } from "../../../operator/kube/clock.ts";
 import { configMaps } from "../../../operator/kube/kinds.ts";
 import { startListWatch } from "../../../operator/kube/list-watch.ts";
 import { textAt } from "../../../operator/kube/object-types-and-accessors.ts";
+import { recordBound } from "../../../testkit/bounds.ts";
 import type { ControlPlane } from "../../../testkit/control-plane/control-plane.ts";
 import { scenario, useCleanup } from "../../../testkit/scenario.ts";
 import { pollUntil, type Suite } from "./api-clients-fixture.ts";
@@ -75,13 +76,13 @@ export function defineElectionScenarios(suite: Suite<ControlPlane>): void {
     assertTermsIncrease(history);
     return `first write of the next after ${took.join(", ")} ms with a lease of ${electionConfig.times.leaseDurationMs} ms`;
   });
-  scenario("SIGTERM to the leader: the lease is released immediately", async () => {
+  scenario("SIGTERM to the leader: the other takes over", async () => {
     await refreshLeader();
     const watch = startStopwatch();
     await leader.kill("SIGTERM");
     leader = await waitForLeader(history, [follower]);
     const { ms, scaledMs } = watch();
-    assert(scaledMs < electionConfig.times.leaseDurationMs, `${Math.round(ms)} ms`);
+    recordBound("kubernetes/lease-handover", scaledMs / electionConfig.times.leaseDurationMs);
     assertTermsIncrease(history);
     follower = startCandidate(suite, "f");
     await pollUntil("f waits", takeoverMs, () => follower.state() !== "");

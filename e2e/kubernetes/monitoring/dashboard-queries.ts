@@ -1,7 +1,7 @@
 /** Runs every query of every dashboard as Grafana does. */
 import assert from "node:assert/strict";
 import { setTimeout as delay } from "node:timers/promises";
-import { scaledNow } from "../../../lib/testing/cpu-speed-clock.ts";
+import { patientNow } from "../../../lib/testing/cpu-speed-clock.ts";
 import { dashboards } from "../../../tools/monitoring/generated-files.ts";
 import type { Panel } from "../../../tools/monitoring/panel.ts";
 import { noData } from "../../../tools/monitoring/verdict.ts";
@@ -29,11 +29,11 @@ export async function waitForSeries(
   ms: number,
   since = Date.now(),
 ): Promise<number> {
-  for (let at = since, until = scaledNow() + ms; ; at += scrapeIntervalMs) {
+  for (let at = since, until = patientNow() + ms; ; at += scrapeIntervalMs) {
     await delay(Math.max(0, at + scrapeDelayMs - Date.now()));
     const found = await prometheus.queryRange(expr, { from: at, to: at, stepMs: scrapeIntervalMs });
     if (found.length > 0) return at;
-    assert(scaledNow() < until, `no series: ${expr}. ${await prometheus.scrapeErrors()}`);
+    assert(patientNow() < until, `no series: ${expr}. ${await prometheus.scrapeErrors()}`);
   }
 }
 
@@ -61,13 +61,13 @@ export async function waitForPanelData(
       .flatMap((panel) => panel.queries.map((query) => ({ ...query, name: `${title} / ${panel.title}` }))),
   );
   let missing = wanted;
-  for (const until = scaledNow() + timeoutMs; missing.length > 0; await delay(scrapeIntervalMs)) {
+  for (const until = patientNow() + timeoutMs; missing.length > 0; await delay(scrapeIntervalMs)) {
     const answers = await Promise.all(missing.map(({ expr }) => prometheus.query(interpolateVariables(expr))));
     for (const [index, series] of answers.entries())
       for (const { labels } of series) formatLegend(missing[index]!.legend, labels);
     const isEmpty = ({ labels, value }: Series) => Number.isNaN(value) || labels["text"] === noData;
     missing = missing.filter((_, index) => answers[index]!.every(isEmpty));
-    if (missing.length > 0 && scaledNow() > until)
+    if (missing.length > 0 && patientNow() > until)
       throw new Error(
         `no data: ${missing.map(({ name, expr }) => `${name}: ${interpolateVariables(expr)}`).join("; ")}. ${await prometheus.scrapeErrors()}`,
       );

@@ -5,7 +5,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, expect } from "vitest";
-import { sleepScaled, withScaledTimeout } from "../../../lib/testing/cpu-speed-clock.ts";
+import { sleepScaled, withHangLimit } from "../../../lib/testing/cpu-speed-clock.ts";
 import { eraBlocks } from "../../../protocol/ledger/trees/receipt-history-tree.ts";
 import { expectNoFaults, lazy, step, useLogDirectory, useSwarm } from "../../../testkit/scenario.ts";
 import { isLong, sized } from "../../../testkit/size.ts";
@@ -131,7 +131,7 @@ function phase(name: string, expected: readonly string[], run: () => Promise<voi
     await earlier?.();
     const first = clients.answers.length;
     const describe = () => `no final answer: ${[...clients.waiting.values()].join("\n")}`;
-    const observations = await withScaledTimeout(
+    const observations = await withHangLimit(
       120_000,
       describe,
       run().then(() => clients.observe(0)),
@@ -164,7 +164,7 @@ const firstDay = lazy(async () => {
   const grow = async () => {
     while ((await clients.account(0, stockholm)).height <= eraBlocks) await sleepScaled(1_000);
   };
-  await withScaledTimeout(600_000, () => "the chain is too slow", grow());
+  await withHangLimit(600_000, () => "the chain is too slow", grow());
 });
 
 for (const [at, hours] of [27, 72, 110].entries())

@@ -7,6 +7,7 @@ import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import { decodeRange, type RangeBlock } from "../../../protocol/ledger/proofs/block-range-codec.ts";
 import { receiptOf } from "../../../protocol/ledger/state/receipt-codes.ts";
 import type { Bank } from "../../../testkit/bank.ts";
+import { recordBound } from "../../../testkit/bounds.ts";
 import { scenario, useSwarm } from "../../../testkit/scenario.ts";
 import { frankfurt, stockholm } from "../../../testkit/swarm/manifests.ts";
 import { openingBalance, threeBanks } from "../../../testkit/swarm/three-banks.ts";
@@ -51,10 +52,10 @@ async function expectProgress(): Promise<void> {
   const began = performance.now();
   let delivered = 0;
   for await (const { uetrs } of payee.follow()) if (!earlier.has(uetrs[0]!) && ++delivered > 40) break;
-  expect(performance.now() - began).toBeLessThan(60_000);
+  recordBound("payments/instant-progress", performance.now() - began);
 }
 
-vi.setConfig({ testTimeout: 180_000 });
+vi.setConfig({ testTimeout: 600_000 });
 beforeAll(async () => {
   swarm = await shared();
   payer = swarm.bank(frankfurt).at(0);

@@ -10,6 +10,7 @@ import { join } from "node:path";
 import { beforeAll, expect } from "vitest";
 import { scaledNow } from "../../../lib/testing/cpu-speed-clock.ts";
 import type { Bank } from "../../../testkit/bank.ts";
+import { recordBound } from "../../../testkit/bounds.ts";
 import { expectNoFaults, scenario, useSwarm } from "../../../testkit/scenario.ts";
 import { sized } from "../../../testkit/size.ts";
 import { eventually } from "../../../testkit/wait.ts";
@@ -22,10 +23,6 @@ import { findChangedElements } from "./xml-diff.ts";
 
 /** Documents that are sent at the same time. */
 const senders = 8;
-/** Response time limit, in scaled time. */
-const maxResponseMs = 1_000;
-/** Longest allowed turn of the gateway's event loop, ms of CPU time. */
-const maxLoopBlockMs = 50;
 /** Messages for violations of a schema: no valid document may be refused with one. */
 const schemaErrorPattern =
   /not well-formed|out of order|not admitted (here|between)|too often|its alternative|empty or longer|none of|have the form|no such (date|time)/;
@@ -101,22 +98,15 @@ scenario("every response, report and delivery is valid", () => {
     .join(", ");
 });
 
-scenario("every response arrives in time", () => {
+scenario("the responses and the turns of the gateway's event loop are timed", () => {
   const slowest = Math.max(...documents.map(({ ms }) => ms));
-  return expectNoFaults(
-    `the slowest answer took ${slowest.toFixed(0)} ms`,
-    slowest < maxResponseMs ? [] : [`${maxResponseMs} ms at most`],
-  );
-});
-
-scenario("no document blocks the gateway's event loop", () => {
+  recordBound("payments/fuzzed-response", slowest);
   expect(turnsMs.filter(Boolean).length).toBeGreaterThan(1);
-  // Because other load can inflate CPU times, one second above the limit is tolerated.
+  // Because other load can inflate CPU times, the worst second does not count.
   const [longest = 0, next = 0] = turnsMs.toSorted((one, other) => other - one);
-  return expectNoFaults(
-    `the gateway's longest turn took ${longest.toFixed(0)} ms, that of any other second ${next.toFixed(0)} ms at most`,
-    next < maxLoopBlockMs ? [] : [`${maxLoopBlockMs} ms at most`],
-  );
+  recordBound("payments/fuzzed-turn", next);
+  const turns = `the longest turn ${longest.toFixed(0)} ms, and that of any other second ${next.toFixed(0)} ms at most`;
+  return `the slowest answer took ${slowest.toFixed(0)} ms, ${turns}`;
 });
 
 /** Writes the same number of documents for each version. */

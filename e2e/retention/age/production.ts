@@ -10,6 +10,7 @@ import { type Bank, openBank } from "../../../testkit/bank.ts";
 import { startObjectStore } from "../../../testkit/servers/s3.ts";
 import { isLong } from "../../../testkit/size.ts";
 import { commandLine } from "../../../testkit/swarm/command-line.ts";
+import { withFourSeats } from "../../../testkit/swarm/manifests.ts";
 import { objectsOf } from "../../../testkit/swarm/objects.ts";
 import { reservePorts } from "../../../testkit/swarm/ports.ts";
 import { startSwarm } from "../../../testkit/swarm.ts";
@@ -23,14 +24,10 @@ const validMs = 730 * dayMs;
 /** Returns the sample with these departures, and no others. */
 function readManifest(auditorKey: string) {
   const manifest = parse(readSample("production"));
-  const { image: _, monitoring: __, autoscaling: ___, placement: ____, ...spec } = manifest.spec;
-  // Four seats instead of eight, two of them in the zone, so that two cores reach the end of an era in minutes.
-  spec.replicas = 4;
-  spec.regions = spec.regions.slice(0, 4).map((region: object) => ({ ...region, weight: 12 }));
+  // With four seats, two cores reach the end of an era in minutes.
+  const { image: _, monitoring: __, ...spec } = withFourSeats(manifest.spec);
   // The devnet labels a node with its region's name.
   for (const region of spec.regions) region.nodeSelector["topology.kubernetes.io/region"] = region.name;
-  // A required region now has only one seat, which could not be replaced otherwise.
-  spec.disruption = { allowSettlementPause: true };
   spec.capacity.paymentsPerDay = 100_000;
   spec.consensus.settleInterval = 10;
   // Erased data leaves a validator's log within five checkpoints.

@@ -1,4 +1,4 @@
-/** Tampers with a long audit trail in every way, and checks that `swarm audit verify` reports each within a minute. */
+/** Tampers with a long audit trail in every way, and checks that `swarm audit verify` reports each. */
 import { beforeAll } from "vitest";
 import { bundlePath, tilePath, tileWidth } from "../../../protocol/audit/trail/tiled-merkle-tree.ts";
 import { scenario, useLogDirectory } from "../../../testkit/scenario.ts";

@@ -1,10 +1,9 @@
 import { join } from "node:path";
 import { startStopwatch } from "../../../lib/testing/cpu-speed-clock.ts";
 import { runProcess } from "../../../lib/testing/run-process.ts";
+import { recordBound } from "../../../testkit/bounds.ts";
 
 const program = join(import.meta.dirname, "../../../cli/main.ts");
-/** Time limit of one verification, in scaled time. */
-const maxVerifyMs = 60_000;
 
 /** Returns the line with the verdict and how long it took. Throws if the program reports something else. */
 export async function expectVerdict(folders: readonly string[], genesis: string, verdict: string): Promise<string> {
@@ -15,6 +14,6 @@ export async function expectVerdict(folders: readonly string[], genesis: string,
   const verdictLine = stdout.split("\n").find((line) => line.includes(verdict));
   if (verdictLine === undefined || (code === 0) !== (verdict === "INTACT"))
     throw new Error(`${code}: ${stdout}${stderr}`);
-  if (scaledMs > maxVerifyMs) throw new Error(`it took ${Math.round(scaledMs)} ms`);
+  recordBound("retention/audit-verify", scaledMs);
   return `${(ms / 1_000).toFixed(1)} s: ${verdictLine.replaceAll(/validator-swarm\/\w+\//g, "")}`;
 }

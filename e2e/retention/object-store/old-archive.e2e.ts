@@ -17,9 +17,9 @@ import {
 import { verifyArchive } from "../../../archive/archiver/verify.ts";
 import type { ObjectStore } from "../../../archive/stores/object-store.ts";
 import { openS3Store } from "../../../archive/stores/s3/store.ts";
-import { scaledNow } from "../../../lib/testing/cpu-speed-clock.ts";
 import { timelessClock } from "../../../protocol/crypto/followed-chain.ts";
 import { eraBlocks } from "../../../protocol/ledger/trees/receipt-history-tree.ts";
+import { timeBound } from "../../../testkit/bounds.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { locked, useStore } from "./store-fixture.ts";
 
@@ -86,8 +86,7 @@ scenario("two archivers for 400 days", async () => {
   await addIndexBallast(store, openS3Store(optionsFor(keys)), chain.chainId);
   const cold = await runArchiver(settingsAt(await startSlowProxy(endpoint), []));
   await cold.sync();
-  const [started, scaled] = [performance.now(), scaledNow()];
-  await expectServed(cold, chain, first);
-  expect(scaledNow() - scaled).toBeLessThan(2_000);
+  const started = performance.now();
+  await timeBound("retention/cold-archive", () => expectServed(cold, chain, first));
   return `status, proof and payload of the first payment in ${Math.round(performance.now() - started)} ms, with ${latencyMs} ms a request`;
 });

@@ -4,7 +4,7 @@ import { type AddressInfo, connect, createServer } from "node:net";
 import { pipeline } from "node:stream";
 import { expect, onTestFinished } from "vitest";
 import { bankManifest } from "../../../devnet/sites/manifests.ts";
-import { withScaledTimeout } from "../../../lib/testing/cpu-speed-clock.ts";
+import { withHangLimit } from "../../../lib/testing/cpu-speed-clock.ts";
 import { payEachOther } from "../../../testkit/bank/all-directions.ts";
 import { lazy, scenario } from "../../../testkit/scenario.ts";
 import { foundConsortium, type Site, useSites } from "../../../testkit/sites.ts";
@@ -38,7 +38,7 @@ async function moveSeat({ site, validator, patchSpec }: Site, p2pHeader = ""): P
   const p2p = await startProxy(site.seatPorts(seat).p2p, p2pHeader);
   const rpc = await startProxy(site.seatPorts(seat).rpc);
   await patchSpec({ exposure: { announce: [{ seat, host: "localhost", port: p2p.port, rpcPort: rpc.port }] } });
-  await withScaledTimeout(120_000, () => `a call at the new address of ${seat}`, rpc.used);
+  await withHangLimit(120_000, () => `a call at the new address of ${seat}`, rpc.used);
 }
 
 scenario("every operator compares its only seat's blocks with the three other sites", async () => {

@@ -6,6 +6,7 @@ import { connectValidator } from "../../../client/connect.ts";
 import { bankManifest } from "../../../devnet/sites/manifests.ts";
 import { messageKey } from "../../../protocol/codec/payment-message.ts";
 import { payEachOther, whilePaying } from "../../../testkit/bank/all-directions.ts";
+import { recordBound } from "../../../testkit/bounds.ts";
 import { startRealControlPlane } from "../../../testkit/control-plane/devnet-node.ts";
 import { lazy, scenario } from "../../../testkit/scenario.ts";
 import { createHaproxy } from "../../../testkit/servers/haproxy.ts";
@@ -16,7 +17,6 @@ import { findCondition } from "../../../testkit/swarm/status.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { type Maintenance, maintain, monitorChain, twoCyclesMs } from "./maintenance.ts";
 
-const maxGapMs = 3_000;
 const { directory, defer, launch } = useSites();
 const banksOf = (sites: readonly Site[]) => sites.map(({ ownBank }) => ownBank);
 
@@ -66,8 +66,8 @@ for (const [round, kinds] of rounds.slice(0, sized({ usual: 2, long: 10 })).entr
     const { away, gapMs, gapEnd } = stop();
     // Each site has 12 of 48, and F is 15.
     expect(away, "sites away at once").toBe(1);
-    expect(gapMs, `gap between blocks, until ${gapEnd}`).toBeLessThanOrEqual(maxGapMs);
-    return `longest gap ${gapMs} ms`;
+    recordBound("sites/maintenance-gap", gapMs);
+    return `longest gap ${gapMs} ms, until ${gapEnd}`;
   });
 
 /** The first site proposes, and the others approve through their own clusters. They must be exactly the threshold. */

@@ -5,6 +5,7 @@ import { buildBundle, entryOffset, hashEntry } from "../../../protocol/codec/pay
 import { checkMessage, entryLength, maxBundleEntries } from "../../../protocol/codec/payment-message.ts";
 import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import { digest } from "../../../protocol/consensus/types.ts";
+import { recordBound } from "../../../testkit/bounds.ts";
 import { createMessageIndex } from "./pending-message-index.ts";
 
 /** Builds a full bundle. Its entries have the message ids `first` and following ones, of institution 1. */
@@ -23,7 +24,7 @@ function bundleFrom(first: number) {
 
 const keyOf = (id: number) => new Uint8Array(new Uint32Array([id, 0, 0, 0, 0, 0, 0, 0]).buffer);
 
-test("the entries of many bundles are searched in a fraction of a millisecond", () => {
+test("the entries of many bundles are found until their bundle is removed", () => {
   const index = createMessageIndex();
   const bundles = Array.from({ length: 50 }, (_, i) => bundleFrom(i * maxBundleEntries));
   for (const { batch } of bundles) index.add(batch);
@@ -37,7 +38,7 @@ test("the entries of many bundles are searched in a fraction of a millisecond", 
     return performance.now() - began;
   });
   // A busy host interrupts some of the searches.
-  expect(Math.min(...times)).toBeLessThan(1);
+  recordBound("components/bundle-search", Math.min(...times));
   index.remove(batch);
   expect(index.find(1, keyOf(50 * maxBundleEntries - 1))).toBeUndefined();
 });

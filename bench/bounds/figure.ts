@@ -1,0 +1,62 @@
+/** `--bounds`: runs the scenarios that measure durations and rates, and lists each bound as met, missed or not run. */
+import { hostSpeed } from "../../lib/testing/cpu-speed.ts";
+import { formatMarkdownTable, formatNumber } from "../markdown.ts";
+import type { Context } from "../options.ts";
+import { describeBuildAndHost, saveJson } from "../report.ts";
+import { runFile } from "./run-file.ts";
+import { findScenarioFiles } from "./scenario-files.ts";
+import { type Bound, bounds } from "./table.ts";
+import { type FileRun, judge, type Verdict } from "./verdict.ts";
+
+interface Row {
+  readonly name: string;
+  readonly bound: Bound;
+  readonly verdict: Verdict;
+}
+
+/** Rejects if a bound is missed, or is unknown because a scenario failed. One that this host cannot run is only listed. */
+export async function measureBounds(context: Context): Promise<void> {
+  const caption = `${describeBuildAndHost(context.directory)}; ${hostSpeed()} times the reference machine's speed.`;
+  const filesByName = findScenarioFiles();
+  const selected = context.boundNames.map((name) => ({
+    name,
+    bound: bounds[name]!,
+    files: filesByName.get(name) ?? [],
+  }));
+
+  const runs = new Map<string, FileRun>();
+  // One file at a time, so that it has the host to itself.
+  for (const file of new Set(selected.flatMap(({ files }) => files))) {
+    const wanted = selected.filter(({ files }) => files.includes(file)).map(({ bound }) => bound);
+    runs.set(file, await runFile(file, wanted, context));
+  }
+
+  const rows = selected.map(({ name, bound, files }): Row => {
+    const ownRuns = files.map((file) => runs.get(file)!);
+    return { name, bound, verdict: judge(name, bound, ownRuns) };
+  });
+  saveJson(context, { caption, hostSpeed: hostSpeed(), bounds: rows });
+  console.log(`${formatRows(rows)}\n\n${caption}`);
+  const faults = rows.filter(({ verdict }) => verdict.kind === "missed" || verdict.kind === "failed");
+  if (faults.length > 0) throw new Error(`Missed, or not measured: ${faults.map(({ name }) => name).join(", ")}`);
+}
+
+const labels = { met: "met", missed: "MISSED", failed: "not run", skipped: "not run" } as const;
+
+function formatRows(rows: readonly Row[]): string {
+  const cells = rows.map(({ name, bound, verdict }) => [
+    name,
+    labels[verdict.kind],
+    formatNumber(verdict.worst ?? Number.NaN),
+    `${bound.is} ${formatNumber(bound.limit)} ${bound.unit}`,
+    bound.what,
+  ]);
+  const table = formatMarkdownTable([["bound", "result", "worst", "limit", "what"], ...cells]);
+  const reasons = rows.flatMap(({ name, verdict }) =>
+    "reason" in verdict ? [`${name} was not run: ${verdict.reason}`] : [],
+  );
+  const count = (label: string) => rows.filter(({ verdict }) => labels[verdict.kind] === label).length;
+  return [table, "", ...reasons, `${count("met")} met, ${count("MISSED")} missed, ${count("not run")} not run.`].join(
+    "\n",
+  );
+}

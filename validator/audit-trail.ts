@@ -2,7 +2,7 @@
 
 import { type AuditAction, createActionRecord } from "../protocol/audit/trail/record.ts";
 import { privateAccessAct } from "../protocol/audit/zone-holders.ts";
-import type { Chain } from "./driver/execution/open-ledger.ts";
+import type { Chain } from "./driver/chain/open-ledger.ts";
 import type { Observer } from "./driver/service-interfaces.ts";
 import type { RecordAction } from "./rpc/access/call-audit.ts";
 import type { ReadTrail } from "./rpc/host-process-interface.ts";

@@ -6,7 +6,7 @@ import { bytesEqual, toHex } from "../protocol/codec/binary-reader-writer.ts";
 import { parseAnchor } from "../protocol/ledger/proofs/trust-anchor.ts";
 import { encodeGenesis, parseGenesis } from "../protocol/ledger/state/genesis.ts";
 import type { ValidatorConfig } from "./config.ts";
-import type { Chain } from "./driver/execution/open-ledger.ts";
+import type { Chain } from "./driver/chain/open-ledger.ts";
 import type { Disk } from "./storage/disk-interface.ts";
 import { readFile, replaceFile } from "./storage/file-helpers.ts";
 

@@ -15,8 +15,8 @@ import {
   createStateReceiver,
   type StateReceiverResult,
 } from "../../validator/driver/catch-up/restored-state-receiver.ts";
-import { openChainPosition } from "../../validator/driver/chain-position.ts";
-import { type Chain, ledgerFromCheckpoint } from "../../validator/driver/execution/open-ledger.ts";
+import { openChainPosition } from "../../validator/driver/chain/chain-position.ts";
+import { type Chain, ledgerFromCheckpoint } from "../../validator/driver/chain/open-ledger.ts";
 import type { Store } from "../../validator/storage/types.ts";
 import { withOpenVolume } from "./restore-rehearsal.ts";
 import { type RecordedCheckpoint, recordCheckpoint } from "./testing/recorded-checkpoint.ts";

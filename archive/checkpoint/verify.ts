@@ -27,7 +27,7 @@ import {
   importCheckpoint,
 } from "../../validator/driver/catch-up/checkpoint-verification.ts";
 import { encodeHandovers } from "../../validator/driver/catch-up/handover-transfer.ts";
-import { type Chain, ledgerFromGenesis } from "../../validator/driver/execution/open-ledger.ts";
+import { type Chain, ledgerFromGenesis } from "../../validator/driver/chain/open-ledger.ts";
 import type { Store } from "../../validator/storage/types.ts";
 import type { ObjectStore } from "../stores/object-store.ts";
 import { checkTail, type Tail } from "./post-checkpoint-block-check.ts";

@@ -12,7 +12,7 @@ import type { GenesisDocument } from "../../protocol/ledger/state/genesis.ts";
 import { testGenesis } from "../../protocol/ledger/testing/chain.ts";
 import { syntheticBlocks } from "../../protocol/ledger/testing/synthetic-blocks.ts";
 import { createHistory, eraBlocks, type History } from "../../protocol/ledger/trees/receipt-history-tree.ts";
-import { ledgerFromGenesis, openFork } from "../../validator/driver/execution/open-ledger.ts";
+import { ledgerFromGenesis, openFork } from "../../validator/driver/chain/open-ledger.ts";
 import { saveEra } from "../../validator/driver/execution/receipt-history-store.ts";
 import { createNodeDisk } from "../../validator/storage/file-system-disk.ts";
 import { openStore } from "../../validator/storage/store.ts";

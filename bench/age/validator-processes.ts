@@ -1,7 +1,7 @@
 import { cpSync, linkSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createIdentity, createValidator, type ProcessOptions } from "../../testkit/bare/validator.ts";
-import { baseHeight } from "../../validator/driver/execution/open-ledger.ts";
+import { baseHeight } from "../../validator/driver/chain/open-ledger.ts";
 import type { SwarmTarget } from "../load/generator-ipc-messages.ts";
 import { type AgeContext, type Ballast, writeAgedVolume } from "./aged-volume.ts";
 

@@ -17,8 +17,8 @@ import type { Block, Certificate } from "../../protocol/consensus/types.ts";
 import type { ExecutedBlock } from "../../protocol/ledger/types.ts";
 import type { SigningGuard } from "../signing/double-sign-guard.ts";
 import type { Store } from "../storage/types.ts";
+import type { Membership } from "./chain/seat-mapping.ts";
 import type { Clock, PeerName } from "./io-interfaces.ts";
-import type { Membership } from "./peers/seat-mapping.ts";
 
 export interface AuditLogger {
   /** Logs a sent message. `bytes` are as on the network. */

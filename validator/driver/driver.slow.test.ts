@@ -15,8 +15,8 @@ import { verifyProof } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { decodeHandover } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import { parseHandoverSet } from "../../protocol/ledger/proofs/validator-set-handover.ts";
 import { receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
+import { keysPart } from "./catch-up/checkpoint-transfer.ts";
 import type { Reply } from "./io-interfaces.ts";
-import { keysPart } from "./queries/peer-requests.ts";
 import { startSwarm } from "./testing/swarm.ts";
 import {
   allMembers,

@@ -11,18 +11,19 @@ import { createCostMeter } from "./block-cost.ts";
 import { type CatchUp, createCatchUp } from "./catch-up/catch-up.ts";
 import { recoverCore } from "./catch-up/crash-recovery.ts";
 import { chooseJoinAnchor } from "./catch-up/join-anchor.ts";
-import { openChainPosition } from "./chain-position.ts";
+import { openChainPosition } from "./chain/chain-position.ts";
+import { baseHeight } from "./chain/open-ledger.ts";
 import { type CoreLoop, createCoreLoop } from "./core-loop.ts";
 import { createEffectDispatcher } from "./effect-dispatcher.ts";
 import { beginNextEpoch } from "./epoch-transition.ts";
 import { createExecution, type Execution } from "./execution/execution.ts";
-import { baseHeight } from "./execution/open-ledger.ts";
 import { createCommits } from "./final-block-handler.ts";
 import type { PeerName } from "./io-interfaces.ts";
 import { createGuardedClock } from "./jump-resistant-clock.ts";
 import { defaultLimits } from "./limits.ts";
 import { withHeldBatches } from "./mempool/batches/store.ts";
 import { createMempool, type Mempool } from "./mempool/mempool.ts";
+import { createMessaging, type Messaging } from "./messages/consensus-messaging.ts";
 import type { DriverContext, DriverOptions } from "./options.ts";
 import { withPatience } from "./patience.ts";
 import { publishedAddresses } from "./peers/addresses.ts";
@@ -30,7 +31,6 @@ import { createPeers, type Peers } from "./peers/connections.ts";
 import { createQueryLayer, type QueryLayer } from "./queries/query-layer.ts";
 import { createSealer } from "./seals/sealer.ts";
 import type { ValidatorServices } from "./service-interfaces.ts";
-import { createSigning, type Signing } from "./signing/consensus-messaging.ts";
 
 export interface Driver {
   readonly services: ValidatorServices;
@@ -48,7 +48,7 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
   const context = options.wrapContext?.(shared) ?? shared;
   const { network, store, signingGuard, auditLogger, observe, ledger, keys, membership, state, feed } = context;
 
-  const signing = createSigning(context, {
+  const messaging = createMessaging(context, {
     onVoting(allowed) {
       if (!core.hasStarted) return;
       feed({ kind: "disk", healthy: allowed });
@@ -62,16 +62,16 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
       catchUp.memberDiscovery.onLaterEpoch(seat);
     },
   });
-  const { guard, voting, shadow } = signing;
+  const { guard, voting, shadow } = messaging;
   const mempool: Mempool = createMempool(context, { guard, answers: () => answers, catchUp: () => catchUp });
   const sealing = { ...context, guard, voting, hasStopped: () => stopped, settled: (): number => settlement.height };
   const sealer = options.signers.seal && (await createSealer({ ...sealing, onLink: () => answers.status.changed() }));
   const cost = createCostMeter(context);
   const execution: Execution = await createExecution(context, {
-    signing,
+    messaging,
     mempool,
     advanceEpoch: (closing, executed) =>
-      beginNextEpoch(context, { signing, mempool, execution, answers, peers }, closing, executed),
+      beginNextEpoch(context, { messaging, mempool, execution, answers, peers }, closing, executed),
     onExecuted(block) {
       cost.executed(block);
       sealer?.executed(block.header);
@@ -85,32 +85,32 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
   core.replace(withHeldBatches(recovered, mempool.batches));
   auditLogger.logRecovered(core.state, signingGuard);
   const target = () => catchUp.blocks.target;
-  const answers: QueryLayer = createQueryLayer(context, { signing, mempool, execution, target, sealer });
+  const answers: QueryLayer = createQueryLayer(context, { messaging, mempool, execution, target, sealer });
   const { proofs, status } = answers;
   const { ordered } = mempool;
   const commits = createCommits({ store, observe, state, shadow, ordered, executor, checkpoints, proofs, status });
   const catchUp: CatchUp = createCatchUp(withPatience(context), {
-    signing,
+    messaging,
     mempool,
     execution,
     answers,
     commits,
     peers: () => peers,
   });
-  const parts = { signing, mempool, execution, answers, catchUp, commits, cost, timers: core.timers };
+  const parts = { messaging, mempool, execution, answers, catchUp, commits, cost, timers: core.timers };
   core.start(createEffectDispatcher(context, parts), (error) =>
-    signing.equivocationDetector.relayBeforeExit(error, context.onFatal),
+    messaging.equivocationDetector.relayBeforeExit(error, context.onFatal),
   );
 
-  const peers: Peers = connectPeers(context, signing, mempool, catchUp, status);
-  signing.listen();
+  const peers: Peers = connectPeers(context, messaging, mempool, catchUp, status);
+  messaging.listen();
   network.onRequest(answers.serve);
   peers.dial();
   if (!voting.allowed) feed({ kind: "disk", healthy: false });
   mempool.batchFetcher.begin();
   feed({ kind: "start" });
   for (const block of replayed.rest) executor.enqueue(block);
-  await signing.governance.reloadEvidence();
+  await messaging.governance.reloadEvidence();
   await mempool.reofferBatches();
   catchUp.startBackfill();
 
@@ -119,7 +119,7 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
     redial: peers.dial,
     async stop() {
       stopped = true;
-      for (const part of [core, signing, mempool, executor, settlement, answers.status, sealer]) part?.stop();
+      for (const part of [core, messaging, mempool, executor, settlement, answers.status, sealer]) part?.stop();
       await catchUp.stop();
     },
   };
@@ -128,7 +128,7 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
 /** Keeps the connections to members and learners, and tells each component that has something for a new one. */
 function connectPeers(
   context: DriverContext,
-  signing: Signing,
+  messaging: Messaging,
   mempool: Mempool,
   catchUp: CatchUp,
   status: QueryLayer["status"],
@@ -146,7 +146,7 @@ function connectPeers(
     newest: catchUp.memberDiscovery.membership,
     ownKey: toHex(signingGuard.keys.peer),
     connected(seat) {
-      signing.staleStateCheck.connected(seat);
+      messaging.staleStateCheck.connected(seat);
       mempool.dissemination.connected(seat);
       catchUp.blocks.probePeer(seat);
     },

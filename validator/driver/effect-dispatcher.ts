@@ -6,13 +6,13 @@ import type { CoreLoop } from "./core-loop.ts";
 import type { Execution } from "./execution/execution.ts";
 import type { Commits } from "./final-block-handler.ts";
 import type { Mempool } from "./mempool/mempool.ts";
+import type { Messaging } from "./messages/consensus-messaging.ts";
 import type { DriverContext } from "./options.ts";
 import type { QueryLayer } from "./queries/query-layer.ts";
-import type { Signing } from "./signing/consensus-messaging.ts";
 
 export interface EffectsOptions {
-  readonly signing: Pick<
-    Signing,
+  readonly messaging: Pick<
+    Messaging,
     "outbox" | "verify" | "evidenceReporter" | "equivocationDetector" | "staleStateCheck"
   >;
   readonly mempool: Pick<Mempool, "batchFetcher" | "zoneCertifier">;
@@ -26,9 +26,9 @@ export interface EffectsOptions {
 
 export function createEffectDispatcher(
   { observe, onFatal, auditLogger }: DriverContext,
-  { signing, mempool, execution, answers, catchUp, timers, commits, cost }: EffectsOptions,
+  { messaging, mempool, execution, answers, catchUp, timers, commits, cost }: EffectsOptions,
 ): (effect: Effect) => void {
-  const { outbox } = signing;
+  const { outbox } = messaging;
   const { status } = answers;
   return (effect) => {
     switch (effect.kind) {
@@ -46,11 +46,11 @@ export function createEffectDispatcher(
       case "verify-certificate":
       case "verify-activity":
       case "verify-vote":
-        return signing.verify(effect);
+        return messaging.verify(effect);
       case "keep-certificate":
         auditLogger.logUsed(effect.certificate);
-        signing.equivocationDetector.certified(effect.certificate);
-        signing.staleStateCheck.certified(effect.certificate);
+        messaging.equivocationDetector.certified(effect.certificate);
+        messaging.staleStateCheck.certified(effect.certificate);
         return commits.storeCertificate(effect.certificate);
       case "broadcast":
         return outbox.send(effect.message, effect.to);
@@ -73,7 +73,7 @@ export function createEffectDispatcher(
         execution.settlement.settle(effect.height, effect.finalization);
         return status.changed();
       case "report-evidence":
-        return signing.evidenceReporter.reportFromCore(effect);
+        return messaging.evidenceReporter.reportFromCore(effect);
       case "quarantine":
         observe({ kind: "quarantined", height: effect.height, own: effect.own, certified: effect.certified });
         observe({ kind: "voting", allowed: false, reason: "quarantined: a quorum certified another state root" });

@@ -5,13 +5,13 @@ import { carryOverLocalState, hasRecord, recoverCore } from "./catch-up/crash-re
 import type { Execution } from "./execution/execution.ts";
 import { withHeldBatches } from "./mempool/batches/store.ts";
 import type { Mempool } from "./mempool/mempool.ts";
+import type { Messaging } from "./messages/consensus-messaging.ts";
 import type { DriverContext } from "./options.ts";
 import type { Peers } from "./peers/connections.ts";
 import type { QueryLayer } from "./queries/query-layer.ts";
-import type { Signing } from "./signing/consensus-messaging.ts";
 
 export interface NextEpochOptions {
-  readonly signing: Pick<Signing, "governance" | "inbound">;
+  readonly messaging: Pick<Messaging, "governance" | "inbound">;
   readonly mempool: Pick<Mempool, "batches" | "dissemination" | "batchFetcher" | "zoneCertifier">;
   readonly execution: Pick<Execution, "settlement">;
   readonly answers: Pick<QueryLayer, "status">;
@@ -20,12 +20,12 @@ export interface NextEpochOptions {
 
 export async function beginNextEpoch(
   context: DriverContext,
-  { signing, mempool, execution, answers, peers }: NextEpochOptions,
+  { messaging, mempool, execution, answers, peers }: NextEpochOptions,
   closing: Block,
   executed: ExecutedState,
 ): Promise<void> {
   const { store, signingGuard, state, feed, observe } = context;
-  const { governance } = signing;
+  const { governance } = messaging;
   const next = context.epochAfter(closing);
   const { self, others } = next.membership;
   const { config } = next.keys;
@@ -48,5 +48,5 @@ export async function beginNextEpoch(
   mempool.dissemination.epochChanged();
   mempool.zoneCertifier.epochChanged();
   governance.epochChanged();
-  signing.inbound.epochChanged();
+  messaging.inbound.epochChanged();
 }

@@ -1,12 +1,12 @@
 /** Hands each final block to the log, to the components that wait for it, and to execution. */
 import type { Block, Certificate } from "../../protocol/consensus/types.ts";
 import type { Checkpoints } from "./execution/checkpoint-scheduler.ts";
-import type { DivergenceDetector } from "./execution/divergence-detector.ts";
 import type { Executor } from "./execution/executor.ts";
 import type { Mempool } from "./mempool/mempool.ts";
 import type { DriverContext } from "./options.ts";
 import type { Proofs } from "./queries/settlement-proofs.ts";
 import type { Status } from "./queries/validator-status.ts";
+import type { DivergenceDetector } from "./voting/divergence-detector.ts";
 
 export interface CommitsOptions extends Pick<DriverContext, "store" | "state" | "observe">, Pick<Mempool, "ordered"> {
   readonly checkpoints: Checkpoints;

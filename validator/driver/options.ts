@@ -8,9 +8,9 @@ import type { createSigningGuard, SigningGuard } from "../signing/double-sign-gu
 import type { StorageFault } from "../storage/storage-errors.ts";
 import type { Store } from "../storage/types.ts";
 import type { AuditLogger } from "./audit-logger.ts";
-import type { ChainPosition } from "./chain-position.ts";
+import type { ChainPosition } from "./chain/chain-position.ts";
+import type { Chain } from "./chain/open-ledger.ts";
 import type { CoreLoop } from "./core-loop.ts";
-import type { Chain } from "./execution/open-ledger.ts";
 import type { Clock, Network, PeerName } from "./io-interfaces.ts";
 import type { Limits } from "./limits.ts";
 import type { Observer } from "./service-interfaces.ts";

@@ -33,12 +33,7 @@ import type { Arrival, PendingFilter, PendingTable } from "../../protocol/ledger
 import type { SealedBlock, SealedRoot } from "../../protocol/seals/sealed-proof.ts";
 import type { SigningConflict, Statement } from "../signing/signing-record.ts";
 import type { ArchiveProgress, ArchiveReport } from "../storage/history/archive-progress.ts";
-import type { ShadowState } from "./execution/divergence-detector.ts";
-import type { RehearsalResult } from "./execution/protocol-upgrade-rehearsal.ts";
 import type { DialError, PeerName } from "./io-interfaces.ts";
-import type { Overloaded, SubmitResult } from "./mempool/submission/result.ts";
-
-export type { Overloaded, SubmitResult };
 
 /** A settled block with the outcomes of its messages, in chain order. */
 export interface SettledBlock {
@@ -388,6 +383,36 @@ export interface GovernanceOutcome {
   readonly receipt: Uint8Array;
 }
 
+/** A block whose computed and certified roots differ. */
+export interface RootMismatch {
+  readonly height: Height;
+  /** The root named by a final header. */
+  readonly expected: Digest;
+  readonly computed: Digest;
+}
+
+/** How far own execution has been compared since this process began. A root covers everything before it. */
+export interface ShadowState {
+  /** Newest height compared; undefined before the first. */
+  readonly compared: { readonly height: Height; readonly root: Digest } | undefined;
+  /** Number of blocks executed here up to the compared height. */
+  readonly blocks: number;
+  /** Number of payments in them. */
+  readonly payments: number;
+  readonly mismatch: RootMismatch | undefined;
+}
+
+/** Result of one fork. */
+export interface RehearsalResult {
+  readonly version: number;
+  /** Height of the fork's last block; it began `rehearsedBlocks` before. */
+  readonly height: number;
+  /** Undefined if the fork's execution failed. */
+  readonly root: Digest | undefined;
+  /** Why the fork failed; "" if it did not. */
+  readonly failure: string;
+}
+
 /**
  * Everything that this validator can prove of the chain, each part in the bytes that the proof's verifier reads
  * (docs/reference/formats.md, Chain report).
@@ -452,6 +477,27 @@ export class BlockPrunedError extends RangeError {
     this.keptFrom = keptFrom;
   }
 }
+
+/** The queue is full and nothing was kept. Try again after the given time. */
+export interface Overloaded {
+  readonly kind: "overloaded";
+  readonly retryAfterMs: number;
+}
+
+/** Result of a submission. All four are ordinary answers; a rejected promise is a bug. */
+export type SubmitResult =
+  /** Members with `F + 1` power have each said that they hold the batch durably, or a final block has it. */
+  | {
+      readonly kind: "accepted";
+      readonly messageHash: Uint8Array;
+      /** Height of the block that has already executed it; absent if none has. */
+      readonly height?: Height;
+    }
+  /** The message can never be accepted as it is. Carries an ISO external status reason code and a sentence. */
+  | { readonly kind: "refused"; readonly code: string; readonly reason: string }
+  | Overloaded
+  /** This validator cannot accept now (learner, quarantined, disk, too few members reached, the zone cannot sign). */
+  | { readonly kind: "not-ready"; readonly reason: string };
 
 /** A running validator as its RPC services see it. */
 export interface ValidatorServices {

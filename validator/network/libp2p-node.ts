@@ -13,21 +13,9 @@ import type { GossipRateLimiter } from "./gossip/rate-limit.ts";
 import { withStretchedDeadline } from "./lateness.ts";
 import type { NetworkLimits } from "./limits.ts";
 import { createMuxer } from "./muxer.ts";
+import type { PeerGater } from "./peers/connection-gater.ts";
 import { withNotices } from "./peers/dial-diagnosis.ts";
 import { directTls } from "./tls.ts";
-
-/** Decides who may connect, after the TLS handshake has shown the peer's identity. */
-export interface PeerGater {
-  /** Returns whether the peer is listed and not banned. */
-  readonly isAllowed: (peer: PeerName) => boolean;
-  readonly denyInbound: (peer: PeerName) => boolean;
-  readonly denyOutbound: (peer: PeerName) => boolean;
-  /**
-   * Called when a peer has answered an own dial and its handshake begins. A TCP connection is no answer: a balancer
-   * makes one while no peer is behind it.
-   */
-  readonly handshaking: (peer: PeerName) => void;
-}
 
 export interface PeerHostOptions {
   readonly privateKey: PrivateKey;

@@ -7,7 +7,6 @@ import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { hasIpv6 } from "../../lib/net/listen-host.ts";
 import type { Network, PeerName } from "../driver/io-interfaces.ts";
 import { createBroadcast } from "./broadcast.ts";
-import { type Admission, createAdmission } from "./connection-gater.ts";
 import { createGossipCipher } from "./gossip/encryption.ts";
 import { createGossip, type Gossip, type GossipCounters } from "./gossip/gossip.ts";
 import { createGossipRateLimiter } from "./gossip/rate-limit.ts";
@@ -15,6 +14,7 @@ import { createLateness, type Lateness, withStretchedDeadline } from "./lateness
 import { createPeerHost, type PeerHost } from "./libp2p-node.ts";
 import { defaultNetworkLimits, type NetworkLimits } from "./limits.ts";
 import { createOneShotRequester } from "./one-shot-request.ts";
+import { type Admission, createAdmission } from "./peers/connection-gater.ts";
 import { createConnectivity } from "./peers/connectivity-graph.ts";
 import { createDiagnosis } from "./peers/dial-diagnosis.ts";
 import { createDialer, type Dialer, type DialResult } from "./peers/dialer.ts";

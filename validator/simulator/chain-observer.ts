@@ -7,7 +7,7 @@ import { type ChainState, initialChainState } from "../../protocol/ledger/state/
 import { isProposal, parseTransaction } from "../../protocol/ledger/state/governance/transaction.ts";
 import { consumesMessageId, isRetry, receiptTable } from "../../protocol/ledger/state/receipt-codes.ts";
 import type { ExecutedBlock } from "../../protocol/ledger/types.ts";
-import type { Chain } from "../driver/execution/open-ledger.ts";
+import type { Chain } from "../driver/chain/open-ledger.ts";
 import type { DriverContext } from "../driver/options.ts";
 import { nodeOfSeat } from "./parties.ts";
 import type { Recorder } from "./run-history-recorder.ts";

@@ -2,7 +2,7 @@
 import type { FaultModel } from "../../protocol/consensus/types.ts";
 import type { RuleBook } from "../../protocol/ledger/rules-by-version.ts";
 import type { Roles } from "../../protocol/ledger/state/membership/region-roles.ts";
-import type { Layout } from "./links/other-chains.ts";
+import type { Layout } from "./other-chains.ts";
 import type { SimClockOptions } from "./ports/sim-clock.ts";
 import type { Strategy } from "./strategies/strategy.ts";
 import { zoneBlocking } from "./strategies/zone-blocking.ts";

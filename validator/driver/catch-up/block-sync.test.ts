@@ -5,7 +5,7 @@ import { testConfig } from "../../../protocol/consensus/testing/cluster.ts";
 import { type EpochConfig, height, type Input, seatIndex } from "../../../protocol/consensus/types.ts";
 import { createSimClock, createSimWorld } from "../../simulator/ports/sim-clock.ts";
 import { testBlock } from "../../storage/testing.ts";
-import { createMembership } from "../peers/seat-mapping.ts";
+import { createMembership } from "../chain/seat-mapping.ts";
 import { type BlockSyncOptions, createBlockSync } from "./block-sync.ts";
 
 test("a block that the core requests is fetched from a holder within a second, however slow its signer is", async () => {

@@ -15,11 +15,11 @@ import type {
 } from "../../../protocol/consensus/types.ts";
 import { height as toHeight, zeroDigest } from "../../../protocol/consensus/types.ts";
 import { verifyFinalization } from "../../../protocol/crypto/quorum-certificate-verification.ts";
+import type { Membership } from "../chain/seat-mapping.ts";
 import type { Network, PeerName } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
 import type { DriverContext } from "../options.ts";
 import { awaitUnlessSlow, createPeerRanking, slowReplyMs } from "../peers/ranking.ts";
-import type { Membership } from "../peers/seat-mapping.ts";
 import { createPeerHeights } from "./peer-heights.ts";
 
 export interface BlockSync {

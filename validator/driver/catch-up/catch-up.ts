@@ -6,13 +6,13 @@
  * hashes, certificates, or members with more than F power.
  */
 
+import type { Block, Certificate } from "../../../protocol/consensus/types.ts";
 import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
 import type { Execution } from "../execution/execution.ts";
-import type { Commits } from "../final-block-handler.ts";
 import type { Mempool } from "../mempool/mempool.ts";
+import type { Messaging } from "../messages/consensus-messaging.ts";
 import type { DriverContext } from "../options.ts";
 import type { Peers } from "../peers/connections.ts";
-import type { Signing } from "../signing/consensus-messaging.ts";
 import { createBackfill } from "./backfill.ts";
 import { createBlockSync } from "./block-sync.ts";
 import { createCheckpointSync } from "./checkpoint-sync.ts";
@@ -23,10 +23,11 @@ import type { PayloadSource } from "./payload-transfer.ts";
 import { createViewSync } from "./view-sync.ts";
 
 export interface CatchUpOptions {
-  readonly signing: Pick<Signing, "guard" | "voting" | "shadow" | "outbox">;
+  readonly messaging: Pick<Messaging, "guard" | "voting" | "shadow" | "outbox">;
   readonly mempool: Pick<Mempool, "batches" | "index" | "submissions" | "ordered">;
   readonly execution: Pick<Execution, "executor" | "settlement" | "checkpoints" | "neededPayloads">;
-  readonly commits: Pick<Commits, "commit">;
+  /** Takes a final block, as if the core had committed it. */
+  readonly commits: { commit(block: Block, finalization: Certificate): void };
   readonly answers: PayloadSource;
   readonly peers: () => Peers;
 }
@@ -36,7 +37,7 @@ export type CatchUp = ReturnType<typeof createCatchUp>;
 export function createCatchUp(context: DriverContext, options: CatchUpOptions) {
   const { clock, network, limits, observe, signingGuard, onFatal, peerName, addressesOf, penalizePeer } = context;
   const { joinAnchor, needsCheckpoint, keys, membership, ledger, state, feed } = context;
-  const { guard, voting } = options.signing;
+  const { guard, voting } = options.messaging;
   const { executor, neededPayloads } = options.execution;
   const { answers, peers } = options;
   const restore = createRestore(context, options);
@@ -92,8 +93,8 @@ export function createCatchUp(context: DriverContext, options: CatchUpOptions) {
 }
 
 /** Returns the function that puts a peer's checkpoint in place of ledger and core. */
-function createRestore(context: DriverContext, { signing, mempool, execution, commits }: CatchUpOptions) {
-  const { guard, voting, shadow, outbox } = signing;
+function createRestore(context: DriverContext, { messaging, mempool, execution, commits }: CatchUpOptions) {
+  const { guard, voting, shadow, outbox } = messaging;
   const { batches, index, submissions, ordered } = mempool;
   const { executor, settlement, checkpoints } = execution;
   return createCheckpointSync({

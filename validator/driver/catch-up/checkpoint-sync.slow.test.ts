@@ -8,7 +8,6 @@ import { exportedKeyBytes, keysPerPart } from "../../../protocol/ledger/proofs/e
 import type { SimNetworkPort } from "../../simulator/ports/sim-network.ts";
 import type { StagedKeys, StagedRange } from "../../storage/executed-keys/staging.ts";
 import type { Network } from "../io-interfaces.ts";
-import { keysPart, statePart } from "../queries/peer-requests.ts";
 import { createSwarm, type Swarm } from "../testing/swarm.ts";
 import {
   allMembers,
@@ -17,6 +16,7 @@ import {
   tamperWithReplies,
   withoutBlocksBelow,
 } from "../testing/swarm-helpers.ts";
+import { keysPart, statePart } from "./checkpoint-transfer.ts";
 
 /** No peer serves blocks below this height any more. */
 const lowest = 20;

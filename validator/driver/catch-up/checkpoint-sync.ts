@@ -1,16 +1,22 @@
 /** Moves this validator to a peer's checkpoint: replaces the ledger, moves the core up, resumes execution. */
 import { withoutCarriers } from "../../../protocol/consensus/block-tree.ts";
 import type { State } from "../../../protocol/consensus/state.ts";
-import type { Block, Certificate, Digest, Height } from "../../../protocol/consensus/types.ts";
-import { height as toHeight } from "../../../protocol/consensus/types.ts";
+import {
+  type Block,
+  type Certificate,
+  type Digest,
+  type Height,
+  height as toHeight,
+} from "../../../protocol/consensus/types.ts";
 import type { MemberKeys } from "../../../protocol/crypto/bls.ts";
 import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
 import type { StagedKeys } from "../../storage/executed-keys/staging.ts";
 import type { Execution } from "../execution/execution.ts";
 import type { PeerName } from "../io-interfaces.ts";
+import { isExecutedOrExpired } from "../mempool/batches/unordered.ts";
 import type { Mempool } from "../mempool/mempool.ts";
+import type { Messaging } from "../messages/consensus-messaging.ts";
 import type { DriverContext } from "../options.ts";
-import type { Signing } from "../signing/consensus-messaging.ts";
 import {
   type CheckpointFetch,
   type FetchedCheckpoint,
@@ -19,12 +25,12 @@ import {
   type TransferOptions,
 } from "./checkpoint-transfer.ts";
 import { none } from "./checkpoint-verification.ts";
-import { fastForwardCore, isExecutedOrExpired } from "./crash-recovery.ts";
+import { fastForwardCore } from "./crash-recovery.ts";
 
 export interface CheckpointSyncOptions
   extends TransferOptions,
     Pick<DriverContext, "store" | "signingGuard" | "state" | "ledger" | "feed" | "penalizePeer" | "observe">,
-    Pick<Signing, "guard" | "outbox">,
+    Pick<Messaging, "guard" | "outbox">,
     Pick<Execution, "executor" | "settlement" | "checkpoints">,
     Pick<Mempool, "batches" | "index" | "submissions" | "ordered"> {
   /** Replaces the ledger. `time` is that of its newest block. */

@@ -5,17 +5,21 @@ import {
   encodeFetchBlocks,
   encodeFetchCheckpoint,
 } from "../../../protocol/codec/peer-requests.ts";
-import type { Block, Certificate, Height, Verified } from "../../../protocol/consensus/types.ts";
-import { height as toHeight } from "../../../protocol/consensus/types.ts";
+import {
+  type Block,
+  type Certificate,
+  type Height,
+  height as toHeight,
+  type Verified,
+} from "../../../protocol/consensus/types.ts";
 import { verifyFinalization } from "../../../protocol/crypto/quorum-certificate-verification.ts";
 import { exportedKeyBytes, keysPerPart } from "../../../protocol/ledger/proofs/executed-keys-verification.ts";
 import type { StagedKeys } from "../../storage/executed-keys/staging.ts";
-import { baseHeight } from "../execution/open-ledger.ts";
+import { baseHeight } from "../chain/open-ledger.ts";
 import { saveEra } from "../execution/receipt-history-store.ts";
 import type { Network, PeerName } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
 import type { DriverContext } from "../options.ts";
-import { keysPart, statePart } from "../queries/peer-requests.ts";
 import { isChain } from "./block-sync.ts";
 import {
   byzantine,
@@ -29,6 +33,13 @@ import {
 import { receiveKeys } from "./executed-key-receiver.ts";
 import { extractHandovers } from "./handover-transfer.ts";
 import { beginTransfer, type Transfer } from "./minimum-rate-transfer.ts";
+
+/**
+ * The first byte of a checkpoint part says what follows: ledger state, executed keys, or handovers (`handoversPart`).
+ */
+export const statePart = 0;
+
+export const keysPart = 1;
 
 export interface FetchedCheckpoint extends VerifiedCheckpoint {
   /**

@@ -14,7 +14,7 @@ import {
   verifyFromAnchor,
 } from "../../../protocol/ledger/proofs/validator-set-handover.ts";
 import type { Checkpoint, Store } from "../../storage/types.ts";
-import { type Chain, ledgerFromCheckpoint } from "../execution/open-ledger.ts";
+import { type Chain, ledgerFromCheckpoint } from "../chain/open-ledger.ts";
 import { receiveKeys } from "./executed-key-receiver.ts";
 import { followHandovers, type StoredHandover } from "./handover-transfer.ts";
 

@@ -1,74 +1,24 @@
-/**
- * Restores this validator's state from its volume: replays the ledger, rebuilds the core from its durable record, and
- * finds the batches that are still to be ordered.
- */
-import { parseBatch } from "../../../protocol/codec/batch.ts";
-import { creditBundle, type PaymentMessage } from "../../../protocol/codec/payment-message.ts";
+/** Rebuilds the core from its durable record after a restart, or moves it forward to a checkpoint. */
 import { withoutCarriers } from "../../../protocol/consensus/block-tree.ts";
 import { recover } from "../../../protocol/consensus/restart-recovery.ts";
 import type { State } from "../../../protocol/consensus/state.ts";
-import type {
-  BatchReference,
-  Block,
-  Certificate,
-  Digest,
-  DurableRecord,
-  Epoch,
-  EpochConfig,
-  ExecutedState,
-  Height,
-  SeatIndex,
-  Verified,
+import {
+  type Block,
+  type Certificate,
+  type Digest,
+  type DurableRecord,
+  type Epoch,
+  type EpochConfig,
+  type ExecutedState,
+  type Height,
+  type SeatIndex,
+  height as toHeight,
+  type Verified,
 } from "../../../protocol/consensus/types.ts";
-import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import type { MemberKeys } from "../../../protocol/crypto/bls.ts";
 import { verifyCertificate, verifyCertificates } from "../../../protocol/crypto/quorum-certificate-verification.ts";
-import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
-import { areEntriesExecutedOrExpired } from "../../../protocol/ledger/payments/bundle-execution.ts";
-import { messageKeyKind } from "../../../protocol/ledger/state/executed-keys/kinds.ts";
-import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { SigningGuard } from "../../signing/double-sign-guard.ts";
 import type { Recovered, Store } from "../../storage/types.ts";
-import type { ChainView } from "../executed-state-view.ts";
-import { referenceOf } from "../mempool/batches/store.ts";
-
-/** Number of executed states given to the core: proposals under way may name roots this far back. */
-const maxExecutedStates = 128;
-
-export interface ReplayResult {
-  /** Newest executed states, ascending. */
-  readonly executed: readonly ExecutedState[];
-  /** Final blocks that cannot be executed yet: batches of the first are missing, or this release lacks its rules. */
-  readonly rest: readonly Block[];
-}
-
-/**
- * Executes the final blocks above the ledger's height for which no peer is needed. `execute` also starts the next epoch
- * when a block closes one. Throws if the log names a final block that it does not have, which storage rules out before.
- */
-export async function replayBlocks(
-  store: Store,
-  ledger: Pick<SettlementLedger, "executed" | "unknownRules">,
-  execute: (block: Block) => Promise<ExecutedBlock>,
-): Promise<ReplayResult> {
-  const from = ledger.executed;
-  let executed: ExecutedState[] = [from];
-  const rest: Block[] = [];
-  const finalHeight = store.recovered.finalized?.block.header.height ?? from.height;
-  for (let at = from.height + 1; at <= finalHeight; at++) {
-    const final = await store.finalBlock(toHeight(at));
-    if (!final) throw new Error(`final block ${at} is missing from the log`);
-    const hasBatches = final.block.body.batches.every(({ digest }) => store.hasBatch(digest));
-    const hasRules = at < (ledger.unknownRules?.height ?? Number.POSITIVE_INFINITY);
-    if (rest.length > 0 || !hasBatches || !hasRules) {
-      rest.push(final.block);
-      continue;
-    }
-    const { height, root, coverage, closesEpoch, dueAt } = await execute(final.block);
-    executed = [...executed, { height, root, coverage, closesEpoch, dueAt }].slice(-maxExecutedStates);
-  }
-  return { executed, rest };
-}
 
 /** Returns an epoch's newest final block in the log, searched from one of its heights; undefined if none is there. */
 async function newestFinalOf(store: Store, epoch: Epoch, from: Height): Promise<Recovered["finalized"]> {
@@ -213,31 +163,4 @@ async function loadBlocksAfter(store: Store, done: number, finalized: Height): P
     blocks.push(final.block);
   }
   return blocks.reverse();
-}
-
-/**
- * Returns stored batches that are in no final block. They may have been accepted before the restart and are still to be
- * ordered. The block of an ordered batch may be gone from the log, so the executed keys decide.
- */
-export async function findUnorderedBatches(store: Store, chain: ChainView): Promise<readonly BatchReference[]> {
-  const references: BatchReference[] = [];
-  for (const digest of store.recovered.batches) {
-    const bytes = await store.batch(digest);
-    const parsed = bytes && parseBatch(bytes);
-    if (parsed?.kind !== "ok") continue;
-    if (parsed.value.messages.every((message) => isExecutedOrExpired(store, message, chain.time))) continue;
-    const zone = chain.zoneName(parsed.value.zone);
-    if (zone !== undefined) references.push(referenceOf(parsed.value, zone));
-  }
-  return references;
-}
-
-/**
- * Returns whether no block after this time can execute the message: a block up to the ledger's height has a message
- * with its key, or it has expired.
- */
-export function isExecutedOrExpired({ keys }: Pick<Store, "keys">, message: PaymentMessage, time: number): boolean {
-  const { kind, institution, messageKey, expiry } = message.header;
-  if (kind === creditBundle) return areEntriesExecutedOrExpired(keys, message, time);
-  return expiry <= time || keys.find(kind | messageKeyKind, institution, messageKey, 0) !== undefined;
 }

@@ -13,10 +13,10 @@ import {
 import { type Height, type SeatIndex, height as toHeight } from "../../../protocol/consensus/types.ts";
 import { powerOf } from "../../../protocol/consensus/voting-power.ts";
 import { memberKeys } from "../../../protocol/crypto/bls.ts";
+import { createMembership, type Membership } from "../chain/seat-mapping.ts";
 import type { Network, PeerName } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
 import type { DriverContext } from "../options.ts";
-import { createMembership, type Membership } from "../peers/seat-mapping.ts";
 import { extractHandovers, followHandovers } from "./handover-transfer.ts";
 import { beginTransfer, type Transfer } from "./minimum-rate-transfer.ts";
 

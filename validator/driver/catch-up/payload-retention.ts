@@ -10,8 +10,8 @@ import type { PendingEntry } from "../../../protocol/ledger/state/pending/table.
 import { receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { retainedBytes, type SignedPayload } from "../../storage/history/retained-payload-store.ts";
 import { StorageFaultError } from "../../storage/storage-errors.ts";
+import { baseHeight } from "../chain/open-ledger.ts";
 import { longWaitMs, maxRetainedMessages, type NeededPayload } from "../execution/needed-payloads.ts";
-import { baseHeight } from "../execution/open-ledger.ts";
 import { createPeerRanking } from "../peers/ranking.ts";
 import type { BackfillOptions } from "./backfill.ts";
 import { fetchPayload, type PayloadSource } from "./payload-transfer.ts";

@@ -6,8 +6,8 @@ import type { FetchBlocksReply } from "../../../protocol/codec/peer-requests.ts"
 import type { Height } from "../../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import { highestCorroborated } from "../../../protocol/consensus/voting-power.ts";
+import type { Membership } from "../chain/seat-mapping.ts";
 import type { PeerName } from "../io-interfaces.ts";
-import type { Membership } from "../peers/seat-mapping.ts";
 
 /** The newest final height, and the lowest whose block is kept with its batches. */
 export type Claim = Pick<FetchBlocksReply, "finalizedHeight" | "lowestHeight">;

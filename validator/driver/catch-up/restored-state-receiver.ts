@@ -15,7 +15,7 @@ import {
 import { decodeSnapshot, encodeSnapshot, type SnapshotContent } from "../../../protocol/ledger/snapshot-codec.ts";
 import type { RestorePoint } from "../../../protocol/ledger/state/genesis.ts";
 import type { Store } from "../../storage/types.ts";
-import { type Chain, openFork } from "../execution/open-ledger.ts";
+import { type Chain, openFork } from "../chain/open-ledger.ts";
 import { maxStateBytes } from "./checkpoint-verification.ts";
 import { type KeyReceiver, receiveKeys } from "./executed-key-receiver.ts";
 

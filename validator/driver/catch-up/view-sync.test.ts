@@ -7,7 +7,7 @@ import type { Certificate, Epoch } from "../../../protocol/consensus/types.ts";
 import { height, seatIndex, view, zeroDigest } from "../../../protocol/consensus/types.ts";
 import { blsSigner, memberKeys } from "../../../protocol/crypto/bls.ts";
 import { certify } from "../../../protocol/crypto/testing/members.ts";
-import { createMembership } from "../peers/seat-mapping.ts";
+import { createMembership } from "../chain/seat-mapping.ts";
 import { createViewSync, type ViewSyncOptions } from "./view-sync.ts";
 
 const signers = [0, 1, 2, 3].map((i) => blsSigner(new Uint8Array(32).fill(i + 1)));

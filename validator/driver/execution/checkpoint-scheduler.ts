@@ -8,8 +8,8 @@ import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import { extensionRules } from "../../../protocol/ledger/extension-rules.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { Checkpoint, Entry, Store } from "../../storage/types.ts";
+import type { DiskGuard } from "../disk-fault-guard.ts";
 import type { DriverContext } from "../options.ts";
-import type { DiskGuard } from "../signing/disk-fault-guard.ts";
 import { saveClosedEras } from "./receipt-history-store.ts";
 import { lowestQueryableHeight } from "./settled-block-tracker.ts";
 

@@ -8,20 +8,20 @@
 
 import type { Block, ExecutedState } from "../../../protocol/consensus/types.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
-import { replayBlocks } from "../catch-up/crash-recovery.ts";
 import type { Mempool } from "../mempool/mempool.ts";
+import type { Messaging } from "../messages/consensus-messaging.ts";
 import type { DriverContext } from "../options.ts";
-import { createGovernanceOutcomes } from "../queries/chain-report.ts";
-import type { Signing } from "../signing/consensus-messaging.ts";
 import { createCheckpoints } from "./checkpoint-scheduler.ts";
 import { createExecutor } from "./executor.ts";
+import { createGovernanceOutcomes } from "./governance-outcomes.ts";
 import { createNeededPayloads } from "./needed-payloads.ts";
 import { createRehearsal } from "./protocol-upgrade-rehearsal.ts";
+import { replayBlocks } from "./replay.ts";
 import { createSettlement, storeOutcome } from "./settled-block-tracker.ts";
 import { createSpaceWatch } from "./space-watch.ts";
 
 export interface ExecutionOptions {
-  readonly signing: Pick<Signing, "guard" | "voting" | "shadow" | "governance">;
+  readonly messaging: Pick<Messaging, "guard" | "voting" | "shadow" | "governance">;
   readonly mempool: Pick<Mempool, "batches" | "batchFetcher" | "index" | "submissions" | "paidFor">;
   /** Called when the ledger has executed the last block of an epoch. */
   readonly advanceEpoch: (closing: Block, executed: ExecutedState) => Promise<void>;
@@ -32,7 +32,7 @@ export interface ExecutionOptions {
 export type Execution = Awaited<ReturnType<typeof createExecution>>;
 
 /** Writes the newest executed keys. Execution does not wait for the merge, which takes several times as long. */
-async function flushKeys({ store: { keys }, onFatal }: DriverContext, guard: Signing["guard"]): Promise<void> {
+async function flushKeys({ store: { keys }, onFatal }: DriverContext, guard: Messaging["guard"]): Promise<void> {
   await guard.retry(keys.flush);
   guard.retry(keys.merge).catch(onFatal);
 }
@@ -56,7 +56,7 @@ function replayVolume(context: DriverContext, executor: ReturnType<typeof create
 export async function createExecution(context: DriverContext, options: ExecutionOptions) {
   const { clock, store, limits, observe, onFatal, rehearseProtocol } = context;
   const { chain, membership, ledger, view, state, feed } = context;
-  const { guard, voting, shadow, governance } = options.signing;
+  const { guard, voting, shadow, governance } = options.messaging;
   const { batches, batchFetcher, index, submissions, paidFor } = options.mempool;
   const governanceOutcomes = createGovernanceOutcomes();
   const neededPayloads = createNeededPayloads();

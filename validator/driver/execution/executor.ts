@@ -1,14 +1,14 @@
 /** Executes final blocks in order, off the voting path, yielding to the event loop every few milliseconds. */
 import type { Block } from "../../../protocol/consensus/types.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
+import { prepareCrypto } from "../chain/open-ledger.ts";
+import type { DiskGuard } from "../disk-fault-guard.ts";
 import type { StoredBatch } from "../mempool/batches/cache.ts";
 import type { BatchFetcher } from "../mempool/batches/fetcher.ts";
+import { isAuthentic } from "../mempool/batches/message-signatures.ts";
 import type { BatchStore } from "../mempool/batches/store.ts";
-import { isAuthentic } from "../mempool/message-signatures.ts";
 import type { DriverContext } from "../options.ts";
-import type { DiskGuard } from "../signing/disk-fault-guard.ts";
-import { measureStage, measureSteps } from "../signing/stage-timing.ts";
-import { prepareCrypto } from "./open-ledger.ts";
+import { measureStage, measureSteps } from "../stage-timing.ts";
 import type { ExecutingLedger } from "./protocol-upgrade-rehearsal.ts";
 
 export interface Executor {

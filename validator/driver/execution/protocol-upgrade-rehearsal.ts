@@ -12,20 +12,10 @@ import { createMemoryKeys } from "../../../protocol/ledger/state/executed-keys/i
 import type { ExecutedKeys } from "../../../protocol/ledger/state/executed-keys/store.ts";
 import type { Ledger } from "../../../protocol/ledger/types.ts";
 import type { Store } from "../../storage/types.ts";
+import { type Chain, openFork } from "../chain/open-ledger.ts";
+import type { Membership } from "../chain/seat-mapping.ts";
 import type { Limits } from "../limits.ts";
-import type { Membership } from "../peers/seat-mapping.ts";
-import { type Chain, openFork } from "./open-ledger.ts";
-
-/** Result of one fork. */
-export interface RehearsalResult {
-  readonly version: number;
-  /** Height of the fork's last block; it began `rehearsedBlocks` before. */
-  readonly height: number;
-  /** Undefined if the fork's execution failed. */
-  readonly root: Digest | undefined;
-  /** Why the fork failed; "" if it did not. */
-  readonly failure: string;
-}
+import type { RehearsalResult } from "../service-interfaces.ts";
 
 export interface Rehearsal {
   /** Results of the newest finished forks, ascending. */

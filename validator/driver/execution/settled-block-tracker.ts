@@ -16,13 +16,13 @@ import type { WantedResolutions } from "../../../protocol/ledger/trees/chain-rec
 import { countRejected } from "../../../protocol/ledger/trees/receipt-tree.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { Store } from "../../storage/types.ts";
+import { baseHeight } from "../chain/open-ledger.ts";
+import type { DiskGuard } from "../disk-fault-guard.ts";
 import type { Limits } from "../limits.ts";
 import { decidedFraction } from "../mempool/batches/waste-accounting.ts";
 import { type PendingSubmission, pendingKey, type SubmissionQueue } from "../mempool/submission/queue.ts";
 import type { DriverContext } from "../options.ts";
 import { BlockPrunedError, type SettledBlock, type ValidatorStatus } from "../service-interfaces.ts";
-import type { DiskGuard } from "../signing/disk-fault-guard.ts";
-import { baseHeight } from "./open-ledger.ts";
 
 export interface Settlement {
   /** Every block up to this height is executed here and settled. */

@@ -9,32 +9,36 @@
 
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { creditBundle } from "../../../protocol/codec/payment-message.ts";
-import type { Digest } from "../../../protocol/consensus/types.ts";
+import type { Digest, Height } from "../../../protocol/consensus/types.ts";
 import type { MessageOutcome } from "../../../protocol/ledger/payments/message-outcome.ts";
-import { findUnorderedBatches } from "../catch-up/crash-recovery.ts";
+import type { Messaging } from "../messages/consensus-messaging.ts";
 import type { DriverContext } from "../options.ts";
 import { withPatience } from "../patience.ts";
-import type { Queries } from "../queries/payment-queries.ts";
-import type { Status } from "../queries/validator-status.ts";
-import type { Signing } from "../signing/consensus-messaging.ts";
 import type { StoredBatch } from "./batches/cache.ts";
 import { type BatchFetcherOptions, createBatchFetcher } from "./batches/fetcher.ts";
+import { isForged } from "./batches/message-signatures.ts";
 import { createBatchReceiver } from "./batches/receiver.ts";
 import { createQuotas, type Quotas } from "./batches/storage-quotas.ts";
 import { createBatchStore } from "./batches/store.ts";
+import { findUnorderedBatches } from "./batches/unordered.ts";
 import { measureBatchUsage } from "./batches/waste-accounting.ts";
-import { createDissemination } from "./dissemination.ts";
-import { isForged } from "./message-signatures.ts";
-import { createMessageIndex, type MessageIndex } from "./pending-message-index.ts";
-import { createSubmitHandler } from "./submission/handler.ts";
+import { createDissemination } from "./submission/dissemination.ts";
+import { createSubmitHandler, type SubmitHandlerOptions } from "./submission/handler.ts";
+import { createMessageIndex, type MessageIndex } from "./submission/pending-message-index.ts";
 import { createSubmissionQueue } from "./submission/queue.ts";
 import { describeZoneOutage } from "./zone-availability.ts";
 import { createZoneCertifier, type ZoneCertifierOptions } from "./zone-certifier.ts";
 
-export interface MempoolOptions extends Pick<Signing, "guard">, Pick<BatchFetcherOptions, "catchUp"> {
+export interface MempoolOptions extends Pick<Messaging, "guard">, Pick<BatchFetcherOptions, "catchUp"> {
+  /** What the mempool asks of the queries, which are created after it because they read its batches. */
   readonly answers: () => {
-    readonly status: Pick<Status, "cannotAccept">;
-    readonly queries: Pick<Queries, "executedMessage" | "executedAt" | "paidAt">;
+    readonly status: { readonly cannotAccept: SubmitHandlerOptions["notReady"] };
+    readonly queries: Pick<SubmitHandlerOptions, "executedAt" | "paidAt"> & {
+      executedMessage(
+        institution: number,
+        messageKey: Uint8Array,
+      ): Promise<{ readonly height: Height; readonly outcome: MessageOutcome } | undefined>;
+    };
   };
 }
 
@@ -100,7 +104,7 @@ export function createMempool(context: DriverContext, { guard, catchUp, answers 
 }
 
 /** Where batches are kept, and whom they are charged to. */
-interface BatchStorage extends Pick<Signing, "guard"> {
+interface BatchStorage extends Pick<Messaging, "guard"> {
   readonly batches: ReturnType<typeof createBatchStore>;
   readonly index: MessageIndex;
   readonly quotas: Quotas;
@@ -176,7 +180,7 @@ function createClientIntake(context: DriverContext, parts: SubmitParts, answers:
   });
 }
 
-function createIndexedBatchStore(context: DriverContext, guard: Signing["guard"], index: MessageIndex) {
+function createIndexedBatchStore(context: DriverContext, guard: Messaging["guard"], index: MessageIndex) {
   const { store, limits, view, membership, state, ledger } = context;
   return createBatchStore({
     store,

@@ -19,8 +19,8 @@ import type {
   ZoneCertificate,
 } from "../../../protocol/consensus/types.ts";
 import { verifyZoneCertificate } from "../../../protocol/crypto/zone-certificate.ts";
+import type { DiskGuard } from "../disk-fault-guard.ts";
 import type { DriverContext } from "../options.ts";
-import type { DiskGuard } from "../signing/disk-fault-guard.ts";
 import { type AttestationPool, createAttestationPool } from "./attestation-pool.ts";
 import type { BatchFetcher } from "./batches/fetcher.ts";
 import type { BatchStore } from "./batches/store.ts";

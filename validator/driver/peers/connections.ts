@@ -1,10 +1,9 @@
 /** Dials members and learners, and reports their connections to the other components. */
 import type { SeatIndex } from "../../../protocol/consensus/types.ts";
 import type { Learner } from "../../../protocol/ledger/state/chain-state.ts";
+import type { Membership } from "../chain/seat-mapping.ts";
 import type { Network, PeerAddress, PeerName } from "../io-interfaces.ts";
 import type { DriverContext } from "../options.ts";
-import type { Status } from "../queries/validator-status.ts";
-import type { Membership } from "./seat-mapping.ts";
 
 export interface PeersOptions
   extends Pick<DriverContext, "membership" | "peerName" | "addressesOf" | "observe" | "feed"> {
@@ -14,7 +13,11 @@ export interface PeersOptions
   readonly newest: () => Membership;
   /** This member's peer key, hexadecimal. */
   readonly ownKey: string;
-  readonly status: Pick<Status, "roundTrip" | "peer">;
+  /** Is told what the validator's status reports about each member's connection. */
+  readonly status: {
+    peer(peer: PeerName, connected: boolean): void;
+    roundTrip(peer: PeerName, milliseconds: number): void;
+  };
   /** Called when a member's connection is up. */
   readonly connected: (seat: SeatIndex) => void;
 }

@@ -13,7 +13,7 @@ import { encodeBalances } from "../../../protocol/ledger/proofs/proven-balances.
 import { encodeHandover } from "../../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import { encodeGenesis } from "../../../protocol/ledger/state/genesis.ts";
 import { eraEndOf } from "../../../protocol/ledger/trees/receipt-history-tree.ts";
-import { baseHeight } from "../execution/open-ledger.ts";
+import { baseHeight } from "../chain/open-ledger.ts";
 import { readEraLeaves } from "../execution/receipt-history-store.ts";
 import type { DriverContext } from "../options.ts";
 import {

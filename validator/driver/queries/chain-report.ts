@@ -1,10 +1,7 @@
 /** The chain report for operators: the newest final header, the handovers to its set, outcomes of governance. */
 
-import { bytesToHex } from "@noble/hashes/utils.js";
-import { createCache } from "../../../lib/cache.ts";
 import { bytesEqual } from "../../../protocol/codec/binary-reader-writer.ts";
 import type { Block, Height } from "../../../protocol/consensus/types.ts";
-import { decidedReason } from "../../../protocol/ledger/governance/proposals.ts";
 import { executedReason, supersededReason } from "../../../protocol/ledger/governance-admission.ts";
 import { buildGovernanceReceipt } from "../../../protocol/ledger/proofs/chain-report-verification.ts";
 import { isExtensionAction } from "../../../protocol/ledger/state/governance/extension-actions.ts";
@@ -13,43 +10,17 @@ import {
   parseTransaction,
   transactionHash,
 } from "../../../protocol/ledger/state/governance/transaction.ts";
-import type { GovernanceReceipt } from "../../../protocol/ledger/trees/receipt-tree.ts";
-import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { Store } from "../../storage/types.ts";
-import type { DivergenceDetector } from "../execution/divergence-detector.ts";
+import type { GovernanceOutcomes } from "../execution/governance-outcomes.ts";
 import type { Rehearsal } from "../execution/protocol-upgrade-rehearsal.ts";
 import { readEraLeaves } from "../execution/receipt-history-store.ts";
 import type { DriverContext } from "../options.ts";
 import type { ChainReport, GovernanceOutcome, GovernanceResult } from "../service-interfaces.ts";
+import type { DivergenceDetector } from "../voting/divergence-detector.ts";
 import type { Proofs } from "./settlement-proofs.ts";
 
-/** Number of governance transactions whose outcome is remembered. */
-const maxCachedOutcomes = 256;
 /** Maximum number of transactions in one report. */
 const maxTransactions = 16;
-
-type Executed = { readonly height: Height; readonly receipt: GovernanceReceipt };
-
-/** Outcomes of the newest governance transactions, by hash. */
-export interface GovernanceOutcomes {
-  executed(result: Pick<ExecutedBlock, "height" | "governance">): void;
-  find(hash: Uint8Array): Executed | undefined;
-}
-
-export function createGovernanceOutcomes(): GovernanceOutcomes {
-  const found = createCache<string, Executed>(maxCachedOutcomes);
-  return {
-    executed({ height, governance }) {
-      for (const receipt of governance) {
-        const key = bytesToHex(receipt.hash);
-        // A transaction keeps its outcome although a later block refuses its repetition.
-        if (found.peek(key)?.receipt.granted || (found.peek(key) && receipt.reason === decidedReason)) continue;
-        found.set(key, { height, receipt });
-      }
-    },
-    find: (hash) => found.peek(bytesToHex(hash)),
-  };
-}
 
 /** Reports whether a transaction whose turn has passed has a receipt to wait for. */
 export function withKnownOutcome(

@@ -6,10 +6,10 @@ import { type Block, type Certificate, type Height, height as toHeight } from ".
 import { encodeGenesis } from "../../../protocol/ledger/state/genesis.ts";
 import { encodeSeals } from "../../../protocol/seals/seal.ts";
 import type { HeldCheckpoint } from "../../storage/types.ts";
+import type { DiskGuard } from "../disk-fault-guard.ts";
 import type { DriverContext } from "../options.ts";
 import type { Sealer } from "../seals/sealer.ts";
 import type { BackupOptions, BackupPart, BackupResult } from "../service-interfaces.ts";
-import type { DiskGuard } from "../signing/disk-fault-guard.ts";
 import type { Proofs } from "./settlement-proofs.ts";
 import type { Status } from "./validator-status.ts";
 

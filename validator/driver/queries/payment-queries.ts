@@ -12,12 +12,10 @@ import {
 } from "../../../protocol/codec/payment-message.ts";
 import { idOf, pendingId, readPending } from "../../../protocol/codec/pending-payment.ts";
 import { encodePrivatePayload } from "../../../protocol/codec/private-payload.ts";
-import type { Height } from "../../../protocol/consensus/types.ts";
-import { height as toHeight } from "../../../protocol/consensus/types.ts";
+import { type Height, height as toHeight } from "../../../protocol/consensus/types.ts";
 import type { BlockOutcome } from "../../../protocol/ledger/block-outcome.ts";
 import { findEntryOutcome, isUndecided, readEntryOutcome } from "../../../protocol/ledger/payments/bundle-execution.ts";
-import type { MessageOutcome } from "../../../protocol/ledger/payments/message-outcome.ts";
-import { payloadReaders } from "../../../protocol/ledger/payments/message-outcome.ts";
+import { type MessageOutcome, payloadReaders } from "../../../protocol/ledger/payments/message-outcome.ts";
 import { messageKeyKind } from "../../../protocol/ledger/state/executed-keys/kinds.ts";
 import { noticeBit } from "../../../protocol/ledger/state/executed-keys/layout.ts";
 import {
@@ -27,10 +25,10 @@ import {
 } from "../../../protocol/ledger/state/executed-keys/payment-keys.ts";
 import type { KeyLocation } from "../../../protocol/ledger/state/executed-keys/store.ts";
 import { isPending, receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
-import type { ChainView } from "../executed-state-view.ts";
+import type { ChainView } from "../chain/executed-state-view.ts";
 import type { Settlement } from "../execution/settled-block-tracker.ts";
 import type { BatchStore } from "../mempool/batches/store.ts";
-import type { MessageIndex } from "../mempool/pending-message-index.ts";
+import type { MessageIndex } from "../mempool/submission/pending-message-index.ts";
 import type { DriverContext } from "../options.ts";
 import type { MessageState, PaymentState, PrivateResult, ValidatorServices } from "../service-interfaces.ts";
 import { createRecentPayments, recordAt } from "./cached-payment-lookup.ts";

@@ -13,23 +13,29 @@ import {
   encodeCheckpointPart,
   type FetchBlocksReply,
 } from "../../../protocol/codec/peer-requests.ts";
-import type { Block, Certificate, Digest, Height } from "../../../protocol/consensus/types.ts";
-import { height as toHeight } from "../../../protocol/consensus/types.ts";
+import {
+  type Block,
+  type Certificate,
+  type Digest,
+  type Height,
+  height as toHeight,
+} from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import type { KeyCursor } from "../../../protocol/ledger/proofs/executed-keys-verification.ts";
 import type { HeldCheckpoint } from "../../storage/types.ts";
+import { keysPart, statePart } from "../catch-up/checkpoint-transfer.ts";
 import { encodeHandovers, handoversPart } from "../catch-up/handover-transfer.ts";
 import { serveOutcome } from "../catch-up/outcome-transfer.ts";
 import { type PayloadSource, servePayload } from "../catch-up/payload-transfer.ts";
 import { certificatesOf } from "../catch-up/view-sync.ts";
-import type { ChainView } from "../executed-state-view.ts";
+import type { ChainView } from "../chain/executed-state-view.ts";
 import { serveEraLeaves } from "../execution/receipt-history-store.ts";
 import type { PeerName, StreamProtocol } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
 import type { BatchReceiver } from "../mempool/batches/receiver.ts";
 import type { DriverContext } from "../options.ts";
 import type { Sealer } from "../seals/sealer.ts";
-import type { StaleStateCheck } from "../signing/stale-signing-record-check.ts";
+import type { StaleStateCheck } from "../voting/stale-signing-record-check.ts";
 import type { Proofs } from "./settlement-proofs.ts";
 
 export interface PeerRequestOptions
@@ -258,12 +264,6 @@ export function createPeerRequestHandler(
     }
   };
 }
-
-/**
- * The first byte of a checkpoint part says what follows: ledger state, executed keys, or handovers (`handoversPart`).
- */
-export const statePart = 0;
-export const keysPart = 1;
 
 const noCheckpoint = { height: toHeight(0), parts: 0, content: new Uint8Array(0), proof: undefined };
 

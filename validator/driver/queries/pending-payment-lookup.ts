@@ -3,7 +3,7 @@ import { createMutex } from "../../../lib/async/mutex.ts";
 import { toHex, viewOf } from "../../../protocol/codec/binary-reader-writer.ts";
 import { entryOffset } from "../../../protocol/codec/payment-bundle.ts";
 import { creditBundle, type PaymentMessage, recordOffset, strideOf } from "../../../protocol/codec/payment-message.ts";
-import { isExecutedOrExpired } from "../catch-up/crash-recovery.ts";
+import { isExecutedOrExpired } from "../mempool/batches/unordered.ts";
 import type { ValidatorServices } from "../service-interfaces.ts";
 import type { QueriesOptions } from "./payment-queries.ts";
 

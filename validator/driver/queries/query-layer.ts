@@ -12,10 +12,10 @@ import { sectionNames } from "../../../protocol/ledger/state/extension-sections.
 import { type BlockDemand, createBlockDemand } from "../block-demand.ts";
 import type { Execution } from "../execution/execution.ts";
 import type { Mempool } from "../mempool/mempool.ts";
+import type { Messaging } from "../messages/consensus-messaging.ts";
 import type { DriverContext } from "../options.ts";
 import type { Sealer } from "../seals/sealer.ts";
 import type { ValidatorServices } from "../service-interfaces.ts";
-import type { Signing } from "../signing/consensus-messaging.ts";
 import { createRangeQueries } from "./block-ranges.ts";
 import { createChainReports, withKnownOutcome } from "./chain-report.ts";
 import { createBackups } from "./checkpoint-export.ts";
@@ -29,7 +29,7 @@ import { createBlockProver, createProofs } from "./settlement-proofs.ts";
 import { createStatus } from "./validator-status.ts";
 
 export interface QueryLayerOptions {
-  readonly signing: Pick<Signing, "guard" | "voting" | "shadow" | "staleStateCheck" | "governance">;
+  readonly messaging: Pick<Messaging, "guard" | "voting" | "shadow" | "staleStateCheck" | "governance">;
   readonly mempool: Pick<
     Mempool,
     "batches" | "index" | "submissions" | "batchReceiver" | "dissemination" | "payload" | "zoneOutage"
@@ -45,7 +45,7 @@ export type QueryLayer = ReturnType<typeof createQueryLayer>;
 export function createQueryLayer(context: DriverContext, options: QueryLayerOptions) {
   const { clock, store, limits, auditLogger, runCooperatively, onFatal, penalizePeer } = context;
   const { chain, keys, membership, ledger, view, state } = context;
-  const { guard, shadow, staleStateCheck, governance } = options.signing;
+  const { guard, shadow, staleStateCheck, governance } = options.messaging;
   const { batches, index, batchReceiver, payload } = options.mempool;
   const { settlement, governanceOutcomes, rehearsal } = options.execution;
   const { sealer } = options;
@@ -120,9 +120,9 @@ function confirmDate({ clock, feed }: DriverContext, date: number): string {
 
 /** Creates the validator's status from what each component knows. */
 function watchComponents(context: DriverContext, options: QueryLayerOptions, demand: BlockDemand) {
-  const { signing, mempool, execution, target, sealer } = options;
+  const { messaging, mempool, execution, target, sealer } = options;
   const { clock, network, membership, ledger, state } = context;
-  const { voting, staleStateCheck } = signing;
+  const { voting, staleStateCheck } = messaging;
   const { submissions, dissemination, zoneOutage } = mempool;
   return createStatus({
     clock,

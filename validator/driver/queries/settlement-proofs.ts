@@ -30,12 +30,12 @@ import {
   receiptSource,
 } from "../../../protocol/ledger/trees/receipt-tree.ts";
 import type { AuditLogger } from "../audit-logger.ts";
+import type { DiskGuard } from "../disk-fault-guard.ts";
 import { readEraLeaves } from "../execution/receipt-history-store.ts";
 import type { Settlement } from "../execution/settled-block-tracker.ts";
 import type { BatchStore } from "../mempool/batches/store.ts";
 import type { DriverContext } from "../options.ts";
 import type { ProofResult, ValidatorServices } from "../service-interfaces.ts";
-import type { DiskGuard } from "../signing/disk-fault-guard.ts";
 
 export interface Proofs {
   /** Takes a finalization with its block, whether new or extended by late votes. */

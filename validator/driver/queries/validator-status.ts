@@ -13,7 +13,7 @@ import type { PeerName } from "../io-interfaces.ts";
 import type { SubmissionQueue } from "../mempool/submission/queue.ts";
 import type { DriverContext } from "../options.ts";
 import type { ValidatorStatus } from "../service-interfaces.ts";
-import { createLivenessTracker } from "../signing/liveness-tracker.ts";
+import { createLivenessTracker } from "../voting/liveness-tracker.ts";
 import { createStallDetector } from "./stall-detector.ts";
 
 export interface Status {

@@ -12,11 +12,11 @@ import {
 } from "../../../protocol/seals/seal.ts";
 import { findGaps, linkedSetAt, sealPath, thinLinks } from "../../../protocol/seals/seal-chain.ts";
 import type { PeerName } from "../io-interfaces.ts";
+import type { Messaging } from "../messages/consensus-messaging.ts";
 import type { DriverContext } from "../options.ts";
-import type { Signing } from "../signing/consensus-messaging.ts";
 
 export type SealOptions = DriverContext &
-  Pick<Signing, "guard" | "voting"> & { readonly hasStopped: () => boolean; readonly onLink: () => void };
+  Pick<Messaging, "guard" | "voting"> & { readonly hasStopped: () => boolean; readonly onLink: () => void };
 export type SealLinks = Awaited<ReturnType<typeof openSealLinks>>;
 type Gap = ReturnType<typeof findGaps>[number];
 

@@ -40,8 +40,8 @@ import { createSimNetwork, type SimNetwork, type SimNetworkPort } from "../../si
 import type { StorageFault } from "../../storage/storage-errors.ts";
 import { openStore } from "../../storage/store.ts";
 import type { Store } from "../../storage/types.ts";
+import { type Chain, ledgerFromGenesis } from "../chain/open-ledger.ts";
 import { type Driver, startDriver } from "../driver.ts";
-import { type Chain, ledgerFromGenesis } from "../execution/open-ledger.ts";
 import type { Network } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
 import type { DriverContext } from "../options.ts";

@@ -1,7 +1,7 @@
 /** Options with which a test's node keeps its whole audit trail, without an auditor key. */
 import type { Ed25519Signer } from "../../../lib/keys/ed25519.ts";
 import type { StoreOptions } from "../../storage/store.ts";
-import type { Chain } from "../execution/open-ledger.ts";
+import type { Chain } from "../chain/open-ledger.ts";
 import type { Clock } from "../io-interfaces.ts";
 
 export const trailOptions = (

@@ -6,13 +6,13 @@
 import { performance } from "node:perf_hooks";
 import type { Connection, Stream } from "@libp2p/interface";
 import type { Network, PeerName } from "../../driver/io-interfaces.ts";
-import type { Admission } from "../connection-gater.ts";
 import type { GossipCipher } from "../gossip/encryption.ts";
 import type { Gossip, GossipCounters } from "../gossip/gossip.ts";
 import type { Lateness } from "../lateness.ts";
 import type { NetworkLimits } from "../limits.ts";
 import { skipUnobservedEvents } from "../muxer.ts";
 import type { PeerStats } from "../stats.ts";
+import type { Admission } from "./connection-gater.ts";
 import type { Connectivity } from "./connectivity-graph.ts";
 import { selectPings } from "./ping-schedule.ts";
 import { bulkProtocol, createSession, type Session, urgentProtocol } from "./session.ts";

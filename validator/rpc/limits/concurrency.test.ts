@@ -9,10 +9,10 @@ import { serveProbes } from "../../../lib/service/probes.ts";
 import { listenLocally } from "../../../lib/testing/free-port.ts";
 import { GetPrivateRequestSchema } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import type { BackupPart } from "../../driver/service-interfaces.ts";
+import { createFairSemaphore } from "../fair-semaphore.ts";
 import { validatorProbes } from "../monitoring/health.ts";
 import { createMetrics } from "../monitoring/metrics.ts";
 import { createClients, scriptedHost, scriptedServices, startTestServer } from "../testing/servers.ts";
-import { createFairSemaphore } from "./concurrency.ts";
 
 const closers: (() => unknown)[] = [];
 afterEach(async () => {

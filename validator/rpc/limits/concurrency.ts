@@ -2,12 +2,11 @@
  * Limits the calls with unread responses, because each response may have megabytes. Further calls are queued: up to 50
  * gateways share one certificate, and refusing their calls would leave banks without responses.
  */
-import type { EventEmitter } from "node:events";
 import type { ServerHttp2Stream } from "node:http2";
-import { Code, createContextKey, type HandlerContext } from "@connectrpc/connect";
-import { createQuota } from "../../../lib/async/quota.ts";
+import { createContextKey, type HandlerContext } from "@connectrpc/connect";
 import { type Caller, callerKey, partyOf } from "../access/authorization.ts";
-import { callerGone, retryLater } from "../errors.ts";
+import { callerGone } from "../errors.ts";
+import { createFairSemaphore, type FairSemaphore } from "../fair-semaphore.ts";
 
 /** The call's stream, which closes once the answer has been read, or the caller has gone. */
 export const streamKey = createContextKey<ServerHttp2Stream | undefined>(undefined, { description: "stream" });
@@ -15,8 +14,6 @@ export const streamKey = createContextKey<ServerHttp2Stream | undefined>(undefin
 /** Concurrent calls per method for one party, and for one of its connections: a hung one must not block the others. */
 const maxPerParty = 16;
 const maxPerConnection = 12;
-/** Maximum queued calls: 40 for each of 50 gateways. */
-const maxWaiting = 2_048;
 
 /** Returns a function that runs a call's work once a slot is free. */
 export function createConcurrencyLimiter() {
@@ -39,48 +36,5 @@ export function createConcurrencyLimiter() {
       if (stream.destroyed) release();
       else stream.once("close", release);
     }
-  };
-}
-
-export interface FairSemaphore<Key> {
-  /**
-   * Resolves with a release function once a slot is free; one party's calls are served in order. Rejects if `call`
-   * closes first, or if too many are queued.
-   */
-  readonly acquire: (key: Key, call: EventEmitter) => Promise<() => void>;
-}
-
-/** Creates `capacity` slots, of which one party may hold `maxPerKey` while there is no other. */
-export function createFairSemaphore<Key>(capacity: number, maxPerKey: number): FairSemaphore<Key> {
-  const quota = createQuota<Key>(capacity, maxPerKey);
-  const waiting = new Set<{ readonly key: Key; readonly grant: () => void }>();
-
-  function release(key: Key): void {
-    quota.release(key, 1);
-    for (const next of waiting) {
-      if (!quota.tryAcquire(next.key, 1)) continue;
-      waiting.delete(next);
-      next.grant();
-    }
-  }
-
-  return {
-    async acquire(key, call) {
-      if (!quota.tryAcquire(key, 1)) {
-        if (waiting.size === maxWaiting)
-          throw retryLater(Code.ResourceExhausted, `${maxWaiting} calls like this one wait already`, 1_000);
-        const { promise, resolve, reject } = Promise.withResolvers<void>();
-        const next = { key, grant: resolve };
-        const drop = () => {
-          waiting.delete(next);
-          reject(callerGone());
-        };
-        waiting.add(next);
-        call.once("close", drop);
-        await promise;
-        call.off("close", drop);
-      }
-      return () => release(key);
-    },
   };
 }

@@ -10,14 +10,17 @@ import { SubmitRequestSchema } from "../../../protocol/proto/validator/v1/valida
 import { type Caller, mayActFor, mayOperate } from "../access/authorization.ts";
 import { queueFull } from "../errors.ts";
 import type { Host } from "../host-process-interface.ts";
-import type { SettlementOptions } from "../services/settlement.ts";
+import type { Metrics } from "../monitoring/metrics.ts";
+
+interface SheddingOptions {
+  readonly host: Host;
+  readonly metrics: Metrics;
+  /** Client subjects that may act for every institution. */
+  readonly gateways: readonly string[];
+}
 
 /** Throws RESOURCE_EXHAUSTED if the queue has no capacity for the `SubmitRequest` that begins with `first`. */
-export function shedSubmission(
-  { host, metrics, gateways }: Pick<SettlementOptions, "metrics" | "gateways"> & { readonly host: Host },
-  caller: Caller,
-  first: Uint8Array,
-): void {
+export function shedSubmission({ host, metrics, gateways }: SheddingOptions, caller: Caller, first: Uint8Array): void {
   const services = host.services();
   const header = peekHeader(first);
   // Only a bundle's entries identify its senders.

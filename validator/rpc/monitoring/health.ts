@@ -4,8 +4,8 @@ import { throttleByTime } from "../../../lib/net/endpoint-cpu-throttle.ts";
 import { type Probes, textAnswer } from "../../../lib/service/probes.ts";
 import { dateProblems } from "../../../protocol/consensus/types.ts";
 import { finalityDocument } from "../../../protocol/ledger/proofs/finality-proof.ts";
+import { createFairSemaphore } from "../fair-semaphore.ts";
 import { type Host, statusWithoutChain } from "../host-process-interface.ts";
-import { createFairSemaphore } from "../limits/concurrency.ts";
 import type { Metrics } from "./metrics.ts";
 import { publishReputation } from "./reputation-metrics.ts";
 

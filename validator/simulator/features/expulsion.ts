@@ -1,5 +1,5 @@
 /** Governance expels a site, faulty or correct, and the seats after it move up. */
-import { maxTransitMs } from "../../driver/signing/next-quorum-check.ts";
+import { maxTransitMs } from "../../driver/voting/next-quorum-check.ts";
 import type { Motion } from "../council.ts";
 import { faultPower } from "../epoch-voting-power.ts";
 import { nodeOfSeat, siteOf } from "../parties.ts";

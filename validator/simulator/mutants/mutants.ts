@@ -175,7 +175,7 @@ export const mutants: readonly Mutant[] = [
     breaks: "a volume that was put back signs as if it were the newest",
     edits: [
       {
-        file: "validator/driver/signing/stale-signing-record-check.ts",
+        file: "validator/driver/voting/stale-signing-record-check.ts",
         search: "if (ended) return;",
         replace: "if (!ended) return;",
       },
@@ -217,7 +217,7 @@ export const mutants: readonly Mutant[] = [
     breaks: "durable before sent: votes and proposals leave while the disk still works on them",
     edits: [
       {
-        file: "validator/driver/signing/vote-signing-queue.ts",
+        file: "validator/driver/voting/vote-signing-queue.ts",
         search: ".then(() => durable)",
         replace: ".then(() => {})",
       },
@@ -312,12 +312,12 @@ export const mutants: readonly Mutant[] = [
     breaks: "Certificates: a vote is attributed to the signer that it names, regardless of its sender",
     edits: [
       {
-        file: "validator/driver/signing/gossip-router.ts",
+        file: "validator/driver/messages/gossip-router.ts",
         search: "if (signer !== seat) return",
         replace: "if (signer < 0) return",
       },
       {
-        file: "validator/driver/signing/gossip-router.ts",
+        file: "validator/driver/messages/gossip-router.ts",
         search: 'feed({ kind: "vote", from: seat,',
         replace: 'feed({ kind: "vote", from: signer,',
       },
@@ -434,7 +434,7 @@ export const mutants: readonly Mutant[] = [
     breaks: "what no block can grant any more leaves the pools",
     edits: [
       {
-        file: "validator/driver/signing/governance-pool.ts",
+        file: "validator/driver/messages/governance-pool.ts",
         search: 'return status.kind === "waits";',
         replace: "return true;",
       },
@@ -462,7 +462,7 @@ export const mutants: readonly Mutant[] = [
     breaks: "Certificates: a member that sends each peer something different is detected when they compare",
     edits: [
       {
-        file: "validator/driver/signing/equivocation-detector.ts",
+        file: "validator/driver/messages/equivocation-detector.ts",
         search: "if (verifyStatement(record.keys, statement)) send",
         replace: "if (!verifyStatement(record.keys, statement)) send",
       },

@@ -5,7 +5,7 @@ import { samplePayments } from "../../../../protocol/codec/testing/samples.ts";
 import { testConfig } from "../../../../protocol/consensus/testing/cluster.ts";
 import { type Digest, digest, type Input, seatIndex } from "../../../../protocol/consensus/types.ts";
 import { createSimClock, createSimWorld } from "../../../simulator/ports/sim-clock.ts";
-import { createMembership } from "../../peers/seat-mapping.ts";
+import { createMembership } from "../../chain/seat-mapping.ts";
 import { type BatchFetcherOptions, createBatchFetcher } from "./fetcher.ts";
 import type { BatchReceiver } from "./receiver.ts";
 import { referenceOf } from "./store.ts";

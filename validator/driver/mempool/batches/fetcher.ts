@@ -4,14 +4,13 @@ import { certifiedBatches } from "../../../../protocol/consensus/batch-index.ts"
 import type { State } from "../../../../protocol/consensus/state.ts";
 import { type BatchReference, type Digest, height, type SeatIndex } from "../../../../protocol/consensus/types.ts";
 import { powerOf } from "../../../../protocol/consensus/voting-power.ts";
-import type { MemberDiscovery } from "../../catch-up/member-discovery.ts";
-import type { ChainView } from "../../executed-state-view.ts";
+import type { ChainView } from "../../chain/executed-state-view.ts";
+import type { Membership } from "../../chain/seat-mapping.ts";
+import type { DiskGuard } from "../../disk-fault-guard.ts";
 import type { Network, PeerName, Reply } from "../../io-interfaces.ts";
 import type { Limits } from "../../limits.ts";
 import type { DriverContext } from "../../options.ts";
 import { awaitUnlessSlow, createPeerRanking, type PeerRanking } from "../../peers/ranking.ts";
-import type { Membership } from "../../peers/seat-mapping.ts";
-import type { DiskGuard } from "../../signing/disk-fault-guard.ts";
 import type { BatchReceiver, FetchCauses } from "./receiver.ts";
 import type { Quotas } from "./storage-quotas.ts";
 import { type BatchStore, referenceOf } from "./store.ts";
@@ -47,7 +46,7 @@ export interface BatchFetcherOptions
   readonly network: Pick<Network, "request">;
   readonly batches: BatchStore;
   /** Knows the newest members, perhaps of a later epoch. */
-  readonly catchUp: () => { readonly memberDiscovery: Pick<MemberDiscovery, "membership"> };
+  readonly catchUp: () => { readonly memberDiscovery: { membership(): Membership } };
   readonly batchReceiver: BatchReceiver;
   readonly state: () => Pick<
     State,

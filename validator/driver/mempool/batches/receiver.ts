@@ -12,12 +12,12 @@ import { decodePrivatePayload, hasPrivatePayload, matchesMessage } from "../../.
 import type { State } from "../../../../protocol/consensus/state.ts";
 import type { Digest, SeatIndex } from "../../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../../protocol/crypto/hash.ts";
-import type { ChainView } from "../../executed-state-view.ts";
+import type { ChainView } from "../../chain/executed-state-view.ts";
 import type { PeerName } from "../../io-interfaces.ts";
 import type { DriverContext } from "../../options.ts";
-import { measureSteps } from "../../signing/stage-timing.ts";
-import { checkPeerBatch, isAuthentic } from "../message-signatures.ts";
+import { measureSteps } from "../../stage-timing.ts";
 import type { StoredBatch } from "./cache.ts";
+import { checkPeerBatch, isAuthentic } from "./message-signatures.ts";
 import type { Quotas } from "./storage-quotas.ts";
 import { type BatchStore, type PrivatePart, referenceOf } from "./store.ts";
 

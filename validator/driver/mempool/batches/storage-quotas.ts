@@ -2,9 +2,9 @@
 import { createCache } from "../../../../lib/cache.ts";
 import { maxIndexedBatches } from "../../../../protocol/consensus/state.ts";
 import type { Digest } from "../../../../protocol/consensus/types.ts";
+import type { Membership } from "../../chain/seat-mapping.ts";
 import type { Clock, PeerName } from "../../io-interfaces.ts";
 import { type Limits, maxBatchesPerMember } from "../../limits.ts";
-import type { Membership } from "../../peers/seat-mapping.ts";
 
 export interface Quotas {
   /** Returns whether a batch with this many bytes, private payloads included, would be taken now. */

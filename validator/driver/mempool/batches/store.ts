@@ -6,8 +6,8 @@ import { hasPrivatePayload } from "../../../../protocol/codec/private-payload.ts
 import { maxIndexedBatches, newestExecuted, type State } from "../../../../protocol/consensus/state.ts";
 import type { BatchReference, Digest, Height } from "../../../../protocol/consensus/types.ts";
 import type { Entry, Store } from "../../../storage/types.ts";
+import type { DiskGuard } from "../../disk-fault-guard.ts";
 import type { Limits } from "../../limits.ts";
-import type { DiskGuard } from "../../signing/disk-fault-guard.ts";
 import { createBatchCache, type StoredBatch } from "./cache.ts";
 
 /** A message's private payload, already checked against its commitment in the message. */

@@ -3,8 +3,8 @@ import type { PaymentMessage } from "../../../../protocol/codec/payment-message.
 import { createOutcomeMatcher } from "../../../../protocol/ledger/block-outcome.ts";
 import type { MessageOutcome } from "../../../../protocol/ledger/payments/message-outcome.ts";
 import { consumesNoKey, receiptCode } from "../../../../protocol/ledger/state/receipt-codes.ts";
-import { isForged } from "../message-signatures.ts";
 import type { StoredBatch } from "./cache.ts";
+import { isForged } from "./message-signatures.ts";
 import type { BatchUsage } from "./storage-quotas.ts";
 
 const packetTaken = receiptCode("packet-taken");

@@ -7,19 +7,19 @@ import type { Digest, Height } from "../../../../protocol/consensus/types.ts";
 import { archiveHeadroom } from "../../../storage/history/archive-progress.ts";
 import { keysIn } from "../../../storage/volume-reserve.ts";
 import type { AuditLogger } from "../../audit-logger.ts";
-import type { ChainView } from "../../executed-state-view.ts";
+import type { ChainView } from "../../chain/executed-state-view.ts";
 import { maxBatchesPerMember } from "../../limits.ts";
 import type { DriverContext } from "../../options.ts";
 import type { SubmitResult, ValidatorServices } from "../../service-interfaces.ts";
-import { measureSteps } from "../../signing/stage-timing.ts";
-import { createAdmission } from "../admission.ts";
-import { createSealer, maxPaymentBytes, type SealedBatch } from "../batches/sealer.ts";
+import { measureSteps } from "../../stage-timing.ts";
+import { isSignedBy } from "../batches/message-signatures.ts";
 import type { BatchStore } from "../batches/store.ts";
-import { type Dissemination, tracesOf } from "../dissemination.ts";
-import { isSignedBy } from "../message-signatures.ts";
-import type { MessageIndex } from "../pending-message-index.ts";
+import { createAdmission } from "./admission.ts";
+import { type Dissemination, tracesOf } from "./dissemination.ts";
+import type { MessageIndex } from "./pending-message-index.ts";
 import type { PendingSubmission, SubmissionQueue } from "./queue.ts";
 import { checkExecutable, qualifyRefusal, type Refusal } from "./refusal.ts";
+import { createSealer, maxPaymentBytes, type SealedBatch } from "./sealer.ts";
 import { type IngressContext, type Submission, validateSubmission } from "./validation.ts";
 
 export interface SubmitHandler extends Pick<ValidatorServices, "submit" | "shed"> {

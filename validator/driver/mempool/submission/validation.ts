@@ -15,7 +15,7 @@ import { decodePrivatePayload, hasPrivatePayload, matchesMessage } from "../../.
 import { missingSecondSignature } from "../../../../protocol/codec/signature.ts";
 import type { Digest } from "../../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../../protocol/crypto/hash.ts";
-import type { ChainView } from "../../executed-state-view.ts";
+import type { ChainView } from "../../chain/executed-state-view.ts";
 import type { PrivatePart } from "../batches/store.ts";
 
 /** A checked message, ready for a batch. */

@@ -148,7 +148,7 @@ export const aggregatorMutants: readonly Mutant[] = [
     breaks: "Aggregators: an aggregator relays to all the nullify votes that were relayed to it",
     edits: [
       {
-        file: "validator/driver/signing/equivocation-detector.ts",
+        file: "validator/driver/messages/equivocation-detector.ts",
         search: "isRelayed && !nullifyRelaysOf(state(), statement).isOwn",
         replace: "isRelayed",
       },
@@ -160,7 +160,7 @@ export const aggregatorMutants: readonly Mutant[] = [
     breaks: "Aggregators: a vote for aggregators is logged",
     edits: [
       {
-        file: "validator/driver/signing/vote-signing-queue.ts",
+        file: "validator/driver/voting/vote-signing-queue.ts",
         search: "auditLogger.logSent(bytes);",
         replace: 'if (typeof to !== "object") auditLogger.logSent(bytes);',
       },

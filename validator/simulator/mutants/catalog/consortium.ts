@@ -137,12 +137,12 @@ export const consortiumMutants: readonly Mutant[] = [
     breaks: "voters compare a closing block with the members that they see",
     edits: [
       {
-        file: "validator/driver/signing/next-quorum-check.ts",
+        file: "validator/driver/voting/next-quorum-check.ts",
         search: " || check(closing, silentSeats(), header)",
         replace: "",
       },
     ],
-    test: { file: "validator/driver/signing/next-quorum-check.slow.test.ts", title: "gets no votes for an expulsion" },
+    test: { file: "validator/driver/voting/next-quorum-check.slow.test.ts", title: "gets no votes for an expulsion" },
   },
   {
     name: "revocation limited to F",

@@ -7,13 +7,13 @@ export const leaderMutants: readonly Mutant[] = [
     breaks: "members relay what contradicts their view",
     edits: [
       {
-        file: "validator/driver/signing/equivocation-detector.ts",
+        file: "validator/driver/messages/equivocation-detector.ts",
         search: "if (verifyStatement(record.keys, statement)) send",
         replace: "if (false) send",
       },
     ],
     test: {
-      file: "validator/driver/signing/equivocation-detector.test.ts",
+      file: "validator/driver/messages/equivocation-detector.test.ts",
       title: "sends each member only one version",
     },
   },
@@ -22,13 +22,13 @@ export const leaderMutants: readonly Mutant[] = [
     breaks: "members compare statements before a fork ends their process",
     edits: [
       {
-        file: "validator/driver/signing/equivocation-detector.ts",
+        file: "validator/driver/messages/equivocation-detector.ts",
         search: "!(error instanceof SafetyViolationError)",
         replace: "true",
       },
     ],
     test: {
-      file: "validator/driver/signing/equivocation-detector.test.ts",
+      file: "validator/driver/messages/equivocation-detector.test.ts",
       title: "certificates that contradict each other",
     },
   },
@@ -37,36 +37,36 @@ export const leaderMutants: readonly Mutant[] = [
     breaks: "a nullify vote in a certified view is relayed",
     edits: [
       {
-        file: "validator/driver/signing/equivocation-detector.ts",
+        file: "validator/driver/messages/equivocation-detector.ts",
         search: "record.isCertified &&",
         replace: "false &&",
       },
     ],
-    test: { file: "validator/driver/signing/equivocation-detector.test.ts", title: "a member that nullifies a view" },
+    test: { file: "validator/driver/messages/equivocation-detector.test.ts", title: "a member that nullifies a view" },
   },
   {
     name: "a forged statement stands",
     breaks: "a genuine statement replaces a forged one",
     edits: [
       {
-        file: "validator/driver/signing/equivocation-detector.ts",
+        file: "validator/driver/messages/equivocation-detector.ts",
         search: "verifyStatement(record.keys, known)",
         replace: "true",
       },
     ],
-    test: { file: "validator/driver/signing/equivocation-detector.test.ts", title: "hides no genuine one" },
+    test: { file: "validator/driver/messages/equivocation-detector.test.ts", title: "hides no genuine one" },
   },
   {
     name: "every signature relayed",
     breaks: "a statement is relayed once",
     edits: [
       {
-        file: "validator/driver/signing/equivocation-detector.ts",
+        file: "validator/driver/messages/equivocation-detector.ts",
         search: "return isRelayed ? undefined : penalize(",
         replace: "if (!isRelayed) penalize(",
       },
     ],
-    test: { file: "validator/driver/signing/equivocation-detector.test.ts", title: "signs repeatedly" },
+    test: { file: "validator/driver/messages/equivocation-detector.test.ts", title: "signs repeatedly" },
   },
   {
     name: "a forged vote hides a conflict",
@@ -160,7 +160,7 @@ export const leaderMutants: readonly Mutant[] = [
         replace: "if (false)",
       },
     ],
-    test: { file: "validator/driver/signing/governance-pool.slow.test.ts", title: "a leader who repeats" },
+    test: { file: "validator/driver/messages/governance-pool.slow.test.ts", title: "a leader who repeats" },
   },
   {
     name: "one bank fills the pool",
@@ -172,18 +172,18 @@ export const leaderMutants: readonly Mutant[] = [
         replace: "= undefined",
       },
     ],
-    test: { file: "validator/driver/signing/governance-pool.slow.test.ts", title: "a bank that floods requests" },
+    test: { file: "validator/driver/messages/governance-pool.slow.test.ts", title: "a bank that floods requests" },
   },
   {
     name: "requests not relayed",
     breaks: "a request that one member has reaches the leaders",
     edits: [
       {
-        file: "validator/driver/signing/governance-pool.ts",
+        file: "validator/driver/messages/governance-pool.ts",
         search: "isWaiting(bytes) && !relay.wasSent(bytes)",
         replace: "false",
       },
     ],
-    test: { file: "validator/driver/signing/governance-pool.slow.test.ts", title: "to one member only" },
+    test: { file: "validator/driver/messages/governance-pool.slow.test.ts", title: "to one member only" },
   },
 ];

@@ -80,7 +80,7 @@ export const ledgerMutants: readonly Mutant[] = [
         replace: "return 0 * Math.max(notBefore,",
       },
     ],
-    test: { file: "validator/driver/signing/governance-pool.slow.test.ts", title: "for every epoch ahead" },
+    test: { file: "validator/driver/messages/governance-pool.slow.test.ts", title: "for every epoch ahead" },
   },
   {
     name: "bank changes keys at any rate",

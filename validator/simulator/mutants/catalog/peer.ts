@@ -65,9 +65,9 @@ export const peerMutants: readonly Mutant[] = [
   {
     name: "retired on a peer's word",
     breaks: "only a member's own signature shows that its volume is old",
-    edits: [{ file: "validator/driver/signing/stale-signing-record-check.ts", search: " && isOwn()", replace: "" }],
+    edits: [{ file: "validator/driver/voting/stale-signing-record-check.ts", search: " && isOwn()", replace: "" }],
     test: {
-      file: "validator/driver/signing/stale-signing-record-check.test.ts",
+      file: "validator/driver/voting/stale-signing-record-check.test.ts",
       title: "whatever a Byzantine member claims",
     },
     failsWith: "node 2 is not running",
@@ -77,7 +77,7 @@ export const peerMutants: readonly Mutant[] = [
     breaks: "undecodable gossip costs its sender a penalty",
     edits: [
       {
-        file: "validator/driver/signing/gossip-router.ts",
+        file: "validator/driver/messages/gossip-router.ts",
         search: 'if (kind !== "unknown") penalize',
         replace: "if (false) penalize",
       },
@@ -267,36 +267,36 @@ export const peerMutants: readonly Mutant[] = [
     breaks: "a proposal is verified only if it may count",
     edits: [
       {
-        file: "validator/driver/signing/gossip-router.ts",
+        file: "validator/driver/messages/gossip-router.ts",
         search: "proposalIgnoreReason(state(), header) !== undefined",
         replace: "false",
       },
     ],
-    test: { file: "validator/driver/signing/gossip-router.test.ts", title: "only those of its turn are checked" },
+    test: { file: "validator/driver/messages/gossip-router.test.ts", title: "only those of its turn are checked" },
   },
   {
     name: "learners' certificates unthrottled",
     breaks: "checks without a penalty take their sender's time share",
     edits: [
       {
-        file: "validator/driver/signing/gossip-router.ts",
+        file: "validator/driver/messages/gossip-router.ts",
         search: "runThrottled(from, feedCertificate)",
         replace: "feedCertificate()",
       },
     ],
-    test: { file: "validator/driver/signing/gossip-router.test.ts", title: "messages that cost their sender nothing" },
+    test: { file: "validator/driver/messages/gossip-router.test.ts", title: "messages that cost their sender nothing" },
   },
   {
     name: "inbound queue unbounded",
     breaks: "a peer's waiting messages are bounded",
     edits: [
       {
-        file: "validator/driver/signing/inbound-queue.ts",
+        file: "validator/driver/messages/inbound-queue.ts",
         search: "queue.messages.length > messagesPerPeer || ",
         replace: "",
       },
     ],
-    test: { file: "validator/driver/signing/gossip-router.test.ts", title: "however many another peer sends" },
+    test: { file: "validator/driver/messages/gossip-router.test.ts", title: "however many another peer sends" },
   },
   {
     name: "gossip in another's name",

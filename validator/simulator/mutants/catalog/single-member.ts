@@ -92,7 +92,7 @@ export const singleMemberMutants: readonly Mutant[] = [
     name: "slow writes ignored",
     breaks: "Block time: slow disks cost leaders their turns",
     edits: [
-      { file: "validator/driver/signing/vote-signing-queue.ts", search: "if (isNew) feed", replace: "if (false) feed" },
+      { file: "validator/driver/voting/vote-signing-queue.ts", search: "if (isNew) feed", replace: "if (false) feed" },
     ],
     test: { file: "validator/driver/block-time.test.ts", title: "every disk takes" },
   },

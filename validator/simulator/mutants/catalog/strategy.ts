@@ -20,7 +20,7 @@ export const strategyMutants: readonly Mutant[] = [
     breaks: "Certificates: equivocation is not reported",
     edits: [
       {
-        file: "validator/driver/signing/evidence-reporter.ts",
+        file: "validator/driver/messages/evidence-reporter.ts",
         search: 'observe({ kind: "equivocation"',
         replace: 'return;\nobserve({ kind: "equivocation"',
       },
@@ -31,7 +31,7 @@ export const strategyMutants: readonly Mutant[] = [
     breaks: "Certificates: conflicting votes are not reported",
     edits: [
       {
-        file: "validator/driver/signing/evidence-reporter.ts",
+        file: "validator/driver/messages/evidence-reporter.ts",
         search: 'observe({ kind: "equivocation"',
         replace: 'return;\nobserve({ kind: "equivocation"',
       },
@@ -44,7 +44,7 @@ export const strategyMutants: readonly Mutant[] = [
     breaks: "Certificates: a received certificate is not verified",
     edits: [
       {
-        file: "validator/driver/signing/signature-verifier.ts",
+        file: "validator/driver/messages/signature-verifier.ts",
         search: "verifyCertificate(keys(), certificate)",
         replace: "certificate",
       },
@@ -55,7 +55,7 @@ export const strategyMutants: readonly Mutant[] = [
     breaks: "a vote with a bad signature costs no penalty",
     edits: [
       {
-        file: "validator/driver/signing/signature-verifier.ts",
+        file: "validator/driver/messages/signature-verifier.ts",
         search: "const seat of bad",
         replace: "const seat of []",
       },
@@ -66,7 +66,7 @@ export const strategyMutants: readonly Mutant[] = [
     breaks: "a vote with a bad signature costs no penalty",
     edits: [
       {
-        file: "validator/driver/signing/signature-verifier.ts",
+        file: "validator/driver/messages/signature-verifier.ts",
         search: "const seat of bad",
         replace: "const seat of []",
       },

@@ -1,0 +1,204 @@
+/** The part of the executed state that the driver reads between two blocks. */
+
+import { hexToBytes } from "@noble/hashes/utils.js";
+import { computeThresholds } from "../../../protocol/consensus/voting-power.ts";
+import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
+import { calendarOf, dayOf } from "../../../protocol/ledger/payments/open-days.ts";
+import { currencyByNumber } from "../../../protocol/ledger/state/accounts/currencies.ts";
+import { businessDayAt } from "../../../protocol/ledger/state/business-days.ts";
+import { banksWithWriter } from "../../../protocol/ledger/state/extension-sections.ts";
+import { decodeTotals } from "../../../protocol/ledger/state/links/totals.ts";
+import type { AccountStates, BankShare, Directory, DirectoryInstitution, Horizon } from "../service-interfaces.ts";
+
+export interface ChainView {
+  /** Returns whether the institution exists and is not suspended. */
+  isActive(institution: number): boolean;
+  /**
+   * Returns the institution's ed25519 keys that are valid at this block time, even while it is suspended. Execution
+   * compares signatures with these.
+   */
+  keysAt(institution: number, time: number): readonly Uint8Array[];
+  /** Returns the ed25519 key that signs bundles for the institution; undefined if it has none or is suspended. */
+  delegateOf(institution: number): Uint8Array | undefined;
+  /** Returns the name of a zone by its index in messages; index 0 is "". Undefined if the chain has no such zone. */
+  zoneName(index: number): string | undefined;
+  /** Longest life of a message, ms of block time. */
+  readonly expiryWindow: number;
+  /** Time of the newest executed block, or the anchor's. */
+  readonly time: number;
+  readonly checkShare: SettlementLedger["checkShare"];
+  readonly checkKeyRoom: SettlementLedger["checkKeyRoom"];
+  readonly judgePacket: SettlementLedger["judgePacket"];
+  shares(): readonly BankShare[];
+  horizon(): Horizon;
+  directory(): Directory;
+  accounts(institution: number): AccountStates;
+}
+
+interface KeyedInstitution extends DirectoryInstitution {
+  /** Each key is valid until block time `until`, ms; newest first. */
+  readonly keys: readonly { readonly key: Uint8Array; readonly until: number }[];
+}
+
+/** `restored`: where the chain comes from, if its genesis document restores another one. */
+export function createChainView(
+  ledger: () => SettlementLedger,
+  time: () => number,
+  restored?: Directory["restored"],
+): ChainView {
+  let source: SettlementLedger["state"]["institutions"] | undefined;
+  let institutions: readonly KeyedInstitution[] = [];
+  let directory: { readonly height: number; readonly value: Directory } | undefined;
+
+  /** Keys are parsed again only when governance has changed an institution: the ledger then has a new array. */
+  function getInstitutions(): readonly KeyedInstitution[] {
+    const now = ledger().state.institutions;
+    if (now === source) return institutions;
+    source = now;
+    institutions = now.map((institution, index) => {
+      const { bic, certificateSubject, suspended, reachableParties = [], retired = [], delegate } = institution;
+      const key = hexToBytes(institution.key);
+      const keys = [
+        { key, until: Number.POSITIVE_INFINITY },
+        ...retired.toReversed().map((before) => ({ key: hexToBytes(before.key), until: before.until })),
+      ];
+      return {
+        index,
+        bic,
+        key,
+        certificateSubject,
+        ...(institution.lei && { lei: institution.lei }),
+        ...(institution.secondReference && { secondReference: institution.secondReference }),
+        ...(institution.home && { home: institution.home }),
+        ...(institution.moves && { moves: institution.moves, formerHomes: institution.formerHomes }),
+        suspended,
+        reachableParties,
+        keys,
+        delegate: delegate && {
+          key: hexToBytes(delegate.key),
+          decides: delegate.decides === true,
+          limits: delegate.limits.map(({ currency, perPaymentLimit }) => {
+            return { currency, payment: BigInt(perPaymentLimit) };
+          }),
+        },
+      };
+    });
+    return institutions;
+  }
+
+  return {
+    isActive: (institution) => getInstitutions()[institution]?.suspended === false,
+    keysAt: (institution, at) =>
+      (getInstitutions()[institution]?.keys ?? []).filter(({ until }) => at < until).map(({ key }) => key),
+    delegateOf(institution) {
+      const { suspended, delegate } = getInstitutions()[institution] ?? {};
+      return suspended ? undefined : delegate?.key;
+    },
+    zoneName: (index) => (index === 0 ? "" : ledger().state.zones[index - 1]),
+    get expiryWindow() {
+      return ledger().state.expiryWindow;
+    },
+    get time() {
+      return time();
+    },
+    judgePacket: (packet) => ledger().judgePacket(packet),
+    checkShare: (message) => ledger().checkShare(message),
+    checkKeyRoom: (message, freeKeys) => ledger().checkKeyRoom(message, freeKeys),
+    shares: () => ledger().state.institutions.map(({ bic }, i) => ({ bic, ...ledger().shareUse(i)! })),
+    horizon: () => ({ forgottenUntil: ledger().forgottenUntil, height: ledger().executed.height, time: time() }),
+    directory() {
+      const { height } = ledger().executed;
+      if (directory?.height !== height)
+        directory = { height, value: directoryOf(ledger(), getInstitutions(), restored) };
+      return directory.value;
+    },
+    accounts: (institution) => accountsOf(ledger(), institution, time()),
+  };
+}
+
+/** Nearly every call and every block of a stream needs the institutions, and few the accounts, which may be many. */
+function directoryOf(
+  ledger: SettlementLedger,
+  institutions: readonly DirectoryInstitution[],
+  restored: Directory["restored"],
+): Directory {
+  const { state } = ledger;
+  let accounts: Directory["accounts"] | undefined;
+  const { members, faultModel } = state.set;
+  return {
+    chainId: state.chainId,
+    institutions,
+    restored,
+    get accounts() {
+      accounts ??= directoryAccountsOf(ledger);
+      return accounts;
+    },
+    banksWithWriter: banksWithWriter(state),
+    links: state.links,
+    calendars: state.calendars,
+    zones: state.zones,
+    expiryWindow: state.expiryWindow,
+    duplicateWindow: state.duplicateWindow,
+    members: members.map(({ id, power, region, zones }) => ({ seat: id, power, region, zones })),
+    faultPower: computeThresholds(members, faultModel).fault,
+  };
+}
+
+function directoryAccountsOf({ state, accounts }: SettlementLedger): Directory["accounts"] {
+  return Array.from({ length: accounts.count }, (_, index) => {
+    const {
+      institution,
+      currency,
+      balance,
+      debitCap,
+      confirmInstant = false,
+      queue = false,
+    } = accounts.committed(index);
+    return {
+      index,
+      institution,
+      currency: currencyByNumber(currency)?.code ?? "",
+      balance: BigInt(balance),
+      debitCap: BigInt(debitCap),
+      confirmInstant,
+      queue,
+      ...labelOf(state, index),
+    };
+  });
+}
+
+function labelOf({ accountLabels }: SettlementLedger["state"], index: number) {
+  const { name = "", iban = "" } = accountLabels[index] ?? {};
+  return { name, iban };
+}
+
+function accountsOf(
+  { accounts, executed, state, pending, shareUse }: SettlementLedger,
+  institution: number,
+  time: number,
+): AccountStates {
+  const limit = (amount: number) => (Number.isFinite(amount) ? BigInt(amount) : undefined);
+  const swept = decodeTotals(state.links?.swept ?? "");
+  const own = Array.from({ length: accounts.count }, (_, index) => ({ index, ...accounts.committed(index) }));
+  return {
+    height: executed.height,
+    time,
+    shareUse: shareUse(institution),
+    accounts: own
+      .filter((account) => account.institution === institution)
+      .map(({ index, currency, balance, debitCap, perPaymentLimit, perDayLimit, day, dayTotal }) => ({
+        index,
+        currency: currencyByNumber(currency)?.code ?? "",
+        balance: BigInt(balance),
+        ...(state.links && { swept: swept[index] ?? 0n }),
+        debitCap: BigInt(debitCap),
+        paymentLimit: limit(perPaymentLimit),
+        dayLimit: limit(perDayLimit),
+        paidToday: BigInt(day === dayOf(time, calendarOf(state.calendars, currency)) ? dayTotal : 0),
+        businessDate: businessDayAt(calendarOf(state.calendars, currency), time).date,
+        ...pending.totals(index),
+        held: BigInt(pending.totals(index).held),
+        ...labelOf(state, index),
+      })),
+  };
+}

@@ -1,0 +1,44 @@
+import { expect, test } from "vitest";
+import { buildBatch } from "../../../../protocol/codec/batch.ts";
+import { toHex } from "../../../../protocol/codec/binary-reader-writer.ts";
+import { buildBundle, entryOffset, hashEntry } from "../../../../protocol/codec/payment-bundle.ts";
+import { checkMessage, entryLength, maxBundleEntries } from "../../../../protocol/codec/payment-message.ts";
+import { unwrap } from "../../../../protocol/codec/testing/unwrap.ts";
+import { digest } from "../../../../protocol/consensus/types.ts";
+import { recordBound } from "../../../../testkit/bounds.ts";
+import { createMessageIndex } from "./pending-message-index.ts";
+
+/** Builds a full bundle. Its entries have the message ids `first` and following ones, of institution 1. */
+function bundleFrom(first: number) {
+  const entries = new Uint8Array(maxBundleEntries * entryLength);
+  const view = new DataView(entries.buffer);
+  for (let i = 0; i < maxBundleEntries; i++) {
+    view.setUint32(i * entryLength + entryOffset.messageKey, first + i, true);
+    view.setUint32(i * entryLength + entryOffset.institution, 1, true);
+  }
+  const fields = { chainId: digest("11".repeat(32)), zone: 0, delegate: new Uint8Array(32), signedAt: 1 };
+  const privateRoot = new Uint8Array(32);
+  const read = unwrap(checkMessage(buildBundle({ ...fields, privateRoot }, entries, () => new Uint8Array(64))));
+  return { entries, batch: buildBatch(0, [read]) };
+}
+
+const keyOf = (id: number) => new Uint8Array(new Uint32Array([id, 0, 0, 0, 0, 0, 0, 0]).buffer);
+
+test("the entries of many bundles are found until their bundle is removed", () => {
+  const index = createMessageIndex();
+  const bundles = Array.from({ length: 50 }, (_, i) => bundleFrom(i * maxBundleEntries));
+  for (const { batch } of bundles) index.add(batch);
+  const { entries, batch } = bundles[49]!;
+  const last = { batch: batch.digest, hash: toHex(hashEntry(entries.subarray(-entryLength))) };
+  expect(index.find(1, keyOf(50 * maxBundleEntries - 1))).toEqual(last);
+  expect(index.find(2, keyOf(50 * maxBundleEntries - 1))).toBeUndefined();
+  const times = Array.from({ length: 20 }, () => {
+    const began = performance.now();
+    expect(index.find(1, keyOf(50 * maxBundleEntries))).toBeUndefined();
+    return performance.now() - began;
+  });
+  // A busy host interrupts some of the searches.
+  recordBound("components/bundle-search", Math.min(...times));
+  index.remove(batch);
+  expect(index.find(1, keyOf(50 * maxBundleEntries - 1))).toBeUndefined();
+});

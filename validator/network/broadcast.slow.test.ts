@@ -1,7 +1,16 @@
 import { setImmediate } from "node:timers/promises";
 import { afterEach, expect, test } from "vitest";
 import type { RunningNetwork as Host } from "./peer-network.ts";
-import { addressOf, connectAll, createInbox, freshSeed, peerEvent, startHost, stopAll } from "./testing.ts";
+import {
+  addressOf,
+  connectAll,
+  createInbox,
+  freshSeed,
+  peerEvent,
+  startHost,
+  stopAll,
+  waitForMesh,
+} from "./testing.ts";
 
 afterEach(stopAll);
 
@@ -44,6 +53,7 @@ test("a proposal does not wait for the gossip backlog, and is still published", 
 
 test("a gossip-only member sends nothing directly, and is relayed around a broken link", async () => {
   const [a, b, c] = await startThree(true);
+  await waitForMesh([a, b, c]);
   const cut = peerEvent(a, c.self, "disconnected");
   for (let i = 0; i < 5; i += 1) c.penalize(a.self, "a test cuts the link");
   await cut;

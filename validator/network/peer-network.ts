@@ -189,6 +189,7 @@ export async function createNetwork({ gossipOnly = false, ...options }: NetworkO
       return {
         peers: Object.fromEntries([...admission.allowed.keys()].map((name) => [name, links.stats(name)])),
         gossip: { ...counters },
+        mesh: gossip.mesh(),
         connections: host.getConnections().length,
         refusedConnections: admission.refused,
         dialsFailed: dials.failed(),

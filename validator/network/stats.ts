@@ -11,6 +11,8 @@ export interface PeerStats {
 export interface NetworkStats {
   readonly peers: Readonly<Record<PeerName, PeerStats>>;
   readonly gossip: Readonly<GossipCounters>;
+  /** The peers to which this process relays gossip. */
+  readonly mesh: readonly PeerName[];
   readonly connections: number;
   /** Connections refused because the peer is not on the list, is banned, or is already connected. */
   readonly refusedConnections: number;

@@ -9,6 +9,7 @@ import { tls } from "@libp2p/tls";
 import { yamux } from "@libp2p/yamux";
 import { multiaddr } from "@multiformats/multiaddr";
 import { createLibp2p, type Libp2p } from "libp2p";
+import { expect } from "vitest";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { PeerAddress, PeerEvent, PeerName } from "../driver/io-interfaces.ts";
 import type { NetworkLimits } from "./limits.ts";
@@ -75,6 +76,17 @@ export async function startConnected(count: number, limits: Partial<NetworkLimit
   const hosts = await Promise.all(Array.from({ length: count }, () => startHost({ limits })));
   await connectAll(hosts);
   return hosts;
+}
+
+/**
+ * Resolves when every host relays to two others, and they to it. Gossipsub 17.1.1 may add a new link to its mesh only at
+ * the next heartbeat, and never makes up for what it did not relay before. Consensus repeats its messages, but a test
+ * that sends one only once has to wait for this.
+ */
+export async function waitForMesh(hosts: readonly RunningNetwork[]): Promise<void> {
+  const mutualLinks = (host: RunningNetwork) =>
+    hosts.filter((other) => host.stats().mesh.includes(other.self) && other.stats().mesh.includes(host.self));
+  await expect.poll(() => hosts.every((host) => mutualLinks(host).length >= 2)).toBe(true);
 }
 
 /** Collects every gossip message that a host receives, and returns promises for messages by their text. */

@@ -186,6 +186,8 @@ export interface Gossip {
   addSenderKey(from: PeerName, key: Uint8Array): boolean;
   /** Returns whether the peer wants this chain's messages. It says so once its gossip stream to this process is up. */
   subscribed(peer: PeerName): boolean;
+  /** Returns the peers to which messages are relayed. It can take a heartbeat until a new link is among them. */
+  mesh(): readonly PeerName[];
 }
 
 function createPublisher({ service, signer, sealing, counters }: GossipOptions, topic: string): Gossip["publish"] {
@@ -276,5 +278,6 @@ export function createGossip(options: GossipOptions): Gossip {
       return true;
     },
     subscribed: (peer) => service.getSubscribers(topic).some((subscriber) => subscriber.toString() === peer),
+    mesh: () => service.getMeshPeers(topic),
   };
 }

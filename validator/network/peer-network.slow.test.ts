@@ -17,6 +17,7 @@ import {
   startHost,
   startRawPeer,
   stopAll,
+  waitForMesh,
 } from "./testing.ts";
 
 afterEach(stopAll);
@@ -52,6 +53,7 @@ describe("members", () => {
 
   test("a message for some peers goes to them alone, and is relayed if none of them is connected", async () => {
     const [a, b, c] = await connected(3, { banMs: 60_000 });
+    await waitForMesh([a, b, c]);
     const atC = createInbox(c);
     a.send([c.self], bytesOf("direct"));
     expect(await atC.next("direct")).toBe(a.self);
@@ -66,6 +68,7 @@ describe("members", () => {
 
   test("a message finds its way around a link that is down, still under its sender's name", async () => {
     const [a, b, c] = await connected(3, { banMs: 60_000 });
+    await waitForMesh([a, b, c]);
     // A relays only once it has B's list of links, which can arrive after the cut.
     const cut = peerEvent(a, c.self, "relayed");
     for (let i = 0; i < 5; i += 1) c.penalize(a.self, "a test cuts the link");
@@ -308,6 +311,7 @@ describe("non-members", () => {
 
   test("a removed peer is disconnected, reads no new frame, and may not come back", async () => {
     const [a, b, c, d] = (await startConnected(4, { banMs: 60_000 })) as [Host, Host, Host, Host];
+    await waitForMesh([a, b, c, d]);
     const [atB, atC] = [createInbox(b), createInbox(c)];
     a.broadcast(bytesOf("before"));
     await Promise.all([atB.next("before"), atC.next("before")]);

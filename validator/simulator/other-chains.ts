@@ -1,10 +1,13 @@
 /** The chains to which a world's validators are linked: bare ledgers with signed headers, which never fail. */
+
+import { assert } from "../../lib/assert.ts";
 import type { PaymentMessage } from "../../protocol/codec/payment-message.ts";
 import type { GenesisDocument } from "../../protocol/ledger/state/genesis.ts";
 import type { ActionDocument } from "../../protocol/ledger/state/governance/action.ts";
 import { hubName, type Peer, peerOf } from "../../protocol/ledger/state/links/peer.ts";
-import { decisionOf, governor, testGenesis } from "../../protocol/ledger/testing/chain.ts";
+import { decisionOf, testGenesis } from "../../protocol/ledger/testing/chain.ts";
 import { createSignedChain, membersNamed, type SignedChain } from "../../protocol/ledger/testing/signed-chain.ts";
+import type { Keyring } from "./parties.ts";
 
 export interface Layout {
   /** The chain that the shipped validators run. */
@@ -15,13 +18,15 @@ export interface Layout {
 
 export type OtherChains = ReturnType<typeof createOtherChains>;
 
-/** Times are ms since the Unix epoch. */
-export function createOtherChains({ here, homes }: Layout) {
+/** All chains have the same first governors, whose keys `keys` holds. Times are ms since the Unix epoch. */
+export function createOtherChains({ here, homes }: Layout, keys: Keyring) {
   const chains = new Map<string, SignedChain>();
+  let governance: GenesisDocument["governance"] | undefined;
   const peer = (name: string, time: number) => peerOf({ config: chains.get(name)!.ledger().epochConfig, time });
 
   function add(name: string, genesis: Partial<GenesisDocument>): void {
-    chains.set(name, createSignedChain(testGenesis({ members: membersNamed(name), ...genesis })));
+    assert(governance !== undefined, "the world's own chain is founded first");
+    chains.set(name, createSignedChain(testGenesis({ members: membersNamed(name), governance, ...genesis })));
   }
 
   /** Returns the chain, whose next block has this time if it can. */
@@ -38,12 +43,12 @@ export function createOtherChains({ here, homes }: Layout) {
     /** Returns the shipped validators' first genesis, given that of a swarm without links. */
     found(unlinked: GenesisDocument): GenesisDocument {
       const { time, accounts } = unlinked;
-      const governance = { threshold: unlinked.governance.threshold, keys: unlinked.governance.keys };
+      governance = { threshold: unlinked.governance.threshold, keys: unlinked.governance.keys };
       const institutions = unlinked.institutions?.map((bank, i) =>
         homes[i] === hubName ? bank : { ...bank, home: homes[i]! },
       );
       if (here === hubName) return { ...unlinked, institutions };
-      add(hubName, { time, governance, institutions, accounts });
+      add(hubName, { time, institutions, accounts });
       return { ...unlinked, institutions: [], accounts: [], shard: { name: here, hub: peer(hubName, time) } };
     },
     addShard: (name: string, hub: Peer) =>
@@ -58,7 +63,7 @@ export function createOtherChains({ here, homes }: Layout) {
     govern(name: string, time: number, action: ActionDocument): void {
       const chain = wake(name, time);
       const { state, executed } = chain.ledger();
-      const signers = state.governance.keys.map((key) => ({ ...governor, key }));
+      const signers = state.governance.keys.map(keys.holderOf);
       chain.execute([], [], [decisionOf(chain.chainId, time, action, executed.height, signers)]);
       const { reason } = chain.newest().governance[0]!;
       if (reason !== "") throw new Error(`${name} refuses ${action.kind}: ${reason}`);

@@ -38,6 +38,12 @@ test("a swarm stays safe and heals while the next protocol version comes into fo
   expect(verdict.blocks).toBeGreaterThan(activationDelayBlocks);
 });
 
+test("a hub whose governors have second keys links the validators' shard", async () => {
+  const verdict = await runSeed(20270179, { ...only("second-keys", "links"), rounds: 2 });
+  expect(verdict.logLines[0]).toMatch(/with second-keys,links;.* chain p,/);
+  expect(broken(verdict)).toBe("");
+});
+
 test("a seed reproduces its run, to the last message", async () => {
   const options = { ...only("zones"), strategies: ["twins", "equivocating-leader"], members: 7, rounds: 5 };
   const [one, again] = [await runSeed(42, options), await runSeed(42, options)];

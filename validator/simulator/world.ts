@@ -127,7 +127,7 @@ export function createWorld(
   const generation = from ? from.generation + 1 : 0;
   const keys = from?.keys ?? createKeyring(scenario.secondKeys === true);
   const records = from?.records ?? { submitted: new Map(), dates: new Map() };
-  const others = from?.others ?? (scenario.links && createOtherChains(scenario.links));
+  const others = from?.others ?? (scenario.links && createOtherChains(scenario.links, keys));
   const progress = createProgress(records.submitted);
   past.forEach(progress.onFact);
   const lost = new Set<number>();

@@ -25,6 +25,6 @@ updates:
     schedule:
       interval: weekly
   - package-ecosystem: github-actions
-    directory: /
+    directories: [/, /.github/actions/prepare-suite]
     schedule:
       interval: monthly

@@ -14,6 +14,11 @@ jobs:
     with:
       long: true
 
+  bounds:
+    uses: ./.github/workflows/bounds.yaml
+    with:
+      long: true
+
   # Not in the gate, so that a new advisory fails no unrelated change. A skipped check fails this job.
   audit:
     runs-on: ubuntu-24.04

@@ -11,12 +11,15 @@ jobs:
   verify:
     uses: ./.github/workflows/suites.yaml
 
+  bounds:
+    uses: ./.github/workflows/bounds.yaml
+
   platforms:
     uses: ./.github/workflows/platforms.yaml
 
   # Uses no cache, which other workflows could have written.
   release:
-    needs: [verify, platforms]
+    needs: [verify, bounds, platforms]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     environment: release

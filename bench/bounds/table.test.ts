@@ -1,5 +1,8 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, test } from "vitest";
-import { findScenarioFiles, readScenarios } from "./scenario-files.ts";
+import { parse } from "yaml";
+import { findScenarioFiles, readScenarios, root } from "./scenario-files.ts";
 import { bounds } from "./table.ts";
 
 const filesByName = findScenarioFiles();
@@ -13,4 +16,14 @@ test("the titles that a bound selects occur in its files", () => {
     ([name, { titles }]) => titles && !filesByName.get(name)?.some((file) => titles.test(readScenarios(file))),
   );
   expect(stale.map(([name]) => name)).toEqual([]);
+});
+
+test("a release waits for a workflow that measures every bound", () => {
+  const jobsOf = (name: string) => parse(readFileSync(join(root, `.github/workflows/${name}.yaml`), "utf8")).jobs;
+  expect(jobsOf("release")).toMatchObject({
+    bounds: { uses: "./.github/workflows/bounds.yaml" },
+    release: { needs: expect.arrayContaining(["bounds"]) },
+  });
+  const groups = new Set(Object.keys(bounds).map((name) => name.split("/")[0]));
+  expect(jobsOf("bounds").bounds.strategy.matrix.suite).toEqual([...groups]);
 });

@@ -1,5 +1,5 @@
 # A cluster with the nodes that the Kubernetes suite needs: `kind create cluster --config e2e/kubernetes/kind.yaml`, then
-# add routes to its pods and run the suite as .github/workflows/suites.yaml does.
+# add routes to its pods as .github/actions/prepare-suite does, and run the suite as .github/workflows/suites.yaml does.
 apiVersion: kind.x-k8s.io/v1alpha4
 kind: Cluster
 nodes:

@@ -1,0 +1,47 @@
+name: Prepare a suite
+description: Installs what a suite's scenarios need. For `kubernetes` it leaves a cluster in $RUNNER_TEMP/kubeconfig.
+
+inputs:
+  suite:
+    description: The suite's name
+    required: true
+  long:
+    description: Whether the nightly sizes will run, which need further programs
+    required: true
+
+runs:
+  using: composite
+  steps:
+    - uses: actions/setup-node@v6
+      with:
+        node-version: 24
+        cache: npm
+    - uses: actions/setup-go@v6
+      with:
+        go-version-file: netting/prover/go.mod
+        cache: false
+    - uses: actions/setup-python@v6
+      with:
+        python-version: "3.11"
+    - uses: mamba-org/setup-micromamba@v2
+      with:
+        init-shell: none
+    - name: Cache third-party programs
+      uses: actions/cache@v4
+      with:
+        path: ~/.cache/validator-swarm/programs
+        key: programs-${{ inputs.suite }}-${{ inputs.long }}-${{ hashFiles('testkit/programs.ts', 'testkit/programs/**') }}
+    - name: Install SoftHSM2 and OpenSC
+      shell: bash
+      run: sudo apt-get update && sudo apt-get install --yes softhsm2 opensc
+    # The suite's own cluster needs cgroup v1, which hosted runners lack.
+    - name: Create a cluster with kind
+      if: inputs.suite == 'kubernetes'
+      shell: bash
+      run: |
+        sudo sysctl fs.inotify.max_user_instances=1024 fs.inotify.max_user_watches=1048576
+        kind create cluster --config e2e/kubernetes/kind.yaml --kubeconfig "$RUNNER_TEMP/kubeconfig" --wait 5m
+        # The suite dials pods.
+        kubectl --kubeconfig "$RUNNER_TEMP/kubeconfig" get nodes --output json |
+          jq --raw-output '.items[] | "route add \(.spec.podCIDR) via \(.status.addresses[0].address)"' |
+          sudo ip -batch -

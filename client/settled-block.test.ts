@@ -10,7 +10,7 @@ const number = fc.oneof(fc.constant(0), fc.nat(200), fc.integer({ min: 0, max: 0
 const bytes = fc.uint8Array({ maxLength: 200, size: "max" });
 const outcomeFields = {
   institution: number,
-  messageKey: bytes,
+  messageIdHash: bytes,
   message: bytes,
   settled: number,
   rejected: number,

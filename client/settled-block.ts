@@ -12,7 +12,8 @@ import {
 } from "../protocol/proto/validator/v1/validator_pb.js";
 
 const messagesField = SettledBlockSchema.field.messages.number;
-const { institution, messageKey, message, settled, rejected, reasons, creditors, asked } = MessageOutcomeSchema.field;
+const { institution, messageIdHash, message, settled, rejected, reasons, creditors, asked } =
+  MessageOutcomeSchema.field;
 const noBytes = new Uint8Array(0);
 
 /** Byte fields are views of `bytes`. Throws if they are malformed. Memory is not bounded: wait for a quorum first. */
@@ -40,7 +41,7 @@ function readOutcome(reader: BinaryReader): MessageOutcome {
   const outcome: MessageOutcome = {
     $typeName: "validator.v1.MessageOutcome",
     institution: 0,
-    messageKey: noBytes,
+    messageIdHash: noBytes,
     message: noBytes,
     settled: 0,
     rejected: 0,
@@ -53,7 +54,7 @@ function readOutcome(reader: BinaryReader): MessageOutcome {
     const tag = reader.uint32();
     const number = tag >>> 3;
     if (number === institution.number) outcome.institution = reader.uint32();
-    else if (number === messageKey.number) outcome.messageKey = reader.bytes();
+    else if (number === messageIdHash.number) outcome.messageIdHash = reader.bytes();
     else if (number === message.number) outcome.message = reader.bytes();
     else if (number === settled.number) outcome.settled = reader.uint32();
     else if (number === rejected.number) outcome.rejected = reader.uint32();

@@ -521,7 +521,7 @@ spec:
                       minimum: 60
                       maximum: 604800
                     duplicateWindowDays:
-                      description: "Days for which a settled payment's UETR and second reference make a duplicate. Older settlement dates are refused. Governance can change it later. A payment's keys take up to 84 bytes of each validator's volume and 5 bytes of its memory for this long. Default: `5`."
+                      description: "Days for which a settled payment's UETR and second reference make a duplicate. Older settlement dates are refused. Governance can change it later. A payment's ids take up to 84 bytes of each validator's volume and 5 bytes of its memory for this long. Default: `5`."
                       type: integer
                       default: 5
                       format: int32

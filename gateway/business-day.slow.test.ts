@@ -1,7 +1,7 @@
 /** One "today" for a currency, on the evening before a weekend: the open business day is three days ahead. */
 import { beforeEach, expect, test } from "vitest";
 import { utcDayOf } from "../lib/utc-day.ts";
-import { dateAt, dayMs } from "../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dateAt, dayMs } from "../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { BANKS } from "./testing/directory-fixture.ts";
 import { writeInstitutionTransfer, writeLiquidityTransfer, writeReturn } from "./testing/follow-up-documents.ts";
 import { harness } from "./testing/harness.ts";

@@ -6,7 +6,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { fetchProof } from "../cli/client/fetch-payment-proof.ts";
 import { listenLocally } from "../lib/testing/free-port.ts";
 import { utcDayOf } from "../lib/utc-day.ts";
-import { dayMs } from "../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dayMs } from "../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { screeningRequest } from "./screening/schema.ts";
 import { BANKS } from "./testing/directory-fixture.ts";
 import { newId, type TestReturn, writeRecall, writeRecallAnswer, writeReturn } from "./testing/follow-up-documents.ts";

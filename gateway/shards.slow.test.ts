@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { utcDayOf } from "../lib/utc-day.ts";
-import { dayMs } from "../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dayMs } from "../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { unfunded } from "../testkit/virtual-time/stepped-swarm.ts";
 import { asSender, harness, serveGateway, shardsOf, statusesIn, until } from "./testing/harness.ts";
 import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";

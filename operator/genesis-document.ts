@@ -2,9 +2,9 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { currencyOf } from "../protocol/ledger/state/accounts/currencies.ts";
-import { dayMs } from "../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import { accountSchema, delegateSchema, type GenesisDocument } from "../protocol/ledger/state/genesis.ts";
 import { homeOf } from "../protocol/ledger/state/links/homes.ts";
+import { dayMs } from "../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { minorUnits } from "./api/spec/amounts.ts";
 import type { Account } from "./api/spec/genesis.ts";
 import { accountKey } from "./api/spec/genesis.ts";

@@ -205,7 +205,7 @@ describe("pure cores", () => {
   );
 
   test("the API types that the planner reads import only pure modules", () => {
-    const ledger = ["accounts/currencies", "executed-keys/capacity", "institutions/lei", "shares/allocation"].map(
+    const ledger = ["accounts/currencies", "remembered-ids/capacity", "institutions/lei", "shares/allocation"].map(
       (name) => `protocol/ledger/state/${name}.ts`,
     );
     const own = [

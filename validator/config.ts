@@ -6,9 +6,9 @@ import { exitCodes as commonExits } from "../lib/service/exit.ts";
 import { logLevels } from "../lib/service/log.ts";
 import { parameterTable } from "../protocol/consensus/parameters.ts";
 import type { Parameters } from "../protocol/consensus/types.ts";
-import { defaultPaymentsPerDay, maxPaymentsPerDay } from "../protocol/ledger/state/executed-keys/capacity.ts";
 import { maxMembers } from "../protocol/ledger/state/membership/seat-limits.ts";
 import { siteSchema } from "../protocol/ledger/state/membership/site.ts";
+import { defaultPaymentsPerDay, maxPaymentsPerDay } from "../protocol/ledger/state/remembered-ids/capacity.ts";
 
 const multiaddress = z
   .string()
@@ -180,7 +180,7 @@ const configSchema = z.strictObject({
     .meta({ description: "Time without a message from a member after which it counts as unreachable, ms." }),
   paymentsPerDay: z.int().min(1).max(maxPaymentsPerDay).default(defaultPaymentsPerDay).meta({
     description:
-      "Declared capacity, which sizes the table of executed keys (docs/operations/sizing.md). More payments take more memory and change no result.",
+      "Declared capacity, which sizes the table of remembered ids (docs/operations/sizing.md). More payments take more memory and change no result.",
   }),
   historyBytes: z.int().min(67_108_864).max(Number.MAX_SAFE_INTEGER).optional().meta({
     description:

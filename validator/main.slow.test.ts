@@ -10,7 +10,7 @@ import { publicWrappingKeys, wrappingKeyId } from "../lib/keys/wrapping.ts";
 import { findFreePort, listenLocally } from "../lib/testing/free-port.ts";
 import { type ProgramProcess, startProgram } from "../lib/testing/program-process.ts";
 import { sharedFolder } from "../lib/testing/temporary-folder.ts";
-import { messageKey } from "../protocol/codec/payment-message.ts";
+import { messageIdHash } from "../protocol/codec/payment-message.ts";
 import { digest } from "../protocol/consensus/types.ts";
 import { verifyChallenge } from "../protocol/crypto/peer-key-challenge.ts";
 import { canonicalJson } from "../protocol/ledger/canonical-json.ts";
@@ -223,9 +223,9 @@ describe("four seats", async () => {
   async function settle(from: number, to: number, id: string, payments = 3): Promise<number> {
     const answer = await at(from).settlement.submit({ message: signedMessage(chainId, id, payments) });
     expect(answer).toMatchObject({ outcome: Outcome.ACCEPTED, reason: "" });
-    const key = Buffer.from(messageKey(id));
+    const idHash = Buffer.from(messageIdHash(id));
     for await (const block of at(to).settlement.watchSettlements({ fromHeight: 1n, institution: allInstitutions }))
-      for (const outcome of block.messages) if (key.equals(outcome.messageKey)) return outcome.settled;
+      for (const outcome of block.messages) if (idHash.equals(outcome.messageIdHash)) return outcome.settled;
     return -1;
   }
 

@@ -54,9 +54,9 @@ import { observeShares } from "./rpc/monitoring/share-metrics.ts";
 import { observeArchive } from "./rpc/services/archive.ts";
 import { startRpc } from "./rpc/start-services.ts";
 import { lockVolume } from "./rpc/volume-lock.ts";
-import { suspectMarker } from "./storage/executed-keys/file-tracker.ts";
 import { createNodeDisk } from "./storage/file-system-disk.ts";
 import { type Identity, openIdentity } from "./storage/identity-key-store.ts";
+import { suspectMarker } from "./storage/remembered-ids/file-tracker.ts";
 import { scheduleScrubbing } from "./storage/scrubber.ts";
 import type { StorageFault } from "./storage/storage-errors.ts";
 import { openStore } from "./storage/store.ts";
@@ -327,7 +327,7 @@ interface StartChainOptions {
 async function startChain(options: StartChainOptions): Promise<ValidatorServices> {
   const { store, config, chain, log, observation, telemetry, closers, runtime } = options;
   observeStore(options.metrics, store);
-  observeCapacity(options.metrics, store.keys, config.paymentsPerDay);
+  observeCapacity(options.metrics, store.ids, config.paymentsPerDay);
   const clock = createSystemClock();
   closers.push(watchVolume(store, clock, volumeCheckMs, (fault) => runtime.crash(reportVolumeFault(log, fault))));
   const unreadable = ({ path, message }: StorageFault) => log("scrub-failed", { file: path, error: message });

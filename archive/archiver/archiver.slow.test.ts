@@ -75,7 +75,7 @@ test("finds rejections, second references and received payments, and prefers the
   expect(await client.getReceivedPayment({ institution: 2, uetr: paid.uetr })).toMatchObject({ state: State.UNKNOWN });
   expect(await client.getPayment({ institution: 1, uetr: paid.uetr })).toMatchObject({ state: State.UNKNOWN });
   expect(
-    await client.findPayments({ keys: concat(new Uint8Array(16), paid.second, rejected.uetr, rejected.second) }),
+    await client.findPayments({ ids: concat(new Uint8Array(16), paid.second, rejected.uetr, rejected.second) }),
   ).toMatchObject({ heights: [1n, 0n], horizon: { height: 3n, forgottenUntil: 0n } });
 });
 

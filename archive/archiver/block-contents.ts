@@ -20,7 +20,7 @@ import type { RangeBlock, RangeMessage } from "../../protocol/ledger/proofs/bloc
 import type { ProvenDirectory } from "../../protocol/ledger/proofs/proven-directory.ts";
 import {
   consumesMessageId,
-  consumesNoKey,
+  consumesNoId,
   isPending,
   isReceived,
   receiptCode,
@@ -28,7 +28,7 @@ import {
 import { rebuildOutcome } from "../../validator/driver/catch-up/outcome-verification.ts";
 import { recordBytes } from "../../validator/driver/queries/pending-queries.ts";
 import { institutionBit } from "./catalog.ts";
-import { IndexEntries } from "./key-index.ts";
+import { IndexEntries } from "./id-index.ts";
 
 /** Returns the outcomes of a block's messages, as validators report them. */
 export const blockOutcomes = ({ messages }: RangeBlock, { owners }: ProvenDirectory) =>
@@ -61,7 +61,7 @@ export function decidedPayments({ messages }: RangeBlock): DecidedPayment[] {
     const view = viewOf(signed.records);
     for (let offset = 0; offset < codes.length; offset++) {
       const code = codes[offset]!;
-      if (isBundle ? consumesNoKey(code) : isOpen) continue;
+      if (isBundle ? consumesNoId(code) : isOpen) continue;
       const start = offset * strideOf(signed.header.kind);
       const sender = isBundle ? view.getUint32(start + entryOffset.institution, true) : signed.header.institution;
       const creditor = creditorOf(view, start);
@@ -78,7 +78,7 @@ export const recordOf = ({ message, start }: DecidedPayment): Uint8Array =>
 
 /** A receipt that names a payment: that of its message, or its resolution. */
 export interface PaymentReceipt extends Pick<DecidedPayment, "position" | "sender" | "code"> {
-  readonly messageKey: Uint8Array;
+  readonly messageIdHash: Uint8Array;
   /** 80 bytes. */
   readonly record: Uint8Array;
   /** Present if the payment is or was pending. */
@@ -90,22 +90,22 @@ export function* paymentReceipts(block: RangeBlock): Generator<PaymentReceipt> {
   for (const payment of decidedPayments(block)) {
     const { message, start, position, sender, code } = payment;
     const { header, records } = message.signed;
-    const messageKey =
+    const messageIdHash =
       header.kind === creditBundle
-        ? records.subarray(start + entryOffset.messageKey, start + entryOffset.institution)
-        : header.messageKey;
-    const receipt = { position, sender, code, messageKey, record: recordOf(payment) };
+        ? records.subarray(start + entryOffset.messageIdHash, start + entryOffset.institution)
+        : header.messageIdHash;
+    const receipt = { position, sender, code, messageIdHash, record: recordOf(payment) };
     yield isPending(code) ? { ...receipt, id: pendingIdOf(payment) } : receipt;
   }
   let position = block.messages.reduce((sum, { codes }) => sum + codes.length, 0);
   for (const resolution of block.resolutions) {
     const { payment, code } = resolution;
-    const { sender, messageKey } = payment;
+    const { sender, messageIdHash } = payment;
     yield {
       position: position++,
       sender,
       code,
-      messageKey,
+      messageIdHash,
       record: recordBytes(payment),
       id: idOf(payment),
       resolution,
@@ -124,7 +124,7 @@ const forgottenDate = receiptCode("forgotten-date");
 /** Returns whether the message may hide an earlier one with its id. A copy from before the duplicate window may not. */
 export const supersedes = (code: number): boolean => consumesMessageId(code) && code !== forgottenDate;
 
-/** Returns a block's index entries: for each payment its two keys and any pending id, and for each message its id. */
+/** Returns a block's index entries: for each payment its UETR, second reference and any pending id, and for each message its id. */
 export function indexEntriesOf(block: RangeBlock): Buffer {
   const payments = decidedPayments(block);
   const index = new IndexEntries(
@@ -134,23 +134,23 @@ export function indexEntriesOf(block: RangeBlock): Buffer {
   for (const payment of payments) {
     const { message, offset, start, sender, code } = payment;
     const { header, records } = message.signed;
-    addPaymentKeys(index, records, start, payment, isPending(code) ? pendingIdOf(payment) : undefined);
+    addPaymentIds(index, records, start, payment, isPending(code) ? pendingIdOf(payment) : undefined);
     if (header.kind === creditBundle)
-      index.add("message", records, start + entryOffset.messageKey, sender, supersedes(code));
-    else if (offset === 0) index.add("message", header.messageKey, 0, sender, message.codes.some(supersedes));
+      index.add("message", records, start + entryOffset.messageIdHash, sender, supersedes(code));
+    else if (offset === 0) index.add("message", header.messageIdHash, 0, sender, message.codes.some(supersedes));
   }
   for (const { payment, code } of block.resolutions)
-    addPaymentKeys(index, recordBytes(payment), 0, { sender: payment.sender, code }, idOf(payment));
+    addPaymentIds(index, recordBytes(payment), 0, { sender: payment.sender, code }, idOf(payment));
   for (const { signed, codes } of block.messages)
     if (signed.header.kind === creditBundle)
       index.add("message", messageHash(signed.bytes, sha256), 0, multipleInstitutions, codes.some(supersedes));
   return index.finish();
 }
 
-const noKey = new Uint8Array(16);
+const noId = new Uint8Array(16);
 
-/** Adds the keys of the record that begins at byte `start`. `id`: its pending id, if it is or was pending. */
-function addPaymentKeys(
+/** Adds the ids of the record that begins at byte `start`. `id`: its pending id, if it is or was pending. */
+function addPaymentIds(
   index: IndexEntries,
   records: Uint8Array,
   start: number,
@@ -159,12 +159,12 @@ function addPaymentKeys(
 ): void {
   const uetr = start + recordOffset.uetr;
   const reference = start + recordOffset.reference;
-  // A decision has no keys: its reference is a reason code, which thousands share.
+  // A decision has no ids: its reference is a reason code, which thousands share.
   if (isVerdict(recordTypes[records[start + recordOffset.flags]! & recordFlag.type])) return;
   // Nor has the refusal of a whole file.
-  if (code === refused && matchesAt(records, uetr, noKey, 16)) return;
+  if (code === refused && matchesAt(records, uetr, noId, 16)) return;
   index.add("uetr", records, uetr, sender, isReceived(code));
-  if (!matchesAt(records, reference, noKey, 16)) index.add("reference", records, reference, sender, isReceived(code));
+  if (!matchesAt(records, reference, noId, 16)) index.add("reference", records, reference, sender, isReceived(code));
   if (id) index.add("pending", id, 0, sender, !isPending(code));
 }
 

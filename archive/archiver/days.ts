@@ -4,7 +4,7 @@ import { utcDayOf } from "../../lib/utc-day.ts";
 import type { Day } from "../../protocol/audit/daily/signed-day.ts";
 import { createDailyTotals } from "../../protocol/audit/daily/totals.ts";
 import type { RangeBlock } from "../../protocol/ledger/proofs/block-range-codec.ts";
-import { dayMs } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { type ArchiveSnapshot, findSegment, segmentAt } from "./snapshot.ts";
 
 const startOfDay = (time: number) => time - (time % dayMs);

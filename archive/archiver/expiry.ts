@@ -1,6 +1,6 @@
 /** Deletes what has expired or is to be erased. Every step can be repeated, so a crash only delays it. */
 
-import { dayMs } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import type { ObjectStore } from "../stores/object-store.ts";
 import { type BlobReader, numberPath } from "./blobs.ts";
 import { type CatalogEntry, clipSpans } from "./catalog.ts";

@@ -9,7 +9,7 @@ import { concat, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { ObjectStore } from "../stores/object-store.ts";
 import { ArchiveDamageError, type BlobRef, compressBlob, expandBlob, numberPath } from "./blobs.ts";
 import type { CatalogEntry } from "./catalog.ts";
-import type { IndexRef } from "./key-index.ts";
+import type { IndexRef } from "./id-index.ts";
 import { createSecret, type KeyStore, readSecret } from "./stored-secrets.ts";
 
 export interface ArchiveHead {

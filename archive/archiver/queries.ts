@@ -54,7 +54,7 @@ import { mapConcurrently } from "../stores/object-store.ts";
 import { ArchiveDamageError, createLoader } from "./blobs.ts";
 import { blockOutcomes, type PaymentReceipt, paymentReceipts, supersedes } from "./block-contents.ts";
 import { type HeightSpan, mayInvolve, walkCatalog } from "./catalog.ts";
-import { indexHash, searchIndex } from "./key-index.ts";
+import { indexHash, searchIndex } from "./id-index.ts";
 import { type DataKeys, dataOwner, readPrivateChunk } from "./personal-data.ts";
 import { type ArchiveSnapshot, segmentAt } from "./snapshot.ts";
 
@@ -68,7 +68,7 @@ function cachedOutcomes(block: RangeBlock, { directory }: ArchiveSnapshot) {
 }
 
 /**
- * Returns the first match in the blocks that the index names. A key may be used again after the duplicate window, so
+ * Returns the first match in the blocks that the index names. An id may be used again after the duplicate window, so
  * the order is: settled before rejected, then the newest, as at validators.
  */
 async function search<Found>(
@@ -99,9 +99,9 @@ async function search<Found>(
 export async function findArchivedMessage(
   snapshot: ArchiveSnapshot,
   institution: number,
-  messageKey: Uint8Array,
+  messageIdHash: Uint8Array,
 ): Promise<MessageState> {
-  const found = await search(snapshot, indexHash("message", messageKey), institution, (block, settled) =>
+  const found = await search(snapshot, indexHash("message", messageIdHash), institution, (block, settled) =>
     cachedOutcomes(block, snapshot)
       .values()
       .flatMap((message) => (institution === multipleInstitutions ? [message] : outcomesOf(message)))
@@ -109,7 +109,7 @@ export async function findArchivedMessage(
         (each) =>
           each.institution === institution &&
           each.codes.some(supersedes) === settled &&
-          bytesEqual(each.messageKey, messageKey),
+          bytesEqual(each.messageIdHash, messageIdHash),
       ),
   );
   if (!found) return { kind: "unknown" };
@@ -123,13 +123,13 @@ export async function findArchivedPayment(snapshot: ArchiveSnapshot, query: Rece
     sender === (query.sender ?? sender) &&
     (receiver === undefined || snapshot.directory.owners[readRecord(record, 0).creditor] === receiver);
   const found = await mapConcurrently(["uetr", "reference"] as const, async (kind) => {
-    const key = query[kind];
-    if (!key) return undefined;
+    const id = query[kind];
+    if (!id) return undefined;
     const findBest = (ignored: readonly number[]) =>
-      search(snapshot, indexHash(kind, key), query.sender, (block, settled) =>
+      search(snapshot, indexHash(kind, id), query.sender, (block, settled) =>
         pickReceipt(
           paymentReceipts(block)
-            .filter((each) => isReceived(each.code) === settled && matchesAt(each.record, recordOffset[kind], key, 16))
+            .filter((each) => isReceived(each.code) === settled && matchesAt(each.record, recordOffset[kind], id, 16))
             .filter((each) => isTheirs(each) && !ignored.includes(each.code))
             .toArray(),
         ),
@@ -159,17 +159,17 @@ export async function findArchivedFollowUp(
   return found ? stateOf(found, found.block.height) : { kind: "unknown" };
 }
 
-/** Of one block's receipts with a key, returns the one that leaves a payment pending, or else the last. */
+/** Of one block's receipts with an id, returns the one that leaves a payment pending, or else the last. */
 function pickReceipt(receipts: readonly PaymentReceipt[]): PaymentReceipt | undefined {
   const newest = receipts.findLast(({ code }) => isPending(code));
   const isOpen = newest && !receipts.some(({ resolution, id }) => resolution && bytesEqual(id!, newest.id!));
   return isOpen ? newest : receipts.at(-1);
 }
 
-function stateOf({ code, messageKey, record, resolution }: PaymentReceipt, height: number): PaymentState {
+function stateOf({ code, messageIdHash, record, resolution }: PaymentReceipt, height: number): PaymentState {
   if (resolution) return stateWhenResolved(resolution, height);
-  if (isPending(code)) return { kind: "pending", messageKey, record };
-  return { kind: "settled", height: toHeight(height), code, messageKey, record };
+  if (isPending(code)) return { kind: "pending", messageIdHash, record };
+  return { kind: "settled", height: toHeight(height), code, messageIdHash, record };
 }
 
 export async function findArchivedPending(snapshot: ArchiveSnapshot, id: Uint8Array): Promise<PendingState> {

@@ -99,14 +99,14 @@ function createReadServices({ chain, serving }: ServedArchive): ReadServices {
     horizon: () => current().head,
     status: () => ({ settledHeight: current().head.height }),
     message: (...query) => read((snapshot) => findArchivedMessage(snapshot, ...query)),
-    payment: async (sender, keys) => (await find({ ...keys, sender }))?.state ?? { kind: "unknown" },
+    payment: async (sender, ids) => (await find({ ...ids, sender }))?.state ?? { kind: "unknown" },
     followUp: (sender, reference) => read((snapshot) => findArchivedFollowUp(snapshot, sender, reference)),
     received: (receiver, query) =>
       find(query, receiver).then((found) => found && { sender: found.sender, state: found.state }),
     pending: async (_, payments) => payments.map(() => false),
     paidAt: (sender, payments, signal) =>
-      lookUpAll(payments, signal, async (keys) => {
-        const found = await find({ ...keys, sender });
+      lookUpAll(payments, signal, async (ids) => {
+        const found = await find({ ...ids, sender });
         if (!found) return { height: 0 };
         return {
           height: isReceived(found.code) ? found.height : 0,
@@ -142,15 +142,15 @@ function createReadServices({ chain, serving }: ServedArchive): ReadServices {
   };
 }
 
-async function lookUpAll<Key, Result>(
-  keys: readonly Key[],
+async function lookUpAll<Id, Result>(
+  ids: readonly Id[],
   signal: AbortSignal | undefined,
-  find: (key: Key) => Promise<Result>,
+  find: (id: Id) => Promise<Result>,
 ): Promise<Result[]> {
   const results: Result[] = [];
-  while (results.length < keys.length) {
+  while (results.length < ids.length) {
     if (signal?.aborted) throw callerGone();
-    results.push(...(await mapConcurrently(keys.slice(results.length, results.length + storeConcurrency), find)));
+    results.push(...(await mapConcurrently(ids.slice(results.length, results.length + storeConcurrency), find)));
   }
   return results;
 }

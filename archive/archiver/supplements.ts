@@ -1,6 +1,6 @@
 /** Fetches the private payloads that were missing when their blocks were archived, and adds them to their segments. */
 
-import { dayMs } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { copyPrivatePayloads } from "./backfill.ts";
 import { createPack, isStoreFault, uniqueKey } from "./blobs.ts";
 import {

@@ -4,7 +4,7 @@ import { Code } from "@connectrpc/connect";
 import { expect, test, vi } from "vitest";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { utcDayOf } from "../../lib/utc-day.ts";
-import { messageKey } from "../../protocol/codec/payment-message.ts";
+import { messageIdHash } from "../../protocol/codec/payment-message.ts";
 import { timelessClock } from "../../protocol/crypto/followed-chain.ts";
 import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
 import { bookRange } from "../../protocol/ledger/bookings.ts";
@@ -90,7 +90,7 @@ test("validators of every region serve all bookings, and each archiver stores on
   expect(accesses).toEqual(["EU read"]);
 
   const locate = async (institution: number, id: string) => {
-    const { height, outcome } = await main.client.getMessage({ institution, messageKey: messageKey(id) });
+    const { height, outcome } = await main.client.getMessage({ institution, messageIdHash: messageIdHash(id) });
     return { height, messages: [outcome!.message] };
   };
   const [ofZone, first, second] = [await locate(0, "zone"), await locate(0, "entry"), await locate(1, "entry")];
@@ -147,7 +147,7 @@ test("a site outside a zone archives its own banks' deliveries from that zone, a
   remote.push(urls[0]!);
   await sync();
   async function read(id: string, from = client) {
-    const { height, outcome } = await client.getMessage({ institution: 0, messageKey: messageKey(id) });
+    const { height, outcome } = await client.getMessage({ institution: 0, messageIdHash: messageIdHash(id) });
     return from.getPrivate({ height, messages: [outcome!.message], creditor: 1 });
   }
   for (const id of ["zone", "to 1"]) expect(await read(id)).toEqual(await read(id, createClients(urls[0]!).settlement));
@@ -175,7 +175,7 @@ test("a site that withholds a payload does not stop the archive, which gets the 
   });
   await expect.poll(() => swarm.status(1).archive?.height, { timeout: 20_000 }).toBeGreaterThan(0);
   expect(hanging).toHaveBeenCalled();
-  const { height, outcome } = await client.getMessage({ institution: 0, messageKey: messageKey("zone") });
+  const { height, outcome } = await client.getMessage({ institution: 0, messageIdHash: messageIdHash("zone") });
   const request = { height, messages: [outcome!.message], creditor: 1 };
   await expect(client.getPrivate(request)).rejects.toMatchObject({ code: Code.NotFound });
   back.resolve();

@@ -9,7 +9,7 @@ import { mapConcurrently, type ObjectStore, storeConcurrency } from "../stores/o
 import { ArchiveDamageError, type BlobReader, createBlobReader } from "./blobs.ts";
 import { type Place, readMissing, walkCatalog } from "./catalog.ts";
 import { loadHead, requireSigner } from "./head.ts";
-import { checkIndex } from "./key-index.ts";
+import { checkIndex } from "./id-index.ts";
 import { checkSealObjects } from "./seals.ts";
 import { checkTrust, openSnapshot } from "./snapshot.ts";
 

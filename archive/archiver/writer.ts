@@ -25,7 +25,7 @@ import type { ArchiverConfig } from "./config.ts";
 import { findHeightsAt, removeBelow } from "./expiry.ts";
 import { findBeginning, firstHead } from "./first-head.ts";
 import { type ArchiveHead, archiveFolder, type Heads, loadHead } from "./head.ts";
-import { extendIndex } from "./key-index.ts";
+import { extendIndex } from "./id-index.ts";
 import { createPrivateWriter, type DataKeys, type PrivateWriter } from "./personal-data.ts";
 import { fetchFromOtherSites, type OtherSites } from "./remote-payloads.ts";
 import { archiveSeal, copySeal } from "./seals.ts";

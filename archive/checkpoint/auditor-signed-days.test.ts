@@ -24,7 +24,7 @@ async function addCheckpoint(height: number): Promise<void> {
   const [header, certificate] = ["00".repeat(392), "00"];
   const time = december(1) + (height - 1) * (dayMs / 3);
   const replay = { to: height, blocks: [{ header, body: chunk, batches: [] }], certificate };
-  const rest = { epoch: 0, time, header, certificate, body: chunk, genesis: chunk, handovers: [], state: [], keys: [] };
+  const rest = { epoch: 0, time, header, certificate, body: chunk, genesis: chunk, handovers: [], state: [], ids: [] };
   await store.put(manifestKey(named(height)), encodeManifest({ ...named(height), ...rest, replay }));
 }
 

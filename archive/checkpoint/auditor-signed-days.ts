@@ -1,7 +1,7 @@
 /** Days signed by an auditor, stored beside the checkpoints and the audit trails. */
 
 import { chainManifestPrefix } from "../../protocol/checkpoint/manifest.ts";
-import { dayMs } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import type { ObjectStore } from "../stores/object-store.ts";
 import { openManifest } from "./verify.ts";
 

@@ -47,7 +47,7 @@ export async function restoreChain(options: RestoreOptions): Promise<RunOutcome>
   if (waiting.size > 0) return toFailedOutcome(last);
   const { manifest, digest } = opened;
   const { chainId, height, epoch, stateRoot } = manifest;
-  const sizes = { chunks: manifest.state.length + manifest.keys.length, bytes: stateBytesOf(opened) };
+  const sizes = { chunks: manifest.state.length + manifest.ids.length, bytes: stateBytesOf(opened) };
   const described = { chainId, height, epoch, stateRoot, manifest: config.manifest ?? "", manifestDigest: digest };
   return { written: { ...described, ...sizes, completedAt: now() } };
 }
@@ -83,7 +83,7 @@ async function sendState(
     if (phase === "running") return { kind: "sent" };
     if (phase !== "restoring") return failed("NoSource", `${member.name} ${startupReasons[phase]}`);
     let index = 0;
-    for (const kind of ["state", "keys"] as const)
+    for (const kind of ["state", "ids"] as const)
       for (const chunk of manifest[kind]) {
         const read = await readChunk(store, chunk);
         if (read.kind === "failed") return read;
@@ -101,5 +101,5 @@ async function sendState(
   }
 }
 
-const stateBytesOf = ({ manifest: { state, keys } }: OpenedManifest) =>
-  [...state, ...keys].reduce((sum, { size }) => sum + size, 0);
+const stateBytesOf = ({ manifest: { state, ids } }: OpenedManifest) =>
+  [...state, ...ids].reduce((sum, { size }) => sum + size, 0);

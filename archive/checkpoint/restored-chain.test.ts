@@ -4,13 +4,13 @@ import { beforeAll, describe, expect, test } from "vitest";
 import { type Ed25519Signer, ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { sharedFolder } from "../../lib/testing/temporary-folder.ts";
 import { parseRecovery, signRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
-import { messageKey } from "../../protocol/codec/payment-message.ts";
+import { messageIdHash } from "../../protocol/codec/payment-message.ts";
 import { digest } from "../../protocol/consensus/types.ts";
 import { blsSigner } from "../../protocol/crypto/bls.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import { checkRecoveryStatement } from "../../protocol/ledger/restore/disaster-recovery.ts";
-import { messageKeyKind } from "../../protocol/ledger/state/executed-keys/kinds.ts";
 import { parseGenesis, type RestorePoint } from "../../protocol/ledger/state/genesis.ts";
+import { messageIdKind } from "../../protocol/ledger/state/remembered-ids/kinds.ts";
 import {
   createStateReceiver,
   type StateReceiverResult,
@@ -75,7 +75,7 @@ async function sendState(
   const receiver = createStateReceiver(chain, chain.genesis.restored!, volume);
   let index = 0;
   for (const part of recorded.parts) {
-    if (part.kind !== "state" && part.kind !== "keys") continue;
+    if (part.kind !== "state" && part.kind !== "ids") continue;
     const result = await receiver.receivePart({ index: index++, kind: part.kind, content: part.content });
     if (result.kind !== "more") return result;
   }
@@ -92,7 +92,7 @@ describe("a restored chain's first state", () => {
     // The volume is opened like that of a starting validator.
     await withOpenVolume(directory, async (volume) => {
       const parts = volume.recovered.checkpoint?.parts ?? [];
-      const ledger = ledgerFromCheckpoint(chain, volume.keys, parts)!;
+      const ledger = ledgerFromCheckpoint(chain, volume.ids, parts)!;
       expect(ledger.executed.height).toBe(head.height);
       expect(ledger.history.count).toBe(head.height);
       expect(ledger.state).toMatchObject({
@@ -102,7 +102,7 @@ describe("a restored chain's first state", () => {
       });
       expect(ledger.epochConfig.members.map(({ id }) => id)).toEqual(["seat-0", "seat-1", "seat-2", "seat-3"]);
       expect(ledger.epochConfig.anchor).toMatchObject({ height: head.height, rootHeight: head.height });
-      expect(volume.keys.find(1 | messageKeyKind, 0, messageKey("m0"), 0)).toBeDefined();
+      expect(volume.ids.find(1 | messageIdKind, 0, messageIdHash("m0"), 0)).toBeDefined();
       expect(ledger.state.settledPayments).toBeGreaterThan(0);
       // Gateways learn from it which heights the two chains have in common.
       const { view } = openChainPosition({ chain, store: volume, peerName: (key) => key }, "");

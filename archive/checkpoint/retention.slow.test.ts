@@ -41,7 +41,7 @@ function manifestAt(height: number, contents: readonly string[]): Omit<Manifest,
     genesis: chunk("genesis"),
     handovers: [],
     state: contents.map(chunk),
-    keys: [],
+    ids: [],
     replay: {
       to: height + 1,
       blocks: [{ header: "00".repeat(392), body: chunk("body"), batches: [] }],

@@ -20,11 +20,11 @@ export interface SourceHead {
   readonly replayTo: number;
 }
 
-/** Parts in this order: the head, blocks each followed by its batches, state, keys. A failure ends the stream. */
+/** Parts in this order: the head, blocks each followed by its batches, state, ids. A failure ends the stream. */
 export type SourcePart =
   | SourceHead
   | { readonly kind: "block"; readonly block: Block }
-  | { readonly kind: "batch" | "state" | "keys"; readonly content: Uint8Array }
+  | { readonly kind: "batch" | "state" | "ids"; readonly content: Uint8Array }
   | Failure;
 
 /** A source of checkpoints. */
@@ -68,7 +68,7 @@ export interface RestoreTarget {
   /** Sends the state. Rejects with `ConnectError`; with FAILED_PRECONDITION when the member refuses. */
   provideState(
     index: number,
-    part: { readonly case: "state" | "keys" | "end"; readonly value: Uint8Array },
+    part: { readonly case: "state" | "ids" | "end"; readonly value: Uint8Array },
     signal: AbortSignal,
   ): Promise<void>;
 }
@@ -76,7 +76,7 @@ export interface RestoreTarget {
 /** Largest part in bytes: the head with genesis and handovers. Every other part is little more than 1 MiB. */
 const maxPartBytes = 64 << 20;
 const callTimeoutMs = 5_000;
-/** Timeout for a part: the last one starts the check of the whole state with its executed keys. */
+/** Timeout for a part: the last one starts the check of the whole state with its remembered ids. */
 const provideTimeoutMs = 600_000;
 
 /** Bytes that a validator may send in each round trip. HTTP/2's 64 KiB give less than 1 MB/s between regions. */

@@ -19,8 +19,8 @@ import { type Block, height as toHeight } from "../../protocol/consensus/types.t
 import { memberKeys } from "../../protocol/crypto/bls.ts";
 import { parseCanonicalJson } from "../../protocol/ledger/canonical-json.ts";
 import type { TrustedSet } from "../../protocol/ledger/proofs/validator-set-handover.ts";
-import { createMemoryKeys } from "../../protocol/ledger/state/executed-keys/in-memory.ts";
 import { parseGenesis } from "../../protocol/ledger/state/genesis.ts";
+import { createMemoryIds } from "../../protocol/ledger/state/remembered-ids/in-memory.ts";
 import {
   type CheckpointCheck,
   type CheckpointPart,
@@ -121,14 +121,14 @@ export interface VerifiedCheckpoint extends Omit<Extract<CheckpointCheck, { kind
 const maxHandoverBytes = 256 << 20;
 
 /**
- * Reads every chunk except the batches of later blocks, and checks everything. Afterwards the executed keys are in the
+ * Reads every chunk except the batches of later blocks, and checks everything. Afterwards the remembered ids are in the
  * volume. Needs memory for the ledger's state and one chunk. Rejects with `StorageFaultError` when the volume fails.
  * `anchor`: a recent set from which it must follow; not needed if its digest or root is known from elsewhere.
  */
 export async function verifyStoredCheckpoint(
   store: ObjectStore,
   { manifest }: Pick<OpenedManifest, "manifest">,
-  volume: Pick<Store, "keys" | "stageKeys">,
+  volume: Pick<Store, "ids" | "stageIds">,
   anchor?: TrustedSet,
 ): Promise<VerifiedCheckpoint | Failure> {
   const genesis = await readChunk(store, manifest.genesis);
@@ -160,7 +160,7 @@ export async function verifyStoredCheckpoint(
 
   let broken: Failure | undefined;
   async function* parts(): AsyncGenerator<CheckpointPart> {
-    for (const kind of ["state", "keys"] as const)
+    for (const kind of ["state", "ids"] as const)
       for (const chunk of manifest[kind]) {
         const read = await readChunk(store, chunk);
         if (read.kind === "failed") {
@@ -205,7 +205,7 @@ export function parseChain(bytes: Uint8Array): Chain | undefined {
 }
 
 /** Returns the keys of the chain's first validator set. */
-export const genesisKeys = (chain: Chain) => memberKeys(ledgerFromGenesis(chain, createMemoryKeys()).epochConfig);
+export const genesisKeys = (chain: Chain) => memberKeys(ledgerFromGenesis(chain, createMemoryIds()).epochConfig);
 
 /** Translates the result of the validators' own check into a failure of this program. */
 export function toCheckpointFailure(checked: Exclude<CheckpointCheck, { kind: "verified" }>): Failure {

@@ -107,7 +107,7 @@ describe("writing", () => {
   });
 });
 
-const flipped = (part: Extract<SourcePart, { kind: "batch" | "state" | "keys" }>): SourcePart => {
+const flipped = (part: Extract<SourcePart, { kind: "batch" | "state" | "ids" }>): SourcePart => {
   const content = part.content.slice();
   content[content.length >> 1]! ^= 1;
   return { ...part, content };

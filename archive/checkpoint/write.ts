@@ -50,7 +50,7 @@ export interface WriteOptions {
   /** Minimum number of later blocks to include. */
   readonly replay: number;
   /** An empty volume, used only for the check. */
-  readonly volume: Pick<Store, "keys" | "stageKeys">;
+  readonly volume: Pick<Store, "ids" | "stageIds">;
   readonly onProgress: (progress: Progress) => void;
   readonly signal: AbortSignal;
 }
@@ -249,14 +249,14 @@ async function writeTailBlocks(
   }
 }
 
-/** Stores state and keys while the check reads them. */
+/** Stores state and ids while the check reads them. */
 function teeStateToStore(
   first: SourcePart | undefined,
   stream: AsyncIterator<SourcePart>,
   chunks: ChunkWriter,
   name: string,
 ) {
-  const written: { state: Chunk[]; keys: Chunk[] } = { state: [], keys: [] };
+  const written: { state: Chunk[]; ids: Chunk[] } = { state: [], ids: [] };
   let failure: Failure | undefined;
   async function* parts(): AsyncGenerator<CheckpointPart> {
     for (let part = first; part !== undefined; part = (await stream.next()).value as SourcePart | undefined) {
@@ -264,7 +264,7 @@ function teeStateToStore(
         failure = part;
         return yield { kind: "missing", reason: part.message };
       }
-      if (part.kind !== "state" && part.kind !== "keys")
+      if (part.kind !== "state" && part.kind !== "ids")
         return yield { kind: "malformed", reason: `${name} sent parts in another order` };
       written[part.kind].push(await chunks.write(part.content));
       yield { kind: part.kind, content: part.content };

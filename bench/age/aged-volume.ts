@@ -1,4 +1,4 @@
-/** Makes the volume of an old chain in minutes: synthetic executed keys with a valid history, under a restored state. */
+/** Makes the volume of an old chain in minutes: synthetic remembered ids with a valid history, under a restored state. */
 import { randomBytes } from "node:crypto";
 import { mkdirSync } from "node:fs";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
@@ -7,8 +7,8 @@ import { unmixedRoot } from "../../protocol/codec/merkle.ts";
 import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import { restoredState } from "../../protocol/ledger/restore/disaster-recovery.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../protocol/ledger/snapshot-codec.ts";
-import { dayMs, duplicateWindowDays } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import type { GenesisDocument } from "../../protocol/ledger/state/genesis.ts";
+import { dayMs, duplicateWindowDays } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { testGenesis } from "../../protocol/ledger/testing/chain.ts";
 import { syntheticBlocks } from "../../protocol/ledger/testing/synthetic-blocks.ts";
 import { createHistory, eraBlocks, type History } from "../../protocol/ledger/trees/receipt-history-tree.ts";
@@ -32,7 +32,7 @@ export interface AgeContext {
   readonly progress: (line: string) => void;
 }
 
-export const keysOf = ({ eras, paymentsPerBlock }: Omit<Ballast, "paymentsPerDay">): number =>
+export const idsOf = ({ eras, paymentsPerBlock }: Omit<Ballast, "paymentsPerDay">): number =>
   eras * eraBlocks * (3 * paymentsPerBlock + 2);
 
 const blocksAtOnce = 256;
@@ -40,7 +40,7 @@ const euro = 978;
 
 async function addBallast(store: Store, { eras, paymentsPerBlock }: Ballast, context: AgeContext): Promise<History> {
   const height = eras * eraBlocks;
-  const staged = store.stageKeys();
+  const staged = store.stageIds();
   const history = createWriter(8 + 32 * eras);
   history.u64(height);
   await staged.begin({ above: 0, height, forgotten: 0, window: duplicateWindowDays.default * dayMs });
@@ -51,7 +51,7 @@ async function addBallast(store: Store, { eras, paymentsPerBlock }: Ballast, con
     for (let above = era * eraBlocks; above < (era + 1) * eraBlocks; above += blocksAtOnce) {
       const made = syntheticBlocks(above, blocksAtOnce, paymentsPerBlock);
       // Certified only at the end, so that files are merged before they are synced.
-      await staged.add(made.keys, above + blocksAtOnce === height ? height : 0);
+      await staged.add(made.ids, above + blocksAtOnce === height ? height : 0);
       leaves.push(made.leaves);
     }
     history.bytes(unmixedRoot(concat(...leaves)));
@@ -92,17 +92,17 @@ export async function writeAgedVolume(
   if (opened.kind === "fault") throw new Error(`${opened.fault.path}: ${opened.fault.message}`);
   const { store } = opened;
   try {
-    const { keys } = store;
+    const { ids } = store;
     const history = await addBallast(store, ballast, context);
     const { document, senders } = createBanks();
     const time = Date.now();
     const old = testGenesis({ ...document, time });
     const content = {
-      ...unwrap(decodeSnapshot(ledgerFromGenesis(old, keys).snapshot())),
+      ...unwrap(decodeSnapshot(ledgerFromGenesis(old, ids).snapshot())),
       history,
       height: history.count,
     };
-    const { height, root: stateRoot } = openFork({ ...old, keys }, content).executed;
+    const { height, root: stateRoot } = openFork({ ...old, ids }, content).executed;
     const restored = { chainId: old.chainId, height, stateRoot, settledHeight: height };
     const chain = testGenesis({
       ...seats,
@@ -115,7 +115,7 @@ export async function writeAgedVolume(
     });
     const first = restoredState(content, chain.genesis, chain.chainId);
     if (first.kind === "refused") throw new Error(first.reason);
-    const { root } = openFork({ ...chain, keys }, first.content).executed;
+    const { root } = openFork({ ...chain, ids }, first.content).executed;
     await store.saveCheckpoint({ height, root, proof: undefined, parts: encodeSnapshot(first.content) });
     return { chain, senders };
   } finally {

@@ -3,8 +3,8 @@ import { rmSync, statfsSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { bundledPrograms } from "../../devnet/bundled-programs.ts";
-import { keysInWindow } from "../../protocol/ledger/state/executed-keys/capacity.ts";
-import { duplicateWindowDays } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { idsInWindow } from "../../protocol/ledger/state/remembered-ids/capacity.ts";
+import { duplicateWindowDays } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { eraBlocks } from "../../protocol/ledger/trees/receipt-history-tree.ts";
 import type { Validator } from "../../testkit/bare/validator.ts";
 import { anonymousBytes, cpuSeconds } from "../../testkit/process-stats.ts";
@@ -14,24 +14,24 @@ import type { Context } from "../options.ts";
 import { describeBuildAndHost, saveJson } from "../report.ts";
 import { inOwnDirectory } from "../turns.ts";
 import { type AgeFigures, type ChainFigures, renderAgeReport } from "./age-report.ts";
-import { type Ballast, keysOf } from "./aged-volume.ts";
+import { type Ballast, idsOf } from "./aged-volume.ts";
 import { measureFullWindow } from "./full-window.ts";
 import { type AgedChain, prepareChain } from "./validator-processes.ts";
 
 /** Payments per second over the life of the chain. */
 const defaultRate = 1_000;
 const blocksPerSecond = 10;
-/** Declared beyond the ballast, for the keys that the measurement adds. */
-const spareKeys = 15e6;
+/** Declared beyond the ballast, for the ids that the measurement adds. */
+const spareIds = 15e6;
 const days = duplicateWindowDays.default;
 const mean = (values: readonly number[]) => values.reduce((sum, value) => sum + value, 0) / values.length;
 
-/** Returns ballast with at least two keys for each payment, and a capacity that it nearly fills: the worst case. */
+/** Returns ballast with at least two ids for each payment, and a capacity that it nearly fills: the worst case. */
 function planBallast({ age, rate = defaultRate }: Context): Ballast {
   const eras = Math.ceil((age * blocksPerSecond) / eraBlocks);
   const paymentsPerBlock = Math.ceil((2 * rate) / blocksPerSecond / 3);
   let paymentsPerDay = 0;
-  while (keysInWindow(paymentsPerDay, days) < keysOf({ eras, paymentsPerBlock }) + spareKeys) paymentsPerDay += 10_000;
+  while (idsInWindow(paymentsPerDay, days) < idsOf({ eras, paymentsPerBlock }) + spareIds) paymentsPerDay += 10_000;
   return { eras, paymentsPerBlock, paymentsPerDay };
 }
 
@@ -141,10 +141,10 @@ export async function compareAges(context: Context): Promise<void> {
 async function measureAges(context: Context): Promise<AgeFigures> {
   const { directory, rate = defaultRate, progress, signal } = context;
   const ballast = planBallast(context);
-  const keys = keysOf(ballast);
+  const ids = idsOf(ballast);
   const { bavail, bsize } = statfsSync(directory);
   // The members' copy and the learner's, and the logs.
-  const gigabytes = Math.ceil((90 * keys) / 1e9 + 6);
+  const gigabytes = Math.ceil((90 * ids) / 1e9 + 6);
   if (bavail * bsize < gigabytes * 1e9) throw new Error(`${directory} needs ${gigabytes} GB of free space`);
 
   await using stack = new AsyncDisposableStack();
@@ -154,15 +154,15 @@ async function measureAges(context: Context): Promise<AgeFigures> {
     const options = { directory: join(directory, name), portBase, program, signal, progress };
     return stack.adopt(await prepareChain(options, content), ({ close }) => close());
   }
-  progress(`writing ${keys.toLocaleString("en-US")} keys`);
+  progress(`writing ${ids.toLocaleString("en-US")} ids`);
   const old = await prepare("aged", ballast);
   const young = await prepare("new", { ...ballast, eras: 1, paymentsPerBlock: 0 });
   const [fresh, aged] = await measureChains([young, old], context, stack);
   await stack.disposeAsync();
 
-  const capacity = keysInWindow(ballast.paymentsPerDay, days);
-  const windowKeys = Math.max(capacity, keysInWindow(rate * 86_400, days));
-  progress(`the full window: a table of ${windowKeys.toLocaleString("en-US")} keys`);
-  const window = await measureFullWindow(join(old.template, "keys"), windowKeys, signal);
-  return { keys, capacity, windowKeys, fresh: fresh!, aged: aged!, window };
+  const capacity = idsInWindow(ballast.paymentsPerDay, days);
+  const windowIds = Math.max(capacity, idsInWindow(rate * 86_400, days));
+  progress(`the full window: a table of ${windowIds.toLocaleString("en-US")} ids`);
+  const window = await measureFullWindow(join(old.template, "ids"), windowIds, signal);
+  return { ids, capacity, windowIds, fresh: fresh!, aged: aged!, window };
 }

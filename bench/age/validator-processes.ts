@@ -9,7 +9,7 @@ export type AgedChain = Awaited<ReturnType<typeof prepareChain>>;
 
 const seats = ["eu-west", "us-east", "ap-south", "eu-north", "learner"];
 
-/** Writes the volumes and starts nothing. The members share their files of old keys as hard links. */
+/** Writes the volumes and starts nothing. The members share their files of old ids as hard links. */
 export async function prepareChain(options: AgeContext & ProcessOptions, ballast: Ballast) {
   const { directory } = options;
   const identities = await Promise.all(seats.map((seat) => createIdentity(join(directory, seat), seat)));
@@ -20,9 +20,9 @@ export async function prepareChain(options: AgeContext & ProcessOptions, ballast
   const all = seats.map((seat) => createValidator(options, seat, ballast.paymentsPerDay, seats));
   const members = all.slice(0, -1);
   for (const { dataDir } of members) {
-    cpSync(template, dataDir, { recursive: true, filter: (path) => !path.endsWith(".keys") });
-    for (const name of readdirSync(join(template, "keys")).filter((each) => each.endsWith(".keys")))
-      linkSync(join(template, "keys", name), join(dataDir, "keys", name));
+    cpSync(template, dataDir, { recursive: true, filter: (path) => !path.endsWith(".ids") });
+    for (const name of readdirSync(join(template, "ids")).filter((each) => each.endsWith(".ids")))
+      linkSync(join(template, "ids", name), join(dataDir, "ids", name));
   }
   const target = (): SwarmTarget => ({
     system: "validator-swarm",

@@ -19,9 +19,9 @@ test("a block reports this process's entries and messages by number, with their 
   const [single, file] = [make(1), make(300)];
   const read = unwrap(parseMessage(fromBinary(SubmitRequestSchema, file.body).message));
   const messages = [
-    { institution: 1, messageKey: readEntry(single.body, 0).messageKey, settled: 1, creditors: [0] },
-    { messageKey: read.header.messageKey, rejected: 300, reasons: new Uint8Array(300).fill(4) },
-    { messageKey: new Uint8Array(32), settled: 1 },
+    { institution: 1, messageIdHash: readEntry(single.body, 0).messageIdHash, settled: 1, creditors: [0] },
+    { messageIdHash: read.header.messageIdHash, rejected: 300, reasons: new Uint8Array(300).fill(4) },
+    { messageIdHash: new Uint8Array(32), settled: 1 },
   ];
   const block = create(SettledBlockSchema, { height: 700n, time: 2n ** 41n, block: new Uint8Array(32), messages });
   const reports: number[][] = [];

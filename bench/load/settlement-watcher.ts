@@ -113,7 +113,7 @@ export function readBlock(bytes: Uint8Array, validator: number, { reported }: Pi
       // Each field is a number, or bytes after their length.
       const value = reader.uint32();
       if (tag >>> 3 === outcomeField.rejected.number) rejected = value;
-      if (tag >>> 3 === outcomeField.messageKey.number) number = readNumber(view, reader.pos);
+      if (tag >>> 3 === outcomeField.messageIdHash.number) number = readNumber(view, reader.pos);
       if ((tag & 7) === WireType.LengthDelimited) reader.pos += value;
     }
     reported(validator, number, height, rejected);

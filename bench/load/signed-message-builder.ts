@@ -13,7 +13,7 @@ import {
   recordOffset,
 } from "../../protocol/codec/payment-message.ts";
 import { digest } from "../../protocol/consensus/types.ts";
-import { dateAt } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dateAt } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { SubmitRequestSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { Workload } from "./generator-ipc-messages.ts";
 
@@ -33,7 +33,7 @@ export interface PreparedMessage {
 const toSubmitRequest = (message: Uint8Array): Uint8Array =>
   toBinary(SubmitRequestSchema, create(SubmitRequestSchema, { message }));
 
-/** Follows the number in each message key of this process. The rest of a key is random. */
+/** Follows the number in each message id of this process. The rest of an id is random. */
 const processMarker = randomInt(1, 2 ** 32);
 
 function writeNumber(view: DataView, at: number, number: number): void {
@@ -41,7 +41,7 @@ function writeNumber(view: DataView, at: number, number: number): void {
   view.setUint32(at + 4, processMarker);
 }
 
-/** Returns the number of the message whose key begins here; −1 if another process made it. */
+/** Returns the number of the message whose id begins here; −1 if another process made it. */
 export const readNumber = (view: DataView, at: number): number =>
   view.getUint32(at + 4) === processMarker ? view.getUint32(at) : -1;
 
@@ -89,7 +89,7 @@ export function createMessageMaker(target: Workload, encode = toSubmitRequest): 
     // With the reserved bytes after it.
     writeU64(view, start + entryOffset.institution, sender.index);
     writeU64(view, start + entryOffset.expiry, expiry);
-    writeNumber(view, start + entryOffset.messageKey, number);
+    writeNumber(view, start + entryOffset.messageIdHash, number);
     return { number, payments: 1, body, inBundle: true };
   }
 
@@ -97,10 +97,10 @@ export function createMessageMaker(target: Workload, encode = toSubmitRequest): 
     const records = random(payments * recordLength).bytes;
     const view = viewOf(records);
     for (let at = 0; at < records.length; at += recordLength) writePayment(view, at, sender);
-    const messageKey = random(32).bytes;
-    writeNumber(viewOf(messageKey), 0, number);
+    const messageIdHash = random(32).bytes;
+    writeNumber(viewOf(messageIdHash), 0, number);
     const fields = { kind: creditTransfer, zone: 0, atomic: false, chainId, expiry, privateRoot: new Uint8Array(32) };
-    const message = buildMessage({ ...fields, institution: sender.index, messageKey }, records, sender.signer.sign);
+    const message = buildMessage({ ...fields, institution: sender.index, messageIdHash }, records, sender.signer.sign);
     return { number, payments, body: encode(message) };
   }
 

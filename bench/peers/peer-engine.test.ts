@@ -11,10 +11,10 @@ function ledgerWithout(omitted: string): PeerClient {
   const used = new Set<string>();
   function pay(bytes: Uint8Array): boolean {
     const { uetr, reference, debtor, creditor, amount } = readRecord(Uint8Array.from(bytes), 0);
-    const keys = [`uetr ${uetr}`, `reference ${reference}`].filter((key) => !key.startsWith(omitted));
-    if (keys.some((key) => used.has(key)) || (omitted !== "funds" && amount > state.balances[debtor]!)) return false;
+    const ids = [`uetr ${uetr}`, `reference ${reference}`].filter((id) => !id.startsWith(omitted));
+    if (ids.some((id) => used.has(id)) || (omitted !== "funds" && amount > state.balances[debtor]!)) return false;
     if (omitted === "storage" && state.payments === 5) return true;
-    for (const key of keys) used.add(key);
+    for (const id of ids) used.add(id);
     state.balances[debtor]! -= amount;
     if (omitted !== "credits") state.balances[creditor]! += amount;
     state.payments += 1;

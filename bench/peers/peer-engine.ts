@@ -122,7 +122,7 @@ async function probeRules(workload: Workload, client: PeerClient): Promise<Payme
   const rejections = (entries: Uint8Array) => client.submit(fromEntries(entries), () => {});
   if ((await rejections(valid)) !== 0) throw new Error("the peer rejected a valid payment");
   const { uetr, reference, amount } = recordOffset;
-  for (const [name, newKeys, value] of [
+  for (const [name, newIds, value] of [
     ["a repeated UETR", [reference], 1],
     ["a repeated reference", [uetr], 1],
     ["an overdraft", [uetr, reference], 2 * openingBalance],
@@ -130,7 +130,7 @@ async function probeRules(workload: Workload, client: PeerClient): Promise<Payme
     for (const variants of [[1], [2, 3]]) {
       const entries = variants.map((variant) => {
         const entry = valid.slice();
-        for (const key of newKeys) entry[key]! ^= variant;
+        for (const id of newIds) entry[id]! ^= variant;
         writeU64(viewOf(entry), amount, value);
         return entry;
       });

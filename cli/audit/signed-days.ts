@@ -22,7 +22,7 @@ import { buildDailySnapshot, type DailySnapshot, verifyDailySnapshot } from "../
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import type { TrustAnchor } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
-import { dayMs } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { verifyAuditorSignature } from "../client/auditor-key-folder.ts";
 import { developmentAuditorDirectory } from "../client/devnet-directory-layout.ts";
 import { tryReadFile } from "../client/read-file.ts";

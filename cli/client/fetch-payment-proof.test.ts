@@ -35,7 +35,7 @@ test("both banks of a payment fetch its proof with their own certificates, and n
 
 test("another bank's payment with the same UETR does not hide a proof", async () => {
   const fetchAs = await serve({
-    payment: (_, keys) => services.payment(0, keys),
+    payment: (_, ids) => services.payment(0, ids),
     proof: async (institution) => ({ kind: "proof", bytes: Uint8Array.of(institution) }),
   });
   expect(await fetchAs("CN=operator")).toMatchObject({ reason: expect.stringContaining("--from") });

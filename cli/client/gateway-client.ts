@@ -5,7 +5,7 @@ import { z } from "zod";
 import { firstNamedReceiver } from "../../gateway/iso20022/agent-routing.ts";
 import { agentName } from "../../gateway/iso20022/field-validation.ts";
 import type { OrderType } from "../../gateway/iso20022/message-type.ts";
-import { keysAt } from "../../gateway/iso20022/message-type.ts";
+import { idsAt } from "../../gateway/iso20022/message-type.ts";
 import { parseCreditTransfer } from "../../gateway/iso20022/pacs008/parser.ts";
 import { UNROUTABLE } from "../../gateway/iso20022/private-fields.ts";
 import { utcDayOf } from "../../lib/utc-day.ts";
@@ -61,7 +61,7 @@ export function readCreditTransfer(content: Uint8Array): ParsedFile {
     messageId,
     type,
     payments: transactions.map((each, at) => ({
-      uetr: keysAt({ bic: agentName(institution), secondReference: "TxId" }, parsed.transfer, at).uetr ?? "",
+      uetr: idsAt({ bic: agentName(institution), secondReference: "TxId" }, parsed.transfer, at).uetr ?? "",
       from: each.instructingAgent ?? institution,
       to: firstNamedReceiver(each) ?? "",
       amount: each.amount ?? "",

@@ -92,7 +92,7 @@ export interface ConsoleStep {
 export interface ConsolePayment {
   /** Names the attempt. A later event with the same id replaces this one. */
   readonly id: string;
-  /** For other types than customer transfers, the key that the gateway has derived. */
+  /** For other types than customer transfers, the id that the gateway has derived. */
   readonly uetr: string;
   readonly type: string;
   readonly from: string;

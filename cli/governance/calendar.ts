@@ -3,7 +3,7 @@ import { Cron } from "croner";
 import { stringify } from "yaml";
 import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { type Calendar, maxPlannedDays, midnightOf } from "../../protocol/ledger/state/business-days.ts";
-import { dateAt, dayMs } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dateAt, dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import { type CalendarName, calendars } from "./holidays.ts";

@@ -95,7 +95,7 @@ export const balanceResultSchema = z.object({
   shares: z
     .array(
       z.object({
-        resource: text("What the banks share, such as `keys`."),
+        resource: text("What the banks share, such as `ids`."),
         used: count("What this bank uses of it."),
         share: count("What no other bank can take from it."),
       }),
@@ -122,7 +122,7 @@ export const paymentsResultSchema = z.object({
       z.object({
         direction: text("`sent` or `received`."),
         type: text("The message, e.g. `pacs.008`."),
-        uetr: text("Its key in the ledger, which `swarm proof fetch` takes."),
+        uetr: text("Its id in the ledger, which `swarm proof fetch` takes."),
         statedUetr: optional("The UETR that statements and exports show."),
         messageId: optional("MsgId of its sender's file."),
         instructionId: optional("`InstrId`."),
@@ -138,7 +138,7 @@ export const paymentsResultSchema = z.object({
         date: optional("Business date of its status."),
         settlementDate: optional("Business date on which it was booked."),
         cycle: optional("The netting cycle that settled it."),
-        original: optional("Key of the payment that it returns or recalls."),
+        original: optional("Id of the payment that it returns or recalls."),
         returnReason: optional("Reason of a return."),
         followUps: z.array(followUp).optional().meta({ description: "Its history; absent if that is not known." }),
       }),

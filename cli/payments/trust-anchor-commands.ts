@@ -100,15 +100,15 @@ async function moveAnchor(open: OpenAccess, anchor: TrustAnchor, options: Anchor
   const reached = answers.flatMap((each, at) =>
     each.kind === "moved" ? [{ url: found.validators[at]!.url, trusted: each.trusted }] : [],
   );
-  const byKeys = Map.groupBy(reached, ({ trusted }) => fingerprintOfAll(trusted));
-  const majority = byKeys.values().find((group) => 2 * group.length > reached.length);
+  const byIds = Map.groupBy(reached, ({ trusted }) => fingerprintOfAll(trusted));
+  const majority = byIds.values().find((group) => 2 * group.length > reached.length);
   const urls = majority?.map(({ url }) => url) ?? [];
   if (majority && (options.fingerprint !== undefined || isBelieved(trustIn(found.validators), urls)))
     return {
       kind: "moved",
       trusted: majority.map(({ trusted }) => trusted).reduce((a, b) => (b.height > a.height ? b : a)),
     };
-  if (byKeys.size > 1)
+  if (byIds.size > 1)
     return failed(
       exitCodes.failed,
       "validators show different sets. Try again; if that lasts, run swarm chain verify.",

@@ -108,7 +108,7 @@ test("checkpoints are compared offline, in folders and where a configuration say
     const manifest = encodeManifest({
       ...fields,
       ...{ header: proof.headers[0]!, certificate: proof.finalization, body: chunk, genesis: chunk },
-      ...{ handovers: [], state: [], keys: [] },
+      ...{ handovers: [], state: [], ids: [] },
       replay: {
         to: 20,
         blocks: proof.headers.map((each) => ({ header: each, body: chunk, batches: [] })),

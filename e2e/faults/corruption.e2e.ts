@@ -17,18 +17,18 @@ import type { Swarm } from "../../testkit/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
 import { validatorsOnly } from "./specs.ts";
 
-/** Files of executed keys come with the first checkpoint. */
+/** Files of remembered ids come with the first checkpoint. */
 const spec = { ...validatorsOnly, consensus: { checkpointInterval: 100 } };
 const load = { intervalMs: 200, paymentsPerMessage: 20 };
 const rulesFile = join(import.meta.dirname, "../../tools/monitoring/prometheus/rules.yaml");
 // Before any swarm runs: a first installation blocks this process, and with it the operator.
 const promtool = install("promtool");
 
-type Folder = "log" | "checkpoints" | "keys";
+type Folder = "log" | "checkpoints" | "ids";
 
 /** Flips a bit in every page of every file in the folder, in place. */
 function damage(folder: string): void {
-  for (const name of readdirSync(folder).filter((each) => /\.(log|checkpoint|keys)$/.test(each))) {
+  for (const name of readdirSync(folder).filter((each) => /\.(log|checkpoint|ids)$/.test(each))) {
     const file = openSync(join(folder, name), "r+");
     const byte = Buffer.alloc(1);
     for (let offset = 200, { size } = fstatSync(file); offset < size; offset += 4_096) {
@@ -47,9 +47,9 @@ const eventsOf = (swarm: Swarm, identity: string, event: string) =>
     .map((line) => JSON.parse(line));
 
 /** Returns what a validator says about each message: its state and height, or undefined if the call fails. */
-function ask({ settlement }: Pick<Validator, "settlement">, { payer }: Load, keys: readonly Uint8Array[]) {
-  const answers = keys.map((messageKey) =>
-    settlement.getMessage({ institution: payer.institution, messageKey }, { timeoutMs: 5_000 }).then(
+function ask({ settlement }: Pick<Validator, "settlement">, { payer }: Load, ids: readonly Uint8Array[]) {
+  const answers = ids.map((messageIdHash) =>
+    settlement.getMessage({ institution: payer.institution, messageIdHash }, { timeoutMs: 5_000 }).then(
       ({ state, height }) => `${State[state]} ${height}`,
       (error: unknown) => (error instanceof ConnectError ? undefined : Promise.reject(error)),
     ),
@@ -60,11 +60,11 @@ function ask({ settlement }: Pick<Validator, "settlement">, { payer }: Load, key
 /** Damages a volume, waits until its validator says so, and asks it again. Returns figures. */
 async function corrupt(swarm: Swarm, victim: Validator, folder: Folder, running: Load): Promise<string> {
   const { name, settlement } = victim;
-  const keys = [...running.acknowledged.values()].slice(0, 16);
+  const ids = [...running.acknowledged.values()].slice(0, 16);
   const link = swarm.view.links.find(({ seat }) => seat === victim.seat)!;
-  await eventually(async () => expect(await findUnsettled(link, running.payer, keys)).toEqual([]));
+  await eventually(async () => expect(await findUnsettled(link, running.payer, ids)).toEqual([]));
   const sign = await running.series.signerFor(swarm);
-  const before = await ask({ settlement }, running, keys);
+  const before = await ask({ settlement }, running, ids);
   expect(eventsOf(swarm, name, "storage-corrupt")).toEqual([]);
 
   const watch = startStopwatch();
@@ -75,11 +75,11 @@ async function corrupt(swarm: Swarm, victim: Validator, folder: Folder, running:
   );
   const foundMs = Math.round(watch().scaledMs);
 
-  const after = await ask({ settlement }, running, keys);
+  const after = await ask({ settlement }, running, ids);
   expect(after.map((answer, i) => answer ?? before[i])).toEqual(before);
   // A validator that executed these again would get another state root.
-  await Promise.allSettled(keys.map((_, n) => settlement.submit({ message: sign(n).bytes }, { timeoutMs: 5_000 })));
-  return `found after ${foundMs} ms, ${after.filter((answer) => !answer).length} of ${keys.length} answers refused`;
+  await Promise.allSettled(ids.map((_, n) => settlement.submit({ message: sign(n).bytes }, { timeoutMs: 5_000 })));
+  return `found after ${foundMs} ms, ${after.filter((answer) => !answer).length} of ${ids.length} answers refused`;
 }
 
 /** Evaluates the shipped rules on one scrape of the operator, as if the replaced pods had never been scraped. */
@@ -133,7 +133,7 @@ async function corruptUnderLoad(swarm: Swarm, seats: readonly number[], folder: 
 
 describe("four seats", () => {
   const shared = useSwarm("quickstart", spec);
-  for (const [seat, folder] of (["log", "checkpoints", "keys"] as const).entries())
+  for (const [seat, folder] of (["log", "checkpoints", "ids"] as const).entries())
     scenario(`bytes change in a validator's ${folder}`, async () => corruptUnderLoad(await shared(), [seat], folder));
 });
 

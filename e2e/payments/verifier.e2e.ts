@@ -20,7 +20,7 @@ import {
   type TrustedSet,
   trustedSetOf,
 } from "../../protocol/ledger/proofs/validator-set-handover.ts";
-import { dayMs } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { bundle, delegating, message, testGenesis } from "../../protocol/ledger/testing/chain.ts";
 import { createDecidedChain } from "../../protocol/ledger/testing/pending-samples.ts";
 import { createSignedChain, memberNamed, signerOf } from "../../protocol/ledger/testing/signed-chain.ts";

@@ -45,8 +45,8 @@ const recordSchema = z
       .guid()
       .optional()
       .describe("Payments only: its UETR, or that of a return's original; without one, derived. Not unique."),
-    paymentKey: z.guid().optional().describe("Payments only: its key in the ledger, which feeds list and proofs take."),
-    originalKey: z.guid().optional().describe("Returns only: the `paymentKey` of the payment that is returned."),
+    paymentId: z.guid().optional().describe("Payments only: its id in the ledger, which feeds list and proofs take."),
+    originalId: z.guid().optional().describe("Returns only: the `paymentId` of the payment that is returned."),
     returnReason: z.string().optional().describe("Returns only: ExternalReturnReason1Code."),
     cycle: z.string().optional().describe("Nets only: GROUP/NUMBER."),
   })
@@ -111,8 +111,8 @@ export function recordsOf(bookings: readonly Booking[], { chainId, accounts }: C
       exponent: currencyOf(currency)!.digits,
       valueDate,
       uetr: uetr && formatUetr(uetr),
-      paymentKey: record && formatUetr(record.uetr),
-      originalKey: original && formatUetr(original),
+      paymentId: record && formatUetr(record.uetr),
+      originalId: original && formatUetr(original),
       returnReason: booking.returnReason,
       cycle: booking.cycle,
     };

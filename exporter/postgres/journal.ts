@@ -2,7 +2,7 @@
 
 import type { Booking } from "../../protocol/ledger/bookings.ts";
 import { midnightOf } from "../../protocol/ledger/state/business-days.ts";
-import { dayMs } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import type { AccountRow, Accounts } from "./accounts.ts";
 import type { Database } from "./database.ts";
 
@@ -20,8 +20,8 @@ interface Entry<Account = AccountRow> {
   readonly amount: number;
   /** Each is "null" where it does not apply. The first three are hexadecimal. */
   readonly uetr: string;
-  readonly payment_key: string;
-  readonly original_key: string;
+  readonly payment_id: string;
+  readonly original_id: string;
   readonly return_reason: string;
   readonly cycle: string;
 }
@@ -38,7 +38,7 @@ const rowsPerStatement = 4_000;
 /** One array for each column is as fast as COPY, and also works on PGlite. */
 const insert = `
 insert into bookings (number, reversal, chain, height, index, booked_at, value_date, kind, debit_account,
-  credit_account, amount_minor, uetr, debit_balance_minor, credit_balance_minor, payment_key, original_key,
+  credit_account, amount_minor, uetr, debit_balance_minor, credit_balance_minor, payment_id, original_id,
   return_reason, cycle)
 select generate_series($1::text::bigint, $2::text::bigint), $3::text = 'true', unnest($4::text::int[]),
   unnest($5::text::bigint[]), unnest($6::text::int[]), timestamptz 'epoch' + unnest($7::text::bigint[]) * interval '1 ms',
@@ -67,8 +67,8 @@ function append(journal: Journal, entries: readonly Entry[], reversal: boolean):
     entries.map(({ uetr }) => uetr),
     debitBalances,
     creditBalances,
-    entries.map(({ payment_key }) => payment_key),
-    entries.map(({ original_key }) => original_key),
+    entries.map(({ payment_id }) => payment_id),
+    entries.map(({ original_id }) => original_id),
     entries.map(({ return_reason }) => return_reason),
     entries.map(({ cycle }) => cycle),
   ].map((values) => `{${values.join()}}`);
@@ -79,7 +79,7 @@ function append(journal: Journal, entries: readonly Entry[], reversal: boolean):
 
 export async function appendBookings(journal: Journal, chain: number, bookings: readonly Booking[]): Promise<void> {
   const buffer = Buffer.alloc(16);
-  const hexOf = (key: Uint8Array | undefined) => (key ? buffer.fill(key).toString("hex") : "null");
+  const hexOf = (id: Uint8Array | undefined) => (id ? buffer.fill(id).toString("hex") : "null");
   function entryOf(booking: Booking): Entry {
     const { height, index, time, date, kind, debit, credit, amount, record, uetr } = booking;
     return {
@@ -93,8 +93,8 @@ export async function appendBookings(journal: Journal, chain: number, bookings: 
       credit: journal.accounts.at(credit, debit),
       amount,
       uetr: hexOf(uetr),
-      payment_key: record?.uetr === uetr ? "null" : hexOf(record?.uetr),
-      original_key: hexOf(booking.original),
+      payment_id: record?.uetr === uetr ? "null" : hexOf(record?.uetr),
+      original_id: hexOf(booking.original),
       return_reason: booking.returnReason ?? "null",
       cycle: booking.cycle ?? "null",
     };
@@ -110,7 +110,7 @@ export async function appendReversals(journal: Journal, above: number, time: num
     declare lost no scroll cursor for
     select chain, height::float8, index, value_date - date 'epoch' as day, kind, debit_account as debit,
       credit_account as credit, amount_minor::float8 as amount, coalesce(uetr::text, 'null') as uetr,
-      coalesce(payment_key::text, 'null') as payment_key, coalesce(original_key::text, 'null') as original_key,
+      coalesce(payment_id::text, 'null') as payment_id, coalesce(original_id::text, 'null') as original_id,
       coalesce(return_reason, 'null') as return_reason, coalesce(cycle, 'null') as cycle
     from bookings b
     where height > ${above} and not exists (

@@ -47,7 +47,7 @@ test("a payment is found by any of its references, at any gateway", async () => 
   }
 });
 
-test("a gateway that never saw a payment finds it by its file or its key, and never denies it", async () => {
+test("a gateway that never saw a payment finds it by its file or its id, and never denies it", async () => {
   await it.post(writeFile({ payments: [{ endToEndId: "E-1" }, { debtorAgent: "KLNBDE33XXX" }] }));
   await it.settle();
   it.swarm.scriptAll({ report: () => undefined });
@@ -69,8 +69,8 @@ test("a refused payment is reported with its reason, after a restart too, until 
   for (const _ of ["first", "again"]) await it.post(writeFile({ payments: [unroutable] }));
   await it.post(writeFile({ messageId: "PART", payments: [{ uetr: uetrAt(7) }, unroutable] }));
   await it.post(writeFile({ messageId: "HEADER", numberOfTransactions: "2", payments: [{ uetr: uetrAt(8) }] }));
-  const keyless = { uetr: undefined, transactionId: undefined, endToEndId: "E-9" };
-  await it.post(writeFile({ messageId: "KEYLESS", payments: [keyless] }));
+  const withoutIds = { uetr: undefined, transactionId: undefined, endToEndId: "E-9" };
+  await it.post(writeFile({ messageId: "NO-IDS", payments: [withoutIds] }));
   await it.restart();
   const first = [inFile("FILE-1") + by("TxId", "TX-1"), inFile("FILE-1"), by("TxId", "TX-1"), by("UETR", uetrAt(1))];
   for (const references of [...first, by("UETR", uetrAt(2))]) expect(await ask(references), references).toBe("AGNT");
@@ -126,6 +126,6 @@ test("without the block, a report confirms only the reference that the ledger ha
   await it.settle();
   await it.swarm.prune();
   await startOther();
-  for (const key of [by("TxId", "TX-1"), by("UETR", uetrAt(1))])
-    expect(await (await send(by("EndToEndId", "NEVER SENT") + key)).text()).toContain(`<TxInfAndSts>${key}<TxSts>ACSC`);
+  for (const id of [by("TxId", "TX-1"), by("UETR", uetrAt(1))])
+    expect(await (await send(by("EndToEndId", "NEVER SENT") + id)).text()).toContain(`<TxInfAndSts>${id}<TxSts>ACSC`);
 });

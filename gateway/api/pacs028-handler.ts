@@ -9,7 +9,7 @@ import type { OrderType } from "../iso20022/message-type.ts";
 import type { StatusRequest } from "../iso20022/messages/pacs028.ts";
 import type { OriginalPayment } from "../iso20022/original-payment.ts";
 import { emptyTransaction } from "../iso20022/pacs008/types.ts";
-import { keyOfStatedUetr, keysOf } from "../iso20022/payment-keys.ts";
+import { idOfStatedUetr, idsOf } from "../iso20022/payment-ids.ts";
 import { normalizeUuid } from "../iso20022/uetr.ts";
 import { type HttpResponse, problem, rejectResponse } from "../runtime/http-responses.ts";
 import type { KnownPayment } from "../search/known-payment.ts";
@@ -63,7 +63,7 @@ async function findStatus(query: StatusQuery, original: OriginalPayment): Promis
   if (type !== undefined && type.kind !== "pacs.008") return findOtherStatus(query, type, original);
   if (uetr) {
     const ask = type ? getPaymentStatus : getTransferStatus;
-    return ask(query, { ...payment, ...keysOf(query.bank, payment) }, isOwnFile(messageId));
+    return ask(query, { ...payment, ...idsOf(query.bank, payment) }, isOwnFile(messageId));
   }
   if (transactionId || endToEndId || instructionId) return search(query, { ...payment, messageId });
   // A request for several payments of one file gets the file's report.
@@ -78,23 +78,23 @@ export async function getTransferStatus(query: StatusQuery, asked: FilePayment, 
   if (!isUnknown(answer)) return answer;
   const kind = "pacs.009";
   const statedUetr = normalizeUuid(asked.uetr ?? "") ?? "";
-  const other = await getPaymentStatus(query, { kind, statedUetr, uetr: keyOfStatedUetr(kind, statedUetr) }, isOwn);
+  const other = await getPaymentStatus(query, { kind, statedUetr, uetr: idOfStatedUetr(kind, statedUetr) }, isOwn);
   return isUnknown(other) ? answer : other;
 }
 
 /**
  * Finds a transaction of another type. Schemes differ in whether the references of such a request are those of a return
- * or of its original, so the file is asked first, and a key that finds nothing is no denial.
+ * or of its original, so the file is asked first, and an id that finds nothing is no denial.
  */
-async function findOtherStatus(query: StatusQuery, { kind, keys, recordType }: OrderType, original: OriginalPayment) {
+async function findOtherStatus(query: StatusQuery, { kind, ids, recordType }: OrderType, original: OriginalPayment) {
   const { messageId = "", uetr: statedUetr, transactionId, instructionId, endToEndId, debtorAgent } = original;
   const isOwn = isOwnFile(original.messageId);
   if (recordType === "institution-transfer" && statedUetr)
-    return getPaymentStatus(query, { kind, statedUetr, uetr: keyOfStatedUetr("pacs.009", statedUetr) }, isOwn);
+    return getPaymentStatus(query, { kind, statedUetr, uetr: idOfStatedUetr("pacs.009", statedUetr) }, isOwn);
   if (isOwn) return getFileStatus(query, messageId);
   for (const identifier of original.messageId === undefined ? [transactionId, instructionId].filter(Boolean) : []) {
     const transaction = { ...emptyTransaction(), transactionId: identifier, endToEndId, debtorAgent };
-    const { uetr } = keys(query.bank, transaction, () => "");
+    const { uetr } = ids(query.bank, transaction, () => "");
     const answer = uetr && (await getPaymentStatus(query, { kind, uetr }, true));
     if (answer && answer.status !== 404 && answer.status !== 410) return answer;
   }
@@ -104,7 +104,7 @@ async function findOtherStatus(query: StatusQuery, { kind, keys, recordType }: O
 /** Finds a payment without its UETR: among recent payments, then in its file, then by its second reference. */
 async function search(query: StatusQuery, wanted: PaymentQuery): Promise<HttpResponse> {
   const { store, institution, bank } = query;
-  const isByReference = wanted.messageId === undefined && keysOf(bank, wanted).reference !== undefined;
+  const isByReference = wanted.messageId === undefined && idsOf(bank, wanted).reference !== undefined;
   const scanned =
     wanted.messageId !== undefined || isByReference
       ? { payments: [], after: 0 }
@@ -116,21 +116,21 @@ async function search(query: StatusQuery, wanted: PaymentQuery): Promise<HttpRes
   );
   const recent = [...stored.map(({ file, at }) => file.payments[at]!), ...scanned.payments];
   const found = recent.length > 0 ? recent : await searchFile(query, wanted);
-  const attempts = found.map((one) => keysOf(bank, one));
+  const attempts = found.map((one) => idsOf(bank, one));
   if (attempts.length === 0) return searchLedger(query, wanted);
-  const keyed = attempts.filter(({ uetr }) => uetr !== undefined);
-  if (keyed.length === 0) return getRefusalStatus(query, stored[0]!.file, stored[0]!.at);
-  if (new Set(keyed.map(({ uetr, reference }) => reference ?? uetr)).size > 1)
+  const identified = attempts.filter(({ uetr }) => uetr !== undefined);
+  if (identified.length === 0) return getRefusalStatus(query, stored[0]!.file, stored[0]!.at);
+  if (new Set(identified.map(({ uetr, reference }) => reference ?? uetr)).size > 1)
     return problem(422, "several payments have these references: add OrgnlUETR, OrgnlMsgId or the debtor's agent");
   // Attempts of one payment may have different UETRs. At most one of them has settled.
   // This gateway may not know that one, so a request by the second reference is also put to the ledger.
-  const byReference = isByReference ? [{ reference: keyed[0]!.reference }] : [];
-  const questions = [...keyed.map(({ uetr }) => ({ uetr })), ...byReference].map((key) => ({ ...key, since: 0 }));
+  const byReference = isByReference ? [{ reference: identified[0]!.reference }] : [];
+  const questions = [...identified.map(({ uetr }) => ({ uetr })), ...byReference].map((id) => ({ ...id, since: 0 }));
   const verdicts = await wasSettled(query, questions);
   if (verdicts === undefined) return TRY_AGAIN;
   return getPaymentStatus(
     query,
-    keyed[
+    identified[
       Math.max(
         0,
         verdicts.findIndex((one) => one === "settled" || one === "pending"),
@@ -161,12 +161,12 @@ async function searchFile(query: StatusQuery, { messageId, ...wanted }: PaymentQ
   return payments.filter((payment) => isWanted(wanted, payment)).slice(0, MAX_ATTEMPTS);
 }
 
-/** Never answers "not found": the key depends on the debtor's agent, and other references are no keys at all. */
+/** Never answers "not found": the id depends on the debtor's agent, and other references are no ids at all. */
 async function searchLedger(query: StatusQuery, { messageId, ...wanted }: PaymentQuery): Promise<HttpResponse> {
   const { directory, institution, bank } = query;
   // The receiver of a payment names its sender by the debtor's agent.
   const { bic } = directory.institutions.get(directory.agent(wanted.debtorAgent ?? "") ?? institution) ?? bank;
-  const { reference } = keysOf({ ...bank, bic }, wanted);
+  const { reference } = idsOf({ ...bank, bic }, wanted);
   const answer =
     reference === undefined ? undefined : await getPaymentStatus(query, { ...wanted, reference }, isOwnFile(messageId));
   if (answer !== undefined && answer.status !== 404) return answer;

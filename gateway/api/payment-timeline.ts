@@ -42,7 +42,7 @@ export function timelineInFile(
   return steps;
 }
 
-/** Returns the steps of a payment that was found by its keys. `time`: that of its last block, ms, if known. */
+/** Returns the steps of a payment that was found by its ids. `time`: that of its last block, ms, if known. */
 export const timelineOnLedger = (
   { pending, reason, height }: AgreedPayment,
   time?: number,

@@ -1,4 +1,4 @@
-/** Status queries: of a file by message id, and of a payment by its keys. */
+/** Status queries: of a file by message id, and of a payment by its ids. */
 
 import { failOver } from "../../client/failover.ts";
 import { isBelieved } from "../../client/trust.ts";
@@ -13,7 +13,7 @@ import { shardOf } from "../chain/participant-directory.ts";
 import { type AgreedPayment, readPayment } from "../chain/payment-lookup.ts";
 import { isOfFile } from "../chain/signed-message-builder.ts";
 import { deriveMessageId } from "../iso20022/envelope.ts";
-import type { KeyProfile } from "../iso20022/payment-keys.ts";
+import type { IdProfile } from "../iso20022/payment-ids.ts";
 import { normalizeUuid } from "../iso20022/uetr.ts";
 import type { StatusReport, TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
@@ -67,7 +67,7 @@ export interface StatusQuery extends SearchScope {
   readonly isAway?: boolean;
   /** Other homes have yet to be asked for a sent payment, so a received one is no answer. */
   readonly isSentOnly?: boolean;
-  readonly bank: KeyProfile;
+  readonly bank: IdProfile;
   readonly xml: boolean;
   readonly reserveCapacity: ReserveCapacity;
   /** The institution's own MsgId, if a request for a payment names one. */
@@ -192,7 +192,7 @@ async function respondFromChain(query: StatusQuery, file: RebuiltFile): Promise<
 }
 
 /**
- * Returns the status of a payment that the institution sent, or else received. It must have at least one key. A bank
+ * Returns the status of a payment that the institution sent, or else received. It must have at least one id. A bank
  * passes a payment on under the UETR that it came with, so the incoming one must not answer for the outgoing one.
  * `isOwn`: the request is about a payment that the institution sent.
  */
@@ -239,8 +239,8 @@ async function getOrdinaryStatus(
   const supersedes = sent && (!isRejection(sent.reason) || (isCopy && sent.pending));
   if (mayBeBooked && !supersedes) return TRY_AGAIN;
   if (!supersedes && query.otherHomes?.length) {
-    const key = uetr === undefined ? { reference: wanted.reference } : { uetr };
-    const [elsewhere] = (await askOtherHomes(query, [{ ...key, since: Date.now() }])) ?? [];
+    const id = uetr === undefined ? { reference: wanted.reference } : { uetr };
+    const [elsewhere] = (await askOtherHomes(query, [{ ...id, since: Date.now() }])) ?? [];
     if (elsewhere === undefined) return TRY_AGAIN;
     if (elsewhere === "settled" || elsewhere === "pending") return PAID_ELSEWHERE;
   }
@@ -265,7 +265,7 @@ async function getReceivedStatus(query: StatusQuery, wanted: FilePayment, isOwn:
   const received = await readPayment(query, "received", wanted, query.store.appliedHeight);
   if (received === "no-quorum") return TRY_AGAIN;
   // A queue shows that its bank is short of funds, so the creditor learns of a queued payment only once it settles.
-  // A notice is no payment, and its sender may give it any UETR as its key.
+  // A notice is no payment, and its sender may give it any UETR as its id.
   if (!received || !(received.reason === 0 || received.pending?.reason === HELD))
     return notFound(query, wanted, PAYMENT);
   if (!mayHavePaid(query, received.sender)) return TRY_AGAIN;
@@ -280,7 +280,7 @@ async function getReceivedStatus(query: StatusQuery, wanted: FilePayment, isOwn:
 async function agreedStatus(query: StatusQuery, wanted: FilePayment, agreed: AgreedPayment): Promise<HttpResponse> {
   const { attempt } = query;
   // As in `respond`: the named attempt may still settle.
-  if (attempt && isRejection(agreed.reason) && !(await runCooperatively(isOfFile(agreed.messageKey, attempt))))
+  if (attempt && isRejection(agreed.reason) && !(await runCooperatively(isOfFile(agreed.messageIdHash, attempt))))
     return getFileStatus({ ...query, attempt: undefined }, attempt);
   const { uetr, reference, transactionId, endToEndId, kind, statedUetr } = wanted;
   const second = query.bank.secondReference === "TxId" ? { transactionId } : { endToEndId };
@@ -344,7 +344,7 @@ async function respond(query: StatusQuery, found: Found, more = {}): Promise<Htt
 async function notFound(query: StatusQuery, wanted: FilePayment, what: string): Promise<HttpResponse> {
   const unknown = problem(404, `no ${what} has settled, or is known to this gateway`);
   if (query.isAway) return unknown;
-  const questions = [{ uetr: wanted.uetr }, { reference: wanted.reference }].map((key) => ({ ...key, since: 0 }));
+  const questions = [{ uetr: wanted.uetr }, { reference: wanted.reference }].map((id) => ({ ...id, since: 0 }));
   const [byUetr, byReference] = (await wasSettled(query, questions)) ?? [];
   if (byUetr === undefined || byUetr === "settled" || byUetr === "pending") return TRY_AGAIN;
   if (byReference === "settled" || byReference === "pending")
@@ -379,12 +379,12 @@ async function reportOnStored(
 async function findOnChain(
   query: StatusQuery,
   { uetr, reference }: FilePayment,
-  { messageKey, reason, pending }: AgreedPayment,
+  { messageIdHash, reason, pending }: AgreedPayment,
 ): Promise<Found | "full" | undefined> {
   const archive = archiveScope(query);
   const message =
-    (await rebuildSettledMessage(query, messageKey, query.reserveCapacity)) ??
-    (archive && (await rebuildSettledMessage(archive, messageKey, query.reserveCapacity)));
+    (await rebuildSettledMessage(query, messageIdHash, query.reserveCapacity)) ??
+    (archive && (await rebuildSettledMessage(archive, messageIdHash, query.reserveCapacity)));
   if (message === undefined || message === "full") return message;
   const found = await withReport(query, message);
   const isAgreed = ({ status, reason: why, pendingId }: TransactionStatus) =>
@@ -447,10 +447,10 @@ async function findOrderedParts(
   const pending = state.parts.flatMap((part, at) => (part.kind === "pending" ? [at] : [])).slice(0, MAX_LOOKUPS);
   await Promise.all(
     pending.map(async (part) => {
-      const messageKey = Buffer.from(state.messages[part]!.key, "hex");
+      const messageIdHash = Buffer.from(state.messages[part]!.idHash, "hex");
       const confirming: string[] = [];
       const isOrdered = await failOver(validators, part, async ({ seat, client }) => {
-        const request = { institution: state.institution, messageKey };
+        const request = { institution: state.institution, messageIdHash };
         const answer = await client.getMessage(request, { timeoutMs: QUERY_TIMEOUT_MS });
         if (answer.state !== State.ORDERED && answer.state !== State.SETTLED) return false;
         confirming.push(seat);
@@ -462,7 +462,7 @@ async function findOrderedParts(
   return (part) => ordered.has(part);
 }
 
-/** Reports from the ledger's keys alone, so with the references of the request. */
+/** Reports from the ledger's ids alone, so with the references of the request. */
 async function ledgerStatus(
   { xml, to, directory, institution, recent }: StatusQuery,
   { uetr, reference, instructionId, endToEndId, transactionId, kind, statedUetr }: FilePayment,

@@ -21,7 +21,7 @@ export interface InstitutionKey {
 /** Makes the salts of a message's private payload: secret, and always the same for the same message. */
 export interface Salts {
   /** Returns 16 bytes for each payment, one after the other. */
-  for(institution: number, messageKey: Uint8Array, count: number): Uint8Array;
+  for(institution: number, messageIdHash: Uint8Array, count: number): Uint8Array;
 }
 
 /** Derives salts deterministically from a secret. */
@@ -29,9 +29,9 @@ export function deriveSalts(secret: Uint8Array): Salts {
   // A sponge with a secret prefix of fixed length is a pseudorandom function, as in FIPS 203, section 4.1.
   const prefix = createHmac("sha256", secret).update("salts of private payloads").digest("hex");
   return {
-    for(institution, messageKey, count) {
+    for(institution, messageIdHash, count) {
       const options = { outputLength: 16 * count, outputEncoding: "binary" } as const;
-      return digestBytes(hash("shake256", `${prefix}${institution}:${toHex(messageKey)}`, options));
+      return digestBytes(hash("shake256", `${prefix}${institution}:${toHex(messageIdHash)}`, options));
     },
   };
 }

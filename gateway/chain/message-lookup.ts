@@ -49,8 +49,8 @@ export const agreeOn = <Reply, Answer>(
   identityOf: (answer: Answer) => string = identityOfReply,
 ) => quorumRead(validators, directory, (client) => ask(client).then(judge), identityOf);
 
-const askForMessage = ({ institution, timeoutMs }: LookupScope, messageKey: Uint8Array) =>
-  oncePerValidator(({ getMessage }) => getMessage({ institution, messageKey }, { timeoutMs }));
+const askForMessage = ({ institution, timeoutMs }: LookupScope, messageIdHash: Uint8Array) =>
+  oncePerValidator(({ getMessage }) => getMessage({ institution, messageIdHash }, { timeoutMs }));
 
 export const payloadSources = ({ validators, archives = [] }: Pick<LookupScope, "validators" | "archives">) => [
   ...validators,
@@ -89,9 +89,9 @@ export const fingerprintIn = (first: PrivateItem | undefined) =>
 
 export async function findPriorSubmission(
   scope: LookupScope,
-  copy: Copy & Pick<MessageSummary, "key">,
+  copy: Copy & Pick<MessageSummary, "idHash">,
 ): Promise<PriorSubmission> {
-  const agreed = await readSettledMessage(scope, copy.key);
+  const agreed = await readSettledMessage(scope, copy.idHash);
   if (agreed === undefined || !("outcome" in agreed)) return { kind: agreed ? "forgotten" : "unknown" };
   return compareExecuted(scope, agreed, copy);
 }
@@ -130,16 +130,16 @@ function* compare({ height, outcome }: SettledOutcome, { message, items }: Messa
 }
 
 /** Reads a settled message that validators know. If its block is gone, only the archive has its outcome. */
-export async function readSettledMessage(scope: LookupScope, key: Uint8Array) {
-  const known = (await readMessageOutcome(scope, key)) ?? (await readPrunedMessage(scope, key));
+export async function readSettledMessage(scope: LookupScope, idHash: Uint8Array) {
+  const known = (await readMessageOutcome(scope, idHash)) ?? (await readPrunedMessage(scope, idHash));
   const archive = known && !("outcome" in known) ? archiveScope(scope) : undefined;
-  const archived = archive && (await readMessageOutcome(archive, key));
+  const archived = archive && (await readMessageOutcome(archive, idHash));
   return archived?.height === known?.height ? archived : known;
 }
 
 /** Quorum read of a message whose block is gone: `rejected` of its records moved no money there, and may be pending. */
-const readPrunedMessage = (scope: LookupScope, key: Uint8Array) =>
-  agreeOn(scope, askForMessage(scope, key), ({ state, height, outcome, rejected }) =>
+const readPrunedMessage = (scope: LookupScope, idHash: Uint8Array) =>
+  agreeOn(scope, askForMessage(scope, idHash), ({ state, height, outcome, rejected }) =>
     state === State.SETTLED && outcome === undefined ? { height, rejected } : undefined,
   );
 
@@ -147,9 +147,9 @@ const readPrunedMessage = (scope: LookupScope, key: Uint8Array) =>
  * Quorum read of whether the ledger may forget a used id while gateways still accept this date, yyyymmdd. A file that is
  * rejected for that id could then be sent again, and be paid. `time`: the chain's, ms. Undefined without a quorum.
  */
-export async function mayOutliveId(scope: LookupScope, key: Uint8Array, lastDate: number | undefined, time: number) {
+export async function mayOutliveId(scope: LookupScope, idHash: Uint8Array, lastDate: number | undefined, time: number) {
   if (lastDate === undefined || endOfDate(lastDate) < time) return false;
-  return agreeOn(scope, askForMessage(scope, key), ({ state, keptFor }) =>
+  return agreeOn(scope, askForMessage(scope, idHash), ({ state, keptFor }) =>
     state === State.SETTLED ? hasClosed(scope.directory, keptFor, endOfDate(lastDate)) : undefined,
   );
 }
@@ -167,15 +167,15 @@ export const identityOfSettlement = ({ height, outcome }: FoundSettlement): stri
   [height, outcome && [toHex(outcome.message), toHex(outcome.reasons), outcome.settled, outcome.rejected]].join("/");
 
 /** Quorum read of a message's outcome; undefined until it has settled. */
-export function readMessageOutcome(scope: LookupScope, key: Uint8Array): Promise<SettledOutcome | undefined> {
+export function readMessageOutcome(scope: LookupScope, idHash: Uint8Array): Promise<SettledOutcome | undefined> {
   const judge = ({ state, height, outcome }: GetMessageResponse) =>
     state === State.SETTLED && outcome !== undefined ? { height, outcome } : undefined;
-  return agreeOn(scope, askForMessage(scope, key), judge, identityOfSettlement);
+  return agreeOn(scope, askForMessage(scope, idHash), judge, identityOfSettlement);
 }
 
 /** Quorum read of whether validators have the message, in a block or not; undefined without a quorum. */
-export async function isMessageKnown(scope: LookupScope, key: Uint8Array): Promise<boolean | undefined> {
-  const ask = askForMessage(scope, key);
+export async function isMessageKnown(scope: LookupScope, idHash: Uint8Array): Promise<boolean | undefined> {
+  const ask = askForMessage(scope, idHash);
   const isHeld = await agreeOn(scope, ask, ({ state }) => (state === State.UNKNOWN ? undefined : true));
   return isHeld ?? agreeOn(scope, ask, ({ state }) => (state === State.UNKNOWN ? false : undefined));
 }

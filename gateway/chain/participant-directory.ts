@@ -17,7 +17,7 @@ import {
 import type { Participants } from "../iso20022/agent-routing.ts";
 import type { Recipient } from "../iso20022/bank-profiles.ts";
 import { normalizeBic } from "../iso20022/field-validation.ts";
-import type { KeyProfile } from "../iso20022/payment-keys.ts";
+import type { IdProfile } from "../iso20022/payment-ids.ts";
 import { profileOf } from "../iso20022/rulebook.ts";
 
 interface DirectoryInstitution extends Home {
@@ -101,14 +101,14 @@ const NO_DAYS: Calendar = [];
 export const calendarIn = ({ calendars }: Pick<Directory, "calendars">, currency: number): Calendar =>
   calendars.get(currency) ?? NO_DAYS;
 
-/** Returns what the keys of an institution's payments derive from. */
-export function keyProfileOf({ institutions }: Directory, institution: number): KeyProfile {
+/** Returns what the ids of an institution's payments derive from. */
+export function idProfileOf({ institutions }: Directory, institution: number): IdProfile {
   const { bic = "", secondReference = "TxId" } = institutions.get(institution) ?? {};
   return { bic, secondReference };
 }
 
 /** Returns how a bank is addressed; undefined without a profile. Its own number is the first that is routed to it. */
-export function recipientOf(bank: KeyProfile | undefined, directory: Directory | undefined): Recipient | undefined {
+export function recipientOf(bank: IdProfile | undefined, directory: Directory | undefined): Recipient | undefined {
   const profile = bank && profileOf(bank);
   if (bank === undefined || profile === undefined) return undefined;
   const parties = directory?.institutions.get(directory.institution(bank.bic) ?? -1)?.reachableParties;

@@ -6,7 +6,7 @@ import type { LookupScope } from "./message-lookup.ts";
 import { readPayment } from "./payment-lookup.ts";
 
 test("validators that refuse the connection do not end a read before the slower of the others has answered", async () => {
-  const answer = { state: State.SETTLED, height: 7n, reason: 0, messageKey: new Uint8Array(32) };
+  const answer = { state: State.SETTLED, height: 7n, reason: 0, messageIdHash: new Uint8Array(32) };
   const refuse = () => Promise.reject(new Error("ECONNREFUSED"));
   const replies = [refuse, refuse, async () => answer, () => setImmediate(answer)];
   const validators = replies.map((getPayment, at) => ({ seat: String(at), client: { getPayment } }));

@@ -1,4 +1,4 @@
-/** Quorum reads of payments by their keys. */
+/** Quorum reads of payments by their ids. */
 
 import { identityOfReply, oncePerValidator, quorumRead } from "../../client/quorum-read.ts";
 import type { Validator } from "../../client/validator-pool.ts";
@@ -9,7 +9,7 @@ import {
   type PendingPayment,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
-import type { PaymentKeys } from "../iso20022/payment-keys.ts";
+import type { PaymentIds } from "../iso20022/payment-ids.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { agreeOn, archiveScope, type LookupScope } from "./message-lookup.ts";
@@ -31,7 +31,7 @@ export interface LedgerHorizon {
  * it. Validators' horizons differ, so the quorum is on the judgements; a validator for which one is undefined abstains.
  * Returns undefined without a quorum. `withPending`: the height is infinite for a payment that waits for a block.
  */
-export async function readExecutedHeights<Payment extends PaymentKeys, Judgement extends string | number>(
+export async function readExecutedHeights<Payment extends PaymentIds, Judgement extends string | number>(
   { validators, directory, institution, timeoutMs }: LookupScope,
   payments: readonly Payment[],
   judge: (payment: Payment, height: number, horizon: LedgerHorizon) => Judgement | undefined,
@@ -40,10 +40,10 @@ export async function readExecutedHeights<Payment extends PaymentKeys, Judgement
   const all: Judgement[] = [];
   for (let from = 0; from < payments.length; from += maxMessagePayments) {
     const some = payments.slice(from, from + maxMessagePayments);
-    const keys = await runCooperatively(encodeKeys(some));
+    const ids = await runCooperatively(encodeIds(some));
     const query = async ({ findPayments }: Validator["client"]) => {
       const { heights, pending, pendingIds, settledHeight, horizon } = await findPayments(
-        { institution, keys, withPending },
+        { institution, ids, withPending },
         { timeoutMs },
       );
       if (horizon === undefined || heights.length !== some.length) return undefined;
@@ -62,14 +62,14 @@ export async function readExecutedHeights<Payment extends PaymentKeys, Judgement
   return all;
 }
 
-function* encodeKeys(payments: readonly PaymentKeys[]): Generator<void, Uint8Array> {
-  const keys = new Uint8Array(32 * payments.length);
+function* encodeIds(payments: readonly PaymentIds[]): Generator<void, Uint8Array> {
+  const ids = new Uint8Array(32 * payments.length);
   for (const [at, { uetr = "", reference = "" }] of payments.entries()) {
-    keys.set(uuidToBytes(uetr), 32 * at);
-    keys.set(uuidToBytes(reference), 32 * at + 16);
+    ids.set(uuidToBytes(uetr), 32 * at);
+    ids.set(uuidToBytes(reference), 32 * at + 16);
     yield;
   }
-  return keys;
+  return ids;
 }
 
 export interface AgreedPayment {
@@ -82,7 +82,7 @@ export interface AgreedPayment {
   readonly pending?: PendingPayment | undefined;
   readonly reasonCode?: string;
   /** One validator's hint, outside the quorum: those that no longer keep the block return zeros. */
-  readonly messageKey: Uint8Array;
+  readonly messageIdHash: Uint8Array;
 }
 
 /**
@@ -93,18 +93,18 @@ export interface AgreedPayment {
 export async function readPayment(
   scope: LookupScope,
   side: "sent" | "received",
-  { uetr, reference = "" }: PaymentKeys,
+  { uetr, reference = "" }: PaymentIds,
   minHeight: number,
 ): Promise<AgreedPayment | "no-quorum" | undefined> {
   const { institution, timeoutMs } = scope;
   let mayBeForgotten = false;
-  const key = uetr === undefined ? { reference: uuidToBytes(reference) } : { uetr: uuidToBytes(uetr) };
+  const id = uetr === undefined ? { reference: uuidToBytes(reference) } : { uetr: uuidToBytes(uetr) };
   const method = side === "sent" ? "getPayment" : "getReceivedPayment";
-  const ask = oncePerValidator((client) => client[method]({ institution, ...key }, { timeoutMs }));
+  const ask = oncePerValidator((client) => client[method]({ institution, ...id }, { timeoutMs }));
   const executed = (answer: GetPaymentResponse): AgreedPayment | undefined => {
     if (answer.state !== State.SETTLED) return undefined;
-    const { sender, height, reason, messageKey } = answer;
-    return { sender: side === "sent" ? institution : sender, height: Number(height), reason, messageKey };
+    const { sender, height, reason, messageIdHash } = answer;
+    return { sender: side === "sent" ? institution : sender, height: Number(height), reason, messageIdHash };
   };
   const waited = (answer: GetPaymentResponse): AgreedPayment | undefined => {
     if (answer.pending === undefined) return executed(answer);
@@ -115,7 +115,7 @@ export async function readPayment(
       sender: pending.sender,
       height: Number(height),
       reason,
-      messageKey: pending.messageKey,
+      messageIdHash: pending.messageIdHash,
       pending,
       reasonCode,
     };
@@ -126,12 +126,12 @@ export async function readPayment(
       state === State.ORDERED || (state === State.SETTLED ? !isRejection(reason) : pending !== undefined);
     return !mayBePaid && horizon !== undefined && horizon.height >= minHeight ? true : undefined;
   };
-  const identityOf = ({ messageKey, ...agreed }: AgreedPayment) => identityOfReply(agreed);
+  const identityOf = ({ messageIdHash, ...agreed }: AgreedPayment) => identityOfReply(agreed);
   const agreed = (await agreeOn(scope, ask, waited, identityOf)) ?? (await agreeOn(scope, ask, executed, identityOf));
   if (agreed === undefined && !(await agreeOn(scope, ask, denies))) return "no-quorum";
   // A second reference may be used again after the duplicate window, so only a UETR identifies an older payment.
   const archive = uetr === undefined ? undefined : archiveScope(scope);
-  if (archive === undefined || (agreed && (side === "received" || agreed.messageKey.some(Boolean)))) return agreed;
+  if (archive === undefined || (agreed && (side === "received" || agreed.messageIdHash.some(Boolean)))) return agreed;
   const archived = await readPayment(archive, side, { uetr }, 0);
   if (archived === "no-quorum") return agreed ?? (mayBeForgotten ? archived : undefined);
   return agreed && archived?.height !== agreed.height ? agreed : archived;

@@ -27,7 +27,7 @@ import type { Directory } from "./participant-directory.ts";
 /** A settled message with its private payload, checked against the hash that validators agreed on. */
 export interface MessageWithPayload {
   readonly message: {
-    readonly header: Pick<MessageHeader, "institution" | "messageKey" | "expiry" | "count">;
+    readonly header: Pick<MessageHeader, "institution" | "messageIdHash" | "expiry" | "count">;
     readonly records: Uint8Array;
   };
   /** Undefined when the message commits to no private payload. For a recipient, other items than its own are unverified. */
@@ -186,8 +186,8 @@ const isCommitted = (item: PrivateItem, commitment: Uint8Array): boolean =>
 
 /** Reads a bundle entry as a message of one payment. */
 export function openEntry(entry: Uint8Array): MessageWithPayload["message"] {
-  const { institution, messageKey, expiry } = readEntryFields(entry);
-  return { header: { institution, messageKey, expiry, count: 1 }, records: entry.subarray(0, recordLength) };
+  const { institution, messageIdHash, expiry } = readEntryFields(entry);
+  return { header: { institution, messageIdHash, expiry, count: 1 }, records: entry.subarray(0, recordLength) };
 }
 
 /** Does the same for a bundle entry, whose name also comes from its bytes. */

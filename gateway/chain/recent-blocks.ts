@@ -7,12 +7,12 @@ import type { PendingPayment, SettledBlock } from "../../protocol/proto/validato
 
 /** Outcomes kept for readers of feeds, at about 600 bytes each. */
 const MAX_OUTCOMES = 20_000;
-/** Message keys in each of two generations. */
-const MAX_KEYS = 250_000;
+/** Message ids in each of two generations. */
+const MAX_IDS = 250_000;
 
 /** 30 bits, which a Set holds without allocating. A collision costs one lookup on the chain. */
-const fingerprintOf = (institution: number, key: Uint8Array): number =>
-  ((key[0]! | (key[1]! << 8) | (key[2]! << 16) | (key[3]! << 24)) ^ institution) & 0x3fff_ffff;
+const fingerprintOf = (institution: number, idHash: Uint8Array): number =>
+  ((idHash[0]! | (idHash[1]! << 8) | (idHash[2]! << 16) | (idHash[3]! << 24)) ^ institution) & 0x3fff_ffff;
 
 const weightOf = ({ messages, resolutions }: SettledBlock): number =>
   messages.reduce((sum, { reasons }) => sum + 1 + (reasons.length >> 9), 2 + resolutions.length);
@@ -40,8 +40,8 @@ export class RecentBlocks {
   private readonly waiting = new Map<string, Set<() => void>>();
   private blocks: SettledBlock[] = [];
   private weight = 0;
-  private keys = { all: new Set<number>(), since: 0 };
-  private olderKeys = this.keys;
+  private ids = { all: new Set<number>(), since: 0 };
+  private olderIds = this.ids;
   private readonly events = new EventEmitter().setMaxListeners(0);
 
   /** Continues after blocks that were not followed. `now`: ms since the Unix epoch. */
@@ -53,24 +53,24 @@ export class RecentBlocks {
     this.weight = 0;
     this.resolved.clear();
     this.requested.clear();
-    this.keys.since = now;
-    this.olderKeys.since = now;
+    this.ids.since = now;
+    this.olderIds.since = now;
   }
 
-  /** Notes a block's time and message keys, before its outcomes are applied. */
-  noteKeys({ messages, time }: SettledBlock): void {
+  /** Notes a block's time and message ids, before its outcomes are applied. */
+  noteIds({ messages, time }: SettledBlock): void {
     this.time = Number(time);
-    for (const { institution, messageKey } of messages) this.keys.all.add(fingerprintOf(institution, messageKey));
-    if (this.keys.all.size > MAX_KEYS) {
-      this.olderKeys = this.keys;
-      this.keys = { all: new Set(), since: Number(time) };
+    for (const { institution, messageIdHash } of messages) this.ids.all.add(fingerprintOf(institution, messageIdHash));
+    if (this.ids.all.size > MAX_IDS) {
+      this.olderIds = this.ids;
+      this.ids = { all: new Set(), since: Number(time) };
     }
   }
 
   /** False if no block can have had this message of a file that was created at that time, ms since the Unix epoch. */
-  mayHave(institution: number, key: Uint8Array, created: number): boolean {
-    const fingerprint = fingerprintOf(institution, key);
-    return created < this.olderKeys.since || this.keys.all.has(fingerprint) || this.olderKeys.all.has(fingerprint);
+  mayHave(institution: number, idHash: Uint8Array, created: number): boolean {
+    const fingerprint = fingerprintOf(institution, idHash);
+    return created < this.olderIds.since || this.ids.all.has(fingerprint) || this.olderIds.all.has(fingerprint);
   }
 
   /** Makes the next block visible to readers. */
@@ -127,11 +127,11 @@ export class RecentBlocks {
     return this.blocks.slice(this.blocks.findLastIndex((block) => block.height < height) + 1);
   }
 
-  /** Returns the hash and height of the message with this key in the blocks from `first` on. */
-  findMessage(institution: number, key: Uint8Array, first: number) {
-    if (!this.mayHave(institution, key, Number.POSITIVE_INFINITY)) return undefined;
+  /** Returns the hash and height of the message with this id in the blocks from `first` on. */
+  findMessage(institution: number, idHash: Uint8Array, first: number) {
+    if (!this.mayHave(institution, idHash, Number.POSITIVE_INFINITY)) return undefined;
     for (const { messages, height } of this.from(first)) {
-      const found = messages.find((one) => one.institution === institution && bytesEqual(one.messageKey, key));
+      const found = messages.find((one) => one.institution === institution && bytesEqual(one.messageIdHash, idHash));
       if (found) return { message: found.message, height: Number(height) };
     }
     return undefined;

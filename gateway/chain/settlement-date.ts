@@ -1,7 +1,7 @@
 /** The business date on which a block booked a payment. */
 
 import { businessDayAt, type Calendar, maxClosedDays } from "../../protocol/ledger/state/business-days.ts";
-import { openDates } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { openDates } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { formatDate } from "../iso20022/field-validation.ts";
 import { calendarIn, type Directory } from "./participant-directory.ts";
 

@@ -14,7 +14,7 @@ import {
   type MessageFields,
   maxMessagePayments,
   messageHash,
-  messageKey,
+  messageIdHash,
   messageSignedBytes,
   type PaymentRecord,
   partName,
@@ -33,10 +33,10 @@ import { accountMask } from "../../protocol/codec/record-types.ts";
 import { digestOf, sha256 } from "../../protocol/crypto/hash.ts";
 import { endOfDate } from "../iso20022/field-validation.ts";
 import type { CreditTransfer } from "../iso20022/message-type.ts";
-import { keysAt, referencesAt } from "../iso20022/message-type.ts";
+import { idsAt, referencesAt } from "../iso20022/message-type.ts";
 import type { Transaction } from "../iso20022/pacs008/types.ts";
 import type { Payment, RefusedPayment, ValidationResult } from "../iso20022/pacs008/validation.ts";
-import type { KeyProfile, RecordedReferences } from "../iso20022/payment-keys.ts";
+import type { IdProfile, RecordedReferences } from "../iso20022/payment-ids.ts";
 import {
   type FirstItemFields,
   MAX_TRACED_PAYMENTS,
@@ -53,7 +53,7 @@ import type { Directory } from "./participant-directory.ts";
 /** What a gateway records of one message of a file. */
 export interface MessageSummary {
   /** SHA-256 of MsgId and part number: identifies the message within its institution. */
-  readonly key: Uint8Array;
+  readonly idHash: Uint8Array;
   readonly count: number;
   /** The `fileFingerprint` and, if the file is split, a digest of where. No verdict changes it. */
   readonly fingerprint: string;
@@ -98,7 +98,7 @@ interface HeaderOptions {
 }
 
 export interface BuildOptions extends HeaderOptions {
-  readonly bank: KeyProfile;
+  readonly bank: IdProfile;
   /** Changes private items, but neither the cut nor the fingerprint. */
   readonly traceparent?: string | undefined;
 }
@@ -172,15 +172,15 @@ function buildPart(
 ): Work<UnsignedMessage> {
   // The ledger sees only this part's dates, and must not forget it while another part is valid.
   const keep = part.every(({ payment }) => !("finding" in payment) && payment.valueDate < lastDate);
-  const key = digestOf(partName(transfer.group.messageId ?? "", number));
-  const summary = { key, count: part.length, fingerprint: file.fingerprint, expiry: expiryOf(part, options) };
+  const idHash = digestOf(partName(transfer.group.messageId ?? "", number));
+  const summary = { idHash, count: part.length, fingerprint: file.fingerprint, expiry: expiryOf(part, options) };
   const contentAt = (at: number) =>
     at === 0 ? Buffer.from(contentOf(transfer, options, part[0]!.payment, file)) : part[at]!.content!;
   return assemble(summary, options, contentAt, (at, commitment) => {
     const { payment } = part[at]!;
     if (!("finding" in payment)) return recordOf(payment, keep && at === 0, commitment);
     return {
-      ...refusedRecord(keysAt(options.bank, transfer, payment.index), transfer.type.recordType, lastDate),
+      ...refusedRecord(idsAt(options.bank, transfer, payment.index), transfer.type.recordType, lastDate),
       commitment,
     };
   });
@@ -292,23 +292,23 @@ const refusedRecord = (
   valueDate,
 });
 
-/** The refusal of all payments of the message with this key. */
+/** The refusal of all payments of the message with this id. */
 interface Refusal extends Pick<PaymentRecord, "type" | "valueDate" | "keep"> {
-  readonly key: Uint8Array;
+  readonly idHash: Uint8Array;
   readonly payments: readonly RecordedReferences[];
   readonly fields: Record<"version" | "messageId" | "fingerprint", string> &
     FirstItemFields & { reason: StatusReason; closed?: true };
 }
 
-/** Builds a message of one refused record. That of a single payment can be found by the payment's keys. */
+/** Builds a message of one refused record. That of a single payment can be found by the payment's ids. */
 export function buildRefusal(
-  { key, type, valueDate, keep, payments, fields }: Refusal,
+  { idHash, type, valueDate, keep, payments, fields }: Refusal,
   options: HeaderOptions,
 ): Generator<void, UnsignedMessage> {
   const references = payments.length === 1 ? payments[0]! : {};
   const content = writeRefusedFields(references, { ...fields, standsFor: payments.length });
   const record = { ...refusedRecord(references, type, valueDate), keep };
-  const summary = { key, count: 1, fingerprint: fields.fingerprint, expiry: options.expiry };
+  const summary = { idHash, count: 1, fingerprint: fields.fingerprint, expiry: options.expiry };
   return assemble(
     summary,
     options,
@@ -318,13 +318,13 @@ export function buildRefusal(
 }
 
 function assemble(
-  { key, count, fingerprint, expiry }: MessageSummary,
+  { idHash, count, fingerprint, expiry }: MessageSummary,
   options: HeaderOptions,
   contentAt: (at: number) => Uint8Array,
   recordAt: (at: number, commitment: Uint8Array) => PaymentRecord,
 ): Work<UnsignedMessage> {
   const { institution, atomic, fencingToken, directory } = options;
-  const salts = options.salts.for(institution, key, count);
+  const salts = options.salts.for(institution, idHash, count);
   // Every byte is written below. Node's pool saves a single payment these allocations.
   const records = Buffer.allocUnsafe(recordLength * count);
   const leaves = Buffer.allocUnsafe(32 * count);
@@ -338,8 +338,17 @@ function assemble(
   }
   const zone = zoneIndex(options);
   const chainId = directory.chainDigest;
-  const fields = { kind: creditTransfer, institution, zone, atomic, fencingToken, messageKey: key, chainId, expiry };
-  return mapSliced(count, itemAt, (items) => ({ key, count, fingerprint, expiry, fields, records, items, leaves }));
+  const fields = {
+    kind: creditTransfer,
+    institution,
+    zone,
+    atomic,
+    fencingToken,
+    messageIdHash: idHash,
+    chainId,
+    expiry,
+  };
+  return mapSliced(count, itemAt, (items) => ({ idHash, count, fingerprint, expiry, fields, records, items, leaves }));
 }
 
 /** Returns a message's canonical bytes, with zeros in place of its signature. */
@@ -347,7 +356,7 @@ export const encodeUnsigned = ({ fields, records, leaves }: UnsignedMessage): Ui
   buildUnsigned({ ...fields, privateRoot: merkleRoot(leaves) }, records);
 
 export function toEntry({
-  key,
+  idHash,
   count,
   fingerprint,
   expiry,
@@ -358,7 +367,7 @@ export function toEntry({
 }: UnsignedMessage): EntryMessage {
   const message = recordToEntry(fields, records, Buffer.allocUnsafe(entryLength));
   const hash = hashEntries(message, Buffer.allocUnsafe(32));
-  return { key, count, fingerprint, expiry, message, hash, item: items[0]!, leaf: leaves };
+  return { idHash, count, fingerprint, expiry, message, hash, item: items[0]!, leaf: leaves };
 }
 
 /** Signs all payments at once, because a device makes few signatures per second. Undefined if signing fails. */
@@ -367,9 +376,9 @@ export async function signMessage(unsigned: UnsignedMessage, { sign }: Signer): 
   const signed = await sign(messageSignedBytes(bytes, sha256));
   if (signed.kind === "failed") return undefined;
   const message = withSignature(bytes, signed.signature);
-  const { key, count, fingerprint, expiry, items } = unsigned;
+  const { idHash, count, fingerprint, expiry, items } = unsigned;
   const privatePayload = encodePrivatePayload(items);
-  return { key, count, fingerprint, expiry, message, hash: messageHash(message, sha256), privatePayload };
+  return { idHash, count, fingerprint, expiry, message, hash: messageHash(message, sha256), privatePayload };
 }
 
 /** Returns a zone's index in messages: zones count from 1, and 0 means none. */
@@ -380,10 +389,10 @@ export function zoneIndex({ zone, directory }: Pick<BuildOptions, "zone" | "dire
 /** Each run of payments with one deadline becomes a message, which the gateway signs, stores and tracks by itself. */
 export const MAX_DEADLINE_RUNS = 8_000;
 
-/** True if the key is that of one of the file's messages. */
-export function* isOfFile(key: Uint8Array, messageId: string): Generator<void, boolean> {
+/** True if the id is that of one of the file's messages. */
+export function* isOfFile(idHash: Uint8Array, messageId: string): Generator<void, boolean> {
   for (let part = 1; part <= MAX_DEADLINE_RUNS; part++) {
-    if (bytesEqual(messageKey(messageId, part, sha256), key)) return true;
+    if (bytesEqual(messageIdHash(messageId, part, sha256), idHash)) return true;
     yield;
   }
   return false;

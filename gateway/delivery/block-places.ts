@@ -2,7 +2,7 @@
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { MessageOutcome, Resolution, SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { HELD, isRefusal, NO_RECEIPT, receiptAt, recordCount } from "../chain/message-outcome.ts";
-import { isDecisionKey } from "../submission/decisions.ts";
+import { isDecisionId } from "../submission/decisions.ts";
 
 export interface ChainPosition {
   readonly height: number;
@@ -103,15 +103,15 @@ export function* placeBlock(
  * A hold ends within seconds, so its sender gets only the final report. A refusal does not list its payments, so the
  * gateways that have the file report it.
  */
-const isReported = ({ institution, messageKey, reasons }: MessageOutcome, reader: number): boolean =>
+const isReported = ({ institution, messageIdHash, reasons }: MessageOutcome, reader: number): boolean =>
   institution === reader &&
   (reasons.length === 0 ||
-    !(isDecisionKey(messageKey) || isRefusal({ reasons }) || reasons.every((code) => code === HELD)));
+    !(isDecisionId(messageIdHash) || isRefusal({ reasons }) || reasons.every((code) => code === HELD)));
 
 function outcomeOf(resolutions: readonly Resolution[]): MessageOutcome {
-  const { sender: institution, messageKey, message } = resolutions[0]!.payment!;
+  const { sender: institution, messageIdHash, message } = resolutions[0]!.payment!;
   const reasons = new Uint8Array(Math.max(...resolutions.map(({ payment }) => payment!.index)) + 1).fill(NO_RECEIPT);
   for (const { payment, code } of resolutions) reasons[payment!.index] = code;
   const unused = { settled: 0, rejected: 0, creditors: [], asked: [] };
-  return { $typeName: "validator.v1.MessageOutcome", institution, messageKey, message, reasons, ...unused };
+  return { $typeName: "validator.v1.MessageOutcome", institution, messageIdHash, message, reasons, ...unused };
 }

@@ -7,7 +7,7 @@
 import type { ProfileName } from "../../protocol/schemes/releases.ts";
 import { isOneEach } from "../iso20022/bank-profiles.ts";
 import { escapeXml } from "../iso20022/escape.ts";
-import type { RecordedReferences } from "../iso20022/payment-keys.ts";
+import type { RecordedReferences } from "../iso20022/payment-ids.ts";
 import type { PrivateFields } from "../iso20022/private-fields.ts";
 import { DEFAULT_ENTRY_BYTES } from "../runtime/config.ts";
 

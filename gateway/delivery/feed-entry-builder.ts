@@ -13,7 +13,7 @@ import { businessDateAt } from "../chain/settlement-date.ts";
 import type { Recipient } from "../iso20022/bank-profiles.ts";
 import { agentName, formatTime } from "../iso20022/field-validation.ts";
 import { type Output, reportOutput, writeDelivery } from "../iso20022/output.ts";
-import type { PaymentKeys } from "../iso20022/payment-keys.ts";
+import type { PaymentIds } from "../iso20022/payment-ids.ts";
 import { readReceivedFields, usualVersionOf } from "../iso20022/received-fields.ts";
 import { isUetr, uuidFromBytes } from "../iso20022/uetr.ts";
 import type { SettledPayment } from "../iso20022/writers/delivery.ts";
@@ -165,14 +165,14 @@ function* buildInSteps(room: number, payments: Payments, build: Parameters<typeo
 
 const isDefined = <Value>(value: Value | undefined): value is Value => value !== undefined;
 
-function uetrsOf(payments: readonly PaymentKeys[]): readonly string[] {
+function uetrsOf(payments: readonly PaymentIds[]): readonly string[] {
   const uetrs = payments.map(({ uetr }) => uetr);
   return uetrs.every(isDefined) ? uetrs : uetrs.filter(isDefined);
 }
 
 /**
  * Reports the bookings of one message to their sender. `file` has that message alone. Without it, as after a restore,
- * pending payments that have ended are reported by their keys.
+ * pending payments that have ended are reported by their ids.
  */
 export function buildFinalReports(
   bank: Bank,
@@ -202,7 +202,7 @@ function buildFinalReport(
   if (last.resolution) {
     // The id of a report follows from its file's digest.
     const digest = bookings.length < span ? `${whole.digest}/${first}-${last.index}` : whole.digest;
-    const payments = bookings.map(({ index, resolution }) => whole.payments[index] ?? keysOfPending(resolution!));
+    const payments = bookings.map(({ index, resolution }) => whole.payments[index] ?? idsOfPending(resolution!));
     const record = { ...whole, digest, payments };
     const resolutions = bookings.map(({ resolution }) => resolution!);
     const building = buildResolutionReport(record, resolutions, last, directory);
@@ -218,7 +218,7 @@ function buildFinalReport(
   return andThen(building, (report) => buildReportEntry(part, report, last, directory, to));
 }
 
-function keysOfPending({ payment }: Resolution) {
+function idsOfPending({ payment }: Resolution) {
   const { uetr, currency } = readRecord(payment!.record, 0);
   return { uetr: uuidFromBytes(uetr), currency };
 }

@@ -298,7 +298,7 @@ function findOwn(
   { institution, store, sentEntries, payloads }: Reader,
   { outcome, name, role, resolutions }: Placed,
 ): EntrySource {
-  if (role === "report") return store.cachedPart(institution, toHex(outcome.messageKey));
+  if (role === "report") return store.cachedPart(institution, toHex(outcome.messageIdHash));
   const requested = (resolutions || role === "requests") && payloads.get(`${institution}/${name}`);
   if (requested) return requested;
   const sent = sentEntries.get(name);
@@ -324,8 +324,8 @@ async function fetchGroup(reader: Reader, all: readonly Placed[], maxBytes: numb
   for (const one of group) {
     let source = findOwn(reader, one);
     // This loads the message's whole record, which has the next ones too.
-    if (!source && role === "report" && store.mayHave(institution, toHex(one.outcome.messageKey)))
-      source = await store.part(institution, toHex(one.outcome.messageKey));
+    if (!source && role === "report" && store.mayHave(institution, toHex(one.outcome.messageIdHash)))
+      source = await store.part(institution, toHex(one.outcome.messageIdHash));
     own.push(typeof source === "object" && "file" in source && source.hash !== one.name ? undefined : source);
   }
   const others = group.filter((_, at) => !own[at]).map(({ outcome, origin }) => ({ outcome, height: origin }));
@@ -399,7 +399,7 @@ export function bankOf(
 async function reviewLocalReport(reader: Reader, report: PlacedReport) {
   const { institution, store, netting, scopeOf, signal } = reader;
   const none = { steps: [] };
-  const part = await store.part(institution, report.key);
+  const part = await store.part(institution, report.idHash);
   // Another file may have the message id by now.
   if (part === undefined || (part.file.receivedAfter ?? 0) > report.height) return none;
   const file = sliceRecord(part.file, part.part);

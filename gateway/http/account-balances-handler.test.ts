@@ -6,7 +6,7 @@ const it = harness();
 
 test("a bank sees its balances and limits as of a block, despite one Byzantine validator", async () => {
   const accounts = vi.fn(() => ({ height: 9n, accounts: [{ currency: "EUR", balance: 1_000_000n }] }));
-  const shares = [{ resource: "keys", used: 7n, share: 100n }];
+  const shares = [{ resource: "ids", used: 7n, share: 100n }];
   it.swarm.scriptAll({ getAccounts: () => ({ accounts: testAccounts().accounts ?? [], shares }) });
   it.swarm.scripts.set("a", { getAccounts: accounts });
   const answer = await it.get("/accounts");
@@ -15,7 +15,7 @@ test("a bank sees its balances and limits as of a block, despite one Byzantine v
   expect(await answer.json()).toEqual({
     height: 0,
     time: "1970-01-01T00:00:00.000Z",
-    shares: [{ resource: "keys", used: 7, share: 100 }],
+    shares: [{ resource: "ids", used: 7, share: 100 }],
     accounts: [
       {
         currency: "EUR",

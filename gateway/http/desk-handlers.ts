@@ -1,6 +1,6 @@
 /** The compliance desk's operations. Holds and decisions come from the chain, so every replica gives the same. */
 
-import { originalKeyOf } from "../../protocol/codec/follow-up.ts";
+import { originalIdOf } from "../../protocol/codec/follow-up.ts";
 import type { PaymentRecord } from "../../protocol/codec/payment-message.ts";
 import { receiptOf } from "../../protocol/ledger/state/receipt-codes.ts";
 import type { PendingPayment } from "../../protocol/proto/validator/v1/validator_pb.js";
@@ -78,10 +78,10 @@ async function readSubjects(scope: SearchScope, payments: readonly PendingPaymen
 
 /** Finds the original of a return, which was screened with it. */
 async function readTie(scope: SearchScope, record: PaymentRecord) {
-  const key = originalKeyOf(record);
-  if (key === undefined) return undefined;
+  const id = originalIdOf(record);
+  if (id === undefined) return undefined;
   const payer = ownerOf(scope, record.creditor)!;
-  const found = await findOnAnyChain(homesOf(scope, payer), "received", { uetr: uuidFromBytes(key) }, payer);
+  const found = await findOnAnyChain(homesOf(scope, payer), "received", { uetr: uuidFromBytes(id) }, payer);
   if (typeof found === "string") return undefined;
   const original = found && (await withFields(scope, found));
   return original ? { sequence: sequenceOf(original, "return"), fields: original.fields } : "unknown";

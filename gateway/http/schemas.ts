@@ -63,7 +63,7 @@ export const pendingPayment = waiting
   .extend({
     pendingId,
     type: text("customer-transfer, institution-transfer or return"),
-    uetr: text("Its key for /payments: the UETR of a pacs.008, else derived from its references"),
+    uetr: text("Its id for /payments: the UETR of a pacs.008, else derived from its references"),
     from: text("BIC"),
     to: text("BIC"),
     amount,
@@ -101,7 +101,7 @@ export const paymentStatus = z
     instructionId: z.string().optional(),
     endToEndId: z.string().optional(),
     transactionId: z.string().optional(),
-    uetr: text("The key in the ledger: the UETR of a pacs.008, else derived").optional(),
+    uetr: text("The id in the ledger: the UETR of a pacs.008, else derived").optional(),
     statedUetr: text("The UETR in a document other than pacs.008").optional(),
     note: text("What could not be checked").optional(),
     status: status.exclude(["PART"]),

@@ -66,12 +66,12 @@ export async function withFollowUps({ gateway, caller }: Exchange, status: HttpR
   const chain = gateway.chains.named(body.shard ?? gateway.name);
   if (isUnavailable(chain)) return status;
   const scope = searchScopeFor(chain, caller);
-  const keys = { uetr: body.uetr };
-  const sent = await findOnAnyRoute(scope, "sent", keys);
+  const ids = { uetr: body.uetr };
+  const sent = await findOnAnyRoute(scope, "sent", ids);
   const isSent = sent === undefined || (typeof sent === "object" && sent.code === 0);
-  const payment = isSent ? sent : await findOnAnyRoute(scope, "received", keys);
+  const payment = isSent ? sent : await findOnAnyRoute(scope, "received", ids);
   if (typeof payment !== "object" || !isTransfer(payment.record)) return status;
-  // A status from the ledger's keys alone lacks the currency, and so the date.
+  // A status from the ledger's ids alone lacks the currency, and so the date.
   body.payments[0].settlementDate ??= dateOf(scope, payment);
   return jsonResponse({ ...body, followUps: await describeFollowUps(scope, payment) });
 }

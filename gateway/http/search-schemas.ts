@@ -18,7 +18,7 @@ const foundPayment = paymentStatus
   .extend({
     direction: z.enum(["sent", "received"]),
     type: text("The message, such as pacs.008"),
-    uetr: text("The key in the ledger: the UETR of a pacs.008, else derived"),
+    uetr: text("The id in the ledger: the UETR of a pacs.008, else derived"),
     statedUetr: text("The UETR that statements and exports show").optional(),
     messageId: text("MsgId of its sender's file").optional(),
     deliveryId: text("MsgId under which you received it").optional(),
@@ -29,7 +29,7 @@ const foundPayment = paymentStatus
     date: date.optional().describe("Business date of its status"),
     height: z.int().optional(),
     shard,
-    original: text("For a return or notice: the key of the payment that it follows up").optional(),
+    original: text("For a return or notice: the id of the payment that it follows up").optional(),
     returnReason: text("ExternalReturnReason1Code").optional(),
     followUps,
   })

@@ -7,12 +7,12 @@ import { writeMessage } from "./envelope.ts";
 import { postingNotice } from "./messages/posting-status.ts";
 import { reportOutput, writeDelivery } from "./output.ts";
 import { parseCreditTransfer } from "./pacs008/parser.ts";
-import type { KeyProfile } from "./payment-keys.ts";
+import type { IdProfile } from "./payment-ids.ts";
 import { REASONS } from "./reason-codes.ts";
 import { createRulebook, profileOf } from "./rulebook.ts";
 import type { SettledPayment } from "./writers/delivery.ts";
 
-type Bank = Pick<KeyProfile, "profile" | "rulebook">;
+type Bank = Pick<IdProfile, "profile" | "rulebook">;
 
 const recipient = (bank: Bank) => ({ profile: profileOf(bank)!, agent: "QSWADEFFXXX" });
 

@@ -3,7 +3,7 @@
  * receiving bank, whereas `market-profiles.ts` applies by the codes in a payment.
  */
 import { hash } from "node:crypto";
-import { dateAt } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dateAt } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import type { DocumentRules, ProfileName } from "../../protocol/schemes/releases.ts";
 
 /** A scheme's forms in one of its releases. */

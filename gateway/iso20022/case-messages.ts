@@ -16,7 +16,7 @@ import {
 import { formatTime } from "./field-validation.ts";
 import type { OrderType } from "./message-type.ts";
 import { checkOriginalIsNamed, withOriginalUetr } from "./original-payment.ts";
-import { keyByIdentifier } from "./payment-keys.ts";
+import { idByReference } from "./payment-ids.ts";
 import type { Finding } from "./reason-codes.ts";
 import type { Delivery } from "./writers/delivery.ts";
 
@@ -74,7 +74,7 @@ export function noticeType(
     paths: { messageId: "Assgnmt/Id", transaction: `${list}/${item}`, identifier, date: "Assgnmt/CreDtTm" },
     complete(transaction, group) {
       const { creationTime, status, listDetails = "" } = group;
-      // With a date of the document's own, an old copy is refused before the ledger forgets its key.
+      // With a date of the document's own, an old copy is refused before the ledger forgets its id.
       transaction.settlementDate = creationTime?.slice(0, 10);
       transaction.status ??= status;
       transaction.terms = listDetails;
@@ -85,9 +85,9 @@ export function noticeType(
     },
     check: checkOriginalIsNamed,
     // A case may keep its identifier from "pending" to its final answer.
-    keys(bank, transaction, place) {
+    ids(bank, transaction, place) {
       const type = transaction.status === undefined ? kind : `${kind} ${transaction.status}`;
-      return { uetr: keyByIdentifier(type, bank, transaction, place) };
+      return { uetr: idByReference(type, bank, transaction, place) };
     },
     route(...args) {
       const route = routePayment(...args);

@@ -1,7 +1,7 @@
 /** Checks of single values: dates, texts, bank identifiers. */
 
 import { countrySpecs } from "ibantools";
-import { dateAt } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dateAt } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { daysInMonth, twoDigitsAt } from "./schema/simple-type-validation.ts";
 
 /** True for a code of ISO 3166, or Kosovo's XK, which banks use although ISO has not assigned it. */

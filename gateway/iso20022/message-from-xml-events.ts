@@ -13,7 +13,7 @@ import { type MessageType, messageTypeOf } from "./message-table.ts";
 import { isFinerThan } from "./money.ts";
 import { emptyGroup, emptyHeader, emptyTransaction, type Transaction, type Version } from "./pacs008/types.ts";
 import { concludeReading, type ParseResult } from "./parse-result.ts";
-import { subjectOf, withoutPlaceholder } from "./payment-keys.ts";
+import { subjectOf, withoutPlaceholder } from "./payment-ids.ts";
 import type { Finding, ReasonCode } from "./reason-codes.ts";
 import { collapse } from "./schema/simple-type-validation.ts";
 import { type Element, treeOf, UNKNOWN } from "./schema-element-tree.ts";

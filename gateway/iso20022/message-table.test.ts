@@ -190,8 +190,8 @@ test("a header in a message's namespace adds no transaction", () => {
   });
 });
 
-test("types share no key, and each keeps its key under a new message id", () => {
-  const keysUnder = (id: string) =>
+test("types share no id, and each keeps its id under a new message id", () => {
+  const idsUnder = (id: string) =>
     [
       valid("first-payment", { "<MsgId>": `<MsgId>${id}`, "<UETR>": "<TxId>1</TxId><UETR>" }),
       valid("pacs.009", {
@@ -204,7 +204,7 @@ test("types share no key, and each keeps its key under a new message id", () => 
       valid("camt.029", { "FIRST-ANSWER": id, "ANSWER-1": "1", RJCR: "PDCR" }),
       valid("camt.050", { "FIRST-LIQUIDITY": id, "LIQUIDITY-1</TxId>": `1</TxId><UETR>${SAMPLE_UETR}</UETR>` }),
     ].flatMap(({ uetr, reference }) => (reference ? [uetr, reference] : uetr));
-  expect([...new Set(keysUnder("A"))]).toEqual(keysUnder("B"));
+  expect([...new Set(idsUnder("A"))]).toEqual(idsUnder("B"));
   const unnamed = (id: string) => valid("pacs.004", { "FIRST-RETURN": id, "<RtrId>RETURN-1</RtrId>": "" }).uetr;
   expect(unnamed("A")).toBe(unnamed("B"));
 });

@@ -4,7 +4,7 @@ import type { routePayment } from "./agent-routing.ts";
 import type { BankProfile } from "./bank-profiles.ts";
 import type { Mappings } from "./field-mapping.ts";
 import type { GroupHeader, Header, ReadDocument, Transaction } from "./pacs008/types.ts";
-import type { KeyProfile, PaymentKeys, RecordedReferences } from "./payment-keys.ts";
+import type { IdProfile, PaymentIds, RecordedReferences } from "./payment-ids.ts";
 import type { Finding } from "./reason-codes.ts";
 import type { Delivery } from "./writers/delivery.ts";
 
@@ -51,7 +51,7 @@ export interface OrderType extends ReadableType {
   /** Returns the first broken rule that the schema cannot express. */
   readonly check?: (transaction: Transaction, group: GroupHeader) => Finding | undefined;
   /** `place` returns the file's MsgId with the transaction's position. */
-  readonly keys: (bank: KeyProfile, transaction: Transaction, place: () => string) => PaymentKeys;
+  readonly ids: (bank: IdProfile, transaction: Transaction, place: () => string) => PaymentIds;
   readonly route: typeof routePayment;
   /** Writes the root element of the document that the receiver gets. */
   readonly write: (delivery: Delivery, profile: BankProfile | undefined) => Iterable<string>;
@@ -62,15 +62,15 @@ export interface CreditTransfer extends ReadDocument {
   readonly type: OrderType;
 }
 
-/** Returns the keys of the transaction at a position of a document. */
-export const keysAt = (bank: KeyProfile, { type, group, transactions }: CreditTransfer, at: number): PaymentKeys =>
-  type.keys(bank, transactions[at]!, () => `${group.messageId}\0${at}`);
+/** Returns the ids of the transaction at a position of a document. */
+export const idsAt = (bank: IdProfile, { type, group, transactions }: CreditTransfer, at: number): PaymentIds =>
+  type.ids(bank, transactions[at]!, () => `${group.messageId}\0${at}`);
 
-/** Returns the references of the transaction at a position, which has these keys. */
+/** Returns the references of the transaction at a position, which has these ids. */
 export function referencesAt(
   { type, transactions }: CreditTransfer,
   at: number,
-  { uetr, reference }: PaymentKeys,
+  { uetr, reference }: PaymentIds,
 ): RecordedReferences {
   const { instructionId, endToEndId, transactionId, debtorAgent, uetr: own, originalUetr } = transactions[at]!;
   const references = { instructionId, endToEndId, transactionId, debtorAgent, uetr, reference };

@@ -1,6 +1,6 @@
 /** The earlier payment that a decision, status request, recall or return refers to. */
 import type { GroupHeader, Transaction } from "./pacs008/types.ts";
-import { type PaymentReferences, withoutPlaceholder } from "./payment-keys.ts";
+import { type PaymentReferences, withoutPlaceholder } from "./payment-ids.ts";
 
 /** Placeholders such as `NOTPROVIDED` are undefined. */
 export interface OriginalPayment extends PaymentReferences {

@@ -6,7 +6,7 @@
 import { hash } from "node:crypto";
 import { z } from "zod";
 import type { ReadDocument, Transaction } from "./pacs008/types.ts";
-import { debtorAgentXml, type RecordedReferences, withoutPlaceholder } from "./payment-keys.ts";
+import { debtorAgentXml, type RecordedReferences, withoutPlaceholder } from "./payment-ids.ts";
 import { mergePaymentType } from "./payment-type.ts";
 
 const schema = z.object({
@@ -24,7 +24,7 @@ const schema = z.object({
   paymentType: z.string(),
   terms: z.string(),
   parties: z.string(),
-  /** The UETR in a document other than pacs.008, whose record has a derived key instead. */
+  /** The UETR in a document other than pacs.008, whose record has a derived id instead. */
   statedUetr: z.string().max(36).optional(),
   /** XML of the elements outside the transaction that are delivered with it. */
   groupDetails: z.string().optional(),

@@ -1,11 +1,11 @@
 /** When a transaction may settle: its date, its earliest and latest times, and the time limit of an instant payment. */
 import { type RecordTerms, recordTimeRange } from "../../protocol/codec/record-types.ts";
-import { dateAt } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dateAt } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { daysOf, endOfDate, formatDate, parseDate, parseDateTime } from "./field-validation.ts";
 import type { TimeLimit } from "./market-profiles.ts";
 import type { CreditTransfer } from "./message-type.ts";
 import type { GroupHeader, Transaction } from "./pacs008/types.ts";
-import type { KeyProfile } from "./payment-keys.ts";
+import type { IdProfile } from "./payment-ids.ts";
 import type { Finding } from "./reason-codes.ts";
 import { marketOf } from "./rulebook.ts";
 
@@ -54,7 +54,7 @@ export function checkHorizon(lastDate: number | undefined, now: number, openDate
 }
 
 /** Returns the `expiry` that `checkTimes` gives a transaction, also if that is late or invalid. */
-export function statedExpiry(bank: KeyProfile, transfer: CreditTransfer, transaction: Transaction): number | undefined {
+export function statedExpiry(bank: IdProfile, transfer: CreditTransfer, transaction: Transaction): number | undefined {
   const { group } = transfer;
   const limit = marketOf(bank, transfer, transaction)?.timeLimit;
   const date = transaction.rejectionTime && parseDate(transaction.settlementDate ?? group.settlementDate ?? "");

@@ -3,7 +3,7 @@ import { parse, v5 } from "uuid";
 import { expect, test } from "vitest";
 import { deriveUetr, uuidFromBytes, uuidToBytes } from "./uetr.ts";
 
-test("a derived key is the UUIDv5 of its parts, however long they are", () => {
+test("a derived id is the UUIDv5 of its parts, however long they are", () => {
   const namespace = "b6d2b7a4-6d0e-5c5b-9a53-0f6d2f3f7a11";
   const bic = "QSWADEFFXXX";
   fc.assert(
@@ -24,6 +24,6 @@ test("a UUID in either case becomes its bytes, and those its text", () => {
   );
 });
 
-test("a payment without a key leaves its place in a query empty", () => {
+test("a payment without an id leaves its place in a query empty", () => {
   expect(uuidToBytes("")).toHaveLength(0);
 });

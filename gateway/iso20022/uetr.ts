@@ -26,8 +26,8 @@ export function normalizeUuid(text: string): string | undefined {
 }
 
 /**
- * Derives a key from a payment's second reference: a UUIDv5 of its instructing agent, the reference, and the debtor's
- * agent if that is another bank. Message id and date have no part in it, so a resent payment keeps its key.
+ * Derives an id from a payment's second reference: a UUIDv5 of its instructing agent, the reference, and the debtor's
+ * agent if that is another bank. Message id and date have no part in it, so a resent payment keeps its id.
  */
 export function deriveUetr(instructingAgent: string, reference: string, debtorAgent: string | undefined): string {
   const agent = agentName(debtorAgent ?? instructingAgent);
@@ -35,7 +35,7 @@ export function deriveUetr(instructingAgent: string, reference: string, debtorAg
   return uuidV5(JSON.stringify(parts));
 }
 
-/** The namespace and room for a name. It and the next two are reused, since every payment needs several keys. */
+/** The namespace and room for a name. It and the next two are reused, since every payment needs several ids. */
 const hashInput = Buffer.alloc(1_024).fill(NAMESPACE, 0, 16);
 const derived = new Uint8Array(16);
 const characters = Array.from({ length: 36 }, () => "-".charCodeAt(0));

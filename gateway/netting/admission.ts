@@ -1,9 +1,9 @@
-/** Decides which route may use a payment's keys, and which payments enter a journal. */
+/** Decides which route may use a payment's ids, and which payments enter a journal. */
 import { randomBytes } from "node:crypto";
 import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { commitmentOf } from "../../protocol/netting/content.ts";
 import { maxCycleEntries } from "../../protocol/netting/journal.ts";
-import type { PaymentKeys } from "../iso20022/payment-keys.ts";
+import type { PaymentIds } from "../iso20022/payment-ids.ts";
 import type { StatusReason } from "../iso20022/writers/pacs002-status.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { Statement } from "../store/database.ts";
@@ -22,7 +22,7 @@ import {
 import {
   type Claim,
   type FileOffer,
-  type KeyVerdict,
+  type IdVerdict,
   type NettedPayments,
   type Offer,
   WriterUnavailable,
@@ -36,43 +36,43 @@ export const DUPLICATE_REASONS = {
   pending: { code: "DUPL", message: "it repeated a payment that was pending" },
 } as const;
 
-const listKeys = (all: readonly PaymentKeys[], ...more: readonly string[]) =>
+const listIds = (all: readonly PaymentIds[], ...more: readonly string[]) =>
   JSON.stringify(all.flatMap(({ uetr, reference }) => [uetr, reference].filter(Boolean)).concat(more));
 
-/** The key under which a message id is claimed. No UUID has this form. */
-const idKey = (messageId: string) => `id ${messageId}`;
+/** The name under which a message id is claimed, in the table that holds payments' ids too. No UUID has this form. */
+const claimOf = (messageId: string) => `id ${messageId}`;
 
-const HOLDS_KEY = "(uetr = value OR reference = value) AND +state IN ('open', 'settled')";
-const selectUsed = (keys: string): Statement => [
-  `SELECT value, state FROM json_each(?) CROSS JOIN payments ON ${HOLDS_KEY}`,
-  keys,
+const HOLDS_ID = "(uetr = value OR reference = value) AND +state IN ('open', 'settled')";
+const selectUsed = (ids: string): Statement => [
+  `SELECT value, state FROM json_each(?) CROSS JOIN payments ON ${HOLDS_ID}`,
+  ids,
 ];
-type UsedKey = { readonly value: string; readonly state: string };
-const byKey = (rows: readonly UsedKey[]) =>
+type UsedId = { readonly value: string; readonly state: string };
+const byId = (rows: readonly UsedId[]) =>
   new Map<string | undefined, string>(rows.map((row) => [row.value, row.state]));
 
-function verdictOf(used: ReturnType<typeof byKey>, { uetr, reference }: PaymentKeys): KeyVerdict {
+function verdictOf(used: ReturnType<typeof byId>, { uetr, reference }: PaymentIds): IdVerdict {
   const states = [used.get(uetr), used.get(reference)];
   return states.includes("settled") ? "settled" : states.includes("open") ? "pending" : "not-settled";
 }
 
-/** See `WriterApi.checkKeys`. */
-export async function checkKeys(tables: WriterTables, keys: readonly PaymentKeys[], claim?: Omit<Claim, "token">) {
-  const listed = claim ? listKeys(keys, idKey(claim.messageId)) : listKeys(keys);
-  const sql = `INSERT INTO claims SELECT value, ? FROM json_each(?) WHERE NOT EXISTS (SELECT 1 FROM payments WHERE ${HOLDS_KEY})
+/** See `WriterApi.checkIds`. */
+export async function checkIds(tables: WriterTables, ids: readonly PaymentIds[], claim?: Omit<Claim, "token">) {
+  const listed = claim ? listIds(ids, claimOf(claim.messageId)) : listIds(ids);
+  const sql = `INSERT INTO claims SELECT value, ? FROM json_each(?) WHERE NOT EXISTS (SELECT 1 FROM payments WHERE ${HOLDS_ID})
     AND NOT EXISTS (SELECT 1 FROM files WHERE file = ?) ON CONFLICT DO UPDATE SET time = max(time, excluded.time)`;
   const claims: Statement[] = claim ? [[sql, claim.until, listed, claim.messageId]] : [];
   // The lock only orders the transaction, so concurrent claims share a commit.
   const { results } = await tables.exclusive(async () => ({
     results: Promise.all([
-      tables.database.run<UsedKey>(...claims, selectUsed(listed)),
+      tables.database.run<UsedId>(...claims, selectUsed(listed)),
       claim ? tables.files([claim.messageId]) : [],
     ]),
   }));
   const [rows, files] = await results;
   if (files.length > 0) throw new WriterUnavailable("a netted file has just taken this message id");
-  const used = byKey(rows);
-  return keys.map((each) => verdictOf(used, each));
+  const used = byId(rows);
+  return ids.map((each) => verdictOf(used, each));
 }
 
 export const rowsOfFile = (tables: WriterTables, messageId: string) =>
@@ -91,18 +91,18 @@ export function admitFile(
   leftToday: number,
 ): Promise<NettedPayments | "other-file"> {
   const { tables, now } = journal.owner;
-  const keys = listKeys(
+  const ids = listIds(
     offer.offers.flatMap(({ references, order }) => (order ? references : [])),
-    idKey(offer.file.messageId),
+    claimOf(offer.file.messageId),
   );
   return tables.exclusive(async () => {
     const [[file = offer.file], stored, used, claim, usage] = await Promise.all([
       tables.files([offer.file.messageId]),
       rowsOfFile(tables, offer.file.messageId),
-      tables.all<UsedKey>(...selectUsed(keys)),
+      tables.all<UsedId>(...selectUsed(ids)),
       tables.one<{ time: number }>(
-        `SELECT time FROM claims WHERE key IN ${LISTED} AND +time > ? LIMIT 1`,
-        keys,
+        `SELECT time FROM claims WHERE id IN ${LISTED} AND +time > ? LIMIT 1`,
+        ids,
         offer.checkedAt,
       ),
       tables.usage(),
@@ -120,7 +120,7 @@ export function admitFile(
     const sent = journal.segments.reduce((sum, { paid }) => sum + paid, 0);
     const leftAtLeast = leftToday - journal.open.amount;
     const rows = await runCooperatively(
-      decideRows(journal, offer, new Set(stored.map(({ at }) => at)), byKey(used), leftAtLeast + sent),
+      decideRows(journal, offer, new Set(stored.map(({ at }) => at)), byId(used), leftAtLeast + sent),
     );
     const opened = rows.filter(({ state }) => state === "open");
     if (opened.reduce((sum, { amount = 0 }) => sum + amount, 0) > Math.max(0, leftAtLeast))
@@ -141,7 +141,7 @@ function* decideRows(
   journal: Journal,
   { file, offers }: Pick<FileOffer, "file" | "offers">,
   stored: ReadonlySet<number | null>,
-  used: ReturnType<typeof byKey>,
+  used: ReturnType<typeof byId>,
   leftToday: number,
 ): Generator<void, readonly NewPayment[]> {
   const rows: NewPayment[] = [];
@@ -166,7 +166,7 @@ function* decideRows(
     rows.push({ ...row, ...entry, state: "open", refs: JSON.stringify(references), salt, content });
     left.prefunding -= amount;
     left.today -= amount;
-    for (const key of [uetr, reference]) if (key) used.set(key, "open");
+    for (const id of [uetr, reference]) if (id) used.set(id, "open");
   }
   return rows;
 }

@@ -14,13 +14,13 @@ import { fieldToBytes, leavesOf } from "../../protocol/netting/segment.ts";
 import { proveShare } from "../../protocol/netting/share-tree.ts";
 import type { InstitutionKey } from "../chain/institution-keys.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
-import type { PaymentKeys } from "../iso20022/payment-keys.ts";
+import type { PaymentIds } from "../iso20022/payment-ids.ts";
 import { runAsInstitution, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import type { BooksQuery } from "../search/known-payment.ts";
 import { orUnknown } from "../store/database.ts";
 import { RETENTION_MS } from "../store/tables.ts";
-import { admitFile, checkKeys, rowsOfFile } from "./admission.ts";
+import { admitFile, checkIds, rowsOfFile } from "./admission.ts";
 import { readCycleProof } from "./chain-reads.ts";
 import { type ClosingResult, createCloser, publishRejections } from "./closing.ts";
 import { Journal, type JournalOwner, journalName } from "./journal.ts";
@@ -217,9 +217,9 @@ export class BankWriter implements WriterApi, MemberBank {
     return admitted === "other-file" || offer.isDryRun ? admitted : this.whenFinal(admitted);
   }
 
-  checkKeys({ keys, claim }: Parameters<WriterApi["checkKeys"]>[0]) {
+  checkIds({ ids, claim }: Parameters<WriterApi["checkIds"]>[0]) {
     requireToken(this.fence.token, claim);
-    return checkKeys(this.options.tables, keys, claim);
+    return checkIds(this.options.tables, ids, claim);
   }
 
   async findFile({ messageId }: { messageId: string }) {
@@ -228,7 +228,7 @@ export class BankWriter implements WriterApi, MemberBank {
     return this.whenFinal({ file, payments: rows.map(toNettedPayment), fence: this.fence });
   }
 
-  async findPayment({ uetr, reference = "" }: PaymentKeys): Promise<NettedPayments> {
+  async findPayment({ uetr, reference = "" }: PaymentIds): Promise<NettedPayments> {
     const order = "state IN ('open', 'settled') DESC, state = 'received', id DESC";
     const sql = `SELECT * FROM payments WHERE ${uetr ? "uetr" : "reference"} = ? ORDER BY ${order} LIMIT 1`;
     const rows = await this.options.tables.all<StoredPayment>(sql, uetr ?? reference);

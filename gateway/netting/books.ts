@@ -1,10 +1,10 @@
 /** Netting as the rest of the gateway sees it: a route, and books that fence ordinary payments (docs/decisions/netting.md). */
 
-import { messageKey } from "../../protocol/codec/payment-message.ts";
+import { messageIdHash } from "../../protocol/codec/payment-message.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import { placeOf } from "../delivery/feed-cursor.ts";
-import type { PaymentKeys } from "../iso20022/payment-keys.ts";
+import type { PaymentIds } from "../iso20022/payment-ids.ts";
 import { orUnknown } from "../store/database.ts";
 import type {
   FencedMessage,
@@ -50,13 +50,13 @@ export const createNettingAccess = (
 function booksOf(writer: WriterApi, scope: LookupScope): NettingBooks {
   const withReport = (found: NettedPayments) => ({ ...found, report: () => buildNettedReport(found, scope) });
   return {
-    checkKeys: (payments) => orUnknown(checkKeys(writer, payments)),
-    claimKeys: (attempt, prepared) => claimKeys(attempt, prepared, writer),
+    checkIds: (payments) => orUnknown(checkIds(writer, payments)),
+    claimIds: (attempt, prepared) => claimIds(attempt, prepared, writer),
     claimToken: (message) => claimToken(writer, message),
     findFile: (messageId) => orUnknown(writer.findFile({ messageId }).then(withReport)),
     search: (query) => orUnknown(writer.search(query).then((all) => all.map((one) => toKnownPayment(scope, one)))),
     prunedHeight: () => orUnknown(readPrunedHeight(writer)),
-    findPayment: (keys) => orUnknown(writer.findPayment(keys).then(withReport)),
+    findPayment: (ids) => orUnknown(writer.findPayment(ids).then(withReport)),
   };
 }
 
@@ -69,15 +69,15 @@ async function readPrunedHeight(writer: WriterApi): Promise<number> {
   return placeOf(BigInt(prunedUntil)).height;
 }
 
-const KEYS_PER_CALL = 2_000;
+const IDS_PER_CALL = 2_000;
 
-/** Calls `WriterApi.checkKeys` for any number of payments. */
-async function checkKeys(writer: WriterApi, payments: readonly PaymentKeys[], claim?: Claim) {
+/** Calls `WriterApi.checkIds` for any number of payments. */
+async function checkIds(writer: WriterApi, payments: readonly PaymentIds[], claim?: Claim) {
   const verdicts: Verdict[] = [];
   // A claim without payments still reserves its message id.
-  for (let at = 0; at < Math.max(payments.length, claim ? 1 : 0); at += KEYS_PER_CALL) {
-    const keys = payments.slice(at, at + KEYS_PER_CALL).map(({ uetr, reference }) => ({ uetr, reference }));
-    verdicts.push(...(await writer.checkKeys({ keys, claim })));
+  for (let at = 0; at < Math.max(payments.length, claim ? 1 : 0); at += IDS_PER_CALL) {
+    const ids = payments.slice(at, at + IDS_PER_CALL).map(({ uetr, reference }) => ({ uetr, reference }));
+    verdicts.push(...(await writer.checkIds({ ids, claim })));
   }
   return verdicts;
 }
@@ -86,7 +86,7 @@ async function claimToken(writer: WriterApi, { messageId, version, payments, exp
   if (!version.startsWith("pacs.008")) return 0;
   const { fence, file } = await writer.findFile({ messageId });
   if (file) return undefined;
-  const verdicts = await checkKeys(writer, payments, {
+  const verdicts = await checkIds(writer, payments, {
     messageId,
     until: expiry + CLAIM_MARGIN_MS,
     token: fence.token,
@@ -94,7 +94,7 @@ async function claimToken(writer: WriterApi, { messageId, version, payments, exp
   return verdicts.every((verdict) => verdict === "not-settled") ? fence.token : undefined;
 }
 
-async function claimKeys(
+async function claimIds(
   attempt: SubmissionAttempt,
   prepared: PreparedFile,
   writer: WriterApi,
@@ -105,7 +105,7 @@ async function claimKeys(
   const { fence, ...netted } = await writer.findFile({ messageId });
   if (netted.file) return (await followWriter(attempt, netted)) ?? declineUsedId(options.now(), messageId);
   const claim = { messageId, until: prepared.expiry + CLAIM_MARGIN_MS, token: fence.token };
-  const verdicts = await checkKeys(writer, payments, claim);
+  const verdicts = await checkIds(writer, payments, claim);
   const pending = payments[verdicts.indexOf("pending")];
   if (pending) {
     const description = `nothing was executed: transaction ${pending.index + 1} repeats a netted payment that waits for its cycle`;
@@ -127,7 +127,7 @@ export async function closeFile(
   const { messageId, version, lastDate } = file;
   const reason = { code: "DU01", message: "a netted file has this message id" };
   const fields = { version, messageId, fingerprint: "", reason, closed: true } as const;
-  const record = { key: messageKey(messageId, 1, sha256), payments: [], fields };
+  const record = { idHash: messageIdHash(messageId, 1, sha256), payments: [], fields };
   const first = await useUpId(sender, file, () =>
     signRecord(sender, record, lastDate, { fencingToken, expiry: refusalExpiryOf(sender) }),
   );

@@ -43,11 +43,11 @@ export async function readLeftToday(scope: LookupScope, account: number): Promis
  */
 export function isIdUsed(
   scope: LookupScope,
-  messageKey: Uint8Array,
+  messageIdHash: Uint8Array,
   reached: { readonly height: number; readonly time: number },
 ): Promise<boolean | undefined> {
   return readUntilAgreed(scope, async ({ getMessage }, options) => {
-    const { state, horizon } = await getMessage({ institution: scope.institution, messageKey }, options);
+    const { state, horizon } = await getMessage({ institution: scope.institution, messageIdHash }, options);
     if (state === State.SETTLED) return true;
     const isCurrent = horizon && horizon.height >= reached.height && horizon.time >= reached.time;
     return state === State.UNKNOWN && isCurrent ? false : undefined;

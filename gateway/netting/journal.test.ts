@@ -12,7 +12,7 @@ import { entriesOf } from "../../protocol/netting/segment.ts";
 import { segmentLeaf, sharesRootOf } from "../../protocol/netting/share-tree.ts";
 import type { Segment } from "../../protocol/proto/netting/v1/agent_pb.js";
 import { uetrAt } from "../testing/pacs008-fixtures.ts";
-import { admitFile, checkKeys, rowsOfFile } from "./admission.ts";
+import { admitFile, checkIds, rowsOfFile } from "./admission.ts";
 import { type ClosingResult, createCloser, publishRejections } from "./closing.ts";
 import { checkCycle } from "./cycle-check.ts";
 import { deliverNextCycle } from "./deliveries.ts";
@@ -37,7 +37,7 @@ const groupIn = (generation: number, id = "first") =>
       writer: { id, key: key.publicKey },
     })),
   }) as unknown as NettingGroup;
-const keysAt = (at: number) => ({ uetr: uetrAt(at), reference: `reference-${at}` });
+const idsAt = (at: number) => ({ uetr: uetrAt(at), reference: `reference-${at}` });
 
 function cycleOf(segments: readonly Segment[]) {
   const netted = netCycle([0n, 0n, 0n], segments.flatMap(entriesOf));
@@ -81,7 +81,7 @@ async function openWriter(bic = "A", maxBytes = 1 << 24, profile?: "T2") {
     /** Each payment is its number and its amount. */
     async pay(messageId: string, ...payments: (readonly [number, number])[]) {
       const offers = payments.map(([at, amount]) => ({
-        references: { ...keysAt(at), currency: 978 },
+        references: { ...idsAt(at), currency: 978 },
         order: { creditor: "B", amount, content: encodeContent(uetrAt(at), '{"parties":"Mustermann"}') },
       }));
       const [digest, total] = [`${payments}`, payments.length];
@@ -111,7 +111,7 @@ async function openWriter(bic = "A", maxBytes = 1 << 24, profile?: "T2") {
       await journal.storeCycle(cycleOf(segments));
       await journal.settle(cycleOf(segments));
     },
-    verdicts: async (...numbers: number[]) => (await checkKeys(tables, numbers.map(keysAt))).join(),
+    verdicts: async (...numbers: number[]) => (await checkIds(tables, numbers.map(idsAt))).join(),
     count: async (table: string) => (await tables.all(`SELECT 1 FROM ${table}`)).length,
   };
 }
@@ -248,13 +248,13 @@ test("a payment to a bank that has revoked its own key waits until its details c
 test("a nearly full store refuses netted files, but still takes claims", async () => {
   const { pay, tables } = await openWriter("A", 160 << 10);
   await expect(pay("F", [1, 1])).rejects.toThrow("is full");
-  expect(await checkKeys(tables, [keysAt(1)], { messageId: "O", until: 5_000 })).toEqual(["not-settled"]);
+  expect(await checkIds(tables, [idsAt(1)], { messageId: "O", until: 5_000 })).toEqual(["not-settled"]);
 });
 
-test("of two routes that race for a key, one gets it", async () => {
+test("of two routes that race for an id, one gets it", async () => {
   const { pay, tables, clock } = await openWriter();
   const claim = (at: number) =>
-    checkKeys(tables, [{ uetr: "other", reference: keysAt(at).reference }], { messageId: "O", until: 5_000 });
+    checkIds(tables, [{ uetr: "other", reference: idsAt(at).reference }], { messageId: "O", until: 5_000 });
   expect(await Promise.all([pay("F", [1, 1]), claim(1)])).toEqual(["open", ["pending"]]);
   expect(await Promise.all([claim(2), pay("G", [2, 1]).catch(String)])).toEqual([
     ["not-settled"],
@@ -266,7 +266,7 @@ test("of two routes that race for a key, one gets it", async () => {
 
 test("of a refusal and a netted file that race for a message id, one gets it", async () => {
   const { pay, tables } = await openWriter();
-  const refuse = (messageId: string) => checkKeys(tables, [], { messageId, until: 5_000 }).catch(String);
+  const refuse = (messageId: string) => checkIds(tables, [], { messageId, until: 5_000 }).catch(String);
   expect(await Promise.all([pay("F", [1, 1]), refuse("F")])).toEqual([
     "open",
     expect.stringContaining("has just taken"),
@@ -304,7 +304,7 @@ test("a rejection is told once the ledger has closed its file, and never if a co
   expect([await statesOf("G"), await tables.files(["G"])]).toEqual(["", []]);
 });
 
-test("only a new generation frees open keys, and pruning spares them", async () => {
+test("only a new generation frees open ids, and pruning spares them", async () => {
   const { pay, cut, settle, verdicts, journal, tables, count } = await openWriter();
   await pay("F", [1, 1], [2, 1]);
   await settle(await cut(1));

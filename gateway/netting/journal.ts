@@ -200,12 +200,12 @@ export class Journal {
       if (!shared) return false;
       if (!isSettled && (shared.length < this.segments.length || segment.generation !== this.generation)) return false;
       const forked = JSON.stringify(this.segments.slice(shared.length).map(({ head }) => head));
-      const keys = JSON.stringify(rows.flatMap(({ uetr, reference }) => [uetr, reference]));
+      const ids = JSON.stringify(rows.flatMap(({ uetr, reference }) => [uetr, reference]));
       const copies = `state = 'open' AND segment IS NULL AND (uetr IN ${LISTED} OR reference IN ${LISTED})`;
       await this.append(segment, rows, [
         [`DELETE FROM segments WHERE journal = ? AND head IN ${LISTED}`, this.name, forked],
         [`UPDATE payments SET segment = NULL WHERE ${OPEN} AND segment IN ${LISTED}`, this.name, forked],
-        [`UPDATE payments SET state = 'void' WHERE ${copies}`, keys, keys],
+        [`UPDATE payments SET state = 'void' WHERE ${copies}`, ids, ids],
         ...files.map(saveFile),
         ...rows.map(this.owner.tables.savePayment),
       ]);

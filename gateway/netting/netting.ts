@@ -39,9 +39,9 @@ const VOLUME_SHARE = 0.45;
 /** Answers for a bank that is in no group. */
 const OUTSIDER: WriterApi = {
   accept: async () => "outsider",
-  checkKeys: async ({ keys, claim }) => {
+  checkIds: async ({ ids, claim }) => {
     requireToken(0, claim);
-    return keys.map(() => "not-settled");
+    return ids.map(() => "not-settled");
   },
   findFile: async () => ({ payments: [], fence: { token: 0, closesAt: 0 } }),
   findPayment: async () => ({ payments: [] }),
@@ -138,7 +138,7 @@ export class Netting {
         if (!signal.aborted)
           metrics.gateway_netting_writer_ready.set(
             { bic },
-            (await orUnknown(this.of(bic).checkKeys({ keys: [] }))) ? 1 : 0,
+            (await orUnknown(this.of(bic).checkIds({ ids: [] }))) ? 1 : 0,
           );
   }
 

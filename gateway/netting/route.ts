@@ -1,6 +1,6 @@
 /** The route of files for a netting group: the bank's writer journals their payments, and signs a head for each cycle. */
 
-import { messageKey } from "../../protocol/codec/payment-message.ts";
+import { messageIdHash } from "../../protocol/codec/payment-message.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import { businessDayAt } from "../../protocol/ledger/state/business-days.ts";
 import { encodeContent } from "../../protocol/netting/content.ts";
@@ -98,7 +98,7 @@ function askLedger(attempt: SubmissionAttempt, { checked }: PreparedFile, since:
   const questions = checked.payments.map(({ uetr, reference }) => ({ uetr, reference, since, deadline: closesAt }));
   return Promise.all([
     wasSettled({ ...scope, books: undefined, awaitsPending: true }, questions),
-    isIdUsed(scope, messageKey(attempt.messageId, 1, sha256), { height: scope.store.appliedHeight, time: closesAt }),
+    isIdUsed(scope, messageIdHash(attempt.messageId, 1, sha256), { height: scope.store.appliedHeight, time: closesAt }),
   ]);
 }
 

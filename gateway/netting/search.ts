@@ -16,7 +16,7 @@ import type { FoundNetted } from "./writer-api.ts";
 const REFERENCES = ["transactionId", "endToEndId", "instructionId", "messageId", "deliveryId"];
 const UUID = /^[0-9a-f-]{36}$/;
 
-/** Returns SQL with its values. A key has an index; other references are compared in every row. */
+/** Returns SQL with its values. An id has an index; other references are compared in every row. */
 function conditionsOf(journals: readonly Journal[], query: BooksQuery) {
   const { texts, side, counterparty, amounts, heights, lastPosition } = query;
   // A rejection is final only once its file is closed.

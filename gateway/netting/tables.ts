@@ -25,7 +25,7 @@ const SCHEMA = `
   CREATE INDEX IF NOT EXISTS payments_by_reference ON payments (reference);
   CREATE INDEX IF NOT EXISTS payments_by_time ON payments (time);
   CREATE INDEX IF NOT EXISTS open_payments ON payments (journal, segment) WHERE state = 'open';
-  CREATE TABLE IF NOT EXISTS claims (key TEXT PRIMARY KEY, time INTEGER);
+  CREATE TABLE IF NOT EXISTS claims (id TEXT PRIMARY KEY, time INTEGER);
   CREATE INDEX IF NOT EXISTS claims_by_time ON claims (time);
   CREATE TABLE IF NOT EXISTS segments (
     id INTEGER PRIMARY KEY, journal TEXT, head TEXT, paid INTEGER, creditors INTEGER, bytes BLOB);

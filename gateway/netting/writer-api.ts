@@ -1,6 +1,6 @@
 /** What every gateway replica asks of a bank's netting writer. All values are plain JSON. Times: ms since the Unix epoch. */
 
-import type { PaymentKeys } from "../iso20022/payment-keys.ts";
+import type { PaymentIds } from "../iso20022/payment-ids.ts";
 import type { BooksQuery } from "../search/known-payment.ts";
 import { StorageError } from "../store/database.ts";
 import type { FilePayment, FileRecord } from "../store/file-record.ts";
@@ -65,7 +65,7 @@ export interface NettedEntry extends NettedPayments {
   readonly credits: readonly { readonly amount: number; readonly content: string; readonly leaf: string }[];
 }
 
-export type KeyVerdict = "settled" | "pending" | "not-settled";
+export type IdVerdict = "settled" | "pending" | "not-settled";
 
 /** Ordinary payments carry `token`. From the block time `closesAt` on, no others of the bank settle. */
 export interface WriterFence {
@@ -73,7 +73,7 @@ export interface WriterFence {
   readonly closesAt: number;
 }
 
-/** Reserves the id and keys of an ordinary message or a refusal, which will carry this token. */
+/** Reserves the message id and the payment ids of an ordinary message or a refusal, which will carry this token. */
 export interface Claim {
   readonly messageId: string;
   readonly until: number;
@@ -86,7 +86,7 @@ export interface FileOffer {
   readonly group: string;
   readonly file: NettedFile;
   readonly offers: readonly Offer[];
-  /** When the ledger was asked about the file's id and keys. */
+  /** When the ledger was asked about the file's message id and payment ids. */
   readonly checkedAt: number;
   readonly isDryRun: boolean;
 }
@@ -98,26 +98,18 @@ export const CLAIM_MARGIN_MS = 60_000;
 export interface WriterApi {
   /** Resolves once the payments are durable. `other-file`: the id is taken. `outsider`: the bank is not in the group. */
   accept(offer: FileOffer): Promise<NettedPayments | "other-file" | "outsider">;
-  /** Returns whether a netted payment has these keys. With `claim`, durably reserves the free ones. */
-  checkKeys(request: { keys: readonly PaymentKeys[]; claim?: Claim | undefined }): Promise<readonly KeyVerdict[]>;
+  /** Returns whether a netted payment has these ids. With `claim`, durably reserves the free ones. */
+  checkIds(request: { ids: readonly PaymentIds[]; claim?: Claim | undefined }): Promise<readonly IdVerdict[]>;
   findFile(request: { messageId: string }): Promise<NettedPayments & { readonly fence: WriterFence }>;
   /** Finds one payment by its UETR, or else its second reference. Prefers one that was sent, and that pays. */
-  findPayment(keys: PaymentKeys): Promise<NettedPayments>;
+  findPayment(ids: PaymentIds): Promise<NettedPayments>;
   search(query: BooksQuery): Promise<readonly FoundNetted[]>;
   readFeed(request: { after: string }): Promise<{ entries: readonly NettedEntry[]; prunedUntil: string }>;
   /** Returns the proof's JSON for a reader who trusts that epoch's set; null if no such payment has settled. */
   prove(request: { uetr: string; fromEpoch: number }): Promise<string | null>;
 }
 
-export const WRITER_METHODS = [
-  "accept",
-  "checkKeys",
-  "findFile",
-  "findPayment",
-  "search",
-  "readFeed",
-  "prove",
-] as const;
+export const WRITER_METHODS = ["accept", "checkIds", "findFile", "findPayment", "search", "readFeed", "prove"] as const;
 
 /** Makes an API whose methods all go through one function. */
 export const writerApiOf = (call: (method: keyof WriterApi, request: never) => Promise<unknown>): WriterApi =>

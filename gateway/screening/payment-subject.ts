@@ -9,8 +9,8 @@ import type { PrivateFields } from "../iso20022/private-fields.ts";
 import { isUetr, uuidFromBytes, uuidToBytes } from "../iso20022/uetr.ts";
 import type { Subject } from "./schema.ts";
 
-const uetrBehind = (key: Uint8Array) => uuidFromBytes(statedUetrOf(key));
-const ownUetr = (key: string) => (isUetr(key) ? key : uetrBehind(uuidToBytes(key)));
+const uetrBehind = (id: Uint8Array) => uuidFromBytes(statedUetrOf(id));
+const ownUetr = (id: string) => (isUetr(id) ? id : uetrBehind(uuidToBytes(id)));
 
 /** Describes a payment to the service, alike from its document and from the chain. */
 export function paymentSubject(

@@ -4,10 +4,10 @@ import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { runProcess } from "../../lib/testing/run-process.ts";
 import { utcDayOf } from "../../lib/utc-day.ts";
-import { messageKey, type PaymentRecord, recordLength, writeRecord } from "../../protocol/codec/payment-message.ts";
+import { messageIdHash, type PaymentRecord, recordLength, writeRecord } from "../../protocol/codec/payment-message.ts";
 import { commitment, encodePrivatePayload, privateRoot } from "../../protocol/codec/private-payload.ts";
 import { messageWith } from "../../protocol/codec/testing/builders.ts";
-import { dateAt } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dateAt } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { failWith } from "../../testkit/virtual-time/lying-proxy.ts";
 import { cursorOf } from "../delivery/feed-cursor.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
@@ -118,7 +118,7 @@ async function forge(number: number, fields: object, terms: Partial<PaymentRecor
   writeRecord(record, 0, { uetr: uuidToBytes(uetrAt(number)), ...money, commitment: commitment(item), ...terms });
   const { chain, services } = it.swarm.validator;
   const sender = { institution: 1, chainId: chain.chainId, expiry: morning + 60_000 };
-  const header = { ...sender, messageKey: messageKey(`${number}`), privateRoot: privateRoot([item]) };
+  const header = { ...sender, messageIdHash: messageIdHash(`${number}`), privateRoot: privateRoot([item]) };
   const message = messageWith(header, record, ed25519Signer(bankSeed(stranger)).sign);
   expect(await services.submit(message, encodePrivatePayload([item]), "")).toMatchObject({ kind: "accepted" });
   await it.settle(morning);
@@ -134,7 +134,7 @@ test("a sender can neither pass a notice off as money, nor hide a payment or hav
   expect(await find("amount=7", payee)).toEqual([5, 6]);
 });
 
-test("a UETR finds what its key does not lead to: an unchecked return, and with a date each bank's payment", async () => {
+test("a UETR finds what its id does not lead to: an unchecked return, and with a date each bank's payment", async () => {
   await forge(5, { version: "pacs.004.001.10", statedUetr: uetrAt(9) }, { type: "return" });
   await forge(1, {});
   expect(await find(`reference=${uetrAt(9)}`, payee)).toEqual([5]);
@@ -159,7 +159,7 @@ async function addNetted(prunedHeight = 0): Promise<void> {
   }
   const writer: Partial<WriterApi> = {
     search: async (query) => (await searchPayments(tables, [], query)).map((one) => ({ ...one, counterparty: payee })),
-    checkKeys: async ({ keys }) => keys.map(() => "not-settled"),
+    checkIds: async ({ ids }) => ids.map(() => "not-settled"),
     readFeed: async () => ({ entries: [], prunedUntil: `${cursorOf({ height: prunedHeight, position: 0 })}` }),
   };
   const { booksOf } = createNettingAccess({ ofMember: () => writer } as unknown as Netting, it.gateway.scopeOf);

@@ -1,18 +1,18 @@
 /** Finds a bank's own payments by a reference, or by day, counterparty and amount, a page at a time. */
 
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { messageKey } from "../../protocol/codec/payment-message.ts";
+import { messageIdHash } from "../../protocol/codec/payment-message.ts";
 import { identityOf } from "../../protocol/ledger/bookings.ts";
 import { currencyByNumber, currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { archiveScope, readSettledMessage } from "../chain/message-lookup.ts";
-import { keyProfileOf } from "../chain/participant-directory.ts";
+import { idProfileOf } from "../chain/participant-directory.ts";
 import { isDeliveredAs } from "../delivery/delivery-id.ts";
 import { parseDate } from "../iso20022/field-validation.ts";
-import { institutionTransferKeys } from "../iso20022/messages/pacs009.ts";
+import { institutionTransferIds } from "../iso20022/messages/pacs009.ts";
 import { parseDecimal, toMinorUnits } from "../iso20022/money.ts";
-import { keyOfStatedUetr, keysOf, type PaymentKeys } from "../iso20022/payment-keys.ts";
+import { idOfStatedUetr, idsOf, type PaymentIds } from "../iso20022/payment-ids.ts";
 import { isUetr, normalizeUuid, uuidFromBytes } from "../iso20022/uetr.ts";
-import { findByKey } from "./by-key.ts";
+import { findById } from "./by-id.ts";
 import { dateOf } from "./history.ts";
 import { counterpartyOf, type KnownPayment, movedBy, type SearchScope, type Side } from "./known-payment.ts";
 import { awaitNewestBlock, heightsOfDay, scanPayments, withFields } from "./scan.ts";
@@ -34,8 +34,8 @@ export interface DeskQuery {
 
 export interface DeskPage {
   readonly payments: readonly KnownPayment[];
-  /** So many of them, at the start, were found by keys. No later page has these. */
-  readonly keyed: number;
+  /** So many of them, at the start, were found by ids. No later page has these. */
+  readonly foundById: number;
   readonly next: DeskQuery["after"];
   /** True if blocks or references that may match are no longer kept. */
   readonly hasGaps: boolean;
@@ -77,26 +77,26 @@ function filterOf(scope: SearchScope, query: DeskQuery): (payment: KnownPayment)
   };
 }
 
-/** A received payment's second reference is a key only with its sender. */
-function keysFor(scope: SearchScope, side: Side, { reference: text = "", counterparty }: DeskQuery): PaymentKeys[] {
+/** A received payment's second reference is an id only with its sender. */
+function idsFor(scope: SearchScope, side: Side, { reference: text = "", counterparty }: DeskQuery): PaymentIds[] {
   const uetr = normalizeUuid(text);
   if (uetr && !isUetr(uetr)) return [{ uetr }];
   if (uetr)
-    return [uetr, keyOfStatedUetr("pacs.009", uetr), keyOfStatedUetr("camt.050", uetr)].map((key) => ({ uetr: key }));
+    return [uetr, idOfStatedUetr("pacs.009", uetr), idOfStatedUetr("camt.050", uetr)].map((id) => ({ uetr: id }));
   const sender = side === "sent" ? scope.institution : counterparty;
   if (sender === undefined) return [];
-  const bank = keyProfileOf(scope.directory, sender);
+  const bank = idProfileOf(scope.directory, sender);
   const quoted = { transactionId: text, endToEndId: text };
-  const keys = [keysOf(bank, quoted), institutionTransferKeys(bank, quoted)];
-  return keys.flatMap(({ reference }) => (reference ? { reference } : []));
+  const ids = [idsOf(bank, quoted), institutionTransferIds(bank, quoted)];
+  return ids.flatMap(({ reference }) => (reference ? { reference } : []));
 }
 
-/** Finds what the ledger's keys lead to, at any age. Undefined if a source does not answer. */
-async function findByKeys(scope: SearchScope, query: DeskQuery) {
+/** Finds what the ledger's ids lead to, at any age. Undefined if a source does not answer. */
+async function findByIds(scope: SearchScope, query: DeskQuery) {
   const sides = query.direction ? [query.direction] : (["sent", "received"] as const);
   const lookups = sides.flatMap((side) =>
-    keysFor(scope, side, query).map(async (keys) => {
-      const found = await findByKey(scope, side, keys, side === "sent" ? undefined : query.counterparty);
+    idsFor(scope, side, query).map(async (ids) => {
+      const found = await findById(scope, side, ids, side === "sent" ? undefined : query.counterparty);
       // A bank learns of a payment to it only once that has settled.
       if (typeof found === "object" && side === "received" && found.code !== 0) return "none";
       return typeof found === "object" ? withFields(scope, found) : found;
@@ -113,12 +113,16 @@ async function findByKeys(scope: SearchScope, query: DeskQuery) {
 
 /** Finds a file of one payment. Larger ones are left to the scan, which has pages. */
 async function findByMessageId(scope: SearchScope, messageId: string) {
-  const key = messageKey(messageId);
+  const idHash = messageIdHash(messageId);
   const archive = archiveScope(scope);
-  const message = (await readSettledMessage(scope, key)) ?? (archive && (await readSettledMessage(archive, key)));
+  const message = (await readSettledMessage(scope, idHash)) ?? (archive && (await readSettledMessage(archive, idHash)));
   if (message === undefined) return [];
   const height = Number(message.height);
-  const scanned = await scanPayments(scope, [height, height], { side: "sent", messageKey: key, isWanted: () => true });
+  const scanned = await scanPayments(scope, [height, height], {
+    side: "sent",
+    messageIdHash: idHash,
+    isWanted: () => true,
+  });
   return scanned && (scanned.payments.length === 1 ? scanned.payments : []);
 }
 
@@ -142,7 +146,7 @@ async function searchBooks(scope: SearchScope, query: DeskQuery, heights: readon
 
 /**
  * Returns a page, newest first; undefined while a source does not answer. The first page also has the older payments
- * that keys lead to. A page may be empty and still have a next one: a scan has a budget.
+ * that ids lead to. A page may be empty and still have a next one: a scan has a budget.
  */
 export async function searchPayments(scope: SearchScope, query: DeskQuery): Promise<DeskPage | undefined> {
   const { reference, direction: side, date, counterparty, after, limit } = query;
@@ -150,9 +154,9 @@ export async function searchPayments(scope: SearchScope, query: DeskQuery): Prom
   // These come first, so that one which settles meanwhile is found in its block.
   const unsettled = after?.height ? [] : await searchBooks(scope, query, [0, 0]);
   const newest = await awaitNewestBlock(scope);
-  const keyed = reference === undefined ? { payments: [], hasGaps: false } : await findByKeys(scope, query);
-  if (unsettled === undefined || newest === undefined || keyed === undefined) return undefined;
-  const direct = new Map(keyed.payments.filter(isWanted).map((one) => [nameOf(one), one]));
+  const foundById = reference === undefined ? { payments: [], hasGaps: false } : await findByIds(scope, query);
+  if (unsettled === undefined || newest === undefined || foundById === undefined) return undefined;
+  const direct = new Map(foundById.payments.filter(isWanted).map((one) => [nameOf(one), one]));
 
   const [first, top] = date === undefined ? [1, newest] : heightsOfDay(scope, parseDate(date)!);
   const last = Math.min(top, after?.height || top);
@@ -160,7 +164,7 @@ export async function searchPayments(scope: SearchScope, query: DeskQuery): Prom
   const pruned = scope.books ? await scope.books.prunedHeight() : 0;
   if (booked === undefined || pruned === undefined) return undefined;
 
-  // A key leads to one payment. Old rejections, unchecked returns and other uses of a UETR are only in the blocks.
+  // An id leads to one payment. Old rejections, unchecked returns and other uses of a UETR are only in the blocks.
   const isUetrAlone = normalizeUuid(reference ?? "") !== undefined && date === undefined;
   const isAnswered = isUetrAlone && [...direct.values(), ...unsettled, ...booked].some(isWanted);
   const wasListed = ({ height, position = 0 }: KnownPayment) =>
@@ -177,8 +181,8 @@ export async function searchPayments(scope: SearchScope, query: DeskQuery): Prom
   return {
     // Filtering comes last, so that the books' limit cannot hide the rest of a span.
     payments: [...(after ? [] : direct.values()), ...all.slice(0, limit).filter(isWanted)],
-    keyed: after ? 0 : direct.size,
+    foundById: after ? 0 : direct.size,
     next: all[limit] ?? (scanned.first > first ? { height: scanned.first - 1 } : undefined),
-    hasGaps: isAnswered ? keyed.hasGaps : scanned.unreadUpTo > 0 || pruned >= scanned.first,
+    hasGaps: isAnswered ? foundById.hasGaps : scanned.unreadUpTo > 0 || pruned >= scanned.first,
   };
 }

@@ -5,18 +5,18 @@ import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { FollowUpSequence } from "../../protocol/codec/follow-up.ts";
 import type { PaymentRecord } from "../../protocol/codec/payment-message.ts";
 import { maxFollowUps, occurrences } from "../../protocol/codec/record-types.ts";
-import { isRemembered } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import { isPending } from "../../protocol/ledger/state/receipt-codes.ts";
+import { isRemembered } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import { chainPrefix } from "../delivery/feed-cursor.ts";
 import type { FollowUpKind } from "../iso20022/message-type.ts";
 import { withRetries } from "../submission/idempotency.ts";
-import { type AskForRecord, readRecordByKey } from "./by-key.ts";
+import { type AskForRecord, readRecordById } from "./by-id.ts";
 import { foundOn, homesOf, type KnownPayment, ownerOf, type SearchScope } from "./known-payment.ts";
 
 /** A netted payment has no date of its own. It has its cycle's block, but only once it can be returned. */
-function occurrenceOf({ record, height, messageKey }: KnownPayment, kind: FollowUpKind): number {
-  if (messageKey !== undefined) return record.valueDate % occurrences;
+function occurrenceOf({ record, height, messageIdHash }: KnownPayment, kind: FollowUpKind): number {
+  if (messageIdHash !== undefined) return record.valueDate % occurrences;
   return kind === "return" ? height % occurrences : 0;
 }
 
@@ -110,7 +110,7 @@ function readNumbers(
     };
   // No follow-up is older than its original's date.
   const isCovered = (forgottenUntil: number) => isRemembered(valueDate, forgottenUntil);
-  return Promise.all(numbers.map(async (_, at) => foundOn(scope, await readRecordByKey(scope, askAt(at), isCovered))));
+  return Promise.all(numbers.map(async (_, at) => foundOn(scope, await readRecordById(scope, askAt(at), isCovered))));
 }
 
 /** True for a return that counts against its payment. */

@@ -8,7 +8,7 @@ import type { Delivered } from "../delivery/delivery-id.ts";
 import type { EntryTerms } from "../delivery/entry-size.ts";
 import type { Recipient } from "../iso20022/bank-profiles.ts";
 import type { PrivateFields } from "../iso20022/private-fields.ts";
-import type { IdempotencyScope, KeyChecker } from "../submission/idempotency.ts";
+import type { IdChecker, IdempotencyScope } from "../submission/idempotency.ts";
 import type { Outcome } from "../submission/status-report-builder.ts";
 
 export type Side = "sent" | "received";
@@ -25,10 +25,10 @@ export interface KnownPayment extends Delivered {
   readonly time?: number | undefined;
   /** The chain of that block. Absent: that of the scope which has found it. */
   readonly shard?: string | undefined;
-  /** Orders a bank's payments of one height. Absent if a key of the ledger has found it. */
+  /** Orders a bank's payments of one height. Absent if an id of the ledger has found it. */
   readonly position?: number | undefined;
   /** Absent for a netted payment. */
-  readonly messageKey?: Uint8Array | undefined;
+  readonly messageIdHash?: Uint8Array | undefined;
   /** Present while it waits in the ledger, and if that is where it ended. */
   readonly pending?: PendingPayment | undefined;
   /** Absent until they are fetched, and once they are erased. */
@@ -42,7 +42,7 @@ export const NETTED_POSITION = 100_000_000;
 
 /** Selects the payments that meet every given condition, newest first. */
 export interface BooksQuery {
-  /** One of these is its key, its MsgId or one of its references. */
+  /** One of these is its id, its MsgId or one of its references. */
   readonly texts?: readonly string[] | undefined;
   readonly side?: Side | undefined;
   /** BIC. */
@@ -56,7 +56,7 @@ export interface BooksQuery {
   readonly limit: number;
 }
 
-export interface SearchableBooks extends KeyChecker {
+export interface SearchableBooks extends IdChecker {
   /** Resolves with undefined while the books cannot answer. */
   search(query: BooksQuery): Promise<readonly KnownPayment[] | undefined>;
   /** Resolves with the greatest height whose payments may be gone; 0 if all are kept. */

@@ -2,12 +2,12 @@
 import type { DeskPage } from "./desk-search.ts";
 import type { KnownPayment } from "./known-payment.ts";
 
-/** Returns the payments, newest first after those that keys have found, and where each chain continues. */
+/** Returns the payments, newest first after those that ids have found, and where each chain continues. */
 export function mergePages(pages: readonly DeskPage[], limit: number) {
   const listed = (chain: number) => (payment: KnownPayment) => ({ chain, payment });
   if (pages.length === 1) return { found: pages[0]!.payments.map(listed(0)), next: [pages[0]!.next] };
-  const found = pages.flatMap(({ payments, keyed }, chain) => payments.slice(0, keyed).map(listed(chain)));
-  const rests = pages.map(({ payments, keyed }) => payments.slice(keyed));
+  const found = pages.flatMap(({ payments, foundById }, chain) => payments.slice(0, foundById).map(listed(chain)));
+  const rests = pages.map(({ payments, foundById }) => payments.slice(foundById));
   // What a chain has yet to read may be newer than all that the others have left.
   const mustReadOn = () => rests.some((rest, chain) => rest.length === 0 && pages[chain]!.next !== undefined);
   for (let count = 0; count < limit && !mustReadOn(); count++) {

@@ -4,21 +4,21 @@ import { hash } from "node:crypto";
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { statedUetrOf } from "../../protocol/codec/stated-uetr.ts";
 import { midnightOf } from "../../protocol/ledger/state/business-days.ts";
-import { dayMs } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import { isRejection, receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
+import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { REFUSED } from "../chain/message-outcome.ts";
-import { keyProfileOf } from "../chain/participant-directory.ts";
+import { idProfileOf } from "../chain/participant-directory.ts";
 import { isDeliveredAs, withoutRange } from "../delivery/delivery-id.ts";
 import { agentName } from "../iso20022/field-validation.ts";
 import { orderTypeOf } from "../iso20022/message-table.ts";
-import { keysOfOriginal } from "../iso20022/messages/camt056.ts";
+import { idsOfOriginal } from "../iso20022/messages/camt056.ts";
 import type { OriginalPayment } from "../iso20022/original-payment.ts";
-import type { PaymentKeys } from "../iso20022/payment-keys.ts";
+import type { PaymentIds } from "../iso20022/payment-ids.ts";
 import { debtorAgentIn } from "../iso20022/private-fields.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
 import { OVERRIDING_REASONS } from "../submission/idempotency.ts";
 import { lookUpAll } from "../submission/reconciliation.ts";
-import { findByKey, type Lookup } from "./by-key.ts";
+import { findById, type Lookup } from "./by-id.ts";
 import { foundOn, homesOf, isTransfer, type KnownPayment, type SearchScope, type Side } from "./known-payment.ts";
 import { awaitNewestBlock, heightsOfDay, SCAN_BUDGET, scanPayments, scanWaiting, withFields } from "./scan.ts";
 import type { DeepScanner } from "./scan-types.ts";
@@ -106,11 +106,11 @@ function betterOf(quote: Quote, before: Original, scanned: Original): Original {
 }
 
 /** Without a type, references name the pacs.008 or, if none is known, the pacs.009. */
-export function keysOfQuote({ directory }: SearchScope, quote: Quote): readonly PaymentKeys[] {
-  const bank = keyProfileOf(directory, quote.sender);
+export function idsOfQuote({ directory }: SearchScope, quote: Quote): readonly PaymentIds[] {
+  const bank = idProfileOf(directory, quote.sender);
   const versions = orderTypeOf(quote.version) ? [quote.version] : ["pacs.008", "pacs.009"];
   return versions.flatMap((version) => {
-    const { uetr, reference } = keysOfOriginal(bank, { ...quote, version });
+    const { uetr, reference } = idsOfOriginal(bank, { ...quote, version });
     if (uetr === undefined) return [];
     return quote.uetr !== undefined || reference === undefined ? { uetr } : { reference };
   });
@@ -118,14 +118,14 @@ export function keysOfQuote({ directory }: SearchScope, quote: Quote): readonly 
 
 const isLive = (found: Lookup): found is KnownPayment => typeof found === "object" && !isRejection(found.code);
 
-/** Finds a payment by one key, on the ledger or off it. */
-export async function findOnAnyRoute(scope: SearchScope, side: Side, keys: PaymentKeys, sender?: number) {
-  const onLedger = await findByKey(scope, side, keys, sender);
-  if (isLive(onLedger) || keys.uetr === undefined || scope.books === undefined) return onLedger;
-  const booked = await scope.books.search({ texts: [keys.uetr], side, limit: 100 });
+/** Finds a payment by one id, on the ledger or off it. */
+export async function findOnAnyRoute(scope: SearchScope, side: Side, ids: PaymentIds, sender?: number) {
+  const onLedger = await findById(scope, side, ids, sender);
+  if (isLive(onLedger) || ids.uetr === undefined || scope.books === undefined) return onLedger;
+  const booked = await scope.books.search({ texts: [ids.uetr], side, limit: 100 });
   if (booked === undefined) return undefined;
   const own = booked.filter(
-    (one) => uuidFromBytes(one.record.uetr) === keys.uetr && one.sender === (sender ?? one.sender),
+    (one) => uuidFromBytes(one.record.uetr) === ids.uetr && one.sender === (sender ?? one.sender),
   );
   const found = own.find(isLive) ?? (onLedger === "none" ? (own[0] ?? onLedger) : onLedger);
   if (found !== "none") return found;
@@ -138,27 +138,27 @@ export async function findOnAnyRoute(scope: SearchScope, side: Side, keys: Payme
 export async function findOnAnyChain(
   scopes: readonly (SearchScope | undefined)[],
   side: Side,
-  keys: PaymentKeys,
+  ids: PaymentIds,
   sender?: number,
 ): Promise<Lookup> {
   let best: Lookup = "none";
   for (const scope of scopes) {
-    const found = scope && foundOn(scope, await findOnAnyRoute(scope, side, keys, sender));
+    const found = scope && foundOn(scope, await findOnAnyRoute(scope, side, ids, sender));
     if (found === undefined || isLive(found)) return found;
     if (typeof best === "string" && found !== "none") best = found;
   }
   return best;
 }
 
-async function findByKeys(scope: SearchScope, side: Side, quote: Quote): Promise<Lookup> {
+async function findByIds(scope: SearchScope, side: Side, quote: Quote): Promise<Lookup> {
   let best: Lookup = "none";
-  for (const keys of keysOfQuote(scope, quote)) {
-    const keyed = await findOnAnyRoute(scope, side, keys, quote.sender);
+  for (const ids of idsOfQuote(scope, quote)) {
+    const foundById = await findOnAnyRoute(scope, side, ids, quote.sender);
     // A sender may give one second reference to another payment after the duplicate window.
-    const found = typeof keyed === "object" && keys.reference ? await withFields(scope, keyed) : keyed;
+    const found = typeof foundById === "object" && ids.reference ? await withFields(scope, foundById) : foundById;
     if (found === undefined) return undefined;
-    if (typeof found === "object" && !(keys.reference && found.fields ? matches : hasType)(quote, found)) continue;
-    if (typeof found === "object" && keys.reference && isLater(quote, found)) continue;
+    if (typeof found === "object" && !(ids.reference && found.fields ? matches : hasType)(quote, found)) continue;
+    if (typeof found === "object" && ids.reference && isLater(quote, found)) continue;
     if (isLive(found)) return found;
     if (typeof best === "string" && found !== "none") best = found;
   }
@@ -232,7 +232,7 @@ async function findByScan(
  * Returns the payment that each quote names, among those that the bank sent or received; undefined while a source that
  * may have one does not answer. It is sought in all homes that its sender has had.
  * A UETR or second reference is found at any age. Other references are sought on the
- * quoted date, and then among the newest payments. So is a key whose payment has another date or MsgId than quoted.
+ * quoted date, and then among the newest payments. So is an id whose payment has another date or MsgId than quoted.
  * With a continuation, the result is undefined until the whole day or, without a date, the whole chain has been read.
  */
 export async function findOriginals(
@@ -242,7 +242,7 @@ export async function findOriginals(
   continuation?: Continuation,
 ): Promise<readonly Original[] | undefined> {
   if (!scope.linked) return findOnChain(scope, side, quotes, continuation);
-  // A key that settles the matter saves the scans of the sender's other homes.
+  // An id that settles the matter saves the scans of the sender's other homes.
   const certain = await lookUpAll(quotes, (quote) => findCertain(scope, side, quote));
   if (certain === undefined) return undefined;
   const open = quotes.filter((_, at) => certain[at] === "open");
@@ -260,7 +260,7 @@ export async function findOriginals(
 
 async function findCertain(scope: SearchScope, side: Side, quote: Quote): Promise<KnownPayment | "open" | undefined> {
   for (const home of homesOf(scope, quote.sender)) {
-    const found = home && foundOn(home, await findByKeys(home, side, quote));
+    const found = home && foundOn(home, await findByIds(home, side, quote));
     if (found === undefined || (isLive(found) && isCertain(quote, found))) return found;
   }
   return "open";
@@ -277,9 +277,9 @@ function bestOfHomes(quote: Quote, answers: readonly Original[]): Original {
 }
 
 async function findOnChain(scope: SearchScope, side: Side, quotes: readonly Quote[], continuation?: Continuation) {
-  const keyed = await lookUpAll(quotes, (quote) => findByKeys(scope, side, quote));
-  if (keyed === undefined) return undefined;
-  const found = new Map<Quote, Original>(quotes.map((quote, at) => [quote, keyed[at]!]));
+  const foundById = await lookUpAll(quotes, (quote) => findByIds(scope, side, quote));
+  if (foundById === undefined) return undefined;
+  const found = new Map<Quote, Original>(quotes.map((quote, at) => [quote, foundById[at]!]));
   function isOpen(quote: Quote): boolean {
     const known = found.get(quote);
     return typeof known === "object" ? !isCertain(quote, known) : known !== "several" && quote.uetr === undefined;
@@ -322,9 +322,9 @@ async function behindCopy(scope: SearchScope, found: Original): Promise<Original
 
 /** Returns whether a bank other than the quoted one has paid under this UETR; undefined if that is not known. */
 export async function isFromOtherBank(scope: SearchScope, quote: Quote): Promise<boolean | undefined> {
-  for (const keys of quote.uetr === undefined ? [] : keysOfQuote(scope, quote)) {
+  for (const ids of quote.uetr === undefined ? [] : idsOfQuote(scope, quote)) {
     for (const chain of scope.linked?.all() ?? [scope]) {
-      const found = chain && (await findOnAnyRoute(chain, "received", keys));
+      const found = chain && (await findOnAnyRoute(chain, "received", ids));
       if (found === undefined) return undefined;
       if (typeof found === "object" && found.code === 0 && found.sender !== quote.sender) return true;
     }

@@ -6,7 +6,7 @@ export interface ScanFilter {
   readonly side?: Side | undefined;
   /** Only received payments of this institution are fetched. */
   readonly sender?: number | undefined;
-  readonly messageKey?: Uint8Array | undefined;
+  readonly messageIdHash?: Uint8Array | undefined;
   readonly isWanted: (payment: KnownPayment) => boolean;
 }
 

@@ -19,7 +19,7 @@ import { messageIdFor } from "../iso20022/envelope.ts";
 import { readPrivateFields } from "../iso20022/private-fields.ts";
 import { readReceivedFields } from "../iso20022/received-fields.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import { isDecisionKey } from "../submission/decisions.ts";
+import { isDecisionId } from "../submission/decisions.ts";
 import { forEachConcurrently } from "../submission/reconciliation.ts";
 import { chainOf, foundOn, type KnownPayment, ownerOf, type SearchScope } from "./known-payment.ts";
 import type { ScanFilter, Scanned } from "./scan-types.ts";
@@ -107,9 +107,9 @@ async function readWindow(scope: SearchScope, first: number, last: number, signa
   return { first, blocks, gapUpTo };
 }
 
-function placesIn({ institution }: SearchScope, block: SettledBlock, { side, sender, messageKey }: ScanFilter) {
+function placesIn({ institution }: SearchScope, block: SettledBlock, { side, sender, messageIdHash }: ScanFilter) {
   const isOwn = (outcome: Placed["outcome"]) =>
-    outcome.institution === institution && !isDecisionKey(outcome.messageKey);
+    outcome.institution === institution && !isDecisionId(outcome.messageIdHash);
   const sent = side === "received" ? [] : [...placeBlock(block, institution, "chain-reports", isOwn)];
   const received = side === "sent" ? [] : [...placeBlock(block, institution, "feed")];
   // A bank's payment to itself is listed once.
@@ -117,7 +117,7 @@ function placesIn({ institution }: SearchScope, block: SettledBlock, { side, sen
   return [
     ...sent.filter(({ role }) => role === "report"),
     ...received.filter((one) => isFromOther(one) && one.outcome.institution === (sender ?? one.outcome.institution)),
-  ].filter(({ outcome }) => messageKey === undefined || bytesEqual(outcome.messageKey, messageKey));
+  ].filter(({ outcome }) => messageIdHash === undefined || bytesEqual(outcome.messageIdHash, messageIdHash));
 }
 
 async function fetchPlaces(scope: SearchScope, places: readonly Placed[], signal: AbortSignal) {
@@ -170,7 +170,7 @@ function* paymentsIn(
   for (const place of places) {
     const opened = fetched.get(place.name);
     if (typeof opened !== "object") continue;
-    const { institution: sender, messageKey, message } = place.outcome;
+    const { institution: sender, messageIdHash, message } = place.outcome;
     const bookings = bookingsOf(place);
     const received = place.role === "delivery" ? yield* readReceived(scope, bookings, opened) : undefined;
     for (let at = bookings.length - 1; at >= 0; at--) {
@@ -187,7 +187,7 @@ function* paymentsIn(
       // Reports and deliveries each count their own positions.
       const position = 2 * bookings[at]!.position + (received ? 1 : 0);
       const receipt = { code, reasonCode, height, position, time };
-      const payment = { sender, record, ...receipt, messageKey, pending, fields, ...delivered, id };
+      const payment = { sender, record, ...receipt, messageIdHash, pending, fields, ...delivered, id };
       if (isWanted(payment)) payments.push(payment);
     }
   }
@@ -210,16 +210,16 @@ async function withoutEnded(scope: SearchScope, listed: readonly Listed[]) {
   });
 }
 
-/** Returns a payment that was found by its key, with its private fields if they are kept. Undefined: no answer. */
+/** Returns a payment that was found by its id, with its private fields if they are kept. Undefined: no answer. */
 export async function withFields(asker: SearchScope, payment: KnownPayment): Promise<KnownPayment | undefined> {
-  const { sender, record, height, messageKey, pending, fields } = payment;
-  if (fields !== undefined || messageKey === undefined || height === 0) return payment;
+  const { sender, record, height, messageIdHash, pending, fields } = payment;
+  if (fields !== undefined || messageIdHash === undefined || height === 0) return payment;
   const scope = chainOf(asker, payment);
   if (scope === undefined) return undefined;
   const side = sender === scope.institution ? "sent" : "received";
   if (side === "sent" && pending) return { ...payment, fields: (await withPayloads(scope, [pending]))[0]?.fields };
   const isWanted = (one: KnownPayment) => bytesEqual(one.record.commitment, record.commitment);
-  const scanned = await scanPayments(scope, [height, height], { side, messageKey, isWanted });
+  const scanned = await scanPayments(scope, [height, height], { side, messageIdHash, isWanted });
   return scanned && foundOn(scope, scanned.payments[0] ?? payment);
 }
 
@@ -233,10 +233,10 @@ export async function withPayloads(
   await forEachConcurrently([...Map.groupBy(waiting, ({ message }) => toHex(message)).values()], async (ofMessage) => {
     const opened = await fetchMessage(payloadSources(scope), ofMessage[0]!, ofMessage[0]!.height, scope.timeoutMs);
     for (const pending of opened ? ofMessage : []) {
-      const { sender, reason: code, height, messageKey, index } = pending;
+      const { sender, reason: code, height, messageIdHash, index } = pending;
       const record = readRecord(pending.record, 0);
       const fields = fieldsAt(opened!, index);
-      const payment = { sender, record, code, height: Number(height), messageKey, pending, fields };
+      const payment = { sender, record, code, height: Number(height), messageIdHash, pending, fields };
       if (isWanted?.(payment) ?? true) found.push(payment);
     }
   });

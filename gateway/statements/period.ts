@@ -1,8 +1,8 @@
 /** The first pass over an account's history: finds a document's blocks and checks its sums before anything is sent. */
 
 import { businessDayAt, type Calendar, maxClosedDays, midnightOf } from "../../protocol/ledger/state/business-days.ts";
-import { dayMs } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import { unwrapTotal } from "../../protocol/ledger/state/links/totals.ts";
+import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { formatDate } from "../iso20022/field-validation.ts";
 import type { StatementHeader } from "../iso20022/writers/statement.ts";
 import { type ReadHistory, StatementError } from "./account-history.ts";

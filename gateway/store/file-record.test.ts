@@ -13,7 +13,7 @@ function fileOf(payments: number, at: number): FileRecord {
     expiry: 2,
     original: { creationTime: "now", numberOfTransactions: undefined, controlSum: undefined },
     payments: ids.map((endToEndId) => ({ endToEndId })),
-    messages: ids.map((key) => ({ key, hash: "", count: 1 })),
+    messages: ids.map((idHash) => ({ idHash, hash: "", count: 1 })),
   };
 }
 

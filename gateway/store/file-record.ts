@@ -3,7 +3,7 @@ import { hash } from "node:crypto";
 import { partName } from "../../protocol/codec/payment-message.ts";
 import { receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
 import { agentName } from "../iso20022/field-validation.ts";
-import type { PaymentReferences, RecordedReferences } from "../iso20022/payment-keys.ts";
+import type { PaymentReferences, RecordedReferences } from "../iso20022/payment-ids.ts";
 import type { StatusReason, StatusReport } from "../iso20022/writers/pacs002-status.ts";
 import type { MessageState } from "./message-state.ts";
 
@@ -29,7 +29,7 @@ export interface FilePayment extends RecordedReferences {
 
 interface FileMessage {
   /** Hexadecimal. */
-  readonly key: string;
+  readonly idHash: string;
   readonly hash: string;
   readonly count: number;
   /** See `MessageSummary`. */
@@ -90,21 +90,21 @@ export interface FilePart extends FileMessage, Pick<FileRecord, "institution" | 
 }
 
 /** Scopes the id of a file, message or payment to its institution. */
-export const keyOf = (institution: number, name: string): string => `${institution}/${name}`;
+export const qualifiedName = (institution: number, name: string): string => `${institution}/${name}`;
 
-/** Returns the key of a file's first message, hexadecimal. */
-export const firstKeyOf = (messageId: string): string => hash("sha256", partName(messageId, 1));
+/** Returns the id hash of a file's first message, hexadecimal. */
+export const firstIdHashOf = (messageId: string): string => hash("sha256", partName(messageId, 1));
 
 export const stateOf = ({ file, part }: FilePart): MessageState => file.parts[part]!;
 
 export function partOf(file: FileState, part: number): FilePart {
-  const { key, hash, count, fingerprint, expiry } = file.messages[part]!;
+  const { idHash, hash, count, fingerprint, expiry } = file.messages[part]!;
   return {
     file,
     institution: file.institution,
     messageId: file.messageId,
     part,
-    key,
+    idHash,
     hash,
     count,
     fingerprint,

@@ -8,7 +8,7 @@ import { runInNewContext } from "node:vm";
 import fc from "fast-check";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { messageKey } from "../../protocol/codec/payment-message.ts";
+import { messageIdHash } from "../../protocol/codec/payment-message.ts";
 import { type FileRecord, type FileState, partOf } from "./file-record.ts";
 import { Store } from "./idempotency-store.ts";
 import { type MessageState, nextMessageState } from "./message-state.ts";
@@ -45,7 +45,7 @@ const fileOf = (i: number, count = 1): FileRecord => ({
   original: {} as FileRecord["original"],
   payments: Array.from({ length: count }, () => ({ transactionId: `TX-${i}`, uetr: randomUUID() })),
   messages: Array.from({ length: count }, (_, at) => ({
-    key: toHex(messageKey(`M-${i}`, at + 1)),
+    idHash: toHex(messageIdHash(`M-${i}`, at + 1)),
     hash: "",
     count: 1,
   })),

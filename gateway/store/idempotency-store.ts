@@ -15,7 +15,7 @@ import {
   type FilePart,
   type FileRecord,
   type FileState,
-  firstKeyOf,
+  firstIdHashOf,
   LINE_END,
   linesOf,
   matchesQuery,
@@ -26,15 +26,22 @@ import {
   type StoredRecord,
   stateOf,
 } from "./file-record.ts";
-import { indexKeyOf, KeyIndex, MAX_RECORDS_PER_KEY, messageKeysOf, referenceKeyOf, unpaidKeysOf } from "./key-index.ts";
 import { isDone, type MessageState, nextMessageState } from "./message-state.ts";
 import { isOpenRecord, RecordCache } from "./record-cache.ts";
+import {
+  MAX_RECORDS_PER_TERM,
+  messageTermsOf,
+  RecordIndex,
+  referenceTermOf,
+  termOf,
+  unpaidTermsOf,
+} from "./record-index.ts";
 import { RETENTION_MS, type Tables } from "./tables.ts";
 
 /** The end of a message that no block has executed, with its place in the sender's reports feed. */
 export interface LocalReport {
   readonly institution: number;
-  readonly key: string;
+  readonly idHash: string;
   readonly height: number;
   readonly position: number;
   /** Number of the message's payments. */
@@ -72,7 +79,7 @@ export class Store {
   readonly disputed = new Set<FilePart>();
   private opened: Tables | undefined;
   private readonly cache = new RecordCache();
-  private index = new KeyIndex(0);
+  private index = new RecordIndex(0);
   private readonly changed = new Set<StoredRecord>();
   /** With the ids of their records. */
   private readonly unsavedReports = new Map<LocalReport, number>();
@@ -156,7 +163,7 @@ export class Store {
       await this.tables.insert(
         0.7,
         ["INSERT INTO records VALUES (?, ?, ?, ?)", record.id, expiry, height, packed],
-        ["INSERT INTO states (id, keys) VALUES (?, ?)", record.id, this.indexed(record, messageKeysOf(files))],
+        ["INSERT INTO states (id, terms) VALUES (?, ?)", record.id, this.indexed(record, messageTermsOf(files))],
         this.saveStates(record),
         // With other files open, only `saveChanges` may advance the height.
         ...(this.hasOpen() ? [] : [saveHeight(this.height)]),
@@ -191,16 +198,16 @@ export class Store {
     return record;
   }
 
-  /** Enters a record into the index, and returns its keys as they are saved. */
-  private indexed({ id }: StoredRecord, keys: readonly number[]): string {
-    for (const key of keys) this.index.add(key, id);
-    return JSON.stringify(keys);
+  /** Enters a record into the index, and returns its terms as they are saved. */
+  private indexed({ id }: StoredRecord, terms: readonly number[]): string {
+    for (const term of terms) this.index.add(term, id);
+    return JSON.stringify(terms);
   }
 
   private saveStates(record: StoredRecord): Statement {
     const { id, files } = record;
     const sql = "UPDATE states SET open = ?, unpaid = ?, states = ? WHERE id = ?";
-    return [sql, Number(isOpenRecord(record)), this.indexed(record, unpaidKeysOf(files)), encodeStates(files), id];
+    return [sql, Number(isOpenRecord(record)), this.indexed(record, unpaidTermsOf(files)), encodeStates(files), id];
   }
 
   private isRetained({ expiry, parts }: FileState): boolean {
@@ -208,41 +215,43 @@ export class Store {
   }
 
   /** Finds a message in memory, where all those of open files are. */
-  cachedPart(institution: number, key: string): FilePart | undefined {
-    const part = this.cache.partsOf(institution).get(key);
+  cachedPart(institution: number, idHash: string): FilePart | undefined {
+    const part = this.cache.partsOf(institution).get(idHash);
     return part && this.isRetained(part.file) ? part : undefined;
   }
 
-  /** False if no record has a message with this key, hexadecimal. It reads nothing from the volume. */
-  mayHave(institution: number, key: string): boolean {
-    return this.index.find(indexKeyOf(institution, key)).length > 0 || this.cachedPart(institution, key) !== undefined;
+  /** False if no record has a message with this id, hexadecimal. It reads nothing from the volume. */
+  mayHave(institution: number, idHash: string): boolean {
+    return (
+      this.index.find(termOf(institution, idHash)).length > 0 || this.cachedPart(institution, idHash) !== undefined
+    );
   }
 
-  /** Finds a message by its key, hexadecimal. */
-  async part(institution: number, key: string): Promise<FilePart | undefined> {
-    for (const id of this.index.find(indexKeyOf(institution, key)))
-      if (!this.cachedPart(institution, key)) await this.withLoadLock(institution, () => this.load(id));
-    return this.cachedPart(institution, key);
+  /** Finds a message by its id, hexadecimal. */
+  async part(institution: number, idHash: string): Promise<FilePart | undefined> {
+    for (const id of this.index.find(termOf(institution, idHash)))
+      if (!this.cachedPart(institution, idHash)) await this.withLoadLock(institution, () => this.load(id));
+    return this.cachedPart(institution, idHash);
   }
 
   async find(institution: number, messageId: string): Promise<FileState | undefined> {
-    const part = await this.part(institution, firstKeyOf(messageId));
+    const part = await this.part(institution, firstIdHashOf(messageId));
     return part?.messageId === messageId ? part.file : undefined;
   }
 
   /** True while a message of this file has no outcome. */
   isOpen(institution: number, messageId: string): boolean {
-    return !isDone(this.cachedPart(institution, firstKeyOf(messageId))?.file.parts ?? []);
+    return !isDone(this.cachedPart(institution, firstIdHashOf(messageId))?.file.parts ?? []);
   }
 
   /** Follows a lapsed file again, so that its sender gets a verdict. */
   reopen(institution: number, messageId: string): void {
-    const part = this.cachedPart(institution, firstKeyOf(messageId));
+    const part = this.cachedPart(institution, firstIdHashOf(messageId));
     if (part && stateOf(part).kind === "lapsed") this.apply(part, { kind: "pending", isAwaited: true });
   }
 
-  isPending(institution: number, key: string): boolean {
-    const part = this.cachedPart(institution, key);
+  isPending(institution: number, idHash: string): boolean {
+    const part = this.cachedPart(institution, idHash);
     return part !== undefined && stateOf(part).kind === "pending";
   }
 
@@ -253,11 +262,11 @@ export class Store {
     if (messageId !== undefined) await this.find(institution, messageId);
     const records = new Map(this.cache.records);
     let loaded = 0;
-    for (const id of this.index.find(referenceKeyOf(institution, name))) {
+    for (const id of this.index.find(referenceTermOf(institution, name))) {
       const record = await this.withLoadLock(institution, () => this.load(id));
       if (record) records.set(id, record);
       loaded += record?.files[0]?.payments.length ?? 0;
-      if (loaded > MAX_RECORDS_PER_KEY * MAX_FOUND) break;
+      if (loaded > MAX_RECORDS_PER_TERM * MAX_FOUND) break;
     }
     const isWanted = (file: FileState) =>
       file.institution === institution && (messageId ?? file.messageId) === file.messageId && this.isRetained(file);
@@ -324,11 +333,11 @@ export class Store {
   }
 
   /** Gives a message its final state and a report, which are saved atomically. */
-  report(part: FilePart, report: Omit<LocalReport, "institution" | "key" | "count">): void {
+  report(part: FilePart, report: Omit<LocalReport, "institution" | "idHash" | "count">): void {
     this.apply(part, report.state);
     this.markChanged(part.file);
-    const { institution, key, count, file } = part;
-    this.unsavedReports.set({ institution, key, count, ...report }, file.stored!.id);
+    const { institution, idHash, count, file } = part;
+    this.unsavedReports.set({ institution, idHash, count, ...report }, file.stored!.id);
     this.newestReport = Math.max(this.newestReport, report.height);
   }
 
@@ -386,14 +395,14 @@ const SAVE_REPORTS = `INSERT OR IGNORE INTO reports
 
 const saveHeight = (height: number): Statement => ["REPLACE INTO progress VALUES ('height', ?)", height];
 
-async function readIndex(tables: Tables): Promise<KeyIndex> {
-  const index = new KeyIndex(tables.keptBytes);
-  const sql = "SELECT id, keys, unpaid FROM states WHERE id > ? ORDER BY id LIMIT 1024";
+async function readIndex(tables: Tables): Promise<RecordIndex> {
+  const index = new RecordIndex(tables.keptBytes);
+  const sql = "SELECT id, terms, unpaid FROM states WHERE id > ? ORDER BY id LIMIT 1024";
   for (let after = 0; ; ) {
-    const rows = await tables.run<{ id: number; keys: string; unpaid: string }>([sql, after]);
+    const rows = await tables.run<{ id: number; terms: string; unpaid: string }>([sql, after]);
     if (rows.length === 0) return index;
-    for (const { id, keys, unpaid } of rows)
-      for (const key of [keys, unpaid].flatMap((text) => JSON.parse(text))) index.add(key, id);
+    for (const { id, terms, unpaid } of rows)
+      for (const term of [terms, unpaid].flatMap((text) => JSON.parse(text))) index.add(term, id);
     after = rows.at(-1)!.id;
   }
 }

@@ -24,7 +24,7 @@ export class RecordCache {
   private pinnedBytes = 0;
   private readonly pinnedBy = new Map<number, number>();
 
-  /** Returns an institution's messages by their keys. */
+  /** Returns an institution's messages by their ids. */
   partsOf(institution: number): Map<string, FilePart> {
     return this.parts.get(institution) ?? this.parts.set(institution, new Map()).get(institution)!;
   }
@@ -44,9 +44,9 @@ export class RecordCache {
       file.stored = record;
       const parts = this.partsOf(file.institution);
       for (let at = 0; at < file.messages.length; at++) {
-        const { key } = file.messages[at]!;
+        const { idHash } = file.messages[at]!;
         // A message id may be used again after its retention.
-        if ((parts.get(key)?.file.stored?.id ?? 0) <= record.id) parts.set(key, partOf(file, at));
+        if ((parts.get(idHash)?.file.stored?.id ?? 0) <= record.id) parts.set(idHash, partOf(file, at));
       }
     }
   }
@@ -68,7 +68,7 @@ export class RecordCache {
     for (const file of record.files) {
       this.finishedBytes -= bytesOf(file);
       const parts = this.partsOf(file.institution);
-      for (const { key } of file.messages) if (parts.get(key)?.file === file) parts.delete(key);
+      for (const { idHash } of file.messages) if (parts.get(idHash)?.file === file) parts.delete(idHash);
     }
   }
 

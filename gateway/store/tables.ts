@@ -7,7 +7,7 @@ import { type Database, openDatabase, type Statement, USED_BYTES } from "./datab
 const SCHEMA = `
   CREATE TABLE IF NOT EXISTS records (id INTEGER PRIMARY KEY, expiry INTEGER, height INTEGER, files BLOB);
   CREATE TABLE IF NOT EXISTS states (
-    id INTEGER PRIMARY KEY REFERENCES records ON DELETE CASCADE, open INTEGER, keys TEXT, unpaid TEXT, states TEXT);
+    id INTEGER PRIMARY KEY REFERENCES records ON DELETE CASCADE, open INTEGER, terms TEXT, unpaid TEXT, states TEXT);
   CREATE INDEX IF NOT EXISTS open_states ON states (id) WHERE open;
   CREATE TABLE IF NOT EXISTS reports (
     institution INTEGER, height INTEGER, position INTEGER, id INTEGER REFERENCES records ON DELETE CASCADE, report TEXT,

@@ -37,15 +37,15 @@ export async function applyBlock(options: ApplyOptions, block: SettledBlock, mis
   const time = Number(block.time);
   const expired = await reconcileExpired(options, block, missedUpTo);
   if (signal.aborted) return 0;
-  recent.noteKeys(block);
+  recent.noteIds(block);
   store.appliedHeight = height;
   let includedUpTo = 0;
   const conflicting: (readonly [FilePart, number])[] = [];
   // One state for all that are paid, which the store then saves as a run.
   const paid = { kind: "settled", height, time, reasons: new Uint8Array(0) } as const;
   for (let at = 0; at < block.messages.length && store.hasOpen(); at++) {
-    const { institution, messageKey, message, reasons } = block.messages[at]!;
-    const part = store.cachedPart(institution, toHex(messageKey));
+    const { institution, messageIdHash, message, reasons } = block.messages[at]!;
+    const part = store.cachedPart(institution, toHex(messageIdHash));
     if (part === undefined) continue;
     const state = stateOf(part);
     const position = POSITIONS.conflicting + at;
@@ -131,7 +131,7 @@ function noteEndedHolds(
 ): void {
   for (const { payment, code } of resolutions) {
     if (payment?.reason !== HELD) continue;
-    const part = code !== 0 && store.cachedPart(payment.sender, toHex(payment.messageKey));
+    const part = code !== 0 && store.cachedPart(payment.sender, toHex(payment.messageIdHash));
     if (part) store.noteUnpaidHold(part.file);
     const bic = directory()?.institutions.get(payment.receiver)?.bic ?? "";
     const result = code === 0 ? "settled" : code === receiptCode("timed-out") ? "timed-out" : "rejected";

@@ -12,7 +12,7 @@ import type { RecentBlocks, Resolved } from "../chain/recent-blocks.ts";
 import type { Archive } from "../chain/validator-client.ts";
 import type { ParseResult } from "../iso20022/message-from-xml-events.ts";
 import type { CreditTransfer } from "../iso20022/message-type.ts";
-import type { KeyProfile, PaymentKeys } from "../iso20022/payment-keys.ts";
+import type { IdProfile, PaymentIds } from "../iso20022/payment-ids.ts";
 import type { VerifySignature } from "../iso20022/signature/forms.ts";
 import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
 import type { Metrics } from "../runtime/metrics.ts";
@@ -44,7 +44,7 @@ export interface ReceivedFile {
 }
 
 /** An institution that this gateway signs for. */
-export interface ClientInstitution extends KeyProfile {
+export interface ClientInstitution extends IdProfile {
   readonly keys: Keys;
   readonly screening?: ScreeningService | undefined;
   /** Present if the institution has registered certificates for signed headers. */
@@ -81,7 +81,7 @@ export interface SubmissionOptions {
   readonly withFollowUpLock: KeyedMutex;
   readonly scanDeeply: DeepScanner;
   /** Resolves with how a pending payment has ended, by this decision or otherwise; see `Decider`. */
-  readonly decide: (sender: Sender, decision: Decision, messageKey: Uint8Array) => Promise<Resolved | undefined>;
+  readonly decide: (sender: Sender, decision: Decision, messageIdHash: Uint8Array) => Promise<Resolved | undefined>;
   readonly messageLifetimeMs: number;
   readonly submitTimeoutMs: number;
   readonly now: () => number;
@@ -119,7 +119,7 @@ export interface PreparedFile {
   readonly checked: CheckedFile;
   /** ms since the Unix epoch. */
   readonly expiry: number;
-  /** Present once the bank's netting books have reserved the file's id and keys. */
+  /** Present once the bank's netting books have reserved the file's message id and payment ids. */
   readonly fencingToken?: number;
   /** Record of an earlier attempt that got no answer. */
   readonly record: FileState | undefined;
@@ -153,18 +153,18 @@ export interface NettingAccess {
 /** A message that is signed outside its file's submission. `expiry`: ms since the Unix epoch. */
 export interface FencedMessage extends Pick<FileRecord, "messageId" | "version" | "expiry"> {
   /** Those that it may pay; none for a refusal. */
-  readonly payments: readonly PaymentKeys[];
+  readonly payments: readonly PaymentIds[];
 }
 
 /** One bank's. While they cannot answer, claims reject with a `StorageError`, and lookups resolve with undefined. */
 export interface NettingBooks extends SearchableBooks {
-  /** Reserves a file's id and keys until it expires. Returns it with the payments refused that the books have. */
-  claimKeys(attempt: SubmissionAttempt, prepared: PreparedFile): Promise<PreparedFile | FileResult>;
-  /** The same for one message. Returns its fencing token: 0 if it needs none, undefined if the books have its id or keys. */
+  /** Reserves a file's message id and payment ids until it expires. Returns it with the payments refused that the books have. */
+  claimIds(attempt: SubmissionAttempt, prepared: PreparedFile): Promise<PreparedFile | FileResult>;
+  /** The same for one message. Returns its fencing token: 0 if it needs none, undefined if the books have one of its ids. */
   claimToken(message: FencedMessage): Promise<number | undefined>;
   findFile(messageId: string): Promise<NettedOutcomes | undefined>;
   /** Finds one payment by its UETR, or else its second reference. */
-  findPayment(keys: PaymentKeys): Promise<NettedOutcomes | undefined>;
+  findPayment(ids: PaymentIds): Promise<NettedOutcomes | undefined>;
 }
 
 /** Some or all payments of a file. A received payment has no file. */

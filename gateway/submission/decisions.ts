@@ -29,14 +29,15 @@ import { type ClientInstitution, signingKeysOf } from "./attempt.ts";
 const SPREAD_AFTER_RETRY_MS = 60_000;
 const DECISION_MARK = Buffer.from("decision");
 
-/** Derives the key of a message of decisions. Its mark lets feeds skip the message without fetching it. */
-export function decisionKey(seed: string | Uint8Array): Uint8Array {
-  const key = hash("sha256", seed, "buffer");
-  key.set(DECISION_MARK, 24);
-  return key;
+/** Derives the id of a message of decisions. Its mark lets feeds skip the message without fetching it. */
+export function decisionIdHash(seed: string | Uint8Array): Uint8Array {
+  const idHash = hash("sha256", seed, "buffer");
+  idHash.set(DECISION_MARK, 24);
+  return idHash;
 }
 
-export const isDecisionKey = (key: Uint8Array): boolean => DECISION_MARK.every((byte, at) => key[24 + at] === byte);
+export const isDecisionId = (idHash: Uint8Array): boolean =>
+  DECISION_MARK.every((byte, at) => idHash[24 + at] === byte);
 
 /**
  * Time from each submission to the next, ms. A faulty validator may lose a message that it has accepted. A busy swarm
@@ -90,19 +91,19 @@ export class Decider {
 
   /**
    * Returns how the payment ended, by this decision or otherwise; undefined if no settled block shows that within ten
-   * seconds. With `messageKey` the decision is a message of its own, which can be looked up later.
+   * seconds. With `messageIdHash` the decision is a message of its own, which can be looked up later.
    */
-  decide(bank: Bank, decision: Decision, messageKey?: Uint8Array): Promise<Resolved | undefined> {
+  decide(bank: Bank, decision: Decision, messageIdHash?: Uint8Array): Promise<Resolved | undefined> {
     const id = toHex(decision.pendingId);
     if (!this.open.has(id))
       this.open.set(
         id,
-        this.submitUntilResolved(id, bank, decision, messageKey).finally(() => this.open.delete(id)),
+        this.submitUntilResolved(id, bank, decision, messageIdHash).finally(() => this.open.delete(id)),
       );
     return this.open.get(id)!;
   }
 
-  private async submitUntilResolved(id: string, bank: Bank, decision: Decision, messageKey?: Uint8Array) {
+  private async submitUntilResolved(id: string, bank: Bank, decision: Decision, messageIdHash?: Uint8Array) {
     const { recent, metrics, signal } = this.options;
     const queued = { ...bank, record: Buffer.alloc(recordLength) };
     writeRecord(queued.record, 0, decisionRecord(decision));
@@ -111,7 +112,7 @@ export class Decider {
       if (signal.aborted) return undefined;
       if (attempt > 0) this.spreadUntil = performance.now() + SPREAD_AFTER_RETRY_MS;
       // The delegate may have lost its right since the directory was read, so retries use the bank's own key.
-      const sent = messageKey ? this.sendMessage([queued], messageKey) : this.enqueue(queued, attempt === 0);
+      const sent = messageIdHash ? this.sendMessage([queued], messageIdHash) : this.enqueue(queued, attempt === 0);
       const ended = recent.awaitResolution(id, waitMs);
       const resolved = await Promise.race([
         ended,
@@ -153,17 +154,20 @@ export class Decider {
   private sendBundle(all: readonly QueuedDecision[], key: InstitutionKey): Promise<boolean> {
     const { expiry, ...common } = this.commonFields();
     const entries = all.map(({ institution, record }) =>
-      recordToEntry({ institution, expiry, messageKey: decisionKey(record) }, record),
+      recordToEntry({ institution, expiry, messageIdHash: decisionIdHash(record) }, record),
     );
     const fields = { ...common, delegate: key.signer.publicKey, signedAt: this.options.now() };
     return this.submit(buildUnsignedBundle(fields, Buffer.concat(entries)), key);
   }
 
   /** All decisions are of one institution. */
-  private sendMessage(all: readonly QueuedDecision[], messageKey = decisionKey(crypto.randomUUID())): Promise<boolean> {
+  private sendMessage(
+    all: readonly QueuedDecision[],
+    messageIdHash = decisionIdHash(crypto.randomUUID()),
+  ): Promise<boolean> {
     const { client, institution } = all[0]!;
     const [key] = signingKeysOf({ ...this.options.scopeOf(institution), client });
-    const fields = { ...this.commonFields(), kind: creditTransfer, atomic: false, institution, messageKey };
+    const fields = { ...this.commonFields(), kind: creditTransfer, atomic: false, institution, messageIdHash };
     return this.submit(buildUnsigned(fields, Buffer.concat(all.map(({ record }) => record))), key);
   }
 

@@ -22,7 +22,7 @@ export async function predictFile(attempt: SubmissionAttempt, prepared: Prepared
   const messages = await runCooperatively(buildUnsignedMessages(attempt, prepared, key));
   if (file.atomic && messages.length > 1) return rejectAtomicFile(options.now(), transfer);
 
-  const isKnown = await isMessageKnown(lookupScopeOf(attempt), messages[0]!.key);
+  const isKnown = await isMessageKnown(lookupScopeOf(attempt), messages[0]!.idHash);
   const replayed = isKnown && (await replayExecuted(attempt));
   if (replayed) return replayed;
   const time = options.now();

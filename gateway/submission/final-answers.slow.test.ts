@@ -5,7 +5,7 @@ import { expect, test, vi } from "vitest";
 import { utcDayOf } from "../../lib/utc-day.ts";
 import { parseMessage } from "../../protocol/codec/payment-message.ts";
 import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
-import { dayMs } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { acceptAndDrop, failWith } from "../../testkit/virtual-time/lying-proxy.ts";
 import { unfunded } from "../../testkit/virtual-time/stepped-swarm.ts";
 import { asSender, harness, statusesIn, until } from "../testing/harness.ts";
@@ -322,8 +322,8 @@ test("a file that was rejected during a suspension is not paid after it", async 
 });
 
 test("at its share a bank is told to retry, and what a block has turned away settles later", async () => {
-  const setShare = async (keys: number) => {
-    await it.swarm.validator.govern({ kind: "set-share", bic, share: { keys } });
+  const setShare = async (ids: number) => {
+    await it.swarm.validator.govern({ kind: "set-share", bic, share: { ids } });
     await it.swarm.pass();
   };
   await it.post(writeFile({ messageId: "EARLIER", payments: [{ uetr: uetrAt(9) }] }));

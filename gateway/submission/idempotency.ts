@@ -1,5 +1,5 @@
 /**
- * Answers "was this sent before?" from the ledger's executed keys. The gateway compares no payments itself: it submits
+ * Answers "was this sent before?" from the ledger's remembered ids. The gateway compares no payments itself: it submits
  * every valid one, and the ledger rejects duplicates. But a bank that reads "late", "unfunded" or "unknown" pays by
  * another route, so each rejection and each "not found" is checked here before the bank gets it.
  */
@@ -10,14 +10,14 @@ import { archiveScope, type LookupScope } from "../chain/message-lookup.ts";
 import { type LedgerHorizon, PENDING_HEIGHT, readExecutedHeights } from "../chain/payment-lookup.ts";
 import { MAX_ARCHIVE_LOOKUPS } from "../chain/pending-lookup.ts";
 import { DATE_SPAN_MS } from "../iso20022/field-validation.ts";
-import type { PaymentKeys } from "../iso20022/payment-keys.ts";
+import type { PaymentIds } from "../iso20022/payment-ids.ts";
 import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { FileRecord } from "../store/file-record.ts";
 import { groupStatus, type Outcome, PENDING_COPY } from "./status-report-builder.ts";
 
 /** A payment in question. Times are in ms since the Unix epoch. */
-export interface Question extends PaymentKeys {
+export interface Question extends PaymentIds {
   /** The earliest time at which it may have settled; 0 if there is no bound. */
   readonly since: number;
   /** For a late payment: the time until which an earlier attempt can settle. */
@@ -27,7 +27,7 @@ export interface Question extends PaymentKeys {
 /** `pending`: an attempt is held, queued or scheduled. */
 export type Verdict = "settled" | "pending" | "not-settled" | "no-longer-known";
 
-/** The decision table; the first matching row applies. `height`: the block that used one of its keys, 0 if none. */
+/** The decision table; the first matching row applies. `height`: the block that used one of its ids, 0 if none. */
 export function decide({ since, deadline = 0 }: Question, height: number, ledger: LedgerHorizon): Verdict | "wait" {
   if (height > ledger.settledHeight) return "wait";
   if (height > 0) return "settled";
@@ -62,17 +62,17 @@ export const NO_VERDICT = "whether it has settled is not known yet; try again";
 export interface IdempotencyScope extends LookupScope {
   /** A validator that is behind this store is not heard: it may lack a payment that the gateway has reported. */
   readonly store: { readonly appliedHeight: number };
-  /** Gives no verdict while an attempt with one of the keys waits for a block. It costs validators a scan. */
+  /** Gives no verdict while an attempt with one of the ids waits for a block. It costs validators a scan. */
   readonly awaitsPending?: boolean;
   /** Those of the bank's payments that the ledger does not know. Undefined to ask the ledger alone. */
-  readonly books: KeyChecker | undefined;
+  readonly books: IdChecker | undefined;
   /** For a bank that has moved: its present and its recent home, except this chain. Undefined: one cannot be asked. */
   readonly otherHomes?: readonly (IdempotencyScope | undefined)[] | undefined;
 }
 
-export interface KeyChecker {
-  /** Returns whether the books have a payment with each one's keys; undefined while they cannot answer. */
-  checkKeys(payments: readonly PaymentKeys[]): Promise<readonly Verdict[] | undefined>;
+export interface IdChecker {
+  /** Returns whether the books have a payment with each one's ids; undefined while they cannot answer. */
+  checkIds(payments: readonly PaymentIds[]): Promise<readonly Verdict[] | undefined>;
 }
 
 /** Delays between rounds, ms: validators may be a block apart, and an idle chain passes a deadline a second late. */
@@ -95,7 +95,7 @@ export async function wasSettled(
   if (scope.otherHomes?.length && questions.length > 0)
     return askAll([{ ...scope, otherHomes: [] }, ...scope.otherHomes], questions);
   if (!scope.books) return askLedger(scope, questions);
-  const [verdicts, booked] = await Promise.all([askLedger(scope, questions), scope.books.checkKeys(questions)]);
+  const [verdicts, booked] = await Promise.all([askLedger(scope, questions), scope.books.checkIds(questions)]);
   return booked && verdicts?.map((verdict, at) => (booked[at] === "not-settled" ? verdict : booked[at]!));
 }
 
@@ -143,15 +143,15 @@ async function askArchive(
       .filter((at) => verdicts[at] === "no-longer-known")
       .take(MAX_ARCHIVE_LOOKUPS),
   ];
-  const keys = open.flatMap((at): Question[] => {
+  const ids = open.flatMap((at): Question[] => {
     const { uetr, reference, since } = questions[at]!;
     return [
       { uetr, since },
       { reference, since },
     ];
   });
-  const found = await readExecutedHeights(archive, keys, (key, height, covered) =>
-    decide({ ...key, deadline: forgottenUntil }, height, covered),
+  const found = await readExecutedHeights(archive, ids, (id, height, covered) =>
+    decide({ ...id, deadline: forgottenUntil }, height, covered),
   );
   if (found === undefined) return undefined;
   const resolved = [...verdicts];
@@ -194,7 +194,7 @@ function* questionsAbout(
     if ((status !== "RJCT" && reason !== PENDING_COPY.reason) || reason?.code === "DU01" || reason?.code === "DU03")
       continue;
     // Earlier attempts were ruled out when the payment was rejected, unless it expired without being executed.
-    // One that was pending held its keys until a resolution that the ledger still knows.
+    // One that was pending held its ids until a resolution that the ledger still knows.
     const since = pendingId ? Number.POSITIVE_INFINITY : reason?.code === "AB03" ? received - DATE_SPAN_MS : received;
     questions.push({ at, uetr: payments[at]?.uetr, reference: payments[at]?.reference, since });
     yield;

@@ -52,7 +52,7 @@ export const hintsAtExecution = (outcome: SubmitResult, appliedHeight: number): 
   mayBeExecuted(outcome) || isExecuted(outcome, appliedHeight);
 
 /** What identifies a message and its payments on the chain. */
-type MessageIdentity = Pick<SignedMessage, "key" | "fingerprint">;
+type MessageIdentity = Pick<SignedMessage, "idHash" | "fingerprint">;
 
 type Adoption = Exclude<PriorSubmission, { kind: "settled" }> | { readonly kind: "settled" };
 
@@ -79,7 +79,7 @@ async function adoptPriorOutcome(
   isRetry: boolean,
 ): Promise<Adoption> {
   const scope = { validators, archives: options.archives, directory, institution, timeoutMs: options.submitTimeoutMs };
-  const part = await options.store.part(institution, toHex(message.key));
+  const part = await options.store.part(institution, toHex(message.idHash));
   const prior = await findPriorSubmission(scope, { ...message, lastDate: part?.file.lastDate });
   if (part && prior.kind === "settled")
     options.store.adoptOutcome(part, prior.height, options.now(), adoptedFrom(prior));
@@ -99,7 +99,7 @@ export function isBundled({ options, client, directory, institution }: Sender, p
 
 /** Submits a message under its bank's own signature. `isTracked`: again, until its part has an outcome. */
 export function submitSigned(sender: Sender, one: SignedMessage, submitOptions: SubmitOptions, isTracked = true) {
-  const tracked = new TrackedSignedMessage(sender, isTracked ? toHex(one.key) : "", one.fingerprint);
+  const tracked = new TrackedSignedMessage(sender, isTracked ? toHex(one.idHash) : "", one.fingerprint);
   return sender.options.resubmitter.submit(one, [tracked], submitOptions);
 }
 
@@ -113,7 +113,7 @@ export function joinBundle(
 ): Task<BundlePlace> {
   const { options, client, directory, institution } = sender;
   const zone = zoneIndex({ zone: client.zone, directory });
-  const track = (sent: SentEntry) => new TrackedEntry(sender, isTracked ? toHex(entry.key) : "", sent);
+  const track = (sent: SentEntry) => new TrackedEntry(sender, isTracked ? toHex(entry.idHash) : "", sent);
   return options.bundles.join({ institution, zone, entry, file, submitOptions, track });
 }
 
@@ -125,13 +125,13 @@ export function* submitEntry(sender: Sender, entry: EntryMessage, submitOptions:
 /** A class, because there is one for each open payment. It keeps no reference to the message's file. */
 abstract class Tracked implements TrackedMessage {
   protected readonly sender: Sender;
-  /** The message's key, hexadecimal; "" if it is submitted only once. */
-  protected readonly key: string;
+  /** The message's id, hexadecimal; "" if it is submitted only once. */
+  protected readonly idHash: string;
 
-  constructor({ options, client, directory, institution }: Sender, key: string) {
+  constructor({ options, client, directory, institution }: Sender, idHash: string) {
     // A copy, because the argument may be an attempt, which holds its whole document.
     this.sender = { options, client, directory, institution };
-    this.key = key;
+    this.idHash = idHash;
   }
 
   protected abstract readonly fingerprint: string;
@@ -146,12 +146,12 @@ abstract class Tracked implements TrackedMessage {
   }
 
   isPending(): boolean {
-    return this.sender.options.store.isPending(this.sender.institution, this.key);
+    return this.sender.options.store.isPending(this.sender.institution, this.idHash);
   }
 
   async adopt(answer: SubmitResult): Promise<boolean> {
     const { options, institution } = this.sender;
-    const identity = { key: Buffer.from(this.key, "hex"), fingerprint: this.fingerprint };
+    const identity = { idHash: Buffer.from(this.idHash, "hex"), fingerprint: this.fingerprint };
     // The store may have closed meanwhile. Tracking resumes after the restart.
     const prior = await adoptIfExecuted(this.currentSender, this.validators, identity, answer, true).catch(() => ({
       kind: "unknown",
@@ -159,7 +159,7 @@ abstract class Tracked implements TrackedMessage {
     if (prior === undefined) return answer.kind === "accepted" || answer.kind === "refused";
     if (prior.kind === "unknown") return false;
     // The file was acknowledged, and no block will ever report on it.
-    const part = prior.kind !== "settled" && options.store.cachedPart(institution, this.key);
+    const part = prior.kind !== "settled" && options.store.cachedPart(institution, this.idHash);
     if (part) options.store.disputed.add(part);
     return true;
   }
@@ -172,14 +172,14 @@ abstract class Tracked implements TrackedMessage {
 class TrackedSignedMessage extends Tracked {
   protected readonly fingerprint: string;
 
-  constructor(sender: Sender, key: string, fingerprint: string) {
-    super(sender, key);
+  constructor(sender: Sender, idHash: string, fingerprint: string) {
+    super(sender, idHash);
     this.fingerprint = fingerprint;
   }
 
   async renew(message: Uint8Array, round: number): Promise<Uint8Array | undefined> {
     const sender = this.currentSender;
-    const part = sender.options.store.cachedPart(sender.institution, this.key);
+    const part = sender.options.store.cachedPart(sender.institution, this.idHash);
     const parsed = parseMessage(message);
     if (part === undefined || parsed.kind === "refused") return undefined;
     const { header, records } = parsed.value;
@@ -202,8 +202,8 @@ class TrackedSignedMessage extends Tracked {
 class TrackedEntry extends Tracked implements BundledPayment {
   readonly sent: SentEntry;
 
-  constructor(sender: Sender, key: string, sent: SentEntry) {
-    super(sender, key);
+  constructor(sender: Sender, idHash: string, sent: SentEntry) {
+    super(sender, idHash);
     this.sent = sent;
   }
 
@@ -217,7 +217,7 @@ class TrackedEntry extends Tracked implements BundledPayment {
     const chainId = this.sender.directory.chainDigest;
     const records = entry.subarray(0, recordLength);
     return {
-      key: own.messageKey,
+      idHash: own.messageIdHash,
       count: 1,
       fingerprint: this.fingerprint,
       expiry: own.expiry,
@@ -232,7 +232,7 @@ class TrackedEntry extends Tracked implements BundledPayment {
     const [own] = signingKeysOf(this.sender);
     const signed = own && (await signMessage(this.toMessage(), own.signer));
     if (signed === undefined) return NO_KEY;
-    return submitSigned(this.sender, signed, submitOptions, this.key !== "");
+    return submitSigned(this.sender, signed, submitOptions, this.idHash !== "");
   }
 
   async resubmitUnbundled(): Promise<boolean> {
@@ -263,12 +263,12 @@ export function restoreTracking(
   };
   if (header.kind !== creditBundle) {
     const sender = senderFor(header.institution);
-    return [sender && new TrackedSignedMessage(sender, toHex(header.messageKey), fingerprintIn(items.value[0]))];
+    return [sender && new TrackedSignedMessage(sender, toHex(header.messageIdHash), fingerprintIn(items.value[0]))];
   }
   return splitBundle(records, items.value, header.zone).map((one) => {
-    const { institution, messageKey } = readEntryFields(one.entry);
+    const { institution, messageIdHash } = readEntryFields(one.entry);
     const sender = senderFor(institution);
-    return sender && new TrackedEntry(sender, toHex(messageKey), one);
+    return sender && new TrackedEntry(sender, toHex(messageIdHash), one);
   });
 }
 

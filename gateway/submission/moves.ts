@@ -1,7 +1,7 @@
 /** A bank's new home knows nothing of its earlier files and payments, so the old one is asked before each signing. */
 import { isUnavailable, unavailable } from "../chain/chains.ts";
 import { pathOf } from "../iso20022/pacs008/validation.ts";
-import { firstKeyOf } from "../store/file-record.ts";
+import { firstIdHashOf } from "../store/file-record.ts";
 import { lookupScopeOf, oldHomeOf, type PreparedFile, type Sender, type SubmissionAttempt } from "./attempt.ts";
 import { askOtherHomes, OVERRIDING_REASONS, withRetries } from "./idempotency.ts";
 import { applyCheck, replayExecuted } from "./pre-signing-checks.ts";
@@ -11,15 +11,16 @@ import { declineUsedId, type FileResult, UNDECIDED } from "./submission-results.
 const OLD_HOME_SILENT = unavailable("the institution's former shard does not answer: send it again, unchanged");
 
 /** Returns the sender at its old home if that has used up the message id; undefined if the id is free there. */
-export const findAtOldHome = (sender: Sender, messageId: string) => findKeyAtOldHome(sender, firstKeyOf(messageId));
+export const findAtOldHome = (sender: Sender, messageId: string) =>
+  findIdHashAtOldHome(sender, firstIdHashOf(messageId));
 
-/** Like `findAtOldHome`, for a message's key in hexadecimal. */
-export async function findKeyAtOldHome(sender: Sender, key: string): Promise<Sender | FileResult | undefined> {
+/** Like `findAtOldHome`, for a message's id in hexadecimal. */
+export async function findIdHashAtOldHome(sender: Sender, idHash: string): Promise<Sender | FileResult | undefined> {
   const { options, client, institution } = sender;
   const old = oldHomeOf(options, institution);
   if (old === undefined || isUnavailable(old)) return old;
   const there = { options: old.chain.submission, client, directory: old.chain.directory()!, institution };
-  const found = await withRetries(() => readSettlementUpTo(lookupScopeOf(there), { key }, BigInt(old.height)));
+  const found = await withRetries(() => readSettlementUpTo(lookupScopeOf(there), { idHash }, BigInt(old.height)));
   if (found === undefined) return OLD_HOME_SILENT;
   return found === "unsettled" ? undefined : there;
 }
@@ -32,7 +33,7 @@ export async function answerFromOldHome(attempt: SubmissionAttempt): Promise<Fil
   return (await replayExecuted({ ...attempt, ...there })) ?? declineUsedId(attempt.options.now(), attempt.messageId);
 }
 
-/** Refuses the payments that have settled at the old home, by either of their keys. */
+/** Refuses the payments that have settled at the old home, by either of their ids. */
 export async function refusePaidAtOldHome(
   attempt: SubmissionAttempt,
   prepared: PreparedFile,

@@ -1,9 +1,9 @@
 /** Asks the archive about documents that may be copies of payments which the ledger has forgotten. */
-import { earliestZoneMs } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { earliestZoneMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { MAX_ARCHIVE_LOOKUPS } from "../chain/pending-lookup.ts";
 import { parseDateTime } from "../iso20022/field-validation.ts";
 import type { Payment } from "../iso20022/pacs008/validation.ts";
-import { findByKey } from "../search/by-key.ts";
+import { findById } from "../search/by-id.ts";
 import { homesOf, type SearchScope } from "../search/known-payment.ts";
 import { type SubmissionAttempt, searchScopeOf } from "./attempt.ts";
 import { wasSettled } from "./idempotency.ts";
@@ -32,9 +32,9 @@ export async function findOldCopies(attempt: SubmissionAttempt, payments: readon
 
 async function findSettled(scope: SearchScope, payments: readonly Payment[]) {
   const copies = new Set<Payment>();
-  const [ofNoKey] = (await wasSettled({ ...scope, archives: [] }, [{ since: 0 }])) ?? [];
+  const [ofNoId] = (await wasSettled({ ...scope, archives: [] }, [{ since: 0 }])) ?? [];
   // A ledger that has forgotten nothing rejects every copy itself.
-  if (ofNoKey !== "no-longer-known") return ofNoKey && copies;
+  if (ofNoId !== "no-longer-known") return ofNoId && copies;
   let unknown: Payment | undefined;
   for (let from = 0; from < payments.length; from += MAX_ARCHIVE_LOOKUPS) {
     const some = payments.slice(from, from + MAX_ARCHIVE_LOOKUPS);
@@ -47,6 +47,6 @@ async function findSettled(scope: SearchScope, payments: readonly Payment[]) {
     unknown ??= some[verdicts.indexOf("no-longer-known")];
   }
   // An archive that began late or has dropped its oldest blocks will never know. One that is behind will.
-  const isBehind = unknown && (await findByKey(scope, "sent", { uetr: unknown.uetr })) === undefined;
+  const isBehind = unknown && (await findById(scope, "sent", { uetr: unknown.uetr })) === undefined;
   return isBehind ? undefined : copies;
 }

@@ -59,7 +59,7 @@ test("many banks' payments share one signature, and each is settled, delivered a
   expect(bundles.reduce((sum, { header }) => sum + header.count, 0)).toBe(3);
   const { publicKey } = seedSigner(delegateSeed);
   for (const { bytes, header } of bundles) {
-    expect([header.kind, header.messageKey]).toEqual([creditBundle, new Uint8Array(publicKey)]);
+    expect([header.kind, header.messageIdHash]).toEqual([creditBundle, new Uint8Array(publicKey)]);
     expect(verifyEd25519(publicKey, messageSignedBytes(bytes), header.signature)).toBe(true);
   }
 
@@ -112,7 +112,7 @@ test("hundreds of concurrent single payments are accepted, and sent in few bundl
   // On a busy machine a second validator may also get a bundle, or a payment may go into a second bundle.
   const bundles = new Map(submitted().map((bundle) => [toHex(bundle.header.privateRoot), bundle]));
   const payments = bundles.values().flatMap(({ header, records }) => {
-    return Array.from({ length: header.count }, (_, entry) => toHex(readEntry(records, entry).messageKey));
+    return Array.from({ length: header.count }, (_, entry) => toHex(readEntry(records, entry).messageIdHash));
   });
   expect(new Set(payments).size).toBe(400);
   expect(bundles.size).toBeLessThan(200);
@@ -137,7 +137,7 @@ test("a bundle that no validator accepts falls back to each bank's own key", asy
 /** Turns away the messages with a payment of the first bank, as a volume does that is too small for the shares. */
 function turnAwayFirstBank() {
   const chain = testChain();
-  const reason = chain.ledger.checkKeyRoom(ledgerMessage(chain, "any", [{ id: 1 }]), -1);
+  const reason = chain.ledger.checkIdRoom(ledgerMessage(chain, "any", [{ id: 1 }]), -1);
   const retry = new ConnectError(reason, Code.Unavailable, {}, [{ desc: RetryInfoSchema, value: {} }]);
   return ({ message }: { readonly message: Uint8Array }): undefined => {
     const { header, records } = unwrap(checkMessage(message));

@@ -1,6 +1,6 @@
 /** Brings the pending payments of a report up to date. A message's receipts never change: later blocks resolve them. */
 import { createHash } from "node:crypto";
-import { isRemembered } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { isRemembered } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import { readExecutedHeights } from "../chain/payment-lookup.ts";
 import { type PendingState, readPendingStates } from "../chain/pending-lookup.ts";
@@ -27,7 +27,7 @@ const ENDED_UNPAID: Outcome = {
   reason: { code: "NARR", message: "it was cancelled or rejected while it waited, and the reason is no longer known" },
 };
 
-/** A payment for a later date outlives its resolution. Returns those whose keys would show it if they had settled. */
+/** A payment for a later date outlives its resolution. Returns those whose ids would show it if they had settled. */
 async function findUnpaid(scope: LookupScope & { readonly recent: RecentBlocks }, payments: readonly FilePayment[]) {
   if (payments.length === 0) return new Set();
   const { height: known } = scope.recent;

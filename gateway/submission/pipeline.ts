@@ -8,7 +8,7 @@
 
 import { finished } from "../../lib/async/slices.ts";
 import { type Task, wait } from "../runtime/tasks.ts";
-import { type FilePart, keyOf } from "../store/file-record.ts";
+import { type FilePart, qualifiedName } from "../store/file-record.ts";
 import type { FileSpan } from "../tracing/files.ts";
 import {
   type ClientInstitution,
@@ -132,7 +132,7 @@ export function createPipeline(options: SubmissionOptions, clients: ReadonlyMap<
 
   /** A concurrent retry shares the first attempt's answer. */
   function* answerOnce(attempt: SubmissionAttempt, startedAt: number): Task<FileResult> {
-    const key = keyOf(attempt.institution, attempt.messageId);
+    const key = qualifiedName(attempt.institution, attempt.messageId);
     const first = inFlight.get(key);
     if (first) return yield* followFirst(first, attempt);
     const own: InFlightFile = { attempt, shared: undefined };
@@ -179,7 +179,7 @@ export function createPipeline(options: SubmissionOptions, clients: ReadonlyMap<
     },
     readPause: options.bundles.readPause,
     refuseExpired: createExpiryQueue(options, clients),
-    isInFlight: (institution, messageId) => inFlight.has(keyOf(institution, messageId)),
+    isInFlight: (institution, messageId) => inFlight.has(qualifiedName(institution, messageId)),
     resume: () => options.resubmitter.resume((sent) => restoreTracking(options, clients, sent)),
     hasOpen: options.resubmitter.hasOpen,
   };

@@ -17,7 +17,7 @@ import {
 } from "../chain/signed-message-builder.ts";
 import { DATE_SPAN_MS, endOfDate, formatDate, parseDate, parseDateTime } from "../iso20022/field-validation.ts";
 import type { ParseResult } from "../iso20022/message-from-xml-events.ts";
-import { type CreditTransfer, keysAt, referencesAt } from "../iso20022/message-type.ts";
+import { type CreditTransfer, idsAt, referencesAt } from "../iso20022/message-type.ts";
 import type { GroupHeader } from "../iso20022/pacs008/types.ts";
 import {
   pathOf,
@@ -25,12 +25,12 @@ import {
   type ValidationResult,
   validateIncrementally,
 } from "../iso20022/pacs008/validation.ts";
-import type { KeyProfile } from "../iso20022/payment-keys.ts";
+import type { IdProfile } from "../iso20022/payment-ids.ts";
 import { type Finding, REASONS, reasonOfFinding } from "../iso20022/reason-codes.ts";
 import { checkHorizon, lastDateOf, statedExpiry } from "../iso20022/settlement-times.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type Task, wait } from "../runtime/tasks.ts";
-import { type FilePayment, type FileRecord, type FileState, firstKeyOf } from "../store/file-record.ts";
+import { type FilePayment, type FileRecord, type FileState, firstIdHashOf } from "../store/file-record.ts";
 import { hasLapsed, isDone, type MessageState } from "../store/message-state.ts";
 import {
   awaitBlocks,
@@ -108,7 +108,7 @@ interface AdmittedFile {
 /** Answers a file by this gateway's record of an earlier one with its id, unless this attempt has to complete that. */
 export function admitFile(attempt: SubmissionAttempt): Task<AdmittedFile | FileResult> {
   const { options, institution, messageId } = attempt;
-  const mayBeRecorded = options.store.mayHave(institution, firstKeyOf(messageId));
+  const mayBeRecorded = options.store.mayHave(institution, firstIdHashOf(messageId));
   return mayBeRecorded ? wait(admitByRecord(attempt)) : finished(admit(attempt, undefined));
 }
 
@@ -262,7 +262,7 @@ function* refusalsOf(
     if (finding === undefined) continue;
     const date = parseDate(transaction.settlementDate ?? group.settlementDate ?? "");
     const since = (date === undefined ? options.now() : endOfDate(date)) - DATE_SPAN_MS;
-    refusals.push({ index, finding, deadline, since, ...keysAt(client, transfer, index) });
+    refusals.push({ index, finding, deadline, since, ...idsAt(client, transfer, index) });
     yield;
   }
   return refusals;
@@ -312,8 +312,8 @@ export async function replayExecuted(attempt: SubmissionAttempt): Promise<FileRe
 }
 
 /** Ids and references may be used again after the duplicate window, so an archived copy must have one of the dates. */
-async function findExecuted(attempt: SubmissionAttempt, { key, fingerprint }: MessageSummary) {
-  const message = { key, fingerprint, lastDate: attempt.lastDate };
+async function findExecuted(attempt: SubmissionAttempt, { idHash, fingerprint }: MessageSummary) {
+  const message = { idHash, fingerprint, lastDate: attempt.lastDate };
   const { group, transactions } = attempt.transfer;
   const scope = lookupScopeOf(attempt);
   const prior = await findPriorSubmission(scope, message);
@@ -403,7 +403,7 @@ type RecordInput = Pick<
   "institution" | "messageId" | "transfer" | "lastDate" | "screened" | "span"
 > & {
   readonly options: Pick<SubmissionOptions, "now">;
-  readonly client: KeyProfile;
+  readonly client: IdProfile;
   readonly file: Pick<ReceivedFile, "digest">;
 };
 
@@ -423,7 +423,7 @@ export function buildFileRecord(
     const { instructionId, endToEndId, transactionId, debtorAgent, uetr, reference, kind, statedUetr } = referencesAt(
       transfer,
       at,
-      payment ?? keysAt(client, transfer, at),
+      payment ?? idsAt(client, transfer, at),
     );
     // A copy may make a payment that is refused here.
     const currency = payment?.currency ?? currencyOf(transactions[at]!.currency ?? "")?.numeric;
@@ -448,6 +448,6 @@ export function buildFileRecord(
   }));
 }
 
-function toFileMessage({ key, hash, count, fingerprint, expiry }: MessageSummary & { readonly hash?: Uint8Array }) {
-  return { key: toHex(key), hash: hash ? toHex(hash) : "", count, fingerprint, expiry };
+function toFileMessage({ idHash, hash, count, fingerprint, expiry }: MessageSummary & { readonly hash?: Uint8Array }) {
+  return { idHash: toHex(idHash), hash: hash ? toHex(hash) : "", count, fingerprint, expiry };
 }

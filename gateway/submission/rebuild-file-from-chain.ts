@@ -1,7 +1,7 @@
 /** Rebuilds files from the chain, so that any gateway can report on a file that another one accepted. */
 
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { messageKey, type PaymentRecord, readRecord } from "../../protocol/codec/payment-message.ts";
+import { messageIdHash, type PaymentRecord, readRecord } from "../../protocol/codec/payment-message.ts";
 import { isPending, isRejection, receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
 import {
   archiveScope,
@@ -44,7 +44,7 @@ export function* rebuildRecord(
   { message, items }: MessageWithPayload,
   hash: string,
 ): Generator<void, FileRecord | undefined> {
-  const { institution, messageKey: key, expiry, count } = message.header;
+  const { institution, messageIdHash: idHash, expiry, count } = message.header;
   const payments: FilePayment[] = [];
   let first: ReturnType<typeof readPrivateFields>;
   for (const [at, { content }] of items?.entries() ?? []) {
@@ -57,7 +57,7 @@ export function* rebuildRecord(
   if (first === undefined) return undefined;
   const { messageId, version, creationTime, filePayments: total = count } = first;
   const original = { ...EMPTY_RECORD.original, creationTime };
-  const messages = [{ key: toHex(key), hash, count }];
+  const messages = [{ idHash: toHex(idHash), hash, count }];
   return {
     ...EMPTY_RECORD,
     original,
@@ -109,10 +109,10 @@ export interface RebuiltFile {
 /** Returns a settled message as a file; undefined if it has not settled, `full` without capacity for its payments. */
 export async function rebuildSettledMessage(
   scope: LookupScope,
-  key: Uint8Array,
+  idHash: Uint8Array,
   reserveCapacity: ReserveCapacity,
 ): Promise<RebuiltFile | "full" | undefined> {
-  const known = await readSettledMessage(scope, key);
+  const known = await readSettledMessage(scope, idHash);
   if (known === undefined) return undefined;
   const agreed = "outcome" in known ? known : undefined;
   const reasons = agreed?.outcome.reasons ?? new Uint8Array(0);
@@ -132,7 +132,7 @@ export async function rebuildSettledMessage(
   const codes = new Set(reasons.length > 0 ? reasons : ["rejected" in known && known.rejected > 0 ? HELD : 0]);
   const isOpen = (code: number) => isPending(code) || code === receiptCode("duplicate-pending");
   const unlisted = Array.from(codes, (code) => (isOpen(code) ? "PDNG" : isRejection(code) ? "RJCT" : "ACSC"));
-  return { record: { ...EMPTY_RECORD, digest: toHex(key) }, parts, unlisted };
+  return { record: { ...EMPTY_RECORD, digest: toHex(idHash) }, parts, unlisted };
 }
 
 /** Consecutive unknown messages that end the search. One that was never executed leaves no id on the chain. */
@@ -140,7 +140,7 @@ const MAX_GAP = 8;
 
 /** Returns the number of the file's next message that validators know; `missing` without a quorum. */
 async function findNextPart(scope: LookupScope, messageId: string, after: number) {
-  const isKnown = (offset: number) => isMessageKnown(scope, messageKey(messageId, after + 1 + offset));
+  const isKnown = (offset: number) => isMessageKnown(scope, messageIdHash(messageId, after + 1 + offset));
   const known = [await isKnown(0)];
   if (known[0] === false)
     known.push(...(await Promise.all(Array.from({ length: MAX_GAP - 1 }, (_, i) => isKnown(i + 1)))));
@@ -177,7 +177,7 @@ async function collectMessages(
     if (next === "missing") return next;
     if (next === undefined) break;
     part = next;
-    const settled = await rebuildSettledMessage(scope, messageKey(messageId, part), reserveCapacity);
+    const settled = await rebuildSettledMessage(scope, messageIdHash(messageId, part), reserveCapacity);
     if (settled === "full") return settled;
     found.push(settled ?? { record: EMPTY_RECORD, parts: [{ kind: "pending" }], unlisted: ["ACTC"] });
     total ??= settled?.total;
@@ -210,5 +210,5 @@ export const EMPTY_RECORD: FileRecord = {
   version: "pacs.008.001.08",
   expiry: 0,
   payments: [],
-  messages: [{ key: "", hash: "", count: 0 }],
+  messages: [{ idHash: "", hash: "", count: 0 }],
 };

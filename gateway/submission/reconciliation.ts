@@ -30,7 +30,7 @@ import { readPendingStates } from "../chain/pending-lookup.ts";
 import { fetchMessage } from "../chain/private-payload-fetcher.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import type { Archive } from "../chain/validator-client.ts";
-import type { PaymentKeys } from "../iso20022/payment-keys.ts";
+import type { PaymentIds } from "../iso20022/payment-ids.ts";
 import { REASONS } from "../iso20022/reason-codes.ts";
 import { type FilePart, type FileState, partOf, paymentsOf, stateOf } from "../store/file-record.ts";
 import type { AdoptedOutcome, Store } from "../store/idempotency-store.ts";
@@ -205,7 +205,7 @@ export async function reconcileMessage(
   const outcome = await resolveOutcome(scope, part, found);
   if (outcome === "no-quorum") return outcome;
   if (part.part === 0 && isRejectedForId(outcome)) {
-    const outlives = await mayOutliveId(scope, Buffer.from(part.key, "hex"), part.file.lastDate, time);
+    const outlives = await mayOutliveId(scope, Buffer.from(part.idHash, "hex"), part.file.lastDate, time);
     if (outlives === undefined) return "no-quorum";
     // An accepted file is owed a verdict: its refusal for expiry once the id is free, or this one after its dates.
     if (outlives) return part.file.answered ? "unsettled" : { kind: "lapsed" };
@@ -226,16 +226,16 @@ const isRejectedForId = (outcome: AdoptedOutcome | Displaced): boolean =>
     : outcome.reasons.includes(REPEATED_MESSAGE) || (outcome.reasons.includes(NO_RECEIPT) && isAllRejected(outcome));
 
 /** Asks the archive for the outcome of a message whose block validators have pruned. */
-async function completeFromArchive(scope: LookupScope, { key }: FilePart, known: FoundSettlement) {
+async function completeFromArchive(scope: LookupScope, { idHash }: FilePart, known: FoundSettlement) {
   const archive = !known.outcome && archiveScope(scope);
-  const found = archive && (await readMessageOutcome(archive, Buffer.from(key, "hex")));
+  const found = archive && (await readMessageOutcome(archive, Buffer.from(idHash, "hex")));
   return found && found.height === known.height ? found : known;
 }
 
 /** Asks the archive about a message that validators may have forgotten while the gateway was down. */
 async function adoptForgotten(scope: LookupScope, store: Store, part: FilePart, time: number) {
   const archive = stateOf(part).kind === "indeterminate" && archiveScope(scope);
-  const found = archive && (await readMessageOutcome(archive, Buffer.from(part.key, "hex")));
+  const found = archive && (await readMessageOutcome(archive, Buffer.from(part.idHash, "hex")));
   const outcome = found && (await readArchivedCopy(scope, part, found));
   if (!found || !outcome) return "unsettled";
   store.adoptOutcome(part, Number(found.height), time, outcome);
@@ -275,14 +275,14 @@ export async function reconcileIndeterminate(
  */
 export function readSettlementUpTo(
   { validators, directory, institution, timeoutMs }: LookupScope,
-  { key }: Pick<FilePart, "key">,
+  { idHash }: Pick<FilePart, "idHash">,
   last: bigint,
 ): Promise<FoundSettlement | "unsettled" | undefined> {
-  const messageKey = Buffer.from(key, "hex");
+  const messageIdHash = Buffer.from(idHash, "hex");
   const query = async (client: Validator["client"]): Promise<FoundSettlement | "unsettled" | undefined> => {
     // The order matters: a validator that has executed the last block knows all that settled up to there.
     const { height: executed } = await client.getAccounts({ institution }, { timeoutMs });
-    const { state, height, outcome } = await client.getMessage({ institution, messageKey }, { timeoutMs });
+    const { state, height, outcome } = await client.getMessage({ institution, messageIdHash }, { timeoutMs });
     if (state === State.SETTLED) return outcome && height <= last ? { height, outcome } : { height };
     return executed < last || (state === State.ORDERED && height <= last) ? undefined : "unsettled";
   };
@@ -352,12 +352,12 @@ async function readOutcomePerPayment(
  * Returns the hash from which the ids of a message's pending payments derive: that of the copy that one of these payments
  * names as its origin, or else the message's own. Undefined without a quorum.
  */
-async function findExecutedHash(scope: LookupScope, part: FilePart, height: bigint, payments: readonly PaymentKeys[]) {
-  const found = await Promise.all(payments.map((keys) => readPayment(scope, "sent", keys, Number(height))));
+async function findExecutedHash(scope: LookupScope, part: FilePart, height: bigint, payments: readonly PaymentIds[]) {
+  const found = await Promise.all(payments.map((ids) => readPayment(scope, "sent", ids, Number(height))));
   if (found.includes("no-quorum")) return undefined;
   const origin = found
     .map((one) => (typeof one === "object" ? one.pending : undefined))
-    .find((pending) => pending?.height === height && toHex(pending.messageKey) === part.key);
+    .find((pending) => pending?.height === height && toHex(pending.messageIdHash) === part.idHash);
   if (origin === undefined) return part.hash;
   const opened = await fetchMessage(scope.validators, origin, height, scope.timeoutMs);
   return fingerprintIn(opened?.items?.[0]) === part.fingerprint ? toHex(origin.message) : part.hash;

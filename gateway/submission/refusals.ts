@@ -5,9 +5,9 @@
 
 import { createKeyedMutex } from "../../lib/async/keyed-mutex.ts";
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { messageKey } from "../../protocol/codec/payment-message.ts";
+import { messageIdHash } from "../../protocol/codec/payment-message.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
-import { dateAt } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dateAt } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { unavailable } from "../chain/chains.ts";
 import { findPriorSubmission, isMessageKnown, NETTED_FILE, type PriorSubmission } from "../chain/message-lookup.ts";
 import { missingZoneError } from "../chain/participant-directory.ts";
@@ -46,7 +46,7 @@ type Retry = FileResult & { readonly kind: "busy" | "unavailable" };
 
 type Executed = Exclude<PriorSubmission, { kind: "unknown" }>;
 type Decided = { readonly kind: "final"; readonly height?: number } | Executed;
-type Refusal = Pick<Parameters<typeof buildRefusal>[0], "key" | "payments" | "fields">;
+type Refusal = Pick<Parameters<typeof buildRefusal>[0], "idHash" | "payments" | "fields">;
 
 const timeOf = ({ options }: Sender) => Math.max(options.now(), options.recent.time);
 export const refusalExpiryOf = (sender: Sender) => timeOf(sender) + Math.min(LIFETIME_MS, sender.directory.maxLifetime);
@@ -58,7 +58,7 @@ async function signRefusal(sender: Sender, file: FileRecord, part: number, reaso
   const fencingToken = await claimToken(sender, { messageId, version, payments: [], expiry });
   if (fencingToken === undefined) return NETTED_FILE;
   const refusal = {
-    key: messageKey(messageId, part + 1, sha256),
+    idHash: messageIdHash(messageId, part + 1, sha256),
     payments: part === 0 ? file.payments : paymentsOf(file, part),
     fields: { version, messageId, fingerprint: fileFingerprint(file), filePayments: file.payments.length, reason },
   };
@@ -119,19 +119,19 @@ export async function useUpId(
   if (hasClosed(directory, file.lastDate, options.recent.time || options.now())) return { kind: "final" };
   const scope = lookupScopeOf(sender);
   const sought = {
-    key: messageKey(file.messageId, 1, sha256),
+    idHash: messageIdHash(file.messageId, 1, sha256),
     fingerprint: fileFingerprint(file),
     lastDate: file.lastDate,
   };
   const from = options.recent.height + 1;
-  const earlier = (await isMessageKnown(scope, sought.key)) && (await findPriorSubmission(scope, sought));
+  const earlier = (await isMessageKnown(scope, sought.idHash)) && (await findPriorSubmission(scope, sought));
   if (earlier && earlier.kind !== "unknown") return earlier;
 
   const refusal = await sign();
   if ("kind" in refusal) return refusal;
   const failure = await submitRefusal(sender, refusal);
   if (failure) return failure;
-  const first = await awaitBlocks(options, () => options.recent.findMessage(institution, sought.key, from));
+  const first = await awaitBlocks(options, () => options.recent.findMessage(institution, sought.idHash, from));
   if (first && bytesEqual(first.message, refusal.hash)) return { kind: "final", height: first.height };
   const found = await findPriorSubmission(scope, sought);
   return found.kind === "unknown" ? NOT_EXECUTED_YET : found;
@@ -158,7 +158,7 @@ export function createExpiryQueue(options: SubmissionOptions, clients: ReadonlyM
   return (part: FilePart): void => {
     if (queued.has(part.hash)) return;
     queued.add(part.hash);
-    const lane = Number.parseInt(part.key.slice(0, 4), 16) % EXPIRY_CONCURRENCY;
+    const lane = Number.parseInt(part.idHash.slice(0, 4), 16) % EXPIRY_CONCURRENCY;
     void withLane(part.institution * EXPIRY_CONCURRENCY + lane, async () => {
       const client = clients.get(options.directory()?.institutions.get(part.institution)?.bic ?? "");
       const sender = client && senderOf(options, client);

@@ -1,5 +1,5 @@
 /** Turns this gateway's rejection of a whole document into the ledger's, or into the outcome of an earlier copy. */
-import { keysAt, referencesAt } from "../iso20022/message-type.ts";
+import { idsAt, referencesAt } from "../iso20022/message-type.ts";
 import { isReasonCode } from "../iso20022/reason-codes.ts";
 import type { StatusReason, StatusReport } from "../iso20022/writers/pacs002-status.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
@@ -83,7 +83,7 @@ function* refusedFileOf(
   const payments: FilePayment[] = [];
   for (const at of transfer.transactions.keys()) {
     const refused = transactions[at]?.reason ?? reasons[0];
-    payments.push({ ...referencesAt(transfer, at, keysAt(client, transfer, at)), refused, screening: screened?.[at] });
+    payments.push({ ...referencesAt(transfer, at, idsAt(client, transfer, at)), refused, screening: screened?.[at] });
     yield;
   }
   const { version, content } = transfer;

@@ -1,5 +1,5 @@
 /**
- * A compliance desk's decisions. Each is a message whose key derives from the pending id, so the ledger applies one.
+ * A compliance desk's decisions. Each is a message whose id derives from the pending id, so the ledger applies one.
  * Its private payload names the officer: that record is as durable as the payment's, and every gateway reads it.
  */
 import { randomBytes } from "node:crypto";
@@ -26,7 +26,7 @@ import { reasonOf } from "../chain/receipt-reason-codes.ts";
 import { signMessage, zoneIndex } from "../chain/signed-message-builder.ts";
 import { submitWithFailover } from "../chain/validator-client.ts";
 import { type ClientInstitution, signingKeysOf } from "./attempt.ts";
-import { decisionKey } from "./decisions.ts";
+import { decisionIdHash } from "./decisions.ts";
 import { validatorsFor } from "./message-tracking.ts";
 
 export const reviewDecision = z.object({
@@ -41,15 +41,15 @@ const LIFETIME_MS = 30_000;
 /** How long a request waits for that, ms. */
 const WAIT_MS = 10_000;
 
-const keyOf = (id: string) => decisionKey(`review/${id}`);
+const reviewIdHash = (id: string) => decisionIdHash(`review/${id}`);
 
 /** Returns the applied decision on a pending id, hexadecimal; `forgotten` if its block is not kept. */
 export async function readReviewDecision(scope: LookupScope, id: string) {
   const archive = archiveScope(scope);
-  const isKnown = await isMessageKnown(scope, keyOf(id));
+  const isKnown = await isMessageKnown(scope, reviewIdHash(id));
   const source = isKnown === false ? archive : scope;
-  if (!source || (source === archive && (await isMessageKnown(source, keyOf(id))) === false)) return "none";
-  const found = await readSettledMessage(source, keyOf(id));
+  if (!source || (source === archive && (await isMessageKnown(source, reviewIdHash(id))) === false)) return "none";
+  const found = await readSettledMessage(source, reviewIdHash(id));
   if (found === undefined) return "unknown";
   if (!("outcome" in found)) return "forgotten";
   if (isAllRejected(found.outcome)) return "none";
@@ -74,7 +74,7 @@ export async function submitReviewDecision(
   const answer = await submitWithFailover(validators, signed.message, signed.privatePayload, options);
   if (answer.kind === "refused" && answer.code !== "DU01") return { refusal: answer.reason };
   for (; !signal.aborted; await delay(50)) {
-    const { outcome } = (await readMessageOutcome(scope, signed.key)) ?? {};
+    const { outcome } = (await readMessageOutcome(scope, signed.idHash)) ?? {};
     if (outcome) return isAllRejected(outcome) ? { refusal: reasonOf(outcome.reasons[0]!).message } : "decided";
   }
   return "unknown";
@@ -87,7 +87,7 @@ function signDecision(
   decision: ReviewDecision,
 ) {
   const item = { salt: randomBytes(16), content: Buffer.from(JSON.stringify(decision)) };
-  const key = keyOf(toHex(payment.id));
+  const idHash = reviewIdHash(toHex(payment.id));
   const leaves = privateLeaf(item, sha256);
   const records = Buffer.alloc(recordLength);
   const verdict = decision.action === "release" ? "accept" : "reject";
@@ -96,9 +96,10 @@ function signDecision(
   const expiry = Date.parse(decision.time) + Math.min(LIFETIME_MS, directory.maxLifetime);
   const zone = zoneIndex({ zone: client.zone, directory });
   const chainId = directory.chainDigest;
-  const fields = { kind: creditTransfer, atomic: false, messageKey: key, institution, zone, chainId, expiry };
+  const fields = { kind: creditTransfer, atomic: false, messageIdHash: idHash, institution, zone, chainId, expiry };
   const [own] = signingKeysOf({ client, directory, institution });
   return (
-    own && signMessage({ key, count: 1, fingerprint: "", expiry, fields, records, leaves, items: [item] }, own.signer)
+    own &&
+    signMessage({ idHash, count: 1, fingerprint: "", expiry, fields, records, leaves, items: [item] }, own.signer)
   );
 }

@@ -14,7 +14,7 @@ import type { Resolved } from "../chain/recent-blocks.ts";
 import { settlementDateOf } from "../chain/settlement-date.ts";
 import { deriveMessageId } from "../iso20022/envelope.ts";
 import { formatTime } from "../iso20022/field-validation.ts";
-import type { RecordedReferences } from "../iso20022/payment-keys.ts";
+import type { RecordedReferences } from "../iso20022/payment-ids.ts";
 import { REASONS } from "../iso20022/reason-codes.ts";
 import type { Status, StatusReport, TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
 import type { FilePayment, FileRecord } from "../store/file-record.ts";

@@ -31,7 +31,7 @@ interface OpenMessage {
 }
 
 const createFollowed = () => ({
-  /** By message key. */
+  /** By message id. */
   messages: createCache<string, OpenMessage>(MAX_FOLLOWED, ({ payments }) => payments.length),
   /** By pending id. */
   pending: createCache<string, Waiting>(MAX_FOLLOWED),
@@ -52,7 +52,7 @@ export class BookingSpans {
   follow(part: FilePart, uetrs: readonly (string | undefined)[], parent: SpanContext): void {
     if (!this.bySender.has(part.institution)) this.bySender.set(part.institution, createFollowed());
     const payments = uetrs.map((uetr) => ({ uetr, parent, since: Date.now() }));
-    this.bySender.get(part.institution)!.messages.set(part.key, { part, payments });
+    this.bySender.get(part.institution)!.messages.set(part.idHash, { part, payments });
   }
 
   private readBlock(): void {
@@ -67,7 +67,7 @@ export class BookingSpans {
   private endMessage({ part, payments }: OpenMessage): void {
     const { messages, pending } = this.bySender.get(part.institution)!;
     const state = stateOf(part);
-    messages.delete(part.key);
+    messages.delete(part.idHash);
     if (state.kind !== "settled") {
       const reason = state.kind === "refused" ? state.code : undefined;
       for (const payment of payments) this.write(payment, { "payment.outcome": state.kind, "payment.reason": reason });

@@ -2,8 +2,8 @@
 import { type Span, type SpanContext, SpanKind, SpanStatusCode } from "@opentelemetry/api";
 import type { Spans } from "../../lib/tracing/exporter.ts";
 import { formatTraceparent, isSampled } from "../../lib/tracing/traceparent.ts";
-import { type CreditTransfer, keysAt, referencesAt } from "../iso20022/message-type.ts";
-import type { KeyProfile } from "../iso20022/payment-keys.ts";
+import { type CreditTransfer, idsAt, referencesAt } from "../iso20022/message-type.ts";
+import type { IdProfile } from "../iso20022/payment-ids.ts";
 import { MAX_TRACED_PAYMENTS } from "../iso20022/private-fields.ts";
 import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
 import type { Metrics } from "../runtime/metrics.ts";
@@ -35,7 +35,7 @@ export class FileSpans {
   }
 
   /** Returns undefined if the file is not traced. The bank's context decides, if it has sent one. No `transfer`: unreadable. */
-  start(bank: KeyProfile, parent: SpanContext | undefined, transfer?: CreditTransfer): FileSpan | undefined {
+  start(bank: IdProfile, parent: SpanContext | undefined, transfer?: CreditTransfer): FileSpan | undefined {
     if (!(parent ? isSampled(parent) : this.spans.sample())) return undefined;
     const count = transfer?.transactions.length ?? 0;
     const traced = Math.min(count, MAX_TRACED_PAYMENTS);
@@ -70,8 +70,8 @@ export class FileSpans {
 }
 
 /** A return or a recall is found by the UETR that it quotes. */
-function uetrAt(bank: KeyProfile, transfer: CreditTransfer, at: number): string | undefined {
-  const { statedUetr, uetr } = referencesAt(transfer, at, keysAt(bank, transfer, at));
+function uetrAt(bank: IdProfile, transfer: CreditTransfer, at: number): string | undefined {
+  const { statedUetr, uetr } = referencesAt(transfer, at, idsAt(bank, transfer, at));
   return structuredClone(firstUuid(statedUetr, uetr));
 }
 

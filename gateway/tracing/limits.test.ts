@@ -77,8 +77,8 @@ test("a bank's open payments displace only its own", () => {
   const recent = new RecentBlocks();
   const bookings = new BookingSpans(spans, recent);
   const file = { parts: [{ kind: "expired" }] };
-  const follow = (institution: number, key: string) =>
-    bookings.follow({ institution, key, file, part: 0 } as FilePart, [uetrAt(institution)], parent);
+  const follow = (institution: number, idHash: string) =>
+    bookings.follow({ institution, idHash, file, part: 0 } as FilePart, [uetrAt(institution)], parent);
   follow(1, "only");
   for (let at = 0; at < 2 * MAX_FOLLOWED; at++) follow(2, String(at));
   recent.publish(create(SettledBlockSchema, { height: 1n }));

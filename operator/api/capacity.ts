@@ -1,10 +1,10 @@
 /** Computes memory and volumes from the declared payments per day (docs/operations/sizing.md). */
 import {
-  blockKeysInWindow,
+  blockIdsInWindow,
   busyBlocksPerDay,
-  keysInWindow,
-  memoryForKeys,
-} from "../../protocol/ledger/state/executed-keys/capacity.ts";
+  idsInWindow,
+  memoryForIds,
+} from "../../protocol/ledger/state/remembered-ids/capacity.ts";
 import { sharedCapacity } from "../../protocol/ledger/state/shares/allocation.ts";
 import { compareQuantities } from "./cel/quantities.ts";
 import type { PodTemplate } from "./spec/pod-template.ts";
@@ -17,10 +17,10 @@ export type Sizing = NonNullable<ValidatorSwarmStatus["capacity"]>;
 const mebibyte = 2 ** 20;
 const gibibyte = 2 ** 30;
 /** Bytes on disk, for single payments with names and accounts. */
-const bytesOf = { key: 40, payment: 1_124, block: 683, openPayment: 3_000 } as const;
+const bytesOf = { id: 40, payment: 1_124, block: 683, openPayment: 3_000 } as const;
 /** Bytes of a payment in the archive: measured for blocks and index, and its private payload before compression. */
 const archivedPaymentBytes = 135 + 48 + 876;
-/** The oldest run of keys stays until all are forgotten, and a merge keeps its inputs for two more checkpoints. */
+/** The oldest run of ids stays until all are forgotten, and a merge keeps its inputs for two more checkpoints. */
 const keyFileOverhead = 1.15;
 /** The log and the checkpoints of the state. */
 const logBytes = 4 * gibibyte;
@@ -37,15 +37,15 @@ const inMi = (bytes: number) => `${64 * Math.ceil(bytes / mebibyte / 64)}Mi`;
 export const sizedWindowDays = ({ capacity, genesis }: ValidatorSwarmSpec): number =>
   capacity.duplicateWindowDays ?? genesis.duplicateWindowDays;
 
-/** Returns the keys that the ledger can have at any load, with every bank at its share. */
-const mostKeys = (paymentsPerDay: number, days: number) =>
-  sharedCapacity(paymentsPerDay, days).keys + blockKeysInWindow(days);
+/** Returns the ids that the ledger can have at any load, with every bank at its share. */
+const mostIds = (paymentsPerDay: number, days: number) =>
+  sharedCapacity(paymentsPerDay, days).ids + blockIdsInWindow(days);
 
 /** Returns what the declared rate needs if it lasts for the whole window, and every payment is a message of its own. */
 export function computeSizing(spec: ValidatorSwarmSpec, duplicateWindowDays = sizedWindowDays(spec)): Sizing {
   const paymentsPerDay = spec.capacity.paymentsPerDay;
-  const keys = keysInWindow(paymentsPerDay, duplicateWindowDays);
-  const keyBytes = mostKeys(paymentsPerDay, duplicateWindowDays) * bytesOf.key * keyFileOverhead;
+  const ids = idsInWindow(paymentsPerDay, duplicateWindowDays);
+  const idBytes = mostIds(paymentsPerDay, duplicateWindowDays) * bytesOf.id * keyFileOverhead;
   // An idle chain makes up to a block a second.
   const dayBytes = paymentsPerDay * bytesOf.payment + (busyBlocksPerDay(paymentsPerDay) + 86_400) * bytesOf.block;
   const openBytes = (paymentsPerDay / 86_400) * openSeconds * bytesOf.openPayment;
@@ -54,9 +54,9 @@ export function computeSizing(spec: ValidatorSwarmSpec, duplicateWindowDays = si
   return {
     paymentsPerDay,
     duplicateWindowDays,
-    validatorMemory: inMi(memoryForKeys(keys)),
+    validatorMemory: inMi(memoryForIds(ids)),
     // The history takes half of the space that is left, and has to bridge a day without the archive.
-    validatorVolume: inGi(keyBytes + 2 * dayBytes + auditBytes + logBytes),
+    validatorVolume: inGi(idBytes + 2 * dayBytes + auditBytes + logBytes),
     gatewayMemory: "512Mi",
     gatewayVolume: inMi(Math.max(256 * mebibyte, Math.min(openBytes, maxGatewayBytes))),
     archiveGrowthPerDay: inMi(paymentsPerDay * archivedPaymentBytes),
@@ -111,7 +111,7 @@ export function podResources(spec: ValidatorSwarmSpec) {
 export function findShortfalls(spec: ValidatorSwarmSpec, needed: Sizing): readonly string[] {
   const volumes = volumeSizes(spec);
   const { validator, gateway } = podResources(spec);
-  const peakMemory = inMi(memoryForKeys(mostKeys(needed.paymentsPerDay, needed.duplicateWindowDays)));
+  const peakMemory = inMi(memoryForIds(mostIds(needed.paymentsPerDay, needed.duplicateWindowDays)));
   const fields = [
     ["storage.size", volumes.validator, needed.validatorVolume],
     ["podTemplate.resources.requests.memory", validator.requests.memory, needed.validatorMemory],

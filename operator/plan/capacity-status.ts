@@ -48,7 +48,7 @@ function judge(spec: ValidatorSwarmSpec, volumes: readonly BoundVolume[], capaci
     const message = `For ${load}, volume ${small.name} has ${formatSize(small.capacity)} and needs ${capacity[small.sizedAs]}.`;
     return { status: "False", reason: "VolumeTooSmall", message } as const;
   }
-  if (sharedCapacity(onChain, days).keys < sharedCapacity(paymentsPerDay, days).keys) {
+  if (sharedCapacity(onChain, days).ids < sharedCapacity(paymentsPerDay, days).ids) {
     const message = `The spec carries ${load}, but the banks' shares are for ${perDay(onChain)}. Governance raises them with set-capacity.`;
     return { status: "False", reason: "SharesTooSmall", message } as const;
   }

@@ -5,7 +5,6 @@ import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { verifySignature } from "../../lib/keys/hybrid.ts";
 import { verifyPossession } from "../../protocol/crypto/bls.ts";
 import { canonicalJson } from "../../protocol/ledger/canonical-json.ts";
-import { dayMs } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import {
   encodeGenesis,
   type Genesis,
@@ -14,6 +13,7 @@ import {
   type RestorePoint,
 } from "../../protocol/ledger/state/genesis.ts";
 import { type Card, checkCard } from "../../protocol/ledger/state/governance/site-card.ts";
+import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { sortAccounts } from "../api/spec/genesis.ts";
 import { convertAccount, type Invalid, invalid } from "../genesis-document.ts";
 import { faultPower, powerOf, regionPowers } from "../plan/placement.ts";

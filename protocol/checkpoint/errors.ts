@@ -6,7 +6,7 @@ export type RejectionReason =
   | "Corrupted"
   /** A chunk is missing or too short. */
   | "Truncated"
-  /** A certificate, a handover, the state or the executed keys are not what a quorum signed. */
+  /** A certificate, a handover, the state or the remembered ids are not what a quorum signed. */
   | "Forged"
   /** The checkpoint is older than a known one. */
   | "Stale"

@@ -13,9 +13,9 @@ const format = "validator-swarm-checkpoint";
  * only they name.
  */
 const version = 2;
-/** Maximum size of a manifest. A state of a million accounts and a billion executed keys has some 60,000 chunks. */
+/** Maximum size of a manifest. A state of a million accounts and a billion remembered ids has some 60,000 chunks. */
 export const maxManifestBytes = 32 << 20;
-/** Maximum size of a chunk: a part of the state or of the keys, a batch, or a genesis document. */
+/** Maximum size of a chunk: a part of the state or of the ids, a batch, or a genesis document. */
 export const maxChunkBytes = 8 << 20;
 /** Maximum size of the ledger's state, which a reader holds in memory at once. */
 const maxStateBytes = 1 << 30;
@@ -51,7 +51,7 @@ const manifestSchema = z.object({
   /** The source's newest post-quantum seal. It certifies the history up to its own header, not this state. */
   seal: chunk.optional(),
   state: chunks(10_000),
-  keys: chunks(200_000),
+  ids: chunks(200_000),
   /** Later final blocks, with their batches up to `to`; the last one's header names the root at that height. */
   replay: z.object({
     to: count,
@@ -108,7 +108,7 @@ export const verificationKey = (chainId: string, manifestDigest: string) =>
   `verified/${chainId}/${manifestDigest}.json`;
 
 /** Returns every chunk, with repetitions. */
-export function chunksOf({ body, genesis, handovers, seal, state, keys, replay }: Manifest): readonly Chunk[] {
+export function chunksOf({ body, genesis, handovers, seal, state, ids, replay }: Manifest): readonly Chunk[] {
   const blocks = replay.blocks.flatMap((block) => [block.body, ...block.batches]);
-  return [genesis, body, ...handovers, ...(seal ? [seal] : []), ...blocks, ...state, ...keys];
+  return [genesis, body, ...handovers, ...(seal ? [seal] : []), ...blocks, ...state, ...ids];
 }

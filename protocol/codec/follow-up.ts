@@ -10,9 +10,9 @@ import type { PaymentRecord } from "./payment-message.ts";
 /** The records of one sequence share these. `debtor`: the sender's account. */
 export interface FollowUpSequence extends Pick<PaymentRecord, "debtor" | "creditor"> {
   readonly type: "return" | "notice";
-  /** The original's key in the ledger, 16 bytes. */
+  /** The original's id in the ledger, 16 bytes. */
   readonly original: Uint8Array;
-  /** A payer may use a key again after the duplicate window. Each such payment has its own value here, and own numbers. */
+  /** A payer may use an id again after the duplicate window. Each such payment has its own value here, and own numbers. */
   readonly occurrence: number;
 }
 
@@ -20,12 +20,12 @@ export interface FollowUpSequence extends Pick<PaymentRecord, "debtor" | "credit
 const versionByte = 6;
 const versionMark = 0x80;
 
-function masked(key: Uint8Array, sequence: Omit<FollowUpSequence, "original">, number: number) {
+function masked(id: Uint8Array, sequence: Omit<FollowUpSequence, "original">, number: number) {
   const { type, debtor, creditor, occurrence } = sequence;
   const mask = sha256(
     utf8ToBytes(["validator-swarm/v1/follow-up", type, debtor, creditor, occurrence, number].join("/")),
   );
-  return Uint8Array.from(key, (byte, at) => byte ^ mask[at]!);
+  return Uint8Array.from(id, (byte, at) => byte ^ mask[at]!);
 }
 
 /** Returns the second reference that stands for a number. The mask can be undone, so that books name the original. */
@@ -35,13 +35,13 @@ export function referenceOfNumber(sequence: FollowUpSequence, number: number): U
   return reference;
 }
 
-/** Returns the key of the payment that a record follows up; undefined if it is tied to none. */
-export function originalKeyOf(record: PaymentRecord): Uint8Array | undefined {
+/** Returns the id of the payment that a record follows up; undefined if it is tied to none. */
+export function originalIdOf(record: PaymentRecord): Uint8Array | undefined {
   const { type, number, reference, debtor, creditor, occurrence = 0 } = record;
   if (!number || !reference || (type !== "return" && type !== "notice")) return undefined;
-  const key = masked(reference, { type, debtor, creditor, occurrence }, number);
-  key[versionByte]! &= ~versionMark;
-  return key;
+  const id = masked(reference, { type, debtor, creditor, occurrence }, number);
+  id[versionByte]! &= ~versionMark;
+  return id;
 }
 
 /**

@@ -92,7 +92,7 @@ test("payment message", () => {
   expect(at("institution").readUInt32LE()).toBe(header.institution);
   expect(at("zone").readUInt16LE()).toBe(header.zone);
   expect(at("flags").readUInt16LE()).toBe(1);
-  expect(at("messageKey")).toEqual(Buffer.from(header.messageKey));
+  expect(at("messageIdHash")).toEqual(Buffer.from(header.messageIdHash));
   expect(at("chainId")).toEqual(Buffer.from(header.chainId));
   expect(at("expiry").readBigUInt64LE()).toBe(BigInt(header.expiry));
   expect(at("count").readUInt32LE()).toBe(header.count);
@@ -108,12 +108,12 @@ test("a bundle entry", () => {
   const row = readEntry(sampleBundle.records, 1);
   const fields: Readonly<Record<string, string>> = {
     record: Buffer.from(sampleBundle.records).toString("hex", 128, 208),
-    messageKey: Buffer.from(row.messageKey).toString("hex"),
+    messageIdHash: Buffer.from(row.messageIdHash).toString("hex"),
     institution: "01000000",
     fencing: "",
     expiry: u64(row.expiry),
   };
-  expect(rows.map(({ field }) => field)).toEqual(["record", "messageKey", "institution", "fencing", "expiry"]);
+  expect(rows.map(({ field }) => field)).toEqual(["record", "messageIdHash", "institution", "fencing", "expiry"]);
   for (const { offset, size, field } of rows)
     expect(bytes.toString("hex", offset, offset + size), field).toBe(fields[field] || "00".repeat(size));
 });

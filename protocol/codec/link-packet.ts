@@ -18,13 +18,13 @@ export const stalePacketCode = "DUPL";
 export const isPacket = ({ header }: Pick<PaymentMessage, "header">): boolean => header.kind === linkPacket;
 
 /**
- * Wraps a packet for the chain `to`. Its hash is the message's key, and one empty record carries its receipt. It needs
+ * Wraps a packet for the chain `to`. Its hash is the message's id, and one empty record carries its receipt. It needs
  * no signature, because it proves itself.
  */
 export function buildPacketMessage(to: Digest, packet: Uint8Array): Uint8Array {
   const fields = { kind: linkPacket, institution: multipleInstitutions, zone: 0, atomic: false, expiry: 0 };
-  const keys = { chainId: to, messageKey: flatHash(packet), privateRoot: new Uint8Array(32) };
-  const bytes = concat(buildUnsigned({ ...fields, ...keys }, new Uint8Array(recordLength)), packet);
+  const ids = { chainId: to, messageIdHash: flatHash(packet), privateRoot: new Uint8Array(32) };
+  const bytes = concat(buildUnsigned({ ...fields, ...ids }, new Uint8Array(recordLength)), packet);
   viewOf(bytes).setUint32(trailerLengthOffset, packet.length, true);
   return bytes;
 }

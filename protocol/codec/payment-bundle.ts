@@ -25,7 +25,7 @@ import {
 export interface BundleEntry {
   readonly record: PaymentRecord;
   /** 32 bytes, as in the header of a message. */
-  readonly messageKey: Uint8Array;
+  readonly messageIdHash: Uint8Array;
   readonly institution: number;
   readonly fencingToken?: number | undefined;
   /** Milliseconds since the Unix epoch. */
@@ -33,7 +33,7 @@ export interface BundleEntry {
 }
 
 /** Offsets in an entry of the fields after the record. */
-export const entryOffset = { messageKey: 80, institution: 112, fencingToken: 116, expiry: 120 } as const;
+export const entryOffset = { messageIdHash: 80, institution: 112, fencingToken: 116, expiry: 120 } as const;
 
 export function writeEntry({ record, ...fields }: BundleEntry): Uint8Array {
   const bytes = new Uint8Array(recordLength);
@@ -43,12 +43,12 @@ export function writeEntry({ record, ...fields }: BundleEntry): Uint8Array {
 
 /** Builds the entry of an encoded record, in `bytes` if given: 128 of any value. */
 export function recordToEntry(
-  { messageKey, institution, fencingToken = 0, expiry }: Omit<BundleEntry, "record">,
+  { messageIdHash, institution, fencingToken = 0, expiry }: Omit<BundleEntry, "record">,
   record: Uint8Array,
   bytes: Uint8Array = new Uint8Array(entryLength),
 ): Uint8Array {
   bytes.set(record);
-  bytes.set(messageKey, entryOffset.messageKey);
+  bytes.set(messageIdHash, entryOffset.messageIdHash);
   const view = viewOf(bytes);
   view.setUint32(entryOffset.institution, institution, true);
   view.setUint32(entryOffset.fencingToken, fencingToken, true);
@@ -65,7 +65,7 @@ export function readEntry(entries: Uint8Array, index: number): BundleEntry {
 export function readEntryFields(entry: Uint8Array): Omit<BundleEntry, "record"> {
   const view = viewOf(entry);
   return {
-    messageKey: entry.slice(entryOffset.messageKey, entryOffset.institution),
+    messageIdHash: entry.slice(entryOffset.messageIdHash, entryOffset.institution),
     institution: view.getUint32(entryOffset.institution, true),
     fencingToken: view.getUint32(entryOffset.fencingToken, true) || undefined,
     expiry: readU64(view, entryOffset.expiry) ?? Number.POSITIVE_INFINITY,
@@ -93,7 +93,7 @@ export function messageToEntry({ header, records }: Pick<PaymentMessage, "header
 
 /** Converts an entry to its message, without the bundle's fields: zone, signature and private root. */
 export function entryToMessage(entry: Uint8Array): PaymentMessage {
-  const { messageKey, institution, fencingToken, expiry } = readEntry(entry, 0);
+  const { messageIdHash, institution, fencingToken, expiry } = readEntry(entry, 0);
   const none = new Uint8Array(32);
   const common = {
     kind: creditTransfer,
@@ -108,7 +108,7 @@ export function entryToMessage(entry: Uint8Array): PaymentMessage {
     ...common,
     institution,
     fencingToken,
-    messageKey,
+    messageIdHash,
     expiry,
     count: 1,
     recordsRoot: merkleRoot(recordLeaves(creditTransfer, records)),
@@ -133,7 +133,7 @@ const headerOf = ({ delegate, signedAt, ...fields }: BundleFields): MessageField
     institution: multipleInstitutions,
     atomic: false,
     expiry: signedAt,
-    messageKey: delegate,
+    messageIdHash: delegate,
   };
   return { ...fields, ...header };
 };

@@ -70,7 +70,8 @@ export interface MessageHeader {
   readonly atomic: boolean;
   /** Names the bank's writer that reserved the payments' references (`isFenced`). Absent, or 0: none. */
   readonly fencingToken?: number | undefined;
-  readonly messageKey: Uint8Array;
+  /** 32 bytes, from `messageIdHash()`. A bundle has no id, and has the public key of its signer in this place. */
+  readonly messageIdHash: Uint8Array;
   readonly chainId: Uint8Array;
   /** Milliseconds since the Unix epoch. In a bundle this is the time of signing. */
   readonly expiry: number;
@@ -94,8 +95,8 @@ export interface PaymentMessage {
  * Returns the id that is unique within the message's institution. A bundle uses its hash; its entries have their own
  * ids.
  */
-export const messageIdOf = ({ kind, messageKey }: MessageHeader, hash: Uint8Array): Uint8Array =>
-  kind === creditBundle ? hash : messageKey;
+export const messageIdOf = ({ kind, messageIdHash }: MessageHeader, hash: Uint8Array): Uint8Array =>
+  kind === creditBundle ? hash : messageIdHash;
 
 /** Returns the number of bytes for one payment in `records`. */
 export function strideOf(kind: number): number {
@@ -229,7 +230,7 @@ export interface MessageFields {
   readonly zone: number;
   readonly atomic: boolean;
   readonly fencingToken?: number | undefined;
-  readonly messageKey: Uint8Array;
+  readonly messageIdHash: Uint8Array;
   readonly chainId: Digest;
   readonly expiry: number;
   /** 32 bytes; zeros if there is no private payload. */
@@ -256,7 +257,7 @@ export function buildUnsigned(fields: MessageFields, records: Uint8Array): Uint8
   view.setUint32(8, fields.institution, true);
   view.setUint16(12, fields.zone, true);
   view.setUint16(14, (fields.atomic ? atomicFlag : 0) | ((fields.fencingToken ?? 0) << 1), true);
-  bytes.set(fields.messageKey, 16);
+  bytes.set(fields.messageIdHash, 16);
   bytes.set(hexToBytes(fields.chainId), 48);
   writeU64(view, 80, fields.expiry);
   view.setUint32(88, records.length / strideOf(fields.kind), true);
@@ -308,8 +309,8 @@ export function messageHash(message: Uint8Array, hash: Sha256 = pureSha256): Uin
 /** Returns the MsgId, or `MsgId#n` for part n ≥ 2 of a split file. */
 export const partName = (messageId: string, part: number): string => (part === 1 ? messageId : `${messageId}#${part}`);
 
-/** Returns the sha256 of `partName`. */
-export function messageKey(messageId: string, part = 1, hash: Sha256 = pureSha256): Uint8Array {
+/** Returns the sha256 of `partName`, by which the ledger remembers the message. */
+export function messageIdHash(messageId: string, part = 1, hash: Sha256 = pureSha256): Uint8Array {
   return hash(Buffer.from(partName(messageId, part)));
 }
 
@@ -329,11 +330,11 @@ export function checkMessage(bytes: Uint8Array): Decoded<PaymentMessage> {
     : decoded({ ...parsed.value, entryHashes });
 }
 
-/** Returns whether the key is the packet's hash, and all that a payment's reader could misread is empty. */
+/** Returns whether the id is the packet's hash, and all that a payment's reader could misread is empty. */
 function isCanonicalPacket({ bytes, header, records }: PaymentMessage): boolean {
-  const { messageKey, privateRoot, signature, count, zone, expiry } = header;
+  const { messageIdHash, privateRoot, signature, count, zone, expiry } = header;
   const isEmpty = [records, privateRoot, signature].every(isZero) && count === 1 && zone === 0 && expiry === 0;
-  return isEmpty && bytesEqual(messageKey, flatHash(bytes.subarray(messageHeaderLength + recordLength)));
+  return isEmpty && bytesEqual(messageIdHash, flatHash(bytes.subarray(messageHeaderLength + recordLength)));
 }
 
 /** Returns whether any bit above an entry's fencing token is set, in bytes 116 to 119. */
@@ -384,7 +385,7 @@ export function parseHeader(bytes: Uint8Array, length: number): Decoded<MessageH
     zone: view.getUint16(12, true),
     atomic: (flags & atomicFlag) !== 0,
     fencingToken: flags >> 1 || undefined,
-    messageKey: bytes.subarray(16, 48),
+    messageIdHash: bytes.subarray(16, 48),
     chainId: bytes.subarray(48, 80),
     expiry,
     count,

@@ -74,8 +74,8 @@ export interface FetchCheckpointRequest {
   /** 0 for the newest checkpoint. */
   readonly height: Height;
   readonly part: number;
-  /** Asks instead for executed keys of blocks up to `height`: after those up to `above`, and `skip` more. */
-  readonly keys?: { readonly above: number; readonly skip: number };
+  /** Asks instead for remembered ids of blocks up to `height`: after those up to `above`, and `skip` more. */
+  readonly ids?: { readonly above: number; readonly skip: number };
 }
 
 export interface FetchCheckpointReply {
@@ -207,17 +207,17 @@ export function decodeBlocks(bytes: Uint8Array): Decoded<FetchBlocksReply> {
   });
 }
 
-export function encodeFetchCheckpoint({ height, part, keys }: FetchCheckpointRequest): Uint8Array {
-  const fields = { height: BigInt(height), part, ...(keys && { keys: { ...keys, above: BigInt(keys.above) } }) };
+export function encodeFetchCheckpoint({ height, part, ids }: FetchCheckpointRequest): Uint8Array {
+  const fields = { height: BigInt(height), part, ...(ids && { ids: { ...ids, above: BigInt(ids.above) } }) };
   return toBinary(FetchCheckpointRequestSchema, create(FetchCheckpointRequestSchema, fields));
 }
 
 export function decodeFetchCheckpoint(bytes: Uint8Array): Decoded<FetchCheckpointRequest> {
   const wire = parse(FetchCheckpointRequestSchema, bytes);
-  if (!wire || wire.height > maxNumber || (wire.keys?.above ?? 0n) > maxNumber)
+  if (!wire || wire.height > maxNumber || (wire.ids?.above ?? 0n) > maxNumber)
     return refused("fetch-checkpoint: out of bounds");
-  const keys = wire.keys && { above: Number(wire.keys.above), skip: wire.keys.skip };
-  return decoded({ height: toHeight(Number(wire.height)), part: wire.part, ...(keys && { keys }) });
+  const ids = wire.ids && { above: Number(wire.ids.above), skip: wire.ids.skip };
+  return decoded({ height: toHeight(Number(wire.height)), part: wire.part, ...(ids && { ids }) });
 }
 
 export function encodeCheckpointPart(reply: FetchCheckpointReply): Uint8Array {

@@ -34,7 +34,7 @@ export interface PendingPayment {
   /** Institutions of the debited and the credited account. */
   readonly sender: number;
   readonly receiver: number;
-  readonly messageKey: Uint8Array;
+  readonly messageIdHash: Uint8Array;
   readonly origin: Origin;
   /** Time of the origin's block, ms, the payment's position in it, and the zone of its message. */
   readonly time: number;
@@ -84,7 +84,7 @@ export function encodePending(
 ): Uint8Array {
   const view = viewOf(bytes);
   writeRecord(bytes, 0, payment.record);
-  bytes.set(payment.messageKey, entryOffset.messageKey);
+  bytes.set(payment.messageIdHash, entryOffset.messageIdHash);
   view.setUint32(entryOffset.institution, payment.sender, true);
   view.setUint32(pendingOffset.day, payment.day, true);
   writeU64(view, entryOffset.expiry, payment.deadline);
@@ -108,7 +108,7 @@ export function readPending(bytes: Uint8Array): PendingPayment {
     record: readRecord(bytes, 0),
     sender: view.getUint32(entryOffset.institution, true),
     receiver: view.getUint16(pendingOffset.receiver, true),
-    messageKey: bytes.slice(entryOffset.messageKey, entryOffset.institution),
+    messageIdHash: bytes.slice(entryOffset.messageIdHash, entryOffset.institution),
     origin: {
       height: readU64(view, pendingOffset.height) ?? 0,
       message: bytes.slice(pendingOffset.message, pendingOffset.height),

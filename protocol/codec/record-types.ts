@@ -44,7 +44,7 @@ export interface RecordTerms {
   readonly number?: number | undefined;
   /** Its reason or status, as a position in `followUpCodes`. Absent or 0: none of those. */
   readonly codeIndex?: number | undefined;
-  /** Below `occurrences`. Tells its original from other payments with the same key: see `FollowUpSequence`. */
+  /** Below `occurrences`. Tells its original from other payments with the same id: see `FollowUpSequence`. */
   readonly occurrence?: number | undefined;
 }
 

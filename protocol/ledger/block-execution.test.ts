@@ -3,8 +3,8 @@ import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { unwrap } from "../codec/testing/unwrap.ts";
 import { openLedger } from "./block-execution.ts";
 import { decodeSnapshot } from "./snapshot-codec.ts";
-import { createMemoryKeys } from "./state/executed-keys/in-memory.ts";
 import { type ReceiptName, receiptCode } from "./state/receipt-codes.ts";
+import { createMemoryIds } from "./state/remembered-ids/in-memory.ts";
 import {
   batchOf,
   bundle,
@@ -107,7 +107,7 @@ describe("a message", () => {
     expect(run(message(chain, "f", one))).toEqual([0]);
   });
 
-  test("atomic: one failure rolls everything back, and no key is consumed", () => {
+  test("atomic: one failure rolls everything back, and no id is consumed", () => {
     const chain = testChain();
     const bad = message(chain, "m1", [{ id: 1 }, { id: 2, amount: 0 }, { id: 3 }], { atomic: true });
     const { messages } = chain.execute([batchOf(bad)]);
@@ -187,8 +187,8 @@ describe("governance", () => {
 
 describe("snapshots", () => {
   test("a restored ledger has the same root and goes on the same way", () => {
-    const keys = createMemoryKeys();
-    const chain = testChain({}, { keys });
+    const ids = createMemoryIds();
+    const chain = testChain({}, { ids });
     for (let i = 0; i < 20; i++)
       chain.execute(
         [batchOf(message(chain, `m${i}`, [{ id: i }, { id: 1_000 + i, amount: i }]))],
@@ -197,8 +197,8 @@ describe("snapshots", () => {
       );
     const parts = chain.ledger.snapshot();
     const content = unwrap(decodeSnapshot(parts));
-    const noKeys = { ...keys, add: () => true, find: () => undefined };
-    const restored = openLedger({ ...ledgerOptionsOf(chain), keys: noKeys }, content);
+    const noIds = { ...ids, add: () => true, find: () => undefined };
+    const restored = openLedger({ ...ledgerOptionsOf(chain), ids: noIds }, content);
     expect(restored.executed).toEqual(chain.ledger.executed);
     expect(restored.snapshot()).toEqual(parts);
     const next = batchOf(message(chain, "next", [{ id: 5_000 }]));

@@ -3,8 +3,15 @@
 import { assert } from "../../lib/assert.ts";
 import { type Decoded, decoded, refused } from "../codec/decode-result.ts";
 import type { PaymentMessage } from "../codec/payment-message.ts";
-import type { Block, Digest, EpochConfig } from "../consensus/types.ts";
-import { epoch, seatIndex, height as toHeight, zeroDigest } from "../consensus/types.ts";
+import {
+  type Block,
+  type Digest,
+  type EpochConfig,
+  epoch,
+  seatIndex,
+  height as toHeight,
+  zeroDigest,
+} from "../consensus/types.ts";
 import { extensionRules } from "./extension-rules.ts";
 import { buildAccountFields } from "./governance/banks/accounts.ts";
 import { executeGovernance, type GovernanceContext, type LedgerCrypto } from "./governance/execution.ts";
@@ -34,10 +41,6 @@ import { decodeSnapshot, encodeSnapshot, type SnapshotContent } from "./snapshot
 import { type Accounts, createAccounts } from "./state/accounts/accounts.ts";
 import { currencyOf } from "./state/accounts/currencies.ts";
 import { type ChainState, changeCoverage, initialChainState, type ValidatorSet } from "./state/chain-state.ts";
-import { advanceRetention, lastCoveredDate, nothingForgotten } from "./state/executed-keys/duplicate-window.ts";
-import { KeptIds } from "./state/executed-keys/kept-ids.ts";
-import { receiptsRootKind } from "./state/executed-keys/kinds.ts";
-import type { ExecutedKeys } from "./state/executed-keys/store.ts";
 import type { Genesis } from "./state/genesis.ts";
 import { anchorHash } from "./state/genesis-parent-hash.ts";
 import { advanceBeacon, mixReveal } from "./state/membership/leader-election-beacon.ts";
@@ -45,10 +48,14 @@ import { applyStandings, demotedIn, isDemotionDue, scoreTurn } from "./state/mem
 import { applyAttendance, isLeadChangeDue, preferredSeats, recordAttendance } from "./state/membership/region-roles.ts";
 import { PendingTable } from "./state/pending/table.ts";
 import { recordDeclaration, versionAt } from "./state/protocol-version.ts";
-import { followRetention } from "./state/shares/key-counts.ts";
+import { advanceRetention, lastCoveredDate, nothingForgotten } from "./state/remembered-ids/duplicate-window.ts";
+import { KeptIds } from "./state/remembered-ids/kept-ids.ts";
+import { receiptsRootKind } from "./state/remembered-ids/kinds.ts";
+import type { RememberedIds } from "./state/remembered-ids/store.ts";
+import { followRetention } from "./state/shares/id-counts.ts";
 import { type Closing, chainSources } from "./trees/chain-receipts.ts";
 import { createHistory, type EraSource, type History, historyLeaf } from "./trees/receipt-history-tree.ts";
-import { keysDigest, receiptLeaves, receiptsRoot } from "./trees/receipt-tree.ts";
+import { idsDigest, receiptLeaves, receiptsRoot } from "./trees/receipt-tree.ts";
 import type { Position } from "./trees/state-root.ts";
 import type { ExecutedBlock, Ledger } from "./types.ts";
 
@@ -87,7 +94,7 @@ export interface SettlementLedger extends Ledger, GovernanceAdmission, ShareQuer
   readonly unknownRules: { readonly version: number; readonly height: number } | undefined;
   /** No executed block above this height has a governance transaction. */
   readonly governanceHeight: number;
-  /** Keys of blocks up to this height may be forgotten. A multiple of `eraBlocks`. */
+  /** Ids of blocks up to this height may be forgotten. A multiple of `eraBlocks`. */
   readonly forgotten: number;
   /** Time of the block at `forgotten`, ms; 0 if nothing is forgotten. */
   readonly forgottenUntil: number;
@@ -96,7 +103,7 @@ export interface SettlementLedger extends Ledger, GovernanceAdmission, ShareQuer
 export interface LedgerOptions {
   readonly genesis: Genesis;
   readonly chainId: Digest;
-  readonly keys: ExecutedKeys;
+  readonly ids: RememberedIds;
   readonly crypto: LedgerCrypto;
   /** Absent: the rules of this release. */
   readonly rules?: RuleBook | undefined;
@@ -126,7 +133,7 @@ export function createLedger(options: LedgerOptions): SettlementLedger {
 }
 
 /**
- * Restores a ledger from a snapshot's parts. Refused if they are no snapshot or do not have this root. The keys must be
+ * Restores a ledger from a snapshot's parts. Refused if they are no snapshot or do not have this root. The ids must be
  * of the same height.
  */
 export function restoreLedger(
@@ -142,9 +149,9 @@ export function restoreLedger(
     : refused("snapshot: its root is not the one that was asked for");
 }
 
-/** Opens a ledger at the point of a snapshot. The keys must be of the same point. */
+/** Opens a ledger at the point of a snapshot. The ids must be of the same point. */
 export function openLedger(
-  { genesis: { chainName, restored }, chainId, keys, crypto, rules: book = ruleBook }: LedgerOptions,
+  { genesis: { chainName, restored }, chainId, ids, crypto, rules: book = ruleBook }: LedgerOptions,
   content: SnapshotContent,
 ): SettlementLedger {
   const { accounts, table } = openTables(content);
@@ -171,15 +178,15 @@ export function openLedger(
     assert(next.header.height === executed.height + 1, `block ${next.header.height} follows ${executed.height}`);
     const { header } = next;
     const rules = activateRules(header.height);
-    // Only an executing ledger prunes keys, again after a restart. Others are opened to check a peer's state.
+    // Only an executing ledger prunes ids, again after a restart. Others are opened to check a peer's state.
     const [forgotten] = times;
-    if (forgotten.height > 0) keys.forget(forgotten.height);
+    if (forgotten.height > 0) ids.forget(forgotten.height);
     keptIds.prune(forgotten.time);
     const closed = closeDays(state, accounts, time, header);
     ({ state } = closed);
     const restoredHeight = restored?.height ?? 0;
     const receive = (packet: PaymentMessage) => links.receive(state, packet, header.time);
-    const books = { state, accounts, table, keys, keptIds, forgotten };
+    const books = { state, accounts, table, ids, keptIds, forgotten };
     const payments = openPayments({ ...books, header, rules, restoredHeight, receive });
     current = { block: next, rules, payments, closings: closed.closings };
     rules.takeUpAllDue(payments.context);
@@ -210,8 +217,8 @@ export function openLedger(
     const made = { resolutions, closings, sweeps };
     const sources = [...payments.sources, ...chainSources(made)];
     const receipts = receiptsRoot(receiptLeaves(sources, governance, header));
-    history.append(historyLeaf(receipts, keysDigest(sources)));
-    if (sources.length + governance.length > 0) addReceiptsRoot(keys, receipts, header.height);
+    history.append(historyLeaf(receipts, idsDigest(sources)));
+    if (sources.length + governance.length > 0) addReceiptsRoot(ids, receipts, header.height);
     ({ height, time } = header);
     if (governance.length > 0) governanceHeight = height;
     ({ state, times } = retain(state, times, header));
@@ -335,17 +342,17 @@ function finishPayments(
   for (const { settled } of outcomes) settledPayments += settled;
   for (const { code } of resolutions) if (code === 0) settledPayments += 1;
   const isIdle = outcomes.length + resolutions.length === 0;
-  const keyCounts = isIdle ? state.keyCounts : { ...state.keyCounts, now: context.meter.finish() };
-  return { resolutions, counters: { queueRounds, settledPayments, keyCounts } };
+  const idCounts = isIdle ? state.idCounts : { ...state.idCounts, now: context.meter.finish() };
+  return { resolutions, counters: { queueRounds, settledPayments, idCounts } };
 }
 
 const agesFrom = ({ calendars }: ChainState, time: number) => retentionTimeOf(openDaysAt(calendars, time), time);
 
-/** Returns the retention marks after this block, and the state with the banks' counts of keys at them. */
+/** Returns the retention marks after this block, and the state with the banks' counts of ids at them. */
 function retain(state: ChainState, before: Position["times"], header: Block["header"]) {
   const times = advanceRetention(before, header, state, agesFrom(state, header.time));
   if (times === before) return { state, times };
-  return { state: { ...state, keyCounts: followRetention(state.keyCounts, times, header.height) }, times };
+  return { state: { ...state, idCounts: followRetention(state.idCounts, times, header.height) }, times };
 }
 
 /** Executes all of a block but its payments. */
@@ -378,8 +385,8 @@ function closeEpoch(state: ChainState, before: ValidatorSet, header: Block["head
   return { ...state, ...scored, ...attended, beacon, governance: forfeitSlashedWeight(state, next) };
 }
 
-function addReceiptsRoot(keys: ExecutedKeys, root: Uint8Array, height: number): void {
-  for (const half of [0, 1]) keys.add(receiptsRootKind, 0, root, 16 * half, height, half);
+function addReceiptsRoot(ids: RememberedIds, root: Uint8Array, height: number): void {
+  for (const half of [0, 1]) ids.add(receiptsRootKind, 0, root, 16 * half, height, half);
 }
 
 function withDeclaration(state: ChainState, header: Block["header"], before: ValidatorSet): ChainState {

@@ -83,7 +83,7 @@ const messageLength = ({ codes, entries, creditors, asked }: MessageOutcome): nu
 
 function writeMessage(out: Writer, message: MessageOutcome): void {
   out.u32(message.institution);
-  out.bytes(message.messageKey);
+  out.bytes(message.messageIdHash);
   out.bytes(message.messageHash);
   out.u32(message.payments);
   out.u32(message.settled);
@@ -116,7 +116,7 @@ export function decodeOutcome(bytes: Uint8Array, wanted: WantedResolutions = "al
 
 function readMessage(input: Reader): MessageOutcome {
   const institution = input.u32();
-  const messageKey = input.bytes(32);
+  const messageIdHash = input.bytes(32);
   const messageHash = input.bytes(32);
   const payments = input.u32();
   const settled = input.u32();
@@ -127,7 +127,7 @@ function readMessage(input: Reader): MessageOutcome {
   const entries = has & hasEntries ? input.bytes(entryOutcomeLength * payments) : undefined;
   const creditors = readInstitutions(input);
   const optional = { ...(entries && { entries }), ...(has & hasAsked && { asked: readInstitutions(input) }) };
-  return { institution, messageKey, messageHash, payments, settled, codes, creditors, ...optional };
+  return { institution, messageIdHash, messageHash, payments, settled, codes, creditors, ...optional };
 }
 
 function readInstitutions(input: Reader): number[] {

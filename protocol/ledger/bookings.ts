@@ -1,6 +1,6 @@
 /** Turns verified block ranges into double-entry bookings, which add up to the ledger's balances. */
 
-import { followUpCodeOf, originalKeyOf } from "../codec/follow-up.ts";
+import { followUpCodeOf, originalIdOf } from "../codec/follow-up.ts";
 import { packetOf } from "../codec/link-packet.ts";
 import {
   creditBundle,
@@ -17,11 +17,11 @@ import { parseCanonicalJson } from "./canonical-json.ts";
 import { accountsIn } from "./links/packet.ts";
 import type { BlockRange, RangeBlock } from "./proofs/block-range-codec.ts";
 import { type Refused, refuse } from "./proofs/validator-set-handover.ts";
-import { dateAt } from "./state/executed-keys/duplicate-window.ts";
 import { type Genesis, genesisSchema } from "./state/genesis.ts";
 import type { Action } from "./state/governance/action.ts";
 import { parseTransaction } from "./state/governance/transaction.ts";
 import { receiptCode } from "./state/receipt-codes.ts";
+import { dateAt } from "./state/remembered-ids/duplicate-window.ts";
 import type { Sweep } from "./trees/chain-receipts.ts";
 import type { ReceiptBlock } from "./trees/receipt-tree.ts";
 
@@ -76,18 +76,18 @@ export interface Booked {
 
 type Movement = Omit<Booking, "height" | "time" | "index" | "currency" | "date">;
 
-/** What a record says about its payment beside its own key. */
+/** What a record says about its payment beside its own id. */
 export interface PaymentIdentity {
-  /** 16 bytes: the UETR that its document states, or that of a follow-up's original. Without one: the derived key. */
+  /** 16 bytes: the UETR that its document states, or that of a follow-up's original. Without one: the derived id. */
   readonly uetr: Uint8Array;
-  /** The key of the payment that it follows up, 16 bytes; absent if it is tied to none. */
+  /** The id of the payment that it follows up, 16 bytes; absent if it is tied to none. */
   readonly original: Uint8Array | undefined;
   /** ExternalReturnReason1Code; absent for other types, and for a proprietary reason. */
   readonly returnReason: string | undefined;
 }
 
 export function identityOf(record: PaymentRecord): PaymentIdentity {
-  const original = originalKeyOf(record);
+  const original = originalIdOf(record);
   const returnReason = record.type === "return" ? followUpCodeOf(record) : undefined;
   return { uetr: statedUetrOf(original ?? record.uetr), original, returnReason };
 }

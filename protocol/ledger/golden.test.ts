@@ -51,12 +51,12 @@ test("the bytes of docs/reference/formats.md and docs/internals/state-root.md st
         "59a24dfa58773cf858e335747075b8c1a5bcdb724bda86c8130e418d6fb60c07",
       ],
       "roots": [
-        "99ea317b73225d2c61b3461acaa1ba4b30f55fe8fbb0346fe7d2b7b62197fd8b",
-        "44578fa86ea65fd10475cffc4278e5011a210abcaa254183fc9cecaed643fbcd",
-        "f58b24b430753e97e055985274bd2b24484812008d33cb4486f2b5f674976d9d",
+        "5f6e940b7109be9567ab1a644fdcd0bed576b50090c27d05b1439a0d9a7ef9a4",
+        "b3f42f27aa697ebb008b996d31cd0a3d4f8486dd034b7414f435c4a316f297a0",
+        "5402cf72bbe0f08ba7ed4b26794eea85744ce205213ac587ec9f5db25224a844",
       ],
       "snapshot": [
-        "ca1a6a8a0e145124d6b27b4decaa0b6f4c4d7dcb158d03a08ddcebb78f589765",
+        "2a141edc61c214a165c711c92ee932bb963520ef0ccce95f4e601c5be21c689f",
       ],
       "transaction": "05fd460f4b9fab68004f07783fd4916d84a4b2de1ef51858762f89eccb6d6aab",
     }

@@ -1,8 +1,8 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { createMemoryKeys } from "./state/executed-keys/in-memory.ts";
-import type { ExecutedKeys } from "./state/executed-keys/store.ts";
 import { receiptCode, receiptOf } from "./state/receipt-codes.ts";
+import { createMemoryIds } from "./state/remembered-ids/in-memory.ts";
+import type { RememberedIds } from "./state/remembered-ids/store.ts";
 import { batchOf, message, type PaymentFields, testChain } from "./testing/chain.ts";
 
 const currencyOf = (account: number) => (account % 2 === 0 ? 978 : 840);
@@ -23,16 +23,16 @@ const submitted = fc.record({
   payments: fc.array(payment, { minLength: 1, maxLength: 6 }),
 });
 
-const keysOf = (institution: number, { id, reference }: PaymentFields) => [
+const idsOf = (institution: number, { id, reference }: PaymentFields) => [
   `${institution} UETR ${id}`,
   ...(reference ? [`${institution} reference ${reference}`] : []),
 ];
 
-/** A second, deliberately simple implementation of the rules: balances in a list, keys in a set. */
+/** A second, deliberately simple implementation of the rules: balances in a list, ids in a set. */
 function createModel() {
   const balances = Array.from({ length: 8 }, () => 100_000_000);
   const spent = Array.from({ length: 8 }, () => ({ day: -1, total: 0 }));
-  const keys = new Set<string>();
+  const ids = new Set<string>();
   const validate = (institution: number, day: number, p: Required<PaymentFields>): string => {
     if (p.debtor >= 8) return "unknown-debtor";
     if (p.creditor >= 8) return "unknown-creditor";
@@ -57,10 +57,10 @@ function createModel() {
   };
   const each = (institution: number, day: number, payments: readonly Required<PaymentFields>[]) =>
     payments.map((p) => {
-      if (keysOf(institution, p).some((key) => keys.has(key))) return "duplicate-payment";
+      if (idsOf(institution, p).some((id) => ids.has(id))) return "duplicate-payment";
       const verdict = validate(institution, day, p);
       if (verdict !== "settled") return verdict;
-      for (const key of keysOf(institution, p)) keys.add(key);
+      for (const id of idsOf(institution, p)) ids.add(id);
       move(day, p);
       return verdict;
     });
@@ -69,17 +69,17 @@ function createModel() {
     each,
     /** Executes all payments, and restores the earlier state unless all of them settle. */
     all(institution: number, day: number, payments: readonly Required<PaymentFields>[]) {
-      const before = { balances: [...balances], spent: [...spent], keys: new Set(keys) };
+      const before = { balances: [...balances], spent: [...spent], ids: new Set(ids) };
       const names = each(institution, day, payments);
       const failed = names.findIndex((name) => name !== "settled");
       if (failed < 0) return names;
       Object.assign(balances, before.balances);
       Object.assign(spent, before.spent);
-      keys.clear();
-      for (const key of before.keys) keys.add(key);
+      ids.clear();
+      for (const id of before.ids) ids.add(id);
       return names.map((name, i) => {
         if (name !== "duplicate-payment") return name === "settled" ? "atomic-abort" : name;
-        return keysOf(institution, payments[i]!).some((key) => keys.has(key)) ? name : "repeated-in-message";
+        return idsOf(institution, payments[i]!).some((id) => ids.has(id)) ? name : "repeated-in-message";
       });
     },
   };
@@ -147,19 +147,19 @@ describe("outcomes are final", () => {
     expect(chain.execute([batchOf(one)]).messages).toMatchObject([{ settled: 1 }]);
   });
 
-  test("a failing payment of an all-or-none message adds no key at all", () => {
+  test("a failing payment of an all-or-none message adds no id at all", () => {
     const added: number[] = [];
-    const inner = createMemoryKeys();
-    const keys: ExecutedKeys = {
+    const inner = createMemoryIds();
+    const ids: RememberedIds = {
       ...inner,
       add(kind, ...rest) {
         added.push(kind);
         return inner.add(kind, ...rest);
       },
     };
-    const chain = testChain({}, { keys });
+    const chain = testChain({}, { ids });
     chain.execute([batchOf(message(chain, "m", [{ id: 1 }, { id: 1 }], { atomic: true }))]);
-    // The only keys are the message's id and the two halves of the block's receipts root.
+    // The only ids are the message's id and the two halves of the block's receipts root.
     expect(added).toEqual([0x81, 0x20, 0x20]);
     const codes = [...(chain.execute([batchOf(message(chain, "n", [{ id: 1 }]))]).messages[0]?.codes ?? [])];
     expect(codes).toEqual([receiptCode("settled")]);

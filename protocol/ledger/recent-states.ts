@@ -14,8 +14,8 @@ import type { Parties, PartiesProof, StateProof } from "./proofs/settlement-proo
 import type { Accounts } from "./state/accounts/accounts.ts";
 import { createAccountUndoLog } from "./state/accounts/undo-log.ts";
 import type { ChainState } from "./state/chain-state.ts";
-import type { KeptIds } from "./state/executed-keys/kept-ids.ts";
 import type { PendingTable } from "./state/pending/table.ts";
+import type { KeptIds } from "./state/remembered-ids/kept-ids.ts";
 import { createAccountOwners } from "./trees/account-owners.ts";
 import type { EraSource, History } from "./trees/receipt-history-tree.ts";
 import {

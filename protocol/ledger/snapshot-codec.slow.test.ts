@@ -149,10 +149,10 @@ test("the root commits to every kind of state that execution reads or writes", (
     "expiry window": inState({ expiryWindow: 61_000 }),
     "duplicate window": inState({ duplicateWindow: 6 * 86_400_000 }),
     issued: inState({ issued: { ...state.issued, EUR: 1 } }),
-    shares: inState({ shares: { ...state.shares, defaultShare: { keys: 1 } } }),
-    "keys used": inState({ keyCounts: { ...state.keyCounts, now: { keys: [77], decisions: [] } } }),
-    "keys used at a mark": inState({
-      keyCounts: { ...state.keyCounts, marks: [{ height: 1, keys: [], decisions: [] }] },
+    shares: inState({ shares: { ...state.shares, defaultShare: { ids: 1 } } }),
+    "ids used": inState({ idCounts: { ...state.idCounts, now: { ids: [77], decisions: [] } } }),
+    "ids used at a mark": inState({
+      idCounts: { ...state.idCounts, marks: [{ height: 1, ids: [], decisions: [] }] },
     }),
     chain: inState({ chainId: other }),
     members: inSet({ members: state.set.members.slice(1) }),

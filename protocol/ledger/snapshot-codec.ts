@@ -9,11 +9,11 @@ import { canonicalJson, parseCanonicalJson } from "./canonical-json.ts";
 import { type AccountFields, accountLength, readAccount, writeAccount } from "./state/accounts/accounts.ts";
 import { currencyByNumber } from "./state/accounts/currencies.ts";
 import type { ChainState } from "./state/chain-state.ts";
-import type { RetentionMarks } from "./state/executed-keys/duplicate-window.ts";
-import { areKeptIdsCanonical, keptIdLength } from "./state/executed-keys/kept-ids.ts";
 import { maxAccounts } from "./state/genesis.ts";
 import { maxSlots } from "./state/pending/slot-tree.ts";
 import type { PendingSlot } from "./state/pending/table.ts";
+import type { RetentionMarks } from "./state/remembered-ids/duplicate-window.ts";
+import { areKeptIdsCanonical, keptIdLength } from "./state/remembered-ids/kept-ids.ts";
 import { snapshotSchema } from "./state/state-schema.ts";
 import { decodeHistory, type History } from "./trees/receipt-history-tree.ts";
 

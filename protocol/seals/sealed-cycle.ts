@@ -11,10 +11,10 @@ import { decodeSealedRoot, isUnderSeal } from "./sealed-proof.ts";
 export function verifySealedNettedProof(text: string, anchor: TrustAnchor, clock: VerifierClock) {
   const verdict = verifyNettedProof(text, anchor, clock);
   if (verdict.kind === "refused") return verdict;
-  const { seal = "", receipt, keysDigest, height } = parseNettedProof(text)!.cycle;
+  const { seal = "", receipt, idsDigest, height } = parseNettedProof(text)!.cycle;
   const root = decodeSealedRoot(hexToBytes(seal));
   if (!root) return refuse(seal === "" ? "it has no seal" : "its seal has an invalid layout");
-  const leaf = historyLeaf(hexToBytes(receipt.root), hexToBytes(keysDigest));
+  const leaf = historyLeaf(hexToBytes(receipt.root), hexToBytes(idsDigest));
   if (!isUnderSeal(leaf, height, root, root.seals.at(-1)!)) return refuse("the cycle is not under the sealed root");
   const trusted = verifySeals(anchor, root.seals);
   return trusted.kind === "refused" ? trusted : verdict;

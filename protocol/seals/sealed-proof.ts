@@ -62,7 +62,7 @@ export function isUnderSeal(leaf: Uint8Array, height: number, paths: Paths, { he
 function coversPayment(proof: Proof, paths: Paths & Pick<Proof, "parties">, seal: Seal): boolean {
   const { parties } = paths;
   return (
-    isUnderSeal(historyLeaf(proof.receiptsRoot, proof.keysDigest), proof.height, paths, seal) &&
+    isUnderSeal(historyLeaf(proof.receiptsRoot, proof.idsDigest), proof.height, paths, seal) &&
     checkParties({ ...proof, parties, header: seal.header }) === undefined &&
     bytesEqual(parties.debtor.bic, proof.parties.debtor.bic) &&
     bytesEqual(parties.creditor.bic, proof.parties.creditor.bic)

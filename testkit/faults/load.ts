@@ -19,7 +19,7 @@ interface LoadOptions {
 export interface LoadFigures {
   /** Acknowledged, and settled. */
   readonly payments: number;
-  /** The keys of their messages. */
+  /** The ids of their messages. */
   readonly messages: readonly Uint8Array[];
   readonly payer: Payer;
   readonly paymentsPerSecond: number;

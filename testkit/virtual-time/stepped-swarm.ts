@@ -11,7 +11,7 @@ import { BANKS, bankSeed, delegateSeed, testDirectory } from "../../gateway/test
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { creditTransfer, messageKey, parseMessage, readRecord } from "../../protocol/codec/payment-message.ts";
+import { creditTransfer, messageIdHash, parseMessage, readRecord } from "../../protocol/codec/payment-message.ts";
 import { idOf, type PendingPayment } from "../../protocol/codec/pending-payment.ts";
 import { decodePrivatePayload } from "../../protocol/codec/private-payload.ts";
 import type { GenesisDocument } from "../../protocol/ledger/state/genesis.ts";
@@ -84,7 +84,9 @@ export function isAwaited(message: Uint8Array, payload: Uint8Array): boolean {
   const items = decodePrivatePayload(payload);
   const first = items.kind === "ok" && items.value[0] ? readPrivateFields(items.value[0].content) : undefined;
   if (/^(pacs\.00[24]|camt\.0(56|29))/.test(first?.version ?? "")) return true;
-  return first?.filePayments !== undefined && Buffer.from(message).includes(Buffer.from(messageKey(first.messageId)));
+  return (
+    first?.filePayments !== undefined && Buffer.from(message).includes(Buffer.from(messageIdHash(first.messageId)))
+  );
 }
 
 export class SteppedSwarm {

@@ -155,18 +155,18 @@ export class SteppedValidator {
 
   /** Moves the blocks so far out of the duplicate window. The ledger does that only for whole eras of 4,096 blocks. */
   forgetUpTo({ height, time }: { readonly height: number; readonly time: number }): void {
-    this.#context.store.keys.forget(height);
+    this.#context.store.ids.forget(height);
     this.#forgottenUntil = time;
   }
 
-  /** Returns the state and the executed keys as of the newest block. */
+  /** Returns the state and the remembered ids as of the newest block. */
   async backup(): Promise<Backup> {
-    const { keys } = this.#context.store;
+    const { ids } = this.#context.store;
     const ledger = this.#context.ledger();
     const { height, root } = ledger.executed;
     const parts: Backup["parts"][number][] = ledger.snapshot().map((content) => ({ kind: "state", content }));
-    keys.pin(height, await keys.checkpoint(height));
-    for await (const content of keys.export(height)!.parts()) parts.push({ kind: "keys", content: content.slice() });
+    ids.pin(height, await ids.checkpoint(height));
+    for await (const content of ids.export(height)!.parts()) parts.push({ kind: "ids", content: content.slice() });
     return { point: { chainId: this.chain.chainId, height, stateRoot: root, settledHeight: height }, parts };
   }
 }
@@ -194,7 +194,7 @@ function withoutOldBlocks(store: Store, keptFrom: () => number): Store {
 }
 
 async function installBackup({ chain, nodes }: Swarm, { point, parts }: Backup): Promise<void> {
-  const opening = await openStore(nodes[0]!.disk, "/volume", { random: randomBytes, keysInMemory: 1 << 12 });
+  const opening = await openStore(nodes[0]!.disk, "/volume", { random: randomBytes, idsInMemory: 1 << 12 });
   assert(opening.kind !== "fault");
   const receiver = createStateReceiver(chain, point, opening.store);
   const statement = await signRecovery(chain.chainId, [signerNamed("governance")]);

@@ -324,7 +324,7 @@ max by (swarm, seat) (max_over_time(${of("operator_seat_corrupt")}[30m])) > 0`,
     alert: "SwarmNearCapacity",
     severity: "warning",
     expr: `max by (swarm) (sum by (swarm, seat, pod) (increase(${of("ledger_payments_total")}[1d])) / max by (swarm, seat, pod) (${of("capacity_daily_payments")})) > 0.8
-or max by (swarm) (${of("storage_executed_keys")} / ${of("capacity_executed_keys")}) > 0.8`,
+or max by (swarm) (${of("storage_remembered_ids")} / ${of("capacity_remembered_ids")}) > 0.8`,
     forMinutes: 30,
     summary: `The load of ${swarm} nears its declared capacity`,
     description: "It uses {{ $value | humanizePercentage }}. Beyond it, all validators need more memory and space.",

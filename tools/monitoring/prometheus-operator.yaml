@@ -338,7 +338,7 @@ spec:
         - alert: SwarmNearCapacity
           expr: |-
             max by (swarm) (sum by (swarm, seat, pod) (increase(ledger_payments_total[1d])) / max by (swarm, seat, pod) (capacity_daily_payments)) > 0.8
-            or max by (swarm) (storage_executed_keys / capacity_executed_keys) > 0.8
+            or max by (swarm) (storage_remembered_ids / capacity_remembered_ids) > 0.8
           for: 30m
           labels:
             severity: warning

@@ -4,7 +4,7 @@ import { hashEntry, readEntry } from "../../protocol/codec/payment-bundle.ts";
 import {
   checkMessage,
   messageHash,
-  messageKey,
+  messageIdHash,
   multipleInstitutions,
   readRecord,
 } from "../../protocol/codec/payment-message.ts";
@@ -69,7 +69,7 @@ test("a bundle settles payments of many institutions, each of which can be queri
     const entry = signed.records.slice(128 * i, 128 * i + 128);
     const name = hashEntry(entry);
     const creditors = settled === 1 ? [institution + 1] : [];
-    const state = await awaitResult(swarm, services.message(institution, messageKey(id)));
+    const state = await awaitResult(swarm, services.message(institution, messageIdHash(id)));
     const outcome = { institution, messageHash: name, payments: 1, settled, creditors };
     expect(state).toMatchObject({ kind: "settled", outcome });
     const payment = await awaitResult(swarm, services.payment(institution, readRecord(entry, 0)));
@@ -83,7 +83,7 @@ test("a bundle settles payments of many institutions, each of which can be queri
     expect(vault).toMatchObject({ signed: entry, institution, creditors });
     const items = decodePrivatePayload(vault.content);
     expect(items).toMatchObject({ value: [{ content: new TextEncoder().encode(`${entries[i]?.private} 0`) }] });
-    expect(readEntry(entry, 0).messageKey).toEqual(messageKey(id));
+    expect(readEntry(entry, 0).messageIdHash).toEqual(messageIdHash(id));
     const first = await awaitResult(swarm, services.privatePayload(hashEntry(signed.records.subarray(0, 128))));
     const later = first.kind === "found" && first.laterEntry?.(name);
     expect(later).toEqual(i > 0 ? { ...vault, laterEntry: expect.any(Function) } : undefined);
@@ -128,12 +128,12 @@ test("a bundle whose entries all settled is evicted first, and displaces no reje
     await submit(swarm, 0, made);
     await swarm.until(() => swarm.settled(0) === 2 + i, 20_000);
   }
-  const isSettled = async (institution: number, key: Uint8Array) =>
-    (await awaitResult(swarm, swarm.driver(0).services.message(institution, key))).kind === "settled";
+  const isSettled = async (institution: number, idHash: Uint8Array) =>
+    (await awaitResult(swarm, swarm.driver(0).services.message(institution, idHash))).kind === "settled";
   for (const [i, { message }] of bundles.entries())
     expect(await isSettled(multipleInstitutions, messageHash(message))).toBe(i !== 1);
-  expect(await isSettled(1, messageKey("b"))).toBe(true);
-  expect(await isSettled(0, messageKey("d"))).toBe(true);
+  expect(await isSettled(1, messageIdHash("b"))).toBe(true);
+  expect(await isSettled(0, messageIdHash("d"))).toBe(true);
   expect(await submit(swarm, 0, bundles[1]!)).toMatchObject({ kind: "accepted" });
   await swarm.until(() => swarm.status(0).queuedPayments === 0, 20_000);
   expect(swarm.settled(0)).toBe(4);
@@ -161,6 +161,6 @@ test("a bundle survives a crash of all members right after it was accepted", asy
   for (const i of allMembers) swarm.crash(i);
   await swarm.startAll();
   await swarm.until(allSettled(swarm, 2), 60_000);
-  const state = await awaitResult(swarm, swarm.driver(1).services.message(1, messageKey("b")));
+  const state = await awaitResult(swarm, swarm.driver(1).services.message(1, messageIdHash("b")));
   expect(state).toMatchObject({ kind: "settled", outcome: { settled: 0 } });
 });

@@ -134,16 +134,16 @@ const parameters = { checkpointInterval: interval, idleInterval: 50 };
 async function rejoinAfterPruning(after: number, tamper = (truth: FetchBlocksReply): FetchBlocksReply => truth) {
   let lowest = 0;
   let first: number | undefined;
-  let keys: Store["keys"] | undefined;
-  /** Number of executed keys that the third has whenever it refuses what a peer sent. */
-  const keyCounts: (number | undefined)[] = [];
+  let ids: Store["ids"] | undefined;
+  /** Number of remembered ids that the third has whenever it refuses what a peer sent. */
+  const idCounts: (number | undefined)[] = [];
   const swarm = await startSwarm({
     seed: 65,
-    keys(node, own) {
-      if (node === 2) keys = own;
+    ids(node, own) {
+      if (node === 2) ids = own;
       return own;
     },
-    observe: (node, { kind }) => node === 2 && kind === "peer-penalized" && keyCounts.push(keys?.size),
+    observe: (node, { kind }) => node === 2 && kind === "peer-penalized" && idCounts.push(ids?.size),
     parameters,
     port: tamperWithReplies((index, protocol, bytes) => {
       const truth = protocol === "fetch-blocks" ? decodeBlocks(bytes) : undefined;
@@ -170,7 +170,7 @@ async function rejoinAfterPruning(after: number, tamper = (truth: FetchBlocksRep
   await swarm.until(() => [0, 1, 2].every((i) => swarm.status(i).executedHeight > finalizedHeight + 1), 5_000);
   expect(swarm.nodes[2]!.events).toContainEqual(expect.objectContaining({ kind: "catch-up", source: "checkpoint" }));
   await expectSameRoots(swarm, [0, 1, 2]);
-  return { swarm, keyCounts };
+  return { swarm, idCounts };
 }
 
 test.each([
@@ -187,11 +187,11 @@ test("merely notarized blocks are not accepted on top of a checkpoint", async ()
     return { ...truth, finalization: certify(config, ballot, allMembers, swarmSigners) };
   };
   const { genesisConfig: config, signersOf: swarmSigners } = createSwarm({ seed: 65, parameters });
-  const { swarm, keyCounts } = await rejoinAfterPruning(2, notarized);
+  const { swarm, idCounts } = await rejoinAfterPruning(2, notarized);
   expect(config.chainId).toBe(swarm.genesisConfig.chainId);
   expect(swarm.network.penalties.map(({ reason }) => reason)).toEqual([
     "no-chain: blocks that are no chain, or that no finalization makes final",
   ]);
-  // A rejected checkpoint must leave nothing behind: its keys would void payments that are still to be executed.
-  expect(keyCounts).toEqual([0]);
+  // A rejected checkpoint must leave nothing behind: its ids would void payments that are still to be executed.
+  expect(idCounts).toEqual([0]);
 });

@@ -1,7 +1,7 @@
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { expect, test } from "vitest";
 import { decodeGossip } from "../../protocol/codec/gossip.ts";
-import { messageKey } from "../../protocol/codec/payment-message.ts";
+import { messageIdHash } from "../../protocol/codec/payment-message.ts";
 import { publicKeysOf } from "./testing/governance-transactions.ts";
 import { asOperator, separateSites } from "./testing/named-keys.ts";
 import { type Swarm, startSwarm } from "./testing/swarm.ts";
@@ -15,13 +15,13 @@ async function pay(swarm: Swarm, count: number): Promise<number> {
   void (async () => {
     for await (const { messages } of swarm.driver(0).services.settlements(0, stop.signal))
       for (const message of messages) {
-        const since = sentAt.get(bytesToHex(message.messageKey));
+        const since = sentAt.get(bytesToHex(message.messageIdHash));
         if (since !== undefined && message.settled > 0) waits.push(world.now() - since);
       }
   })();
   while (sentAt.size < count) {
     const id = `at ${world.now()}`;
-    sentAt.set(bytesToHex(messageKey(id)), world.now());
+    sentAt.set(bytesToHex(messageIdHash(id)), world.now());
     swarm.submit(0, swarm.message({ id }));
     await world.runFor(50);
   }

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { buildBatch } from "../../protocol/codec/batch.ts";
-import { checkMessage, messageKey } from "../../protocol/codec/payment-message.ts";
+import { checkMessage, messageIdHash } from "../../protocol/codec/payment-message.ts";
 import {
   decodeBlocks,
   decodeCheckpointPart,
@@ -10,12 +10,12 @@ import {
 } from "../../protocol/codec/peer-requests.ts";
 import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import { height } from "../../protocol/consensus/types.ts";
-import { exportedKeyBytes } from "../../protocol/ledger/proofs/executed-keys-verification.ts";
+import { exportedIdBytes } from "../../protocol/ledger/proofs/remembered-ids-verification.ts";
 import { verifyProof } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { decodeHandover } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import { parseHandoverSet } from "../../protocol/ledger/proofs/validator-set-handover.ts";
 import { receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
-import { keysPart } from "./catch-up/checkpoint-transfer.ts";
+import { idsPart } from "./catch-up/checkpoint-transfer.ts";
 import type { Reply } from "./io-interfaces.ts";
 import { startSwarm } from "./testing/swarm.ts";
 import {
@@ -252,16 +252,16 @@ describe("checkpoints", () => {
     // No block is held that has this message, but its id is still known.
     const { services } = swarm.driver(3);
     const queries = Promise.all([
-      services.message(0, messageKey("b0")),
+      services.message(0, messageIdHash("b0")),
       services.payment(0, { uetr: swarm.uetr("b0", 0) }),
     ]);
     const [message, payment] = await awaitResult(swarm, queries, 1_000);
     expect(message).toMatchObject({ kind: "settled", outcome: undefined, rejected: 0 });
     expect(payment).toMatchObject({ kind: "settled", code: 0, record: new Uint8Array(0) });
     expect(await submitAndAwait(swarm, 3, "b0")).toMatchObject({ kind: "refused", code: "DU03" });
-    // Its receiver finds it too, by either key, and no other bank does.
-    for (const key of [{ uetr: swarm.uetr("b0", 0) }, { reference: swarm.reference("b0", 0) }]) {
-      const askAs = (bank: number) => awaitResult(swarm, services.received(bank, key, new AbortController().signal));
+    // Its receiver finds it too, by either id, and no other bank does.
+    for (const id of [{ uetr: swarm.uetr("b0", 0) }, { reference: swarm.reference("b0", 0) }]) {
+      const askAs = (bank: number) => awaitResult(swarm, services.received(bank, id, new AbortController().signal));
       expect([await askAs(1), await askAs(2)]).toEqual([{ sender: 0, state: payment }, undefined]);
     }
     await swarm.until(() => swarm.status(3).queuedPayments === 0, 2_000);
@@ -272,7 +272,7 @@ describe("checkpoints", () => {
   });
 });
 
-test("a peer that leaves executed keys out of its checkpoint is refused with the reason, and another is asked", async () => {
+test("a peer that leaves remembered ids out of its checkpoint is refused with the reason, and another is asked", async () => {
   // The peer that is asked first lies, the others do not.
   let byzantine: number | undefined;
   const swarm = await startSwarm({
@@ -284,10 +284,10 @@ test("a peer that leaves executed keys out of its checkpoint is refused with the
       if (reply?.kind === "ok" && (reply.value.blocks[0]?.header.height ?? 0) <= 15)
         return encodeBlocks({ ...reply.value, blocks: [], finalization: undefined, lowestHeight: height(16) });
       const part = protocol === "fetch-checkpoint" ? decodeCheckpointPart(truth) : undefined;
-      if (part?.kind !== "ok" || part.value.content[0] !== keysPart) return truth;
+      if (part?.kind !== "ok" || part.value.content[0] !== idsPart) return truth;
       byzantine ??= index;
       if (index !== byzantine) return truth;
-      const content = Uint8Array.of(keysPart, ...part.value.content.subarray(1 + exportedKeyBytes));
+      const content = Uint8Array.of(idsPart, ...part.value.content.subarray(1 + exportedIdBytes));
       return encodeCheckpointPart({ ...part.value, content });
     }),
   });
@@ -299,7 +299,7 @@ test("a peer that leaves executed keys out of its checkpoint is refused with the
   await swarm.start(3);
   const events = swarm.nodes[3]!.events;
   const refused = () =>
-    events.some((event) => event.kind === "peer-penalized" && event.reason.startsWith("wrong-keys: "));
+    events.some((event) => event.kind === "peer-penalized" && event.reason.startsWith("wrong-ids: "));
   await swarm.until(() => events.some((event) => event.kind === "catch-up" && event.source === "checkpoint"), 30_000);
   expect(refused()).toBe(true);
   expect(byzantine).toBeDefined();

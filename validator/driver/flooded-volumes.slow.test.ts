@@ -16,11 +16,11 @@ async function expectSuspension(swarm: Swarm) {
 }
 
 test("a bank's notices end at its share, and the other banks and governance go on", async () => {
-  const swarm = await startSmall({ genesis: { defaultShare: { keys: 2_000 } } });
-  expect(await flood(swarm)).toEqual({ kind: "not-ready", reason: expect.stringContaining("share of executed keys") });
+  const swarm = await startSmall({ genesis: { defaultShare: { ids: 2_000 } } });
+  expect(await flood(swarm)).toEqual({ kind: "not-ready", reason: expect.stringContaining("share of remembered ids") });
   const metrics = createMetrics("one");
   observeShares(metrics, swarm.driver(0).services.shares);
-  expect((await metrics.scrape()).text).toMatch(/ledger_share_used_ratio\{bic="QSWD\w+",resource="keys".*\} 0\.9015/);
+  expect((await metrics.scrape()).text).toMatch(/ledger_share_used_ratio\{bic="QSWD\w+",resource="ids".*\} 0\.9015/);
   swarm.submit(3, swarm.message({ id: "other" }));
   await swarm.until(allSettled(swarm, 1), 2_000);
   await expectSuspension(swarm);
@@ -61,17 +61,17 @@ async function payAfter(hours, runMs) {
   await swarm.world.runFor(runMs);
   swarm.submit(0, swarm.message({ id: "after " + hours, payments: 10 }));
   await swarm.world.runFor(2_000);
-  return { keys: swarm.nodes[0].store.keys.size, settled: swarm.settled(0) };
+  return { ids: swarm.nodes[0].store.ids.size, settled: swarm.settled(0) };
 }
 // The window counts from the next retention mark, and files go only with the checkpoints that name them.
 console.log(JSON.stringify([await payAfter(1, 20_000), await payAfter(6 * 24, 60_000)]));
 `;
 
-test("full volumes take payments again once the flood's keys have expired", async () => {
+test("full volumes take payments again once the flood's ids have expired", async () => {
   // Only a process of the simulator has eras short enough to be forgotten.
   const flags = ["--import", "../simulator/signatures/install.ts", "--input-type=module", "--eval", expiryScript];
   const { stdout } = await promisify(execFile)(process.execPath, flags, { cwd: import.meta.dirname });
   const [full, expired] = JSON.parse(stdout);
   expect([full.settled, expired.settled]).toEqual([0, 10]);
-  expect(expired.keys).toBeLessThan(full.keys / 10);
+  expect(expired.ids).toBeLessThan(full.ids / 10);
 });

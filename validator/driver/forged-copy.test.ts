@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { buildBatch } from "../../protocol/codec/batch.ts";
-import { checkMessage, messageHash, messageKey } from "../../protocol/codec/payment-message.ts";
+import { checkMessage, messageHash, messageIdHash } from "../../protocol/codec/payment-message.ts";
 import { encodeBatchPush } from "../../protocol/codec/peer-requests.ts";
 import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import { outcomesOf } from "../../protocol/ledger/payments/bundle-execution.ts";
@@ -30,14 +30,14 @@ test("ordering a forged copy of a payment first does not make the original appea
   const blocks = () => followed.blocks.filter(({ messages }) => messages.length > 0);
   await swarm.until(() => blocks().length === 1, 20_000);
   const { services } = swarm.driver(1);
-  expect(await services.message(0, messageKey("paid"))).toEqual({ kind: "unknown" });
+  expect(await services.message(0, messageIdHash("paid"))).toEqual({ kind: "unknown" });
 
   swarm.submit(1, original, content);
   await swarm.until(() => blocks().length === 2, 20_000);
   expect(blocks().flatMap(({ messages }) => messages.flatMap(outcomesOf))).toMatchObject([
     { messageHash: messageHash(original), settled: 1 },
   ]);
-  expect(await services.message(0, messageKey("paid"))).toMatchObject({ kind: "settled", outcome: { settled: 1 } });
+  expect(await services.message(0, messageIdHash("paid"))).toMatchObject({ kind: "settled", outcome: { settled: 1 } });
   followed.stop();
 });
 
@@ -49,7 +49,7 @@ test("a copy with a false signature that waits for its block keeps no validator 
   await swarm.until(() => swarm.nodes[1]!.events.some(({ kind }) => kind === "batch-stored"), 2_000);
   const { services } = swarm.driver(1);
   const states: MessageState[] = [];
-  void services.message(0, messageKey("paid")).then((state) => states.push(state));
+  void services.message(0, messageIdHash("paid")).then((state) => states.push(state));
   const sent = swarm.submit(1, original, content);
   await swarm.until(() => sent.result !== undefined && states.length > 0, 2_000);
   expect(states[0]?.kind).toBe("pending");

@@ -78,7 +78,7 @@ test("a proven cycle of the largest size passes pools and blocks, ends no epoch,
   const transaction = Buffer.from(buildAgentTransaction(chainId, { ...cycle, cycle: 9 }, agent.sign).bytes).toString(
     "hex",
   );
-  for (const forged of [{ transaction }, { time: 1 }, { keysDigest: "0".repeat(64) }, { block: "00" }, { block: "x" }])
+  for (const forged of [{ transaction }, { time: 1 }, { idsDigest: "0".repeat(64) }, { block: "00" }, { block: "x" }])
     expect(verify(forged).kind).toBe("refused");
   const stranger = genesisAnchor(genesis, swarm.genesisConfig.anchor.hash, signatureChecks);
   expect(verify({}, undefined, stranger).kind).toBe("refused");

@@ -8,8 +8,8 @@ import { messageHash, messageHeaderLength } from "../../protocol/codec/payment-m
 import { pendingId } from "../../protocol/codec/pending-payment.ts";
 import { height as toHeight } from "../../protocol/consensus/types.ts";
 import { verifyProof } from "../../protocol/ledger/proofs/settlement-proof.ts";
-import { dayMs } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import { receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
+import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import {
   PendingStatus_State as Pending,
   GetMessageResponse_State as State,
@@ -107,7 +107,7 @@ test("validators and the archive give the same account of held, queued and resol
         { state: State.SETTLED, reason: receiptCode("delivered") },
       ]);
     const found = await client.findPayments({
-      keys: Buffer.concat([paid, queued].flatMap(({ uetr }) => [uetr, new Uint8Array(16)])),
+      ids: Buffer.concat([paid, queued].flatMap(({ uetr }) => [uetr, new Uint8Array(16)])),
     });
     expect([found.heights, found.pendingIds.map(toHex)]).toEqual([
       [height, 0n],

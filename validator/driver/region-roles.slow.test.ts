@@ -2,7 +2,7 @@
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { expect, test } from "vitest";
 import { decodeGossip } from "../../protocol/codec/gossip.ts";
-import { messageKey } from "../../protocol/codec/payment-message.ts";
+import { messageIdHash } from "../../protocol/codec/payment-message.ts";
 import { longTurnViews } from "../../protocol/consensus/leader-election.ts";
 import { censoringLeader } from "../simulator/strategies/censoring-leader.ts";
 import type { Strategy } from "../simulator/strategies/strategy.ts";
@@ -37,7 +37,7 @@ async function pay(swarm: Swarm, at: number, count: number) {
   void (async () => {
     for await (const { messages } of swarm.driver(at).services.settlements(from, stop.signal))
       for (const message of messages) {
-        const since = sentAt.get(bytesToHex(message.messageKey));
+        const since = sentAt.get(bytesToHex(message.messageIdHash));
         if (since !== undefined && message.settled > 0) waits.push(world.now() - since);
       }
   })();
@@ -50,7 +50,7 @@ async function pay(swarm: Swarm, at: number, count: number) {
   });
   while (sentAt.size < count) {
     const id = `at ${world.now()}`;
-    sentAt.set(bytesToHex(messageKey(id)), world.now());
+    sentAt.set(bytesToHex(messageIdHash(id)), world.now());
     swarm.submit(at, swarm.message({ id }));
     await world.runFor(200);
   }

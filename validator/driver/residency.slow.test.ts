@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { decodeGossip } from "../../protocol/codec/gossip.ts";
-import { messageHash, messageKey } from "../../protocol/codec/payment-message.ts";
+import { messageHash, messageIdHash } from "../../protocol/codec/payment-message.ts";
 import { decodeBatches, decodeBatchPush, encodeBatches, encodeBatchPush } from "../../protocol/codec/peer-requests.ts";
 import { zeroDigest } from "../../protocol/consensus/types.ts";
 import type { SimNetworkPort } from "../simulator/ports/sim-network.ts";
@@ -255,7 +255,8 @@ test("a member that rejoins by checkpoint reports a payment as settled only afte
   const swarm = await startSwarm({ seed: 47, members: 7, zones, parameters, segmentBytes: 1 << 14 });
   const [present, away, late] = [0, 3, 6];
   const { status } = swarm;
-  const stateAt = async (index: number) => (await swarm.driver(index).services.message(0, messageKey(message.id))).kind;
+  const stateAt = async (index: number) =>
+    (await swarm.driver(index).services.message(0, messageIdHash(message.id))).kind;
   swarm.crash(late);
   await swarm.until(() => status(present).settledHeight >= 80, 20_000);
   swarm.crash(away);

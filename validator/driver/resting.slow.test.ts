@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { decodeGossip, encodeGossip } from "../../protocol/codec/gossip.ts";
 import { defaultParameters } from "../../protocol/consensus/parameters.ts";
 import { height } from "../../protocol/consensus/types.ts";
-import { dayMs } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { type Swarm, type SwarmOptions, startSwarm, trueTime } from "./testing/swarm.ts";
 import { allMembers, allSettled, awaitResult } from "./testing/swarm-helpers.ts";
 

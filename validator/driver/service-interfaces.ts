@@ -24,12 +24,12 @@ import type { FinalityProof } from "../../protocol/ledger/proofs/finality-proof.
 import type { DirectoryProof } from "../../protocol/ledger/proofs/proven-directory.ts";
 import type { Proof } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import type { ChainState } from "../../protocol/ledger/state/chain-state.ts";
-import type { PaymentKeys } from "../../protocol/ledger/state/executed-keys/payment-keys.ts";
 import type { Sections } from "../../protocol/ledger/state/extension-sections.ts";
 import type { Home } from "../../protocol/ledger/state/links/homes.ts";
 import type { Standing } from "../../protocol/ledger/state/membership/leader-reputation.ts";
 import type { Site } from "../../protocol/ledger/state/membership/site.ts";
 import type { Arrival, PendingFilter, PendingTable } from "../../protocol/ledger/state/pending/table.ts";
+import type { PaymentIds } from "../../protocol/ledger/state/remembered-ids/payment-ids.ts";
 import type { SealedBlock, SealedRoot } from "../../protocol/seals/sealed-proof.ts";
 import type { SigningConflict, Statement } from "../signing/signing-record.ts";
 import type { ArchiveProgress, ArchiveReport } from "../storage/history/archive-progress.ts";
@@ -63,7 +63,7 @@ export type MessageState =
   | { readonly kind: "pending" }
   /** The message is in a final block that is not settled yet. */
   | { readonly kind: "ordered"; readonly height: Height }
-  /** `outcome` is undefined if only the message's executed key is known, because its block is not kept here. */
+  /** `outcome` is undefined if only the message's remembered id is known, because its block is not kept here. */
   | {
       readonly kind: "settled";
       readonly height: Height;
@@ -79,18 +79,23 @@ export type PaymentState =
   /** With `pending` it is held, queued or scheduled; without, it waits for a block. */
   | {
       readonly kind: "pending";
-      readonly messageKey: Uint8Array;
+      readonly messageIdHash: Uint8Array;
       readonly record: Uint8Array;
       readonly pending?: PendingPayment;
     }
-  | { readonly kind: "ordered"; readonly height: Height; readonly messageKey: Uint8Array; readonly record: Uint8Array }
+  | {
+      readonly kind: "ordered";
+      readonly height: Height;
+      readonly messageIdHash: Uint8Array;
+      readonly record: Uint8Array;
+    }
   | {
       readonly kind: "settled";
       readonly height: Height;
       /** Receipt code: 0 for settled, otherwise the reason for the rejection (`ledger/state/receipt-codes.ts`). */
       readonly code: number;
-      readonly messageKey: Uint8Array;
-      /** The 80-byte record; empty, and the message key zeros, if its block is not kept here. */
+      readonly messageIdHash: Uint8Array;
+      /** The 80-byte record; empty, and the message id zeros, if its block is not kept here. */
       readonly record: Uint8Array;
       /** Present if a resolution ended it. */
       readonly pending?: PendingPayment;
@@ -103,8 +108,8 @@ export type PendingState =
   | { readonly kind: "pending"; readonly payment?: PendingPayment }
   | ({ readonly kind: "resolved"; readonly height: number } & Pick<Resolution, "code" | "reasonCode">);
 
-/** What became of a payment with either of two keys. */
-export interface KeyUse {
+/** What became of a payment with either of two ids. */
+export interface IdUse {
   /** The block that paid it; 0 if none within the horizon did. */
   readonly height: number;
   /** Present while it is held, queued or scheduled. */
@@ -113,14 +118,14 @@ export interface KeyUse {
 
 /** The blocks whose settled messages and payments a validator finds. Times are ms since the Unix epoch. */
 export interface Horizon {
-  /** Time of the newest block whose keys may be forgotten; 0 if none are. */
+  /** Time of the newest block whose ids may be forgotten; 0 if none are. */
   readonly forgottenUntil: number;
   /** The newest executed block. */
   readonly height: number;
   readonly time: number;
 }
 
-export interface ReceivedQuery extends PaymentKeys {
+export interface ReceivedQuery extends PaymentIds {
   /** Absent: any institution. */
   readonly sender?: number | undefined;
 }
@@ -433,7 +438,7 @@ export interface ChainReport {
 
 /**
  * A part of a checkpoint being copied from the volume, in this order: the head, the final blocks above the checkpoint
- * each with its batches, the state, the executed keys.
+ * each with its batches, the state, the remembered ids.
  */
 export type BackupPart =
   | {
@@ -454,7 +459,7 @@ export type BackupPart =
       readonly replayTo: Height;
     }
   | { readonly kind: "block"; readonly block: Block }
-  | { readonly kind: "batch" | "state" | "keys"; readonly content: Uint8Array };
+  | { readonly kind: "batch" | "state" | "ids"; readonly content: Uint8Array };
 
 export type BackupResult =
   | { readonly kind: "parts"; readonly parts: AsyncIterable<BackupPart> }
@@ -522,22 +527,22 @@ export interface ValidatorServices {
    * be left out.
    */
   settlements(fromHeight: number, signal: AbortSignal, institution?: number): AsyncIterable<SettledBlock>;
-  message(institution: number, messageKey: Uint8Array): Promise<MessageState>;
+  message(institution: number, messageIdHash: Uint8Array): Promise<MessageState>;
   /** Finds a payment that settled within the horizon, or else one that waits or was rejected recently. */
-  payment(institution: number, keys: PaymentKeys): Promise<PaymentState>;
+  payment(institution: number, ids: PaymentIds): Promise<PaymentState>;
   /** Finds the record that has used up a follow-up's number within the horizon, or holds it while it is pending. */
   followUp(institution: number, reference: Uint8Array): Promise<PaymentState>;
   /** Like `payment`, for its receiver. Undefined if there is none, or once `signal` aborts. */
   received(institution: number, query: ReceivedQuery, signal: AbortSignal): Promise<ReceivedPayment | undefined>;
-  paidAt(institution: number, payments: readonly PaymentKeys[]): Promise<readonly KeyUse[]>;
+  paidAt(institution: number, payments: readonly PaymentIds[]): Promise<readonly IdUse[]>;
   findPending(ids: readonly Uint8Array[]): Promise<readonly PendingState[]>;
   /** Returns pending payments from settled blocks, as `PendingTable.list` does. */
   listPending(
     institution: number,
     page: { readonly from: Arrival; readonly count: number; readonly filter: PendingFilter },
   ): readonly PendingPayment[];
-  /** Returns for each payment whether a held message that may still execute has either key. Partial once `signal` aborts. */
-  pending(institution: number, payments: readonly PaymentKeys[], signal: AbortSignal): Promise<readonly boolean[]>;
+  /** Returns for each payment whether a held message that may still execute has either id. Partial once `signal` aborts. */
+  pending(institution: number, payments: readonly PaymentIds[], signal: AbortSignal): Promise<readonly boolean[]>;
   horizon(): Horizon;
   /** `fromEpoch`: the epoch whose validator set the reader trusts; genesis by default. */
   proof(institution: number, uetr: Uint8Array, fromEpoch?: number): Promise<ProofResult>;
@@ -548,7 +553,7 @@ export interface ValidatorServices {
     saved: Pick<Proof, "height" | "history">,
     fromEpoch: number,
   ): Promise<(RangeProof & Pick<Proof, "handovers">) | undefined>;
-  /** Absent if this process has no seal key. */
+  /** Absent if this process has no seal id. */
   readonly seals?: SealServices | undefined;
   /** `height`: height of the block that has the message. Without it only recent blocks are searched. */
   privatePayload(messageHash: Uint8Array, height?: Height): Promise<PrivateResult>;
@@ -701,8 +706,8 @@ export type DriverEvent =
   /** The newest validator set known at the start, that of `epoch`, is older than the trusting period. */
   | { readonly kind: "trust-expired"; readonly epoch: number }
   | { readonly kind: "checkpoint-refused"; readonly peer: string; readonly reason: string }
-  /** The executed keys of the blocks (from, to] are still to be fetched for a peer's checkpoint. */
-  | { readonly kind: "checkpoint-keys"; readonly from: number; readonly to: number }
+  /** The remembered ids of the blocks (from, to] are still to be fetched for a peer's checkpoint. */
+  | { readonly kind: "checkpoint-ids"; readonly from: number; readonly to: number }
   | { readonly kind: "checkpoint"; readonly height: number }
   /** The CPU time of a small block, and the pace that follows from it and earlier ones. Both in ms. */
   | { readonly kind: "block-cost"; readonly milliseconds: number; readonly pace: number }

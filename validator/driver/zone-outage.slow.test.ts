@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { decodeGossip, type Gossip } from "../../protocol/codec/gossip.ts";
-import { messageHash, messageKey } from "../../protocol/codec/payment-message.ts";
+import { messageHash, messageIdHash } from "../../protocol/codec/payment-message.ts";
 import { abandonAfterMs } from "./mempool/zone-certifier.ts";
 import { seatRotation } from "./testing/governance-transactions.ts";
 import type { MessageOptions } from "./testing/payment-messages.ts";
@@ -17,7 +17,7 @@ const withAttestations: readonly Gossip["kind"][] = ["attestations", "certified"
 
 const pay = (swarm: Swarm, at: number, of: MessageOptions) => swarm.submit(at, swarm.message(of), swarm.privateOf(of));
 const stateOf = async (swarm: Swarm, at: number, id: string) =>
-  (await awaitResult(swarm, swarm.driver(at).services.message(0, messageKey(id)))).kind;
+  (await awaitResult(swarm, swarm.driver(at).services.message(0, messageIdHash(id)))).kind;
 
 /** Drops the gossip for which `isLost` holds. Returns the dropped messages. */
 function loseGossip(swarm: Swarm, isLost: (from: number, message: Gossip, to: string) => boolean): readonly Gossip[] {

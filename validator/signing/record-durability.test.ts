@@ -15,7 +15,7 @@ import {
 
 /** Opens the record as the signing guard does, from what the store recovered. */
 async function reopen(disk: ReturnType<typeof createSimDisk>, draw: () => number) {
-  const options = { segmentBytes: 4096, minFreeBytes: 0, keysInMemory: 1 << 10, random: bytesFrom(draw) };
+  const options = { segmentBytes: 4096, minFreeBytes: 0, idsInMemory: 1 << 10, random: bytesFrom(draw) };
   const store = unwrapStore(await openStore(disk, "/v", options));
   const { ballots, proposals, finalized: newest } = store.recovered;
   const proposed = proposals.map(({ block: { hash, header } }): Statement => {

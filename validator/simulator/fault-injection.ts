@@ -120,7 +120,7 @@ const faults: readonly FaultKind[] = [
       onNode(world, (node) => {
         const dies = world.swarm.world.random() < 0.5;
         // Nearly every sync is the log's, so other files are drawn on purpose.
-        const folder = `/volume/${pick(world, ["", "log", "keys", "checkpoints", "history"])}`;
+        const folder = `/volume/${pick(world, ["", "log", "ids", "checkpoints", "history"])}`;
         const disk = world.swarm.nodes[node]?.disk;
         const fails = (path: string) => {
           if (path.startsWith(folder) && dies) world.kill(node);

@@ -170,8 +170,8 @@ export interface SubmittedPayment {
   readonly debtor: number;
   readonly creditor: number;
   readonly amount: number;
-  /** Names of its UETR and second reference, which are equal only for equal keys of one institution. */
-  readonly keys?: readonly string[];
+  /** Names of its UETR and second reference, which are equal only for equal ids of one institution. */
+  readonly ids?: readonly string[];
   /** Names the number that it claims as a follow-up. */
   readonly number?: string | undefined;
 }

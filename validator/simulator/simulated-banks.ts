@@ -3,7 +3,7 @@
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { hashEntry } from "../../protocol/codec/payment-bundle.ts";
 import { entryLength, messageHash, messageHeaderLength } from "../../protocol/codec/payment-message.ts";
-import { dateAt } from "../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dateAt } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { newestWriters, tokenOf } from "../../protocol/netting/fence.ts";
 import type { SubmitResult } from "../driver/service-interfaces.ts";
 import { defaultLifetimeMs, type MessageOptions } from "../driver/testing/payment-messages.ts";
@@ -145,6 +145,6 @@ function paymentsOf(options: MessageOptions): SubmittedMessage["payments"] {
     creditor,
     amount,
     number: options.terms?.number ? toHex(options.terms.reference!) : undefined,
-    keys: [`UETR ${institution} ${uetrsOf} ${i}`, `reference ${institution} ${referencesOf} ${i}`],
+    ids: [`UETR ${institution} ${uetrsOf} ${i}`, `reference ${institution} ${referencesOf} ${i}`],
   }));
 }

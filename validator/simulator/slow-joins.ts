@@ -1,6 +1,6 @@
-/** Makes a newcomer's transfers of executed keys slow, and cuts its power in the middle of some. */
+/** Makes a newcomer's transfers of remembered ids slow, and cuts its power in the middle of some. */
 import { type Swarm, watchProcess } from "../driver/testing/swarm.ts";
-import type { StagedKeys } from "../storage/executed-keys/staging.ts";
+import type { StagedIds } from "../storage/remembered-ids/staging.ts";
 import type { Store } from "../storage/types.ts";
 
 interface World {
@@ -21,7 +21,7 @@ export function withSlowJoins(
 ): Store {
   const { random, schedule } = swarm.world;
   const isAlive = watchProcess(swarm, node);
-  const staged = store.stageKeys();
+  const staged = store.stageIds();
   async function disturb(): Promise<void> {
     if (!isHostile()) return;
     const isCut = random() < 0.25;
@@ -29,10 +29,10 @@ export function withSlowJoins(
     if (isCut) schedule(0, () => isAlive() && isHostile() && crash(node));
     await new Promise<void>((resolve) => swarm.nodes[node]?.clock.after(1 + maxDelayMs * random() ** 2, resolve));
   }
-  const slow: StagedKeys = {
+  const slow: StagedIds = {
     ...staged,
-    add: (keys, certified) => staged.add(keys, certified).then(disturb),
+    add: (ids, certified) => staged.add(ids, certified).then(disturb),
     adopt: () => staged.adopt().then(disturb),
   };
-  return Object.create(store, { stageKeys: { value: () => slow } });
+  return Object.create(store, { stageIds: { value: () => slow } });
 }

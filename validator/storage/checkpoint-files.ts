@@ -12,10 +12,10 @@ const magic = Buffer.from("VSCHKPT1");
 const headerBytes = 64;
 const maxSections = 1 << 20;
 
-/** A checkpoint with the manifest of the executed keys as of its height. */
+/** A checkpoint with the manifest of the remembered ids as of its height. */
 export interface StoredCheckpoint {
   readonly checkpoint: Checkpoint;
-  readonly keys: Uint8Array;
+  readonly ids: Uint8Array;
 }
 
 export type CheckpointRead =
@@ -37,16 +37,16 @@ export async function listCheckpoints(disk: Disk, directory: string): Promise<re
   return found;
 }
 
-/** Writes the sections: key manifest, the proof's block and finalization (both empty if unknown), then the parts. */
+/** Writes the sections: id manifest, the proof's block and finalization (both empty if unknown), then the parts. */
 export async function writeCheckpoint(
   disk: Disk,
   directory: string,
-  { checkpoint, keys }: StoredCheckpoint,
+  { checkpoint, ids }: StoredCheckpoint,
 ): Promise<void> {
   const { proof } = checkpoint;
   const none = new Uint8Array(0);
   const sections = [
-    keys,
+    ids,
     proof ? writeBlock(proof.block) : none,
     proof ? encodeCertificate(proof.finalization) : none,
     ...checkpoint.parts,
@@ -84,7 +84,7 @@ export function readCheckpoint(disk: Disk, directory: string, at: Height): Promi
       offsets.push(offset);
       offset += 8 + section.length;
     }
-    const [keys, blockBytes, certificateBytes, ...parts] = sections;
+    const [ids, blockBytes, certificateBytes, ...parts] = sections;
     const block = blockBytes!.length > 0 ? readBlock(blockBytes!) : undefined;
     const finalization = certificateBytes!.length > 0 ? readCertificate(certificateBytes!) : undefined;
     const checkpoint: Checkpoint = {
@@ -93,7 +93,7 @@ export function readCheckpoint(disk: Disk, directory: string, at: Height): Promi
       proof: block && finalization ? { block, finalization } : undefined,
       parts,
     };
-    return { kind: "ok", stored: { checkpoint, keys: keys!, offsets: offsets.slice(3) } };
+    return { kind: "ok", stored: { checkpoint, ids: ids!, offsets: offsets.slice(3) } };
   });
 }
 

@@ -1,5 +1,5 @@
 /**
- * Keeps the newest checkpoints on the volume, each with the files of executed keys that it names. A checkpoint is not
+ * Keeps the newest checkpoints on the volume, each with the files of remembered ids that it names. A checkpoint is not
  * removed while it has readers, and the boot marker requires the newest one at the next start.
  */
 import { createMutex } from "../../lib/async/mutex.ts";
@@ -14,8 +14,8 @@ import {
   writeCheckpoint,
 } from "./checkpoint-files.ts";
 import type { Disk } from "./disk-interface.ts";
-import type { DurableExecutedKeys } from "./executed-keys/executed-keys.ts";
 import type { Log } from "./log/segmented-log.ts";
+import type { DurableRememberedIds } from "./remembered-ids/remembered-ids.ts";
 import type { ScrubList } from "./scrubber.ts";
 import { asStorageFault, type StorageFault, StorageFaultError } from "./storage-errors.ts";
 import type { Checkpoint, HeldCheckpoint } from "./types.ts";
@@ -27,15 +27,15 @@ type OnCorrupt = (fault: StorageFault) => void;
 /** The newest one, and the one before because peers may still be reading it. The newest proven one stays as well. */
 const maxRetained = 2;
 
-/** Restores the executed keys of the newest checkpoint. Throws `StorageFaultError` if one is damaged or gone. */
+/** Restores the remembered ids of the newest checkpoint. Throws `StorageFaultError` if one is damaged or gone. */
 export async function openCheckpoints(
   disk: Disk,
   directory: string,
-  keys: DurableExecutedKeys,
+  ids: DurableRememberedIds,
   log: Pick<Log, "checkpoint" | "requireCheckpoint">,
   onCorrupt: OnCorrupt,
 ) {
-  const restored = await restoreNewest(disk, directory, keys);
+  const restored = await restoreNewest(disk, directory, ids);
   let newest = restored.newest?.height ?? 0;
   /** Peers can take only a checkpoint that a final header proves, and later ones may never be proven. */
   let newestProven = restored.proven;
@@ -43,7 +43,7 @@ export async function openCheckpoints(
     const path = checkpointPath(directory, log.checkpoint as Height);
     throw new StorageFaultError({ kind: "missing", path, offset: undefined, message: "the newest checkpoint is gone" });
   }
-  await keys.sweep();
+  await ids.sweep();
   /** Heights of the checkpoints that must be on the volume. */
   const stored = new Set(await listCheckpoints(disk, directory));
   /** Heights of checkpoints being read, once for each reader. */
@@ -61,9 +61,9 @@ export async function openCheckpoints(
         : undefined;
       if (again?.kind === "damaged")
         onCorrupt(corruptCheckpoint(checkpointPath(directory, checkpoint.height), again.offset).fault);
-      const manifest = again?.kind === "ok" ? again.stored.keys : await keys.checkpoint(checkpoint.height);
+      const manifest = again?.kind === "ok" ? again.stored.ids : await ids.checkpoint(checkpoint.height);
       opened.delete(checkpoint.height);
-      await writeCheckpoint(disk, directory, { checkpoint, keys: manifest });
+      await writeCheckpoint(disk, directory, { checkpoint, ids: manifest });
       stored.add(checkpoint.height);
       if (checkpoint.height > newest) {
         await log.requireCheckpoint(checkpoint.height);
@@ -75,7 +75,7 @@ export async function openCheckpoints(
         opened.delete(old);
         stored.delete(old);
         await disk.remove(checkpointPath(directory, old));
-        await keys.release(old);
+        await ids.release(old);
       }
     } catch (error) {
       throw asStorageFault(error, directory);
@@ -88,11 +88,11 @@ export async function openCheckpoints(
     const found = opened.get(at) ?? (await openParts(disk, directory, at, onCorrupt));
     opened.set(at, found);
     const { proof, root, state } = found;
-    const exported = keys.export(at);
+    const exported = ids.export(at);
     if (!proof || !exported) return undefined;
     held.push(at);
     const release = () => void held.splice(held.indexOf(at), 1);
-    return { checkpoint: { height: at, root, proof }, state, keys: exported, release };
+    return { checkpoint: { height: at, root, proof }, state, ids: exported, release };
   }
 
   const scrubList: ScrubList = () =>
@@ -118,18 +118,18 @@ export async function openCheckpoints(
 }
 
 /** Returns the newest checkpoint, and the height of the newest proven one. */
-async function restoreNewest(disk: Disk, directory: string, keys: DurableExecutedKeys) {
+async function restoreNewest(disk: Disk, directory: string, ids: DurableRememberedIds) {
   let newest: Checkpoint | undefined;
   let proven: Height | undefined;
   for (const [age, at] of (await listCheckpoints(disk, directory)).toReversed().entries()) {
     const stored = age < maxRetained || proven === undefined ? await readOrThrow(disk, directory, at) : undefined;
     if (!stored || (age >= maxRetained && !stored.checkpoint.proof)) {
-      // A crash came between saving a newer checkpoint and removing this one. Its keys go with the next sweep.
+      // A crash came between saving a newer checkpoint and removing this one. Its ids go with the next sweep.
       await disk.remove(checkpointPath(directory, at));
       continue;
     }
-    if (age === 0) await keys.restore(stored.keys);
-    else keys.pin(at, stored.keys);
+    if (age === 0) await ids.restore(stored.ids);
+    else ids.pin(at, stored.ids);
     newest ??= stored.checkpoint;
     if (stored.checkpoint.proof) proven ??= at;
   }

@@ -10,7 +10,7 @@ import { openStore } from "./store.ts";
 import { bytesFrom, unwrapStore } from "./testing.ts";
 
 const random = bytesFrom(createRandom(1));
-const options = { segmentBytes: 4096, minFreeBytes: 0, keysInMemory: 1 << 12, random };
+const options = { segmentBytes: 4096, minFreeBytes: 0, idsInMemory: 1 << 12, random };
 const old = wrappingKeyOfSeed(random(32));
 const next = wrappingKeyOfSeed(random(32));
 const paths = Object.values(keyFiles).map((name) => `/v/${name}`);

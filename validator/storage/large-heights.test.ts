@@ -1,19 +1,19 @@
 import { expect, test } from "vitest";
 import { createRandom } from "../../lib/random.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
-import { findPayment } from "../../protocol/ledger/state/executed-keys/payment-keys.ts";
+import { findPayment } from "../../protocol/ledger/state/remembered-ids/payment-ids.ts";
 import { batchOf, message, testChain } from "../../protocol/ledger/testing/chain.ts";
-import { receiveKeys } from "../driver/catch-up/executed-key-receiver.ts";
+import { receiveIds } from "../driver/catch-up/remembered-id-receiver.ts";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
-import { openExecutedKeys } from "./executed-keys/executed-keys.ts";
+import { openRememberedIds } from "./remembered-ids/remembered-ids.ts";
 import { bytesFrom } from "./testing.ts";
 
-test("a payment settles once around height 2^32, and its keys survive a restart and reach a peer certified", async () => {
+test("a payment settles once around height 2^32, and its ids survive a restart and reach a peer certified", async () => {
   const disk = createSimDisk(createRandom(1));
-  const options = { random: bytesFrom(createRandom(2)), keysInMemory: 64 };
-  const keys = await openExecutedKeys(disk, "/own", options);
+  const options = { random: bytesFrom(createRandom(2)), idsInMemory: 64 };
+  const ids = await openRememberedIds(disk, "/own", options);
   const from = 2 ** 32 - 3;
-  const chain = testChain({}, { keys, from });
+  const chain = testChain({}, { ids, from });
   const sent = [1, 2, 3, 4, 5].map((id) =>
     message(
       chain,
@@ -24,12 +24,12 @@ test("a payment settles once around height 2^32, and its keys survive a restart 
   for (const each of sent) expect(chain.execute([batchOf(each)]).messages).toMatchObject([{ settled: 1 }]);
   const { height } = chain.ledger.executed;
 
-  const restarted = await openExecutedKeys(disk, "/own", options);
-  await restarted.restore(await keys.checkpoint(height));
-  const peer = await openExecutedKeys(disk, "/peer", options);
+  const restarted = await openRememberedIds(disk, "/own", options);
+  await restarted.restore(await ids.checkpoint(height));
+  const peer = await openRememberedIds(disk, "/peer", options);
   const { staged } = peer;
   const above = 2 ** 32;
-  const receiver = await receiveKeys({ ...chain.ledger, forgotten: above }, { staged });
+  const receiver = await receiveIds({ ...chain.ledger, forgotten: above }, { staged });
   for await (const part of restarted.export(height)!.parts()) expect(await receiver.add(part)).toBeUndefined();
   expect(await receiver.finish()).toBeUndefined();
   await staged.adopt();

@@ -16,7 +16,7 @@ const batch = (name: string): Entry => ({ kind: "batch", digest: digestOf(name),
 
 async function openVolume(batchGrace = 10) {
   const disk = createSimDisk(createRandom(1));
-  const sizes = { segmentBytes: 16_384, minFreeBytes: 0, batchGrace, keysInMemory: 64, historyBytes: 1 << 20 };
+  const sizes = { segmentBytes: 16_384, minFreeBytes: 0, batchGrace, idsInMemory: 64, historyBytes: 1 << 20 };
   return { disk, store: unwrapStore(await openStore(disk, "/v", { ...sizes, random: bytesFrom(createRandom(1)) })) };
 }
 

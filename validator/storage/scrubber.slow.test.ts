@@ -12,9 +12,9 @@ import { bytesFrom, digestOf, finalEntry, testBlock, testCertificate, testOutcom
 import type { Entry, Store } from "./types.ts";
 
 const blocks = 6;
-const keysPerBlock = 40;
+const idsPerBlock = 40;
 const noPause = async () => {};
-const small = () => ({ segmentBytes: 4096, minFreeBytes: 0, keysInMemory: 64, random: bytesFrom(createRandom(1)) });
+const small = () => ({ segmentBytes: 4096, minFreeBytes: 0, idsInMemory: 64, random: bytesFrom(createRandom(1)) });
 
 async function start(options: StoreOptions = {}, wrap = (disk: Disk) => disk) {
   const disk = createSimDisk(createRandom(1));
@@ -28,7 +28,7 @@ const ballot = (at: number): Entry => ({
   kind: "ballot",
   ballot: { kind: "notarize", epoch: epoch(0), view: view(at), block: digestOf("block") },
 });
-const keyOf = (at: number, n: number) => new Uint8Array(Uint32Array.of(at, n, 0, 0).buffer);
+const idOf = (at: number, n: number) => new Uint8Array(Uint32Array.of(at, n, 0, 0).buffer);
 
 /** Stores and executes a block as a validator does, with a proven checkpoint at every second one. */
 async function addBlock(store: Store, at: number, batchBytes = 301): Promise<void> {
@@ -46,7 +46,7 @@ async function addBlock(store: Store, at: number, batchBytes = 301): Promise<voi
     { kind: "outcome", height: height(at), bytes: testOutcome(at, [digest]) },
     { kind: "settled", height: height(at), finalization },
   ]);
-  for (let n = 0; n < keysPerBlock; n++) store.keys.add(1, 2, keyOf(at, n), 0, at, n);
+  for (let n = 0; n < idsPerBlock; n++) store.ids.add(1, 2, idOf(at, n), 0, at, n);
   if (at % 2 === 1) return;
   const parts = [new Uint8Array(200).fill(at), new Uint8Array(200).fill(at + 100)];
   await store.saveCheckpoint({ height: height(at), root: zeroDigest, proof: { block, finalization }, parts });
@@ -68,7 +68,7 @@ function readsOf(store: Store): (() => unknown)[] {
       held.checkpoint,
       await held.state.part(0),
       await held.state.part(1),
-      await Array.fromAsync(held.keys.parts()),
+      await Array.fromAsync(held.ids.parts()),
     ];
   };
   return [
@@ -77,9 +77,9 @@ function readsOf(store: Store): (() => unknown)[] {
       () => store.privatePayload(digestOf(`batch ${at}`)),
       () => store.finalBlock(at),
       () => store.outcome(at),
-      () => store.keys.find(1, 2, keyOf(at, 0), 0),
+      () => store.ids.find(1, 2, idOf(at, 0), 0),
       // True would execute a payment again.
-      () => store.keys.add(1, 2, keyOf(at, keysPerBlock - 1), 0, blocks + 1, 0),
+      () => store.ids.add(1, 2, idOf(at, idsPerBlock - 1), 0, blocks + 1, 0),
     ]),
     () => exportCheckpoint(blocks - 2),
     () => exportCheckpoint(blocks),
@@ -130,7 +130,7 @@ async function createCheck({ store, found }: Awaited<ReturnType<typeof start>>) 
   };
 }
 
-const folders = ["log", "checkpoints", "keys"];
+const folders = ["log", "checkpoints", "ids"];
 
 test.each(folders)("a flipped bit anywhere in %s gives no wrong answer, and is found", async (folder) => {
   const running = await startFilled();
@@ -153,7 +153,7 @@ test.each(folders)("so are zeros, and the valid bytes of another file in %s", as
   const { disk } = running;
   const check = await createCheck(running);
   const files = filesIn(disk, folder);
-  const pieceBytes = folder === "keys" ? 4096 : 512;
+  const pieceBytes = folder === "ids" ? 4096 : 512;
   for (const [i, [path, size]] of files.entries())
     for (let offset = 0; offset < size; offset += pieceBytes) {
       const own = await readAt(disk, path, offset, pieceBytes);
@@ -241,7 +241,7 @@ test("files that are written, replaced, merged and pruned meanwhile never seem d
       // Only in a segment that has groups: the log writes the group again, and leaves junk behind.
       if (at % 7 === 0) disk.failsSync = (path) => path.endsWith(".log") && disk.files().get(path)! > 64;
       await addBlock(store, at);
-      store.keys.forget(at - 80);
+      store.ids.forget(at - 80);
       if (at > 4) await store.prune(height(at - 4));
     }
   }

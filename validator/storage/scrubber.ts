@@ -1,5 +1,5 @@
 /**
- * Reads the log, the checkpoints and the executed keys again and again, to find damage that no other read meets. Each
+ * Reads the log, the checkpoints and the remembered ids again and again, to find damage that no other read meets. Each
  * owner lists its files and says how much of them is written, so work in progress is never taken for damage.
  */
 import { type Disk, DiskError, type DiskFile } from "./disk-interface.ts";
@@ -39,7 +39,7 @@ export function createScrubber(
   lists: readonly ScrubList[],
   onDamage: (fault: StorageFault) => Promise<void>,
 ): Scrubber {
-  /** Each kind has its own pass, so that days of executed keys do not keep the log waiting. */
+  /** Each kind has its own pass, so that days of remembered ids do not keep the log waiting. */
   const passes = new Map<ScrubList, AsyncGenerator<number>>();
   let unreadable: StorageFault[] = [];
   let closed = false;

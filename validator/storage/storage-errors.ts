@@ -13,7 +13,7 @@ export interface StorageFault {
   readonly message: string;
 }
 
-/** Thrown for every fault of the volume: by `persist`, by reads, and by lookups of executed keys. */
+/** Thrown for every fault of the volume: by `persist`, by reads, and by lookups of remembered ids. */
 export class StorageFaultError extends Error {
   readonly fault: StorageFault;
   constructor(fault: StorageFault, options?: ErrorOptions) {

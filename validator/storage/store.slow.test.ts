@@ -12,7 +12,7 @@ const smallOptions = (seed: number) => ({
   segmentBytes: 4096,
   minFreeBytes: 0,
   batchGrace: 2,
-  keysInMemory: 64,
+  idsInMemory: 64,
   random: bytesFrom(createRandom(seed)),
 });
 
@@ -94,18 +94,18 @@ test("concurrent persists share a sync", async () => {
   expect(disk.operations - before).toBe(2);
 });
 
-test("a checkpoint that a power cut kept from being removed is gone, for its keys are", async () => {
+test("a checkpoint that a power cut kept from being removed is gone, for its ids are", async () => {
   const { disk, store } = await openFresh(14);
   const kept = async (at: Store) => {
     const held = await Promise.all([1, 2, 3].map((each) => at.holdCheckpoint(height(each))));
-    return Promise.all(held.map(async (each) => each && (await Array.fromAsync(each.keys.parts()))[0]!.length / 28));
+    return Promise.all(held.map(async (each) => each && (await Array.fromAsync(each.ids.parts()))[0]!.length / 28));
   };
-  const key = new Uint8Array(16);
+  const id = new Uint8Array(16);
   for (const at of [1, 2, 3]) {
     const proof = { block: testBlock(at), finalization: testCertificate("finalize", at, testBlock(at).hash) };
-    store.keys.add(1, 1, key.fill(at), 0, at, 0);
+    store.ids.add(1, 1, id.fill(at), 0, at, 0);
     // The first checkpoint stays because it is still being read. After a crash it would stay as well.
-    await store.saveCheckpoint({ height: height(at), root: zeroDigest, proof, parts: [key.slice()] });
+    await store.saveCheckpoint({ height: height(at), root: zeroDigest, proof, parts: [id.slice()] });
     if (at === 1) await store.holdCheckpoint(height(1));
   }
   expect(await kept(store)).toEqual([1, 2, 3]);
@@ -217,13 +217,13 @@ async function dumpStore(store: Store, batches: readonly Digest[], heights: numb
     finals.push(await store.finalBlock(height(at)), await store.outcome(height(at)));
   const contents = [];
   for (const at of batches) contents.push(await store.batch(at));
-  const keys = [];
-  const key = new Uint8Array(16);
+  const ids = [];
+  const id = new Uint8Array(16);
   for (let n = 0; n < 200; n++) {
-    key[0] = n;
-    keys.push(store.keys.find(1, 2, key, 0));
+    id[0] = n;
+    ids.push(store.ids.find(1, 2, id, 0));
   }
-  return { recovered: store.recovered, lowest: store.lowestHeight, finals, contents, keys };
+  return { recovered: store.recovered, lowest: store.lowestHeight, finals, contents, ids };
 }
 
 test("a flipped byte anywhere is reported, or changes nothing", async () => {
@@ -236,10 +236,10 @@ test("a flipped byte anywhere is reported, or changes nothing", async () => {
     await store.persist([carried, { kind: "block", block }, ballot(at)]);
     const finalization = testCertificate("finalize", at, block.hash);
     await store.persist([finalEntry(block), { kind: "outcome", height: height(at), bytes: new Uint8Array(600) }]);
-    const key = new Uint8Array(16);
+    const id = new Uint8Array(16);
     for (let n = 0; n < 30; n++) {
-      key[0] = at * 30 + n;
-      store.keys.add(1, 2, key, 0, at, n);
+      id[0] = at * 30 + n;
+      store.ids.add(1, 2, id, 0, at, n);
     }
     if (at !== 4) continue;
     const parts = [Uint8Array.of(1), new Uint8Array(900)];
@@ -325,7 +325,7 @@ test("pruning bounds the disk, keeps what is needed, and survives a restart", as
     early,
     { kind: "settled", height: height(0), finalization: testCertificate("finalize", 1, zeroDigest) },
   ]);
-  const key = new Uint8Array(16);
+  const id = new Uint8Array(16);
   let highest = 0;
   for (let at = 1; at <= 200; at++) {
     const carried = batch(`batch ${at}`, 500);
@@ -337,13 +337,13 @@ test("pruning bounds the disk, keeps what is needed, and survives a restart", as
       { kind: "private", message: digestOf(`p${at}`), content: carried.bytes },
     ]);
     await store.persist([finalEntry(block)]);
-    new DataView(key.buffer).setUint32(0, at);
-    store.keys.add(1, 1, key, 0, at, 0);
+    new DataView(id.buffer).setUint32(0, at);
+    store.ids.add(1, 1, id, 0, at, 0);
     if (at % 10 === 0) {
       await saveUnproven(store, at);
-      store.keys.forget(at - 50);
-      await store.keys.flush();
-      await store.keys.merge();
+      store.ids.forget(at - 50);
+      await store.ids.flush();
+      await store.ids.merge();
       await store.prune(height(at - 10));
       highest = Math.max(highest, disk.used);
     }

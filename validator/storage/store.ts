@@ -1,4 +1,4 @@
-/** Opens and manages a validator's volume: log, contents in memory, checkpoints, executed keys, vault. */
+/** Opens and manages a validator's volume: log, contents in memory, checkpoints, remembered ids, vault. */
 
 import { randomBytes } from "node:crypto";
 import { createMutex } from "../../lib/async/mutex.ts";
@@ -10,7 +10,6 @@ import { openTrail } from "./audit-trail/open.ts";
 import type { AuditTrail, TrailOptions } from "./audit-trail/store.ts";
 import { type CheckpointStore, openCheckpoints } from "./checkpoint-store.ts";
 import type { Disk } from "./disk-interface.ts";
-import { type DurableExecutedKeys, type ExecutedKeysOptions, openExecutedKeys } from "./executed-keys/executed-keys.ts";
 import { type ArchiveProgress, openArchiveProgress } from "./history/archive-progress.ts";
 import { type History, openHistory } from "./history/block-store.ts";
 import { type Handovers, openHandovers } from "./history/epoch-handover-store.ts";
@@ -37,6 +36,11 @@ import {
 import { segmentPath } from "./log/scan.ts";
 import { type Log, openLog } from "./log/segmented-log.ts";
 import { openVault } from "./private-payload-encryption.ts";
+import {
+  type DurableRememberedIds,
+  openRememberedIds,
+  type RememberedIdsOptions,
+} from "./remembered-ids/remembered-ids.ts";
 import { createScrubber, type Scrubber } from "./scrubber.ts";
 import {
   asStorageFault,
@@ -48,7 +52,7 @@ import {
 import type { Store } from "./types.ts";
 import { reserveBytes } from "./volume-reserve.ts";
 
-export interface StoreOptions extends Omit<ExecutedKeysOptions, "random"> {
+export interface StoreOptions extends Omit<RememberedIdsOptions, "random"> {
   /** Size at which a log segment is closed, bytes. Default 64 MiB. */
   readonly segmentBytes?: number;
   /** Space that must be free to begin a segment, bytes. Default twice a segment. */
@@ -74,7 +78,7 @@ export type StoreOpening =
   | { readonly kind: "fault"; readonly fault: StorageFault };
 
 /**
- * Reads the whole volume and verifies its checksums, of old executed keys only those of their index. A fault other than
+ * Reads the whole volume and verifies its checksums, of old remembered ids only those of their index. A fault other than
  * `locked` means that the identity of this volume must not sign again.
  */
 export async function openStore(disk: Disk, directory: string, options: StoreOptions = {}): Promise<StoreOpening> {
@@ -90,7 +94,7 @@ async function open(disk: Disk, directory: string, options: StoreOptions): Promi
   const { segmentBytes = defaultSegmentBytes, wrapping = publicWrappingKeys } = options;
   const logDirectory = `${directory}/log`;
   const markerPath = `${directory}/boot`;
-  for (const folder of ["log", "checkpoints", "keys", "retained"]) await disk.makeDirectory(`${directory}/${folder}`);
+  for (const folder of ["log", "checkpoints", "ids", "retained"]) await disk.makeDirectory(`${directory}/${folder}`);
   await disk.syncDirectory(directory);
   const outdated = await findOutdated(disk, directory);
   if (outdated) throw new StorageFaultError(outdated);
@@ -132,8 +136,8 @@ async function open(disk: Disk, directory: string, options: StoreOptions): Promi
   contents.finishScan();
   if (await disk.exists(`${directory}/${keyFiles.bls}`)) await markVoting(disk, directory);
 
-  const keys = await openExecutedKeys(disk, `${directory}/keys`, { ...options, random });
-  const checkpoints = await openCheckpoints(disk, `${directory}/checkpoints`, keys, opening.log, onCorrupt);
+  const ids = await openRememberedIds(disk, `${directory}/ids`, { ...options, random });
+  const checkpoints = await openCheckpoints(disk, `${directory}/checkpoints`, ids, opening.log, onCorrupt);
   const handovers = await openHandovers(disk, `${directory}/handovers`);
   // The process ended between saving a peer's checkpoint and calling its block final (`checkpoint-sync.ts`).
   const late = checkpoints.recovered && contents.lateFinal(checkpoints.recovered.height);
@@ -145,11 +149,11 @@ async function open(disk: Disk, directory: string, options: StoreOptions): Promi
     checkpoints,
     contents,
     history,
-    keys,
+    ids,
     handovers,
     scrubber: createScrubber(
       disk,
-      [opening.log.scrubList, checkpoints.scrubList, keys.scrubList],
+      [opening.log.scrubList, checkpoints.scrubList, ids.scrubList],
       opening.log.reportDamage,
     ),
     seals: createSealFiles(disk, directory),
@@ -169,7 +173,7 @@ interface Parts {
   readonly checkpoints: CheckpointStore;
   readonly contents: LogIndex;
   readonly history: History;
-  readonly keys: DurableExecutedKeys;
+  readonly ids: DurableRememberedIds;
   readonly handovers: Handovers;
   readonly scrubber: Scrubber;
   readonly seals: SealFiles;
@@ -182,19 +186,19 @@ interface Parts {
   readonly minReserveBytes: number;
 }
 
-function spaceOf({ log, history, keys, minReserveBytes }: Parts): Store["space"] {
+function spaceOf({ log, history, ids, minReserveBytes }: Parts): Store["space"] {
   const use = {
     historyCapacity: history.capacityBytes,
     logBytes: log.bytes,
-    keys: keys.size,
-    keyCapacity: keys.capacity,
+    ids: ids.size,
+    idCapacity: ids.capacity,
     minBytes: minReserveBytes,
   };
   return { log: log.bytes, left: history.capacityBytes - history.unarchivedBytes, reserve: reserveBytes(use) };
 }
 
 function createStore(parts: Parts): Store {
-  const { directory, log, checkpoints, contents, history, keys, handovers, vault, trail } = parts;
+  const { directory, log, checkpoints, contents, history, ids, handovers, vault, trail } = parts;
   const pendingWrites = createPendingWrites(contents, vault, parts.grace);
   const pruneMutex = createMutex();
   /** The log's newest segment has no payloads of blocks up to this height. */
@@ -244,11 +248,11 @@ function createStore(parts: Parts): Store {
   return {
     trail,
     recovered: { ...contents.recovered(), checkpoint: checkpoints.recovered },
-    keys,
+    ids,
     seals: parts.seals,
     handovers: handovers.all,
     saveHandover: (epoch, bytes) => handovers.save(epoch, bytes).catch(rethrowAsFault(directory)),
-    stageKeys: () => keys.staged,
+    stageIds: () => ids.staged,
     retire: (reason) => parts.markOutdated(reason).catch(rethrowAsFault(directory)),
     persist: async (entries) => {
       bufferAuditEntries();
@@ -338,7 +342,7 @@ function createStore(parts: Parts): Store {
           .catch(() => {});
       await log.close();
       await history.close();
-      await keys.close();
+      await ids.close();
     },
   };
 }

@@ -45,7 +45,7 @@ export function testOutcome(at: number, messages: readonly Digest[]): Uint8Array
     sweeps: [],
     messages: messages.map((hash) => ({
       institution: 0,
-      messageKey: new Uint8Array(32),
+      messageIdHash: new Uint8Array(32),
       messageHash: Buffer.from(hash, "hex"),
       payments: 1,
       settled: 1,

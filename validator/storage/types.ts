@@ -3,13 +3,13 @@
 import type { Ballot, Block, Certificate, Digest, Height, Proposal } from "../../protocol/consensus/types.ts";
 import type { AuditTrail } from "./audit-trail/store.ts";
 import type { PartReader } from "./disk-interface.ts";
-import type { DurableExecutedKeys } from "./executed-keys/executed-keys.ts";
-import type { KeyExport } from "./executed-keys/export.ts";
-import type { StagedKeys } from "./executed-keys/staging.ts";
 import type { ArchiveProgress, ArchiveReport } from "./history/archive-progress.ts";
 import type { History } from "./history/block-store.ts";
 import type { RetainedPayloads } from "./history/retained-payload-store.ts";
 import type { SealFiles } from "./history/seal-files.ts";
+import type { IdExport } from "./remembered-ids/export.ts";
+import type { DurableRememberedIds } from "./remembered-ids/remembered-ids.ts";
+import type { StagedIds } from "./remembered-ids/staging.ts";
 import type { Scrubber } from "./scrubber.ts";
 import type { StorageFault } from "./storage-errors.ts";
 
@@ -57,11 +57,11 @@ export interface Checkpoint {
   readonly parts: readonly Uint8Array[];
 }
 
-/** A checkpoint that stays on the volume until `release`, with its executed keys and the blocks above it. */
+/** A checkpoint that stays on the volume until `release`, with its remembered ids and the blocks above it. */
 export interface HeldCheckpoint {
   readonly checkpoint: Omit<Checkpoint, "parts" | "proof"> & { readonly proof: NonNullable<Checkpoint["proof"]> };
   readonly state: PartReader;
-  readonly keys: KeyExport;
+  readonly ids: IdExport;
   release(): void;
 }
 
@@ -79,10 +79,10 @@ export interface Store {
   /** Absent if no trail is kept. Records become durable with the next `persist`. */
   readonly trail: Pick<AuditTrail, "logRecord" | "publish" | "read" | "status" | "head"> | undefined;
   readonly recovered: Recovered;
-  /** After opening: the keys as of `recovered.checkpoint`, or none. Blocks above it are still to be executed. */
-  readonly keys: DurableExecutedKeys;
-  /** Returns the place for a peer's executed keys until they are verified. */
-  stageKeys(): StagedKeys;
+  /** After opening: the ids as of `recovered.checkpoint`, or none. Blocks above it are still to be executed. */
+  readonly ids: DurableRememberedIds;
+  /** Returns the place for a peer's remembered ids until they are verified. */
+  stageIds(): StagedIds;
   /**
    * Commits the entries as one group. Resolves when they and everything kept before are durable; rejects with
    * `StorageFaultError` when the disk fails. Concurrent calls share a sync.
@@ -98,7 +98,7 @@ export interface Store {
    * enough to call each second.
    */
   checkVolume(): StorageFault | undefined;
-  /** Verifies the next part of the log, the checkpoints and the executed keys. Damage goes to `onCorrupt`. */
+  /** Verifies the next part of the log, the checkpoints and the remembered ids. Damage goes to `onCorrupt`. */
   readonly scrub: Scrubber["round"];
   /** Appends without waiting. Durable with the next `persist`. */
   keep(entry: Entry): void;
@@ -131,7 +131,7 @@ export interface Store {
   /** Records an archiver's report, and deletes the history that it releases. Rejects with the disk's error. */
   reportArchive(report: ArchiveReport): Promise<void>;
   /**
-   * Saves the state with the executed keys as of its height. Call it while the ledger is at that height or slightly
+   * Saves the state with the remembered ids as of its height. Call it while the ledger is at that height or slightly
    * above, and again with the proof once it is known.
    */
   saveCheckpoint(checkpoint: Checkpoint): Promise<void>;

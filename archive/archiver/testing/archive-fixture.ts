@@ -2,7 +2,7 @@
 
 import { expect, onTestFinished } from "vitest";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
-import { checkMessage, messageHash, messageKey } from "../../../protocol/codec/payment-message.ts";
+import { checkMessage, messageHash, messageIdHash } from "../../../protocol/codec/payment-message.ts";
 import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import { canonicalJson } from "../../../protocol/ledger/canonical-json.ts";
 import { type BlockRange, encodeRange } from "../../../protocol/ledger/proofs/block-range-codec.ts";
@@ -91,7 +91,7 @@ export async function serveChain(chain = createSignedChain()) {
       height,
       messages: [name],
       content,
-      messageKey: messageKey(id),
+      messageIdHash: messageIdHash(id),
       uetr: made.uetr(id, 0),
       second: made.reference(id, 0),
     };

@@ -1,5 +1,5 @@
 // A CometBFT node with a small ledger for this project's messages and bundles (docs/reference/formats.md). It checks
-// signatures, both duplicate keys and balances. Its state is in memory, and it makes no proofs.
+// signatures, both duplicate ids and balances. Its state is in memory, and it makes no proofs.
 package main
 
 import (
@@ -34,7 +34,7 @@ const (
 
 var le = binary.LittleEndian
 
-type keySet map[[16]byte]struct{}
+type idSet map[[16]byte]struct{}
 
 // The exported fields are the app_state of the genesis file.
 type ledger struct {
@@ -45,7 +45,7 @@ type ledger struct {
 
 	verified          sync.Map // Hashes of transactions that passed CheckTx, so that none is verified twice.
 	state             sync.Mutex
-	uetrs, references []keySet // By institution.
+	uetrs, references []idSet // By institution.
 	payments          int64
 	appHash           []byte
 }
@@ -53,7 +53,7 @@ type ledger struct {
 func (l *ledger) InitChain(_ context.Context, r *abci.RequestInitChain) (*abci.ResponseInitChain, error) {
 	err := json.Unmarshal(r.AppStateBytes, l)
 	for range l.Institutions {
-		l.uetrs, l.references = append(l.uetrs, keySet{}), append(l.references, keySet{})
+		l.uetrs, l.references = append(l.uetrs, idSet{}), append(l.references, idSet{})
 	}
 	return &abci.ResponseInitChain{}, err
 }

@@ -21,7 +21,7 @@ const columns = [
 ];
 const arrayHeaderLength = 20;
 
-/** Encodes a column as a binary array. Reversing the bytes makes numbers big-endian, and keeps keys distinct. */
+/** Encodes a column as a binary array. Reversing the bytes makes numbers big-endian, and keeps ids distinct. */
 function encodeColumn({ records, stride, institutionAt }: Payments, column: (typeof columns)[number]): Buffer {
   const { oid, size, offset } = column;
   const count = records.length / stride;

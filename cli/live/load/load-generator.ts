@@ -15,7 +15,7 @@ export interface Load {
   readonly payer: Payer;
   /** What the load sends, from message 0 on. */
   readonly series: PaymentSeries;
-  /** Messages acknowledged so far, by key in hexadecimal. */
+  /** Messages acknowledged so far, by id in hexadecimal. */
   readonly acknowledged: ReadonlyMap<string, Uint8Array>;
   /** Stops submitting; resolves when all calls have ended. Rejects if a message was refused. */
   stop(): Promise<void>;
@@ -41,14 +41,14 @@ export async function startLoad(
   let stopped = false;
 
   async function submit(n: number): Promise<void> {
-    const { key, bytes } = sign(n);
+    const { idHash, bytes } = sign(n);
     for (let attempt = n; ; attempt++) {
       const { links } = target.view;
       const link = links[attempt % links.length];
       try {
         const answer = await link?.settlement.submit({ message: bytes }, { timeoutMs: 5_000 });
         if (answer?.outcome === Outcome.REFUSED) throw new Error(`refused: ${answer.reason}`);
-        acknowledged.set(Buffer.from(key).toString("hex"), key);
+        acknowledged.set(Buffer.from(idHash).toString("hex"), idHash);
         return;
       } catch (error) {
         // The validator is down or full: send the same bytes to the next one. Without an acknowledgement nothing was
@@ -83,16 +83,16 @@ export async function startLoad(
   };
 }
 
-/** The acknowledged messages among `keys` that have not settled at one validator. */
+/** The acknowledged messages among `ids` that have not settled at one validator. */
 export async function findUnsettled(
   link: ValidatorLink,
   { institution }: Payer,
-  keys: readonly Uint8Array[],
+  ids: readonly Uint8Array[],
 ): Promise<Uint8Array[]> {
   const missing: Uint8Array[] = [];
-  for (const messageKey of keys) {
-    const { state } = await link.settlement.getMessage({ institution, messageKey });
-    if (state !== State.SETTLED) missing.push(messageKey);
+  for (const messageIdHash of ids) {
+    const { state } = await link.settlement.getMessage({ institution, messageIdHash });
+    if (state !== State.SETTLED) missing.push(messageIdHash);
   }
   return missing;
 }

@@ -4,12 +4,12 @@ import { keyFileSigner } from "../../../lib/keys/hybrid.ts";
 import {
   buildMessage,
   creditTransfer,
-  messageKey,
+  messageIdHash,
   recordLength,
   writeRecord,
 } from "../../../protocol/codec/payment-message.ts";
 import { digest } from "../../../protocol/consensus/types.ts";
-import { dateAt } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dateAt } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { chooseLink, type LoadTarget, loadAmount, type Payer } from "./payer.ts";
 
 /** The payer pays each of its creditors in turn. */
@@ -18,7 +18,7 @@ export interface PaymentSeries {
   /** Returns a function that signs a message for the swarm's chain. Rejects without the payer's key. */
   readonly signerFor: (
     swarm: LoadTarget,
-  ) => Promise<(message: number) => { readonly key: Uint8Array; readonly bytes: Uint8Array }>;
+  ) => Promise<(message: number) => { readonly idHash: Uint8Array; readonly bytes: Uint8Array }>;
 }
 
 const idBytes = 16;
@@ -60,18 +60,18 @@ export function createPaymentSeries(payer: Payer, paymentsPerMessage: number): P
       if (seed === undefined) throw new Error(`the key of ${bic}, the payer, is not available`);
       const signer = keyFileSigner(seed);
       return (message) => {
-        const key = messageKey(`${name}-${message}`);
+        const idHash = messageIdHash(`${name}-${message}`);
         const fields = {
           kind: creditTransfer,
           institution,
           zone: 0,
           atomic: false,
-          messageKey: key,
+          messageIdHash: idHash,
           chainId: digest(Buffer.from(chainId).toString("hex")),
           expiry: Date.now() + Number(expiryWindow) / 2,
           privateRoot: new Uint8Array(32),
         };
-        return { key, bytes: buildMessage(fields, buildRecords(message), signer.sign) };
+        return { idHash, bytes: buildMessage(fields, buildRecords(message), signer.sign) };
       };
     },
   };

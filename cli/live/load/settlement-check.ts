@@ -14,13 +14,13 @@ const turnMs = 5_000;
 async function describeMessageStates(
   { view }: Pick<LoadTarget, "view">,
   { institution }: Payer,
-  messageKey: Uint8Array,
+  messageIdHash: Uint8Array,
 ): Promise<string> {
   const states = view.links.map(async ({ settlement }, i) => {
-    const { state, height } = await settlement.getMessage({ institution, messageKey });
+    const { state, height } = await settlement.getMessage({ institution, messageIdHash });
     return `${view.seats[i]?.identity} ${MessageState[state]} ${height}`;
   });
-  return `${Buffer.from(messageKey).toString("hex")}: ${(await Promise.all(states)).join(", ")}`;
+  return `${Buffer.from(messageIdHash).toString("hex")}: ${(await Promise.all(states)).join(", ")}`;
 }
 
 /**
@@ -34,8 +34,8 @@ export async function assertAllSettled(
   seen = new Set<string>(),
   settleTimeoutMs = 120_000,
 ): Promise<void> {
-  const open = [...acknowledged].filter(([key]) => !seen.has(key));
-  let missing: readonly Uint8Array[] = open.map(([, key]) => key);
+  const open = [...acknowledged].filter(([idHash]) => !seen.has(idHash));
+  let missing: readonly Uint8Array[] = open.map(([, idHash]) => idHash);
   let failures = 0;
   const began = scaledNow();
   for (const until = began + settleTimeoutMs; missing.length > 0; ) {
@@ -58,7 +58,7 @@ export async function assertAllSettled(
         `${missing.length} of ${acknowledged.size} not settled; the first: ${await describeMessageStates(devnet, payer, first)}`,
       );
   }
-  for (const [key] of open) seen.add(key);
+  for (const [idHash] of open) seen.add(idHash);
   const divergedAt = devnet.view.state.divergedAt();
   if (divergedAt !== undefined) throw new Error(`state roots differ at ${divergedAt}`);
 }

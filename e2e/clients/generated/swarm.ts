@@ -5,7 +5,7 @@ import { expect } from "vitest";
 import { saveCredentials } from "../../../devnet/sites/site.ts";
 import { type TestFile, type TestPayment, writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
 import { findFreePort } from "../../../lib/testing/free-port.ts";
-import { dateAt } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dateAt } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { lazy, useSwarm } from "../../../testkit/scenario.ts";
 import { type Nginx, startNginx } from "../../../testkit/servers/nginx.ts";
 import { govern, oneGovernor } from "../../../testkit/swarm/governance.ts";

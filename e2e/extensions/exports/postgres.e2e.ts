@@ -102,14 +102,14 @@ scenario("the journal joins statement and feeds, for a payment that names anothe
     day: contentOf(contentOf(entry, "BookgDt"), "Dt"),
   }));
   expect(paid?.day).not.toBe(payment.date);
-  const [paidKey] = (await payee.feed("feed")).at(-1)!.uetrs;
-  const [returnKey] = (await payer.feed("feed")).at(-1)!.uetrs;
-  const journal = `select height || '-' || index as reference, value_date::text as day, amount, payment_key, original_key
+  const [paidId] = (await payee.feed("feed")).at(-1)!.uetrs;
+  const [returnId] = (await payer.feed("feed")).at(-1)!.uetrs;
+  const journal = `select height || '-' || index as reference, value_date::text as day, amount, payment_id, original_id
     from swarm.journal where uetr = '${payment.uetr}' order by number`;
   await eventually(async () =>
     expect(await postgres.query(journal)).toEqual([
-      { ...paid, amount: "777.00", payment_key: paidKey, original_key: null },
-      { ...returned, amount: "7.00", payment_key: returnKey, original_key: paidKey },
+      { ...paid, amount: "777.00", payment_id: paidId, original_id: null },
+      { ...returned, amount: "7.00", payment_id: returnId, original_id: paidId },
     ]),
   );
 });

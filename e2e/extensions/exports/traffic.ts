@@ -5,7 +5,7 @@ import { expect } from "vitest";
 import { keyFileSigner } from "../../../lib/keys/hybrid.ts";
 import { messageSignedBytes, withSignature } from "../../../protocol/codec/payment-message.ts";
 import { followedChainOf } from "../../../protocol/crypto/followed-chain.ts";
-import { dateAt } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dateAt } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { message, type PaymentFields } from "../../../protocol/ledger/testing/chain.ts";
 import { decisionOn } from "../../../protocol/ledger/testing/pending-samples.ts";
 import { GetMessageResponse_State as State } from "../../../protocol/proto/validator/v1/validator_pb.js";

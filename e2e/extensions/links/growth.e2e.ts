@@ -18,8 +18,8 @@ import { buildPacketMessage, stalePacketCode } from "../../../protocol/codec/lin
 import { messageHeaderLength, recordLength } from "../../../protocol/codec/payment-message.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
 import { readPacket } from "../../../protocol/ledger/links/packet.ts";
-import { dayMs } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import { linksSchema } from "../../../protocol/ledger/state/links/state.ts";
+import { dayMs } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { SubmitResponse_Outcome } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { centsOf, euros, sumOf } from "../../../testkit/bank/own-books.ts";
 import { recordBound } from "../../../testkit/bounds.ts";

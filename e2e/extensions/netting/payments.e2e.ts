@@ -15,7 +15,7 @@ import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import {
   buildMessage,
   creditTransfer,
-  messageKey,
+  messageIdHash,
   recordLength,
   writeRecord,
 } from "../../../protocol/codec/payment-message.ts";
@@ -76,7 +76,7 @@ async function submitWithheld(one: Payment, fencingToken: number) {
   writeRecord(record, 0, { ...transfer, uetr, currency: 978, valueDate, commitment: new Uint8Array(24) });
   const fields = {
     ...{ kind: creditTransfer, institution: A, zone: 0, atomic: false, fencingToken, privateRoot: new Uint8Array(32) },
-    messageKey: messageKey(randomUUID()),
+    messageIdHash: messageIdHash(randomUUID()),
     chainId: toHex(chainId) as Digest,
     // The longest that any gateway can be configured for.
     expiry: Date.now() + Math.floor(0.9 * Number(expiryWindow)),
@@ -88,7 +88,7 @@ async function submitWithheld(one: Payment, fencingToken: number) {
   return eventually(async () => {
     const range = decodeRange((await settlement.getBlockRange({ fromHeight: height })).range);
     const messages = range.kind === "ok" ? range.value.blocks.flatMap((block) => block.messages) : [];
-    const executed = messages.find(({ signed }) => toHex(signed.header.messageKey) === toHex(fields.messageKey));
+    const executed = messages.find(({ signed }) => toHex(signed.header.messageIdHash) === toHex(fields.messageIdHash));
     expect(executed).toBeDefined();
     return receiptOf(executed!.codes[0]!)?.name;
   });

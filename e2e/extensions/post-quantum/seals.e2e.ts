@@ -171,7 +171,7 @@ scenario("the archive seals a proof when no validator is left", async () => {
     const { proof, seal } = await (archive.settlement as Validator["settlement"])
       .refreshProof(request)
       .finally(archive.close);
-    const [leaf, root] = [historyLeaf(saved.receiptsRoot, saved.keysDigest), decodeSealedRoot(seal)!];
+    const [leaf, root] = [historyLeaf(saved.receiptsRoot, saved.idsDigest), decodeSealedRoot(seal)!];
     expect(checkStateProof(leaf, height, decodeRangeProof(proof)!)).toBeUndefined();
     expect(isUnderSeal(leaf, height, root, root.seals.at(-1)!)).toBe(true);
   }, second);

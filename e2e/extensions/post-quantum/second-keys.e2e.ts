@@ -88,7 +88,7 @@ scenario("a message or an order whose second signature was stripped is refused, 
     chainId,
     institution,
   };
-  const header = { ...fields, messageKey: randomBytes(32), expiry: Date.now() + 600_000 };
+  const header = { ...fields, messageIdHash: randomBytes(32), expiry: Date.now() + 600_000 };
   const { sign } = keyFileSigner(keyFile);
   const stripped = (bytes: Uint8Array) => sign(bytes).subarray(0, 64);
   const firstKeyAlone = keyFileSigner(keyFile.split("\n")[0]!).sign;

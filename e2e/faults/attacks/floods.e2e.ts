@@ -23,7 +23,7 @@ const floodMs = 120_000;
 /** Time between two payments of each other bank. */
 const intervalMs = 200;
 /** A flooded bank's share, enough to fill its slots first. Two cores do not reach the default in two minutes. */
-const keys = 1_000_000;
+const ids = 1_000_000;
 const delegateSeed = "0d".repeat(32);
 
 const senders = [frankfurt, newYork, singapore, stockholm];
@@ -66,7 +66,7 @@ async function suspend(swarm: Swarm, chainId: Digest, bic: string): Promise<numb
 
 /** Floods in the name of `flooded`, of which Frankfurt is one, with the key of this seed. Returns the figures. */
 async function expectOthersUnharmed(swarm: Swarm, seed: string, flooded: readonly string[]): Promise<string> {
-  for (const bic of flooded) await govern(swarm, { kind: "set-share", bic, share: { keys } });
+  for (const bic of flooded) await govern(swarm, { kind: "set-share", bic, share: { ids } });
   const chainId = digest(toHex((await swarm.validator(0).settlement.getDirectory({})).chainId));
   const banks = flooded.map((bic) => bics.indexOf(bic));
   const others = senders.filter((bic) => !flooded.includes(bic));
@@ -76,7 +76,7 @@ async function expectOthersUnharmed(swarm: Swarm, seed: string, flooded: readonl
   );
   await using flood = startFlood(swarm, { chainId, signer: signerOf(seed), banks, victim: bics.indexOf(singapore) });
   const floodEnd = setTimeout(floodMs);
-  await eventually(async () => expect(await useOf(swarm, frankfurt, "keys")).toBeGreaterThan(keys / 3), floodMs);
+  await eventually(async () => expect(await useOf(swarm, frankfurt, "ids")).toBeGreaterThan(ids / 3), floodMs);
   const atPeakMs = await suspend(swarm, chainId, bystander);
   await floodEnd;
   await timeBound("faults/flood-last-payments", () =>
@@ -87,12 +87,12 @@ async function expectOthersUnharmed(swarm: Swarm, seed: string, flooded: readonl
   expect(await swarm.bank(stockholm).balance()).toBe(opening + 100 * received);
 
   const answers = JSON.stringify(Object.fromEntries(flood.answers));
-  expect(answers).toContain("share of executed keys");
+  expect(answers).toContain("share of remembered ids");
   expect(answers).toContain("share of waiting payments");
-  for (const bic of flooded) expect(await useOf(swarm, bic, "keys")).toBeLessThanOrEqual(keys);
+  for (const bic of flooded) expect(await useOf(swarm, bic, "ids")).toBeLessThanOrEqual(ids);
   for (const [i, bic] of others.entries())
-    expect(await useOf(swarm, bic, "keys")).toBeLessThanOrEqual(3 * runs[i]!.uetrs.length);
-  expect((await swarm.cli("balance", frankfurt, "--shares")).stdout).toMatch(/^ *keys .* (9\d|100)$/m);
+    expect(await useOf(swarm, bic, "ids")).toBeLessThanOrEqual(3 * runs[i]!.uetrs.length);
+  expect((await swarm.cli("balance", frankfurt, "--shares")).stdout).toMatch(/^ *ids .* (9\d|100)$/m);
 
   const tookMs = await suspend(swarm, chainId, frankfurt);
   await eventually(async () => expect(await useOf(swarm, frankfurt, "waiting")).toBe(0));

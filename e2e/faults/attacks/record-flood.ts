@@ -8,7 +8,7 @@ import type { PaymentRecord } from "../../../protocol/codec/payment-message.ts";
 import { recordTypes } from "../../../protocol/codec/record-types.ts";
 import { messageWith, packRecords } from "../../../protocol/codec/testing/builders.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
-import { dateAt, dayMs } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dateAt, dayMs } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import type { Swarm } from "../../../testkit/swarm.ts";
 
 /** Banks are indexes, and bank n has account n. */
@@ -58,11 +58,11 @@ function makeRecords({ banks, victim }: Flooder, terms: Terms): PaymentRecord[] 
 function signRecords({ chainId, signer, banks }: Flooder, records: readonly PaymentRecord[]): Uint8Array {
   const expiry = Date.now() + 60_000;
   if (banks.length === 1) {
-    const header = { chainId, institution: banks[0]!, messageKey: randomBytes(32), expiry };
+    const header = { chainId, institution: banks[0]!, messageIdHash: randomBytes(32), expiry };
     return messageWith(header, packRecords(records), signer.sign);
   }
   const entries = records.map((record) =>
-    writeEntry({ record, messageKey: concat(record.uetr, record.uetr), institution: record.debtor, expiry }),
+    writeEntry({ record, messageIdHash: concat(record.uetr, record.uetr), institution: record.debtor, expiry }),
   );
   const header = {
     chainId,
@@ -90,7 +90,7 @@ export function startFlood(swarm: Swarm, flooder: Flooder) {
         (error: Error) => error.message.replaceAll(/\d+/g, "N"),
       );
       answers.set(answer, (answers.get(answer) ?? 0) + 1);
-      isAtShare ||= answer.includes("share of executed keys");
+      isAtShare ||= answer.includes("share of remembered ids");
       if (answer !== "accepted") await setTimeout(pauseMs);
     }
   });

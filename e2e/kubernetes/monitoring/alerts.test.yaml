@@ -410,26 +410,26 @@ tests:
   - name: a bank nears its share, and a volume its reserve
     interval: 1m
     input_series:
-      - { series: 'ledger_share_used_ratio{swarm="b/q",seat="ann",bic="QSWADEFFXXX",resource="keys"}', values: 0.8x4 0.85x9 }
+      - { series: 'ledger_share_used_ratio{swarm="b/q",seat="ann",bic="QSWADEFFXXX",resource="ids"}', values: 0.8x4 0.85x9 }
       - { series: 'storage_available_bytes{swarm="b/q",seat="ann"}', values: 2048x4 1024x9 }
       - { series: 'storage_reserve_bytes{swarm="b/q",seat="ann"}', values: 1000x14 }
     alert_rule_test:
       - { alertname: BankNearShare, eval_time: 4m }
       - alertname: BankNearShare
         eval_time: 7m
-        exp_alerts: [{ exp_labels: { swarm: b/q, bic: QSWADEFFXXX, resource: keys, severity: warning }, exp_annotations: { summary: QSWADEFFXXX nears its share of keys at b/q, description: "It uses 85%. At its share, it is told to send its messages again later.", runbook_url: "/d/swarm-runbooks?viewPanel=660207&section=banknearshare" } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, bic: QSWADEFFXXX, resource: ids, severity: warning }, exp_annotations: { summary: QSWADEFFXXX nears its share of ids at b/q, description: "It uses 85%. At its share, it is told to send its messages again later.", runbook_url: "/d/swarm-runbooks?viewPanel=660207&section=banknearshare" } }]
       - { alertname: VolumeFillingUp, eval_time: 9m }
       - alertname: VolumeFillingUp
         eval_time: 11m
         exp_alerts: [{ exp_labels: { swarm: b/q, seat: ann, severity: critical }, exp_annotations: { summary: The volume of ann of b/q fills up, description: "It has room for 1kiB more, and then stops voting. The other volumes hold the same blocks.", runbook_url: "/d/swarm-runbooks?viewPanel=194716&section=volumefillingup" } }]
 
-  - name: payments or keys near the declared capacity, and a spec that is too small for it
+  - name: payments or ids near the declared capacity, and a spec that is too small for it
     interval: 1m
     input_series:
       - { series: 'ledger_payments_total{swarm="b/q",seat="ann",result="settled"}', values: 0 900x60 }
       - { series: 'capacity_daily_payments{swarm="b/q",seat="ann"}', values: 1000x60 }
-      - { series: 'storage_executed_keys{swarm="b/r",seat="ann"}', values: 80x19 85x40 }
-      - { series: 'capacity_executed_keys{swarm="b/r",seat="ann"}', values: 100x60 }
+      - { series: 'storage_remembered_ids{swarm="b/r",seat="ann"}', values: 80x19 85x40 }
+      - { series: 'capacity_remembered_ids{swarm="b/r",seat="ann"}', values: 100x60 }
       - { series: 'operator_swarm_condition{swarm="b/q",condition="CapacitySufficient",status="False"}', values: 1x60 }
     alert_rule_test:
       - { alertname: SwarmNearCapacity, eval_time: 29m }

@@ -63,11 +63,11 @@ Adopt(s) == /\ \E e \in published[s] :
             /\ UNCHANGED <<published, books, saved, restores, undone, departed, signed>>
 IsHome(s) == entry[s].home = s /\ entry[s].step # 1 /\ ~(s = "p" /\ awaits)
 
-(* Before it signs for the new home, a gateway asks the old one for the id and both keys. It need not see what waits. *)
+(* Before it signs for the new home, a gateway asks the old one for the message id and both payment ids. It need not see what waits. *)
 Sign(m) ==
   /\ \E s \in Targets : IsHome(s)
   /\ Mutant = "looks-up-no-id" \/ m \notin rejected
-  /\ CASE Mutant = "looks-up-no-key" -> TRUE
+  /\ CASE Mutant = "looks-up-no-id" -> TRUE
        [] Mutant = "looks-up-the-uetr-only" -> \A d \in settled["p"] : d[1] # m[1]
        [] OTHER -> \A d \in settled["p"] : ~Clash(m, d)
   /\ signed' = signed \cup {m} /\ UNCHANGED <<hub, books, recovery, departed>>

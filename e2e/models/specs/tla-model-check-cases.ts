@@ -171,7 +171,7 @@ export const checks: readonly Check[] = [
   ...sweepsWith("a shard invents money", "MaxPayments = 1 MaxRestores = 0 Hostile = TRUE", ["no-cap"]),
   { model: "Moves", what: "a bank that moves pays nothing twice, and nothing that was rejected" },
   ...mutantsOf("Moves", undefined, [
-    "looks-up-no-key",
+    "looks-up-no-id",
     "looks-up-the-uetr-only",
     "looks-up-no-id",
     "not-home-is-a-rejection",

@@ -4,7 +4,7 @@
  */
 import { expect, test } from "vitest";
 import { utcDayOf } from "../../../lib/utc-day.ts";
-import { dayMs } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dayMs } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { centsOf, type Entry, entriesIn, linesOf, sumOf } from "../../../testkit/bank/own-books.ts";
 import { step } from "../../../testkit/scenario.ts";
 import { queryBooks } from "../../../testkit/swarm/exported-books.ts";

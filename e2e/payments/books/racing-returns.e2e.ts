@@ -2,7 +2,7 @@
 import { expect } from "vitest";
 import { newId, writeReturn } from "../../../gateway/testing/follow-up-documents.ts";
 import { utcDayOf } from "../../../lib/utc-day.ts";
-import { dayMs } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dayMs } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { eraBlocks } from "../../../protocol/ledger/trees/receipt-history-tree.ts";
 import { euros, OwnBooks, sumOf } from "../../../testkit/bank/own-books.ts";
 import { expectNoFaults, step } from "../../../testkit/scenario.ts";
@@ -114,8 +114,8 @@ step("500 more race after validators have forgotten the payments and those retur
   const eraEnd = eraBlocks * Math.ceil((await height()) / eraBlocks);
   await eventually(async () => expect(await height()).toBeGreaterThan(eraEnd), 900_000);
   await moveClocksTo(now() + 6 * dayMs);
-  const keys = Buffer.from(originals[0]!.uetr.replaceAll("-", "").padEnd(64, "0"), "hex");
-  const request = { institution: banks.indexOf(originals[0]!.from), keys };
+  const ids = Buffer.from(originals[0]!.uetr.replaceAll("-", "").padEnd(64, "0"), "hex");
+  const request = { institution: banks.indexOf(originals[0]!.from), ids };
   await eventually(async () =>
     expect((await swarm.validator(0).settlement.findPayments(request)).heights).toEqual([0n]),
   );

@@ -113,15 +113,15 @@ async function resendOriginals(count: number): Promise<void> {
   });
 }
 
-/** Returns for each validator whether it has the key of a payment of the first day. */
+/** Returns for each validator whether it has the id of a payment of the first day. */
 function remembersFirstDay(): Promise<boolean[]> {
   const { file } = originals.find(({ file, isSettled }) => isSettled && file.entries[0]?.uetr)!;
-  const keys = Buffer.from(file.entries[0]!.uetr!.replaceAll("-", "").padEnd(64, "0"), "hex");
+  const ids = Buffer.from(file.entries[0]!.uetr!.replaceAll("-", "").padEnd(64, "0"), "hex");
   const institution = banks.indexOf(file.from);
   return Promise.all(
     swarm
       .validators()
-      .map(async ({ settlement }) => (await settlement.findPayments({ institution, keys })).heights[0] !== 0n),
+      .map(async ({ settlement }) => (await settlement.findPayments({ institution, ids })).heights[0] !== 0n),
   );
 }
 

@@ -7,7 +7,7 @@ export type Kind = "plain" | "instant" | "large" | "unfunded" | "late";
 
 /** What a customer wants paid once, however often the bank sends it. */
 export interface Payment {
-  /** EndToEndId, unique in the run. The swarm does not use it as a key. */
+  /** EndToEndId, unique in the run. The swarm does not use it as an id. */
   readonly id: string;
   readonly transactionId: string;
   readonly kind: Kind;

@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { type TestPayment, writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
-import { dateAt } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dateAt } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { newReference } from "../../../protocol/ledger/testing/chain.ts";
 import { step, useSwarm } from "../../../testkit/scenario.ts";
 import { govern, oneGovernor } from "../../../testkit/swarm/governance.ts";

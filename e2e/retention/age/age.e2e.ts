@@ -25,7 +25,7 @@ import { decodeSignedDay } from "../../../protocol/audit/daily/signed-day.ts";
 import { creditBundle } from "../../../protocol/codec/payment-message.ts";
 import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import { decodeProof } from "../../../protocol/ledger/proofs/settlement-proof.ts";
-import { dayMs } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dayMs } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { eraBlocks } from "../../../protocol/ledger/trees/receipt-history-tree.ts";
 import { paymentFile } from "../../../testkit/bank/payments.ts";
 import { recordBound } from "../../../testkit/bounds.ts";
@@ -283,7 +283,7 @@ check("no validator has the first payment any more", async () => {
   const validators = await connectAs(frankfurt, validatorUrls());
   expect(validators).toHaveLength(4);
   for (const validator of validators) {
-    // Keys are forgotten by eras.
+    // Ids are forgotten by eras.
     if (isLong)
       expect(await fetchProof([validator], first.uetr, frankfurt)).toMatchObject({ kind: "none", isPruned: true });
     const stream = validator.watchSettlements({ fromHeight: BigInt(height), institution: 0 });

@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { expect } from "vitest";
 import { pods } from "../../../operator/kube/kinds.ts";
-import { dayMs } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dayMs } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { lazy, scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { findCondition } from "../../../testkit/swarm/status.ts";
 import { type Swarm, startSwarm } from "../../../testkit/swarm.ts";

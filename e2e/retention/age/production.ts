@@ -5,7 +5,7 @@ import { parse } from "yaml";
 import type { EmbeddedCluster } from "../../../devnet/embedded-cluster.ts";
 import { readSample } from "../../../operator/api/testing/samples.ts";
 import { createAuthority } from "../../../operator/certificates/authority.ts";
-import { dayMs } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dayMs } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { type Bank, openBank } from "../../../testkit/bank.ts";
 import { startObjectStore } from "../../../testkit/servers/s3.ts";
 import { isLong } from "../../../testkit/size.ts";

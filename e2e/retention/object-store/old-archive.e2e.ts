@@ -7,7 +7,7 @@ import { type AddressInfo, connect, createServer } from "node:net";
 import { expect, onTestFinished } from "vitest";
 import { createBlobReader, createPack, uniqueKey } from "../../../archive/archiver/blobs.ts";
 import { loadHead, openHeads } from "../../../archive/archiver/head.ts";
-import { extendIndex } from "../../../archive/archiver/key-index.ts";
+import { extendIndex } from "../../../archive/archiver/id-index.ts";
 import {
   expectServed,
   runArchiver,

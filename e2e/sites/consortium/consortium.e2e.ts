@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect } from "vitest";
 import { connectValidator } from "../../../client/connect.ts";
 import { bankManifest } from "../../../devnet/sites/manifests.ts";
-import { messageKey } from "../../../protocol/codec/payment-message.ts";
+import { messageIdHash } from "../../../protocol/codec/payment-message.ts";
 import { payEachOther, whilePaying } from "../../../testkit/bank/all-directions.ts";
 import { recordBound } from "../../../testkit/bounds.ts";
 import { startRealControlPlane } from "../../../testkit/control-plane/devnet-node.ts";
@@ -95,7 +95,7 @@ async function readArchived({ name, cluster, tls }: Site, messageId: string): Pr
   const request = await eventually(async () => {
     const { height, outcome } = await archive.settlement.getMessage({
       institution: 0,
-      messageKey: messageKey(messageId),
+      messageIdHash: messageIdHash(messageId),
     });
     return { height, messages: [outcome!.message] };
   });

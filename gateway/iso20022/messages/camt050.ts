@@ -5,7 +5,7 @@ import { optionalXml } from "../escape.ts";
 import { accountId, agent, group, PAYMENT_ID, text, UNSUPPORTED, within } from "../field-mapping.ts";
 import { formatDate, formatTime } from "../field-validation.ts";
 import type { OrderType } from "../message-type.ts";
-import { keyByIdentifier, keyOfStatedUetr } from "../payment-keys.ts";
+import { idByReference, idOfStatedUetr } from "../payment-ids.ts";
 import { type AccountName, amountXml, referencesXml } from "../writers/delivery.ts";
 
 const kind = "camt.050";
@@ -48,9 +48,9 @@ export const camt050: OrderType = {
   complete(transaction, { creationTime }, header) {
     transaction.settlementDate ??= (creationTime ?? header.creationTime)?.slice(0, 10);
   },
-  keys(bank, transaction, place) {
-    const reference = keyByIdentifier(kind, bank, transaction, place);
-    return { uetr: transaction.uetr ? keyOfStatedUetr(kind, transaction.uetr) : reference, reference };
+  ids(bank, transaction, place) {
+    const reference = idByReference(kind, bank, transaction, place);
+    return { uetr: transaction.uetr ? idOfStatedUetr(kind, transaction.uetr) : reference, reference };
   },
   route(participants, sender, transaction, currency = "") {
     const isOther = (name: string | undefined) => name !== undefined && participants.agent(name) !== sender;

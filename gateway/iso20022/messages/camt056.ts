@@ -3,9 +3,9 @@ import { ASSIGNMENT, NO_ASSIGNEE, noticeList, noticeTransaction, noticeType, UNR
 import { AGENTS, group, reason, text, within } from "../field-mapping.ts";
 import type { OrderType } from "../message-type.ts";
 import type { OriginalPayment } from "../original-payment.ts";
-import { type KeyProfile, keysOf, type PaymentKeys } from "../payment-keys.ts";
-import { keyOfReturnId } from "./pacs004.ts";
-import { institutionTransferKeys } from "./pacs009.ts";
+import { type IdProfile, idsOf, type PaymentIds } from "../payment-ids.ts";
+import { idOfRtrId } from "./pacs004.ts";
+import { institutionTransferIds } from "./pacs009.ts";
 
 const notice = noticeType("camt.056", ["FIToFIPmtCxlReq", "Undrlyg", "TxInf", "CxlId"]);
 
@@ -33,9 +33,9 @@ export const camt056: OrderType = {
   },
 };
 
-/** Returns the ledger's keys of a payment that `bank` sent. That of a return needs its `RtrId` as `OrgnlTxId`. */
-export function keysOfOriginal(bank: KeyProfile, original: OriginalPayment): PaymentKeys {
+/** Returns the ledger's ids of a payment that `bank` sent. That of a return needs its `RtrId` as `OrgnlTxId`. */
+export function idsOfOriginal(bank: IdProfile, original: OriginalPayment): PaymentIds {
   const { version = "", transactionId, debtorAgent } = original;
-  if (version.startsWith("pacs.004")) return { uetr: transactionId && keyOfReturnId(bank, transactionId, debtorAgent) };
-  return (version.startsWith("pacs.009") ? institutionTransferKeys : keysOf)(bank, original);
+  if (version.startsWith("pacs.004")) return { uetr: transactionId && idOfRtrId(bank, transactionId, debtorAgent) };
+  return (version.startsWith("pacs.009") ? institutionTransferIds : idsOf)(bank, original);
 }

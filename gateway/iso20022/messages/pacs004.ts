@@ -19,7 +19,7 @@ import type { OrderType } from "../message-type.ts";
 import { parseDecimal } from "../money.ts";
 import { checkOriginalIsNamed, withOriginalUetr } from "../original-payment.ts";
 import type { Transaction } from "../pacs008/types.ts";
-import { type KeyProfile, subjectOf, typedKey, withoutPlaceholder } from "../payment-keys.ts";
+import { type IdProfile, subjectOf, typedId, withoutPlaceholder } from "../payment-ids.ts";
 import { deriveUetr, withVersion } from "../uetr.ts";
 import { paymentType, type SettledPayment } from "../writers/delivery.ts";
 
@@ -34,25 +34,25 @@ const layout = {
   placeholders: () => ({ terms: "", parties: "" }),
 };
 
-/** The UUID version of the key of a return without an `RtrId`. */
+/** The UUID version of the id of a return without an `RtrId`. */
 const NO_ID_VERSION = 8;
 
-/** Returns the key of a return with this `RtrId`. Each agent has its own ids, but only the second half depends on it. */
-export function keyOfReturnId({ bic }: KeyProfile, id: string, agent: string | undefined): string {
-  const keyFor = (one: string | undefined) => typedKey(kind, deriveUetr(bic, id, one));
-  return keyFor(undefined).slice(0, 19) + keyFor(agent).slice(19);
+/** Returns the id of a return with this `RtrId`. Each agent has its own `RtrId`s, but only the second half depends on it. */
+export function idOfRtrId({ bic }: IdProfile, rtrId: string, agent: string | undefined): string {
+  const idFor = (one: string | undefined) => typedId(kind, deriveUetr(bic, rtrId, one));
+  return idFor(undefined).slice(0, 19) + idFor(agent).slice(19);
 }
 
-/** These take a key's 16 bytes, which is all that the chain shows of an `RtrId`. */
-export const hasReturnId = (key: Uint8Array): boolean => key[6]! >> 4 !== NO_ID_VERSION;
-export const returnIdIn = (key: Uint8Array): Uint8Array => key.subarray(0, 8);
+/** These take an id's 16 bytes, which is all that the chain shows of an `RtrId`. */
+export const hasReturnId = (id: Uint8Array): boolean => id[6]! >> 4 !== NO_ID_VERSION;
+export const returnIdIn = (id: Uint8Array): Uint8Array => id.subarray(0, 8);
 
 /** Without an `RtrId`, what it says about its original and its amount identify it, whatever its MsgId. */
-function keyOfReturn(bank: KeyProfile, transaction: Transaction): string {
+function idOfReturn(bank: IdProfile, transaction: Transaction): string {
   const { transactionId, debtorAgent, originalMessageId, originalVersion, instructedAgent, creditorAgent } =
     transaction;
   const id = withoutPlaceholder(transactionId);
-  if (id !== undefined) return keyOfReturnId(bank, id, debtorAgent);
+  if (id !== undefined) return idOfRtrId(bank, id, debtorAgent);
   const payee = agentName(instructedAgent ?? creditorAgent ?? "");
   const terms = [
     payee,
@@ -62,7 +62,7 @@ function keyOfReturn(bank: KeyProfile, transaction: Transaction): string {
     parseDecimal(transaction.amount ?? ""),
     transaction.currency,
   ];
-  return withVersion(typedKey(kind, `${subjectOf(transaction)}${terms.join("\0")}`), NO_ID_VERSION);
+  return withVersion(typedId(kind, `${subjectOf(transaction)}${terms.join("\0")}`), NO_ID_VERSION);
 }
 
 const { write, ...common } = paymentType(layout);
@@ -103,7 +103,7 @@ export const pacs004: OrderType = {
     transaction.reasonCode ??= reasonCode;
   },
   check: checkOriginalIsNamed,
-  keys: (bank, transaction) => ({ uetr: keyOfReturn(bank, transaction) }),
+  ids: (bank, transaction) => ({ uetr: idOfReturn(bank, transaction) }),
   route(...args) {
     const route = routePayment(...args);
     if (!("code" in route) || !route.element.startsWith("CdtrAgt")) return route;

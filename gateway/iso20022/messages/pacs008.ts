@@ -4,7 +4,7 @@ import { checkCrossElementRules } from "../cross-element-rules.ts";
 import { agentXml } from "../envelope.ts";
 import { AGENTS, accountId, GROUP_HEADER, PAYMENT_ID, payment, text, within } from "../field-mapping.ts";
 import type { OrderType } from "../message-type.ts";
-import { keysOf } from "../payment-keys.ts";
+import { idsOf } from "../payment-ids.ts";
 import { debtorAgentIn } from "../private-fields.ts";
 import { paymentType, referencesXml, type SettledPayment } from "../writers/delivery.ts";
 
@@ -52,6 +52,6 @@ export const pacs008: OrderType = {
   },
   hasMarkets: true,
   check: checkCrossElementRules,
-  keys: keysOf,
+  ids: idsOf,
   route: routePayment,
 };

@@ -6,13 +6,13 @@ import { AGENTS, accountId, agent, GROUP_HEADER, PAYMENT_ID, payment, text, with
 import type { OrderType } from "../message-type.ts";
 import { PRESENT } from "../pacs008/types.ts";
 import {
-  type KeyProfile,
-  keyOfStatedUetr,
-  keysOf,
-  type PaymentKeys,
+  type IdProfile,
+  idOfStatedUetr,
+  idsOf,
+  type PaymentIds,
   type PaymentReferences,
-  typedKey,
-} from "../payment-keys.ts";
+  typedId,
+} from "../payment-ids.ts";
 import { paymentType, referencesXml, type SettledPayment } from "../writers/delivery.ts";
 
 const kind = "pacs.009";
@@ -29,9 +29,9 @@ const layout = {
   }),
 };
 
-export function institutionTransferKeys(bank: KeyProfile, references: PaymentReferences): PaymentKeys {
-  const { uetr, reference } = keysOf(bank, references);
-  return { uetr: uetr && keyOfStatedUetr(kind, uetr), reference: reference && typedKey(kind, reference) };
+export function institutionTransferIds(bank: IdProfile, references: PaymentReferences): PaymentIds {
+  const { uetr, reference } = idsOf(bank, references);
+  return { uetr: uetr && idOfStatedUetr(kind, uetr), reference: reference && typedId(kind, reference) };
 }
 
 export const pacs009: OrderType = {
@@ -57,6 +57,6 @@ export const pacs009: OrderType = {
     if ((transaction.present & PRESENT["CdtrAgt"]!) === 0) transaction.creditorAgent = transaction.creditorBank;
   },
   check: checkCrossElementRules,
-  keys: institutionTransferKeys,
+  ids: institutionTransferIds,
   route: routePayment,
 };

@@ -1,6 +1,6 @@
 /** pacs.002 as a notice: what became of a payment that its receiver had accepted without posting it. */
 import { hash } from "node:crypto";
-import { dateAt } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dateAt } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { routePayment } from "../agent-routing.ts";
 import type { BankProfile } from "../bank-profiles.ts";
 import { agentXml, deriveMessageId, messageIdXml } from "../envelope.ts";
@@ -8,7 +8,7 @@ import { optionalXml } from "../escape.ts";
 import { formatDate, formatTime } from "../field-validation.ts";
 import type { CreditTransfer, OrderType } from "../message-type.ts";
 import { emptyGroup, emptyHeader, emptyTransaction } from "../pacs008/types.ts";
-import { typedKey } from "../payment-keys.ts";
+import { typedId } from "../payment-ids.ts";
 import type { PrivateFields } from "../private-fields.ts";
 import { isUetr } from "../uetr.ts";
 import { reasonXml } from "../writers/pacs002-status.ts";
@@ -32,7 +32,7 @@ export const postingStatus: OrderType = {
   answer: "camt.025",
   paths: { messageId: "GrpHdr/MsgId", transaction: "TxInfAndSts", identifier: "TxSts", date: "GrpHdr/CreDtTm" },
   mapping: {},
-  keys: (_, __, place) => ({ uetr: typedKey("pacs.002", place()) }),
+  ids: (_, __, place) => ({ uetr: typedId("pacs.002", place()) }),
   route: routePayment,
   write: ({ messageId, time, payments }, profile) =>
     payments.map(
@@ -42,7 +42,7 @@ export const postingStatus: OrderType = {
 };
 
 export interface Posting {
-  /** The payment's key and its pending id. */
+  /** The payment's id and its pending id. */
   readonly uetr: string;
   readonly pendingId: string;
   /** MsgId of the pacs.002 with the status. */

@@ -11,9 +11,9 @@ import { type Currency, currencyOf } from "../../../protocol/ledger/state/accoun
 import { checkHeaderSender, type Participants } from "../agent-routing.ts";
 import { parseDate, parseDateTime } from "../field-validation.ts";
 import { checkMarket } from "../market-profiles.ts";
-import { type CreditTransfer, keysAt } from "../message-type.ts";
+import { type CreditTransfer, idsAt } from "../message-type.ts";
 import { parseDecimal, type Scaled, toMinorUnits } from "../money.ts";
-import type { KeyProfile } from "../payment-keys.ts";
+import type { IdProfile } from "../payment-ids.ts";
 import type { PrivateFields } from "../private-fields.ts";
 import type { Finding, ReasonCode } from "../reason-codes.ts";
 import { marketOf } from "../rulebook.ts";
@@ -25,7 +25,7 @@ export interface Payment extends RecordTerms {
   /** Position in the file, from 0. */
   readonly index: number;
   readonly uetr: string;
-  /** The key derived from its second reference, a UUID. */
+  /** The id derived from its second reference, a UUID. */
   readonly reference: string | undefined;
   readonly debtorAccount: number;
   readonly creditorAccount: number;
@@ -79,7 +79,7 @@ export function validateIncrementally(
   participants: Participants,
   fits: (transaction: Transaction) => boolean = () => true,
   now?: number,
-  { secondReference, profile, rulebook }: Omit<KeyProfile, "bic"> = { secondReference: "TxId" },
+  { secondReference, profile, rulebook }: Omit<IdProfile, "bic"> = { secondReference: "TxId" },
 ): Work<ValidationResult> {
   const { group } = transfer;
   const context: Context = {
@@ -107,7 +107,7 @@ const isValid = (one: Payment | RefusedPayment): one is Payment => !("finding" i
 interface Context {
   readonly transfer: CreditTransfer;
   readonly group: GroupHeader;
-  readonly bank: KeyProfile;
+  readonly bank: IdProfile;
   readonly sender: number | undefined;
   readonly participants: Participants;
   readonly fits: (transaction: Transaction) => boolean;
@@ -186,7 +186,7 @@ function checkTransaction(context: Context, transaction: Transaction, index: num
   if (rule !== undefined) return refuse(rule.code, rule.element, rule.message);
   if (!context.fits(transaction)) return refuse("CH16", "RmtInf", "the payment's details are too long");
 
-  const { uetr, reference } = keysAt(bank, transfer, index);
+  const { uetr, reference } = idsAt(bank, transfer, index);
   if (uetr === undefined) {
     const other = bank.secondReference === "none" ? "" : `, and ${bank.secondReference} too`;
     return refuse("CH21", "PmtId/UETR", `the element is missing${other}`);

@@ -18,7 +18,7 @@ export interface AccountName {
 export interface SettledPayment {
   /** A message that fits the record's type. */
   readonly version: Version;
-  /** The record's key. */
+  /** The record's id. */
   readonly uetr: string;
   /** Minor units. */
   readonly amount: bigint;
@@ -95,7 +95,7 @@ function writePayments(
 export const amountXml = (name: string, { amount, currency }: Pick<SettledPayment, "amount" | "currency">): string =>
   `<${name} Ccy="${currency.code}">${formatMinorUnits(amount, currency.digits)}</${name}>`;
 
-/** Writes the children of `PmtId`. Schemas admit version 4 UUIDs only, so derived keys travel beside the XML. */
+/** Writes the children of `PmtId`. Schemas admit version 4 UUIDs only, so derived ids travel beside the XML. */
 export function referencesXml(fields: PrivateFields | undefined, uetr = ""): string {
   return `${optionalXml("InstrId", fields?.instructionId)}${optionalXml("EndToEndId", fields?.endToEndId ?? "NOTPROVIDED")}${optionalXml("TxId", fields?.transactionId)}${isUetr(uetr) ? `<UETR>${uetr}</UETR>` : ""}${optionalXml("ClrSysRef", fields?.clearingSystemReference)}`;
 }

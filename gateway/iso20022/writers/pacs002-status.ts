@@ -1,6 +1,6 @@
 /** Status reports: pacs.002 for a file and its payments. */
 
-import { dateAt } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dateAt } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import type { BankProfile, Recipient } from "../bank-profiles.ts";
 import { agentXml, bodyOf, messageIdXml } from "../envelope.ts";
 import { escapeXml, optionalXml, xmlText } from "../escape.ts";
@@ -33,7 +33,7 @@ export interface TransactionStatus {
   readonly transactionId: string | undefined;
   /** Given or derived. XML carries only given ones, because the schema admits no others. */
   readonly uetr: string | undefined;
-  /** The UETR in a document other than pacs.008, whose key is always derived. */
+  /** The UETR in a document other than pacs.008, whose id is always derived. */
   readonly statedUetr?: string | undefined;
   readonly status: Exclude<Status, "PART">;
   readonly reason: StatusReason | undefined;
@@ -111,7 +111,7 @@ export function transactionReportXml(report: StatusReport, to: Recipient): strin
   const isFedwire = to.profile.hasFedwireReports;
   const reasons = one?.reason ? [one.reason] : report.reasons;
   const notes = [report.note, one?.note].filter((note) => note !== undefined);
-  // Fedwire's schema demands both, also where only the ledger's key of a payment is left.
+  // Fedwire's schema demands both, also where only the ledger's id of a payment is left.
   const { messageId = `${dateAt(time)}NOTKNOWN000000`, creationTime = formatTime(time) } = report.original;
   const original = isFedwire ? { ...report.original, messageId, creationTime } : report.original;
   return [

@@ -7,7 +7,7 @@ import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { type FollowUpSequence, referenceOfNumber } from "../../../protocol/codec/follow-up.ts";
 import { idOf } from "../../../protocol/codec/pending-payment.ts";
 import { occurrences } from "../../../protocol/codec/record-types.ts";
-import { dateAt } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dateAt } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { newReference } from "../../../protocol/ledger/testing/chain.ts";
 import { acceptAndDrop, failWith } from "../../../testkit/virtual-time/lying-proxy.ts";
 import { recordBytes } from "../../../validator/driver/queries/pending-queries.ts";

@@ -3,7 +3,7 @@
  * gateway resolves itself becomes a refused record, so that every gateway gives the same answer from then on.
  */
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
-import { messageKey } from "../../../protocol/codec/payment-message.ts";
+import { messageIdHash } from "../../../protocol/codec/payment-message.ts";
 import { isPending, isRejection, receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { isMessageKnown, readSettledMessage } from "../../chain/message-lookup.ts";
 import { HELD, isAllRejected, UNDER_REVIEW } from "../../chain/message-outcome.ts";
@@ -16,8 +16,8 @@ import { runCooperatively } from "../../runtime/fair-cpu-scheduler.ts";
 import type { KnownPayment } from "../../search/known-payment.ts";
 import { nameOfPayment, type Original, type Quote } from "../../search/originals.ts";
 import { lookupScopeOf, type PreparedFile, type SubmissionAttempt } from "../attempt.ts";
-import { decisionKey } from "../decisions.ts";
-import { findKeyAtOldHome } from "../moves.ts";
+import { decisionIdHash } from "../decisions.ts";
+import { findIdHashAtOldHome } from "../moves.ts";
 import { replayExecuted } from "../pre-signing-checks.ts";
 import { refusePayments } from "../refuse-payments.ts";
 import { declineFile, type FileResult, NOT_EXECUTED_YET, UNDECIDED } from "../submission-results.ts";
@@ -52,11 +52,15 @@ const mayBeCancelled = (found: Original): found is KnownPayment =>
   typeof found === "object" && found.pending !== undefined && isPending(found.code) && found.code !== HELD;
 
 /** Returns whether the recall names an earlier attempt that has ended. A copy of the waiting one stands for that. */
-async function namesOtherAttempt(attempt: SubmissionAttempt, { messageId }: Quote, { messageKey: key }: KnownPayment) {
-  if (messageId === undefined || (await runCooperatively(isOfFile(key!, messageId)))) return false;
+async function namesOtherAttempt(
+  attempt: SubmissionAttempt,
+  { messageId }: Quote,
+  { messageIdHash: idHash }: KnownPayment,
+) {
+  if (messageId === undefined || (await runCooperatively(isOfFile(idHash!, messageId)))) return false;
   const scope = lookupScopeOf(attempt);
-  const isKnown = await isMessageKnown(scope, messageKey(messageId));
-  const named = isKnown && (await readSettledMessage(scope, messageKey(messageId)));
+  const isKnown = await isMessageKnown(scope, messageIdHash(messageId));
+  const named = isKnown && (await readSettledMessage(scope, messageIdHash(messageId)));
   return named && !("outcome" in named && named.outcome.reasons.includes(DUPLICATE_PENDING));
 }
 
@@ -66,14 +70,14 @@ async function cancel(
   quote: Quote,
   found: Original,
 ): Promise<Finding | Original | undefined> {
-  // The ledger executes this key once, so a recall that is resent after a crash never cancels a replacement.
+  // The ledger executes this id once, so a recall that is resent after a crash never cancels a replacement.
   const { sender: _, ...quoted } = quote;
-  const key = decisionKey(JSON.stringify([attempt.messageId, quoted]));
-  const old = await findKeyAtOldHome(attempt, toHex(key));
+  const idHash = decisionIdHash(JSON.stringify([attempt.messageId, quoted]));
+  const old = await findIdHashAtOldHome(attempt, toHex(idHash));
   if (old && "kind" in old) return undefined;
   const scope = lookupScopeOf(old ?? attempt);
-  const wasSent = old !== undefined || (await isMessageKnown(scope, key));
-  const earlier = wasSent && (await readSettledMessage(scope, key));
+  const wasSent = old !== undefined || (await isMessageKnown(scope, idHash));
+  const earlier = wasSent && (await readSettledMessage(scope, idHash));
   if (earlier === undefined) return undefined;
   if (earlier && "outcome" in earlier && !isAllRejected(earlier.outcome)) return RESOLVED.cancelled;
   if (!mayBeCancelled(found)) return found;
@@ -83,7 +87,7 @@ async function cancel(
   if (isReplaced !== false) return isReplaced && RESOLVED.replaced;
   if (attempt.file.isDryRun) return RESOLVED.cancelled;
   const decision = { pendingId: found.pending!.id, record: found.record, verdict: "cancel" } as const;
-  const end = await attempt.options.decide(attempt, decision, key);
+  const end = await attempt.options.decide(attempt, decision, idHash);
   return end && (end.code === CANCELLED ? RESOLVED.cancelled : { ...found, code: end.code, height: end.height });
 }
 
@@ -102,7 +106,7 @@ export async function judgeRecalls(
 ): Promise<PreparedFile | FileResult> {
   const { options, client, messageId } = attempt;
   // Nothing may be cancelled for a document whose id is used up.
-  const isUsed = await isMessageKnown(lookupScopeOf(attempt), messageKey(messageId));
+  const isUsed = await isMessageKnown(lookupScopeOf(attempt), messageIdHash(messageId));
   if (isUsed !== false) return isUsed ? ((await replayExecuted(attempt)) ?? NOT_EXECUTED_YET) : UNDECIDED;
   const named = valid.checked.payments.map(({ index }) => originals.get(index)!);
   if (named.some(({ found }) => typeof found === "object" && found.code === UNDER_REVIEW))

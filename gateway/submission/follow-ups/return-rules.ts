@@ -3,7 +3,7 @@ import { bytesEqual } from "../../../protocol/codec/binary-reader-writer.ts";
 import type { PaymentRecord } from "../../../protocol/codec/payment-message.ts";
 import { hasReturnId, returnIdIn } from "../../iso20022/messages/pacs004.ts";
 
-/** Its key, 16 bytes, and its amount in minor units. */
+/** Its id, 16 bytes, and its amount in minor units. */
 export type Return = Pick<PaymentRecord, "uetr" | "amount" | "currency">;
 
 /** Real returns often lack an `RtrId`, so an equal amount is then all that shows a resend. */

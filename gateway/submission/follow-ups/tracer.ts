@@ -17,7 +17,7 @@ import { uuidFromBytes } from "../../iso20022/uetr.ts";
 import { runTask, type Task, wait } from "../../runtime/tasks.ts";
 import { nameOfSequence } from "../../search/follow-ups.ts";
 import { ownerOf } from "../../search/known-payment.ts";
-import { findOriginals, keysOfQuote, type Original, type Quote } from "../../search/originals.ts";
+import { findOriginals, idsOfQuote, type Original, type Quote } from "../../search/originals.ts";
 import { awaitNewestBlock } from "../../search/scan.ts";
 import type { FoundPayment } from "../../store/idempotency-store.ts";
 import { isDone } from "../../store/message-state.ts";
@@ -98,7 +98,7 @@ async function findAccepted(attempt: SubmissionAttempt, quote: Quote): Promise<r
   const { uetr, transactionId, endToEndId, instructionId, messageId } = quote;
   const references =
     (transactionId ?? endToEndId ?? instructionId) ? { transactionId, endToEndId, instructionId } : { messageId };
-  const queries = uetr === undefined ? [references] : keysOfQuote(searchScopeOf(attempt), quote);
+  const queries = uetr === undefined ? [references] : idsOfQuote(searchScopeOf(attempt), quote);
   const stored = await Promise.all(queries.map((query) => attempt.options.store.search(attempt.institution, query)));
   // A recall is recorded with the references that it quotes.
   return stored.flat().filter(({ file, at }) => file.payments[at]!.kind !== attempt.transfer.type.kind);

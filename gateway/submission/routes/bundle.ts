@@ -20,7 +20,7 @@ export const bundleRoute: Route<SignedFile<EntryMessage>, BundledFile> = {
     const entry = messages[0]!;
     const file = yield* buildFileRecord(attempt, prepared, messages);
     // What the chain may have already is looked up before it joins a bundle.
-    if (mayHaveOutcome(attempt, prepared, entry.key))
+    if (mayHaveOutcome(attempt, prepared, entry.idHash))
       return { kind: "recorded", signed, state: yield* wait(attempt.options.store.add(file)) };
     const place = yield* joinBundle(attempt, entry, submitOptions, file);
     return { kind: "recorded", signed, state: place.state!, place };

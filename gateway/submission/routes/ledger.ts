@@ -47,7 +47,7 @@ export function* signFile<Message>(
 ): Task<SignedFile<Message> | FileResult> {
   const { options, client, directory, institution, transfer, file } = attempt;
   const books = screened.fencingToken === undefined && options.netting.booksOf(institution);
-  const prepared = books ? yield* wait(books.claimKeys(attempt, screened)) : screened;
+  const prepared = books ? yield* wait(books.claimIds(attempt, screened)) : screened;
   if (prepared.kind !== "prepared") return prepared;
   if (client.zone !== undefined && validatorsFor(options, client, directory).length === 0)
     return unavailable(`no validator of residency zone ${client.zone} is known`);
@@ -73,18 +73,18 @@ export function* signFile<Message>(
   return { kind: "signed", prepared, messages, submitOptions };
 }
 
-/** False if no block can have a message with this key. Validators do not check the ids in a bundle before executing it. */
-export function mayHaveOutcome(attempt: SubmissionAttempt, { checked }: PreparedFile, key: Uint8Array): boolean {
+/** False if no block can have a message with this id. Validators do not check the ids in a bundle before executing it. */
+export function mayHaveOutcome(attempt: SubmissionAttempt, { checked }: PreparedFile, idHash: Uint8Array): boolean {
   const { options, directory, institution, transfer, lastDate = 0 } = attempt;
   const created = parseDateTime(transfer.group.creationTime ?? "") ?? 0;
   // Once accepted under a used id, a file for a later date would wait days for its rejection.
   const isForLater = lastDate > daysOf(options.now())[1] && lastDate > directory.openDate(options.now());
-  return checked.refused.length > 0 || isForLater || options.recent.mayHave(institution, key, created);
+  return checked.refused.length > 0 || isForLater || options.recent.mayHave(institution, idHash, created);
 }
 
-async function hasOutcome(attempt: SubmissionAttempt, key: Uint8Array): Promise<boolean> {
+async function hasOutcome(attempt: SubmissionAttempt, idHash: Uint8Array): Promise<boolean> {
   const scope = lookupScopeOf(attempt);
-  const found = (await isMessageKnown(scope, key)) ? await readSettledMessage(scope, key) : undefined;
+  const found = (await isMessageKnown(scope, idHash)) ? await readSettledMessage(scope, idHash) : undefined;
   // Only the outcome of an applied block can be adopted.
   return found !== undefined && found.height <= scope.store.appliedHeight;
 }
@@ -102,8 +102,8 @@ export function* submitPart(
   const { store, metrics } = attempt.options;
   if (at === 0) attempt.span?.followBookings(file.state);
   if (file.state.parts[at]?.kind !== "pending") return undefined;
-  const { key } = file.signed.messages[at]!;
-  const isKnown = mayHaveOutcome(attempt, file.signed.prepared, key) && (yield* wait(hasOutcome(attempt, key)));
+  const { idHash } = file.signed.messages[at]!;
+  const isKnown = mayHaveOutcome(attempt, file.signed.prepared, idHash) && (yield* wait(hasOutcome(attempt, idHash)));
   const answer = isKnown ? DUPLICATE_ID : yield* submit();
   metrics.gateway_submissions_total.inc({ outcome: answer.kind });
   if (answer.kind === "busy" || answer.kind === "unavailable") return answer;
@@ -127,7 +127,7 @@ async function followAnswer(attempt: SubmissionAttempt, file: RecordedFile, at: 
   if (prior.kind === "settled") return undefined;
   const isUndated = at === 0 && prior.kind === "forgotten";
   const outlives =
-    isUndated && (await mayOutliveId(lookupScopeOf(attempt), message.key, state.lastDate, options.recent.time));
+    isUndated && (await mayOutliveId(lookupScopeOf(attempt), message.idHash, state.lastDate, options.recent.time));
   if (outlives === undefined) return UNDECIDED;
   options.store.apply(partOf(state, at), outlives ? { kind: "lapsed" } : endedBy(prior, partOf(state, at)));
   return undefined;

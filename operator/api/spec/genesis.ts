@@ -197,6 +197,6 @@ export const genesis = z.strictObject({
     .meta({ description: "Longest validity of a payment message, seconds of block time." }),
   duplicateWindowDays: integer(3, 30).default(5).meta({
     description:
-      "Days for which a settled payment's UETR and second reference make a duplicate. Older settlement dates are refused. Governance can change it later. A payment's keys take up to 84 bytes of each validator's volume and 5 bytes of its memory for this long.",
+      "Days for which a settled payment's UETR and second reference make a duplicate. Older settlement dates are refused. Governance can change it later. A payment's ids take up to 84 bytes of each validator's volume and 5 bytes of its memory for this long.",
   }),
 });

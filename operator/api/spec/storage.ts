@@ -1,7 +1,7 @@
 /** Volumes of identities, and checkpoints kept outside them. */
 
 import { z } from "zod";
-import { defaultPaymentsPerDay, maxPaymentsPerDay } from "../../../protocol/ledger/state/executed-keys/capacity.ts";
+import { defaultPaymentsPerDay, maxPaymentsPerDay } from "../../../protocol/ledger/state/remembered-ids/capacity.ts";
 import { podTemplate } from "./pod-template.ts";
 import { anyText, integer, objectName, text, volumeSize } from "./schema-field-builders.ts";
 

@@ -4,7 +4,7 @@ import { create } from "@bufbuild/protobuf";
 import { expect, test, vi } from "vitest";
 import { openLightClient } from "../../../client/light-client.ts";
 import { canonicalJson } from "../../../protocol/ledger/canonical-json.ts";
-import { dayMs } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dayMs } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { GetChainReportResponseSchema } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { startSwarm } from "../../../validator/driver/testing/swarm.ts";
 import { chainReportMessage } from "../../../validator/rpc/services/to-proto.ts";

@@ -5,9 +5,9 @@ import { type DialFailure, dialFailures } from "../../../lib/net/dial-failures.t
 import { dateProblems } from "../../../protocol/consensus/types.ts";
 import { verifyPossession } from "../../../protocol/crypto/bls.ts";
 import { verifyChallenge } from "../../../protocol/crypto/peer-key-challenge.ts";
-import { dayMs, duplicateWindowDays } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import { memberSchema } from "../../../protocol/ledger/state/genesis.ts";
 import { maxMembers } from "../../../protocol/ledger/state/membership/seat-limits.ts";
+import { dayMs, duplicateWindowDays } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import type { GetIdentityResponse, GetStatusResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { maxUnreachablePeers } from "../../api/status.ts";
 import type { PublicKeys } from "../../plan/governance-transaction-types.ts";

@@ -142,7 +142,7 @@ function messagesOf(zone: fc.Arbitrary<number>): fc.Arbitrary<PaymentMessage> {
     institution: u32,
     zone,
     atomic: fc.boolean(),
-    messageKey: bytesOf(32),
+    messageIdHash: bytesOf(32),
     chainId: someDigest,
     expiry: u64,
     privateRoot: bytesOf(32),
@@ -155,7 +155,7 @@ function messagesOf(zone: fc.Arbitrary<number>): fc.Arbitrary<PaymentMessage> {
 }
 
 const entries = fc
-  .record({ record: records, messageKey: bytesOf(32), institution: u32, expiry: u64 })
+  .record({ record: records, messageIdHash: bytesOf(32), institution: u32, expiry: u64 })
   .map((entry) => writeEntry(entry));
 
 function bundlesOf(zone: fc.Arbitrary<number>): fc.Arbitrary<PaymentMessage> {

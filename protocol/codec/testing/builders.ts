@@ -49,7 +49,7 @@ export function messageWith(
     institution: 0,
     zone: 0,
     atomic: false,
-    messageKey: new Uint8Array(32),
+    messageIdHash: new Uint8Array(32),
     chainId: zeroDigest,
     expiry: 1,
     privateRoot: new Uint8Array(32),

@@ -20,7 +20,7 @@ import {
   buildMessage,
   checkMessage,
   creditTransfer,
-  messageKey,
+  messageIdHash,
   type PaymentMessage,
   type PaymentRecord,
 } from "../payment-message.ts";
@@ -131,7 +131,7 @@ function sampleMessage(id: string, records: readonly PaymentRecord[], root: Uint
     institution: 5,
     zone: 1,
     atomic: true,
-    messageKey: messageKey(id, 2),
+    messageIdHash: messageIdHash(id, 2),
     chainId: sampleChain,
     expiry: 1_767_312_000_000,
     privateRoot: root,
@@ -141,7 +141,12 @@ function sampleMessage(id: string, records: readonly PaymentRecord[], root: Uint
 
 export const samplePayments: PaymentMessage = sampleMessage("MSG-1", sampleRecords, privateRoot(samplePrivate));
 const sampleEntries = sampleRecords.map((record, i) => {
-  return writeEntry({ record, messageKey: messageKey(`ROW-${i}`), institution: i, expiry: 1_767_312_000_000 + i });
+  return writeEntry({
+    record,
+    messageIdHash: messageIdHash(`ROW-${i}`),
+    institution: i,
+    expiry: 1_767_312_000_000 + i,
+  });
 });
 const bundleFields = {
   chainId: sampleChain,

@@ -10,12 +10,12 @@ import { extensionRules } from "../extension-rules.ts";
 import { verifyRange } from "../proofs/block-range.ts";
 import { encodeRange } from "../proofs/block-range-codec.ts";
 import { largeHub } from "../recent-states.ts";
-import { dayMs } from "../state/executed-keys/duplicate-window.ts";
-import { createMemoryKeys } from "../state/executed-keys/in-memory.ts";
 import type { ActionDocument } from "../state/governance/action.ts";
 import { maxLinkedInstitutions, maxLinkedParties } from "../state/links/state.ts";
 import { decodeTotals, encodeTotals, unwrapTotal } from "../state/links/totals.ts";
 import { receiptOf } from "../state/receipt-codes.ts";
+import { dayMs } from "../state/remembered-ids/duplicate-window.ts";
+import { createMemoryIds } from "../state/remembered-ids/in-memory.ts";
 import { sharedCapacity } from "../state/shares/allocation.ts";
 import {
   acceptingCrypto,
@@ -153,7 +153,7 @@ describe("payments", () => {
     const linked = twoShards();
     pay(linked, "p", 0, 1, 30);
     for (const [name, { genesis, chainId }] of linked.chains) {
-      const options = { genesis, chainId, keys: createMemoryKeys(), crypto: acceptingCrypto };
+      const options = { genesis, chainId, ids: createMemoryIds(), crypto: acceptingCrypto };
       const ledger = linked.ledger(name);
       expect(restoreLedger(options, ledger.snapshot(), ledger.executed.root).kind).toBe("ok");
     }
@@ -402,12 +402,12 @@ describe("changes that arrive in one packet", () => {
 });
 
 describe("what only a shard knows", () => {
-  test("its banks keep a tenth of the keys when the hub's shorter window leaves none beside a large share", () => {
+  test("its banks keep a tenth of the ids when the hub's shorter window leaves none beside a large share", () => {
     const linked = twoShards(["p", "q", "p"]);
     const paymentsPerDay = 100_000_000;
-    const { keys } = sharedCapacity(paymentsPerDay, linked.ledger("p").state.duplicateWindow / dayMs);
+    const { ids } = sharedCapacity(paymentsPerDay, linked.ledger("p").state.duplicateWindow / dayMs);
     expect(linked.govern("p", { kind: "set-capacity", paymentsPerDay })).toBe("");
-    expect(linked.govern("p", { kind: "set-share", bic: bicOf(0), share: { keys: Math.floor(0.85 * keys) } })).toBe("");
+    expect(linked.govern("p", { kind: "set-share", bic: bicOf(0), share: { ids: Math.floor(0.85 * ids) } })).toBe("");
     expect(linked.govern("hub", { kind: "set-duplicate-window", days: 3 })).toBe("");
     linked.relayAll();
     expect(pay(linked, "p", 2, 1, 1)).toBe("settled");

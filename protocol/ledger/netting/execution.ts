@@ -23,9 +23,9 @@ import { countOn } from "../payments/controls.ts";
 import { dayOf } from "../payments/open-days.ts";
 import { type Accounts, maxBalance } from "../state/accounts/accounts.ts";
 import type { ChainState } from "../state/chain-state.ts";
-import { dayMs } from "../state/executed-keys/duplicate-window.ts";
 import type { ActionOf, Authority } from "../state/governance/action.ts";
 import type { PendingTable } from "../state/pending/table.ts";
+import { dayMs } from "../state/remembered-ids/duplicate-window.ts";
 import { checkDebit, mainAccounts } from "./controls.ts";
 
 interface Context {

@@ -1,6 +1,6 @@
 /**
  * Executes bundles. Each entry is a message with one payment, signed by the delegate of its institution. It has the
- * same result as that message would, adds the same executed keys, and does not affect other entries. This is on the hot
+ * same result as that message would, adds the same remembered ids, and does not affect other entries. This is on the hot
  * path, like `transfers.ts`.
  */
 
@@ -10,13 +10,13 @@ import { creditTransfer, entryLength, multipleInstitutions, type PaymentMessage 
 import { type Fence, isFenced } from "../../netting/fence.ts";
 import { currencyOf } from "../state/accounts/currencies.ts";
 import type { InstitutionState } from "../state/chain-state.ts";
-import { usesOnlyNumber } from "../state/executed-keys/follow-up-numbers.ts";
-import type { KeptIds } from "../state/executed-keys/kept-ids.ts";
-import { messageKeyKind } from "../state/executed-keys/kinds.ts";
-import { openPaymentColumns, type PaymentColumns } from "../state/executed-keys/payment-keys.ts";
-import type { ColumnKeys, ExecutedKeys } from "../state/executed-keys/store.ts";
-import { openKeyColumn } from "../state/executed-keys/store.ts";
-import { consumesMessageId, consumesNoKey, isPending, isReceived, receiptCode } from "../state/receipt-codes.ts";
+import { consumesMessageId, consumesNoId, isPending, isReceived, receiptCode } from "../state/receipt-codes.ts";
+import { usesOnlyNumber } from "../state/remembered-ids/follow-up-numbers.ts";
+import type { KeptIds } from "../state/remembered-ids/kept-ids.ts";
+import { messageIdKind } from "../state/remembered-ids/kinds.ts";
+import { openIdColumn } from "../state/remembered-ids/lookup.ts";
+import { openPaymentColumns, type PaymentColumns } from "../state/remembered-ids/payment-ids.ts";
+import type { ColumnIds, RememberedIds } from "../state/remembered-ids/store.ts";
 import { beyondHorizon, keptDateOf } from "./id-lifetime.ts";
 import type { MessageOutcome } from "./message-outcome.ts";
 import { admitPending, applyDecision } from "./pending/execution.ts";
@@ -109,18 +109,18 @@ export function* transferEntries(
   position: number,
   codes: Uint8Array,
 ): Generator<void, void> {
-  const { keys, keptIds, height, rules, meter } = context;
+  const { ids, keptIds, height, rules, meter } = context;
   const entry = recordWords(message);
-  const signer = toHex(message.header.messageKey);
+  const signer = toHex(message.header.messageIdHash);
   // The delegations' own string, so that each entry compares a reference instead of 64 characters.
   const by = context.delegations.find((each) => each?.key === signer)?.key ?? signer;
   const signed = { by, at: message.header.expiry };
-  const known = keysOf(keys, message, entry);
+  const known = idsOf(ids, message, entry);
   const transferEntry = (i: number) => {
     const at = i * words;
     const sender = entry[at + institutionWord] as number;
     const isKnown = sender < context.delegations.length;
-    const idAt = i * entryLength + entryOffset.messageKey;
+    const idAt = i * entryLength + entryOffset.messageIdHash;
     const isRepeated = isKnown && (wasEntryExecuted(known, i) || keptIds.find(sender, message.records, idAt));
     const keptDate = keptDateOf(rules, entry, at, at + 1);
     let code = isRepeated ? repeatedMessage : validateEntry(context, rules, signed, entry, at);
@@ -143,7 +143,7 @@ export function* transferEntries(
       rules.columns.dayDelegated[debtor] = Math.min(sum, Number.MAX_SAFE_INTEGER);
     }
     if (consumesMessageId(code)) {
-      known.ids.insert(i, height, position + i, code === settled ? 0 : 1);
+      known.messageIds.insert(i, height, position + i, code === settled ? 0 : 1);
       if (keptDate > 0)
         keptIds.keep(sender, message.records.subarray(idAt), keptDate, height, code === settled ? 0 : 1);
       meter.executed(records);
@@ -157,33 +157,37 @@ export function* transferEntries(
 }
 
 function envelopeOf({ header: { zone }, records }: PaymentMessage, hashes: Uint8Array, i: number, position: number) {
-  const { messageKey, institution: sender, expiry } = readEntryFields(records.subarray(i * entryLength));
+  const { messageIdHash, institution: sender, expiry } = readEntryFields(records.subarray(i * entryLength));
   const message = hashes.subarray(32 * i, 32 * i + 32);
-  return { sender, messageKey, expiry, zone, delegated: true, message, index: 0, position };
+  return { sender, messageIdHash, expiry, zone, delegated: true, message, index: 0, position };
 }
 
-interface EntryKeys {
+interface EntryIds {
   readonly payments: PaymentColumns;
-  readonly ids: ColumnKeys;
+  readonly messageIds: ColumnIds;
 }
 
-function keysOf(keys: ExecutedKeys, message: PaymentMessage, entry: Uint32Array): EntryKeys {
+function idsOf(ids: RememberedIds, message: PaymentMessage, entry: Uint32Array): EntryIds {
   const institutions = new Uint32Array(entry.length / words);
   for (let i = 0; i < institutions.length; i++) institutions[i] = entry[i * words + institutionWord] as number;
   const inEntries = { institutions, source: message.records, stride: entryLength };
   return {
-    payments: openPaymentColumns(keys, message, institutions),
-    ids: openKeyColumn(keys, { kind: creditTransfer | messageKeyKind, ...inEntries, offset: entryOffset.messageKey }),
+    payments: openPaymentColumns(ids, message, institutions),
+    messageIds: openIdColumn(ids, {
+      kind: creditTransfer | messageIdKind,
+      ...inEntries,
+      offset: entryOffset.messageIdHash,
+    }),
   };
 }
 
 /** Returns whether the entry was executed before, in another bundle or as a message signed by its institution. */
-const wasEntryExecuted = ({ ids }: EntryKeys, i: number): boolean => ids.find(i) !== undefined;
+const wasEntryExecuted = ({ messageIds }: EntryIds, i: number): boolean => messageIds.find(i) !== undefined;
 
-/** Returns whether every entry is in a block up to the keys' height, or has expired at this time. */
-export function areEntriesExecutedOrExpired(keys: ExecutedKeys, message: PaymentMessage, time: number): boolean {
+/** Returns whether every entry is in a block up to the ids' height, or has expired at this time. */
+export function areEntriesExecutedOrExpired(ids: RememberedIds, message: PaymentMessage, time: number): boolean {
   const { header, records } = message;
-  const known = keysOf(keys, message, recordWords(message));
+  const known = idsOf(ids, message, recordWords(message));
   for (let i = 0; i < header.count; i++)
     if (readEntry(records, i).expiry > time && !wasEntryExecuted(known, i)) return false;
   return true;
@@ -230,11 +234,11 @@ function isAboveLimits(
 /** Length of an entry's outcome in bytes. */
 export const entryOutcomeLength = 72;
 /** Offsets in an entry's outcome, after its institution. */
-export const outcomeOffset = { credited: 4, messageKey: 8, name: 40 } as const;
+export const outcomeOffset = { credited: 4, messageIdHash: 8, name: 40 } as const;
 
 /**
  * Encodes each entry's institution and creditor, for readers of settlements: institution u32, institution u32 that
- * receives it or is asked (0xffffffff: none), messageKey 32, the entry's hash 32.
+ * receives it or is asked (0xffffffff: none), messageIdHash 32, the entry's hash 32.
  */
 export function encodeEntryOutcomes(
   message: PaymentMessage,
@@ -255,7 +259,7 @@ export function encodeEntryOutcomes(
         : multipleInstitutions;
     view.setUint32(at, entry[i * words + institutionWord] as number, true);
     view.setUint32(at + outcomeOffset.credited, credited, true);
-    copyWords(records, i * entryLength + entryOffset.messageKey, view, at + outcomeOffset.messageKey, 8);
+    copyWords(records, i * entryLength + entryOffset.messageIdHash, view, at + outcomeOffset.messageIdHash, 8);
     copyWords(hashes, 32 * i, view, at + outcomeOffset.name, 8);
   }
   return outcomes;
@@ -268,7 +272,7 @@ export function readEntryOutcome(entries: Uint8Array, codes: Uint8Array, i: numb
   const credited = view.getUint32(outcomeOffset.credited, true);
   return {
     institution: view.getUint32(0, true),
-    messageKey: bytes.subarray(outcomeOffset.messageKey, outcomeOffset.name),
+    messageIdHash: bytes.subarray(outcomeOffset.messageIdHash, outcomeOffset.name),
     messageHash: bytes.subarray(outcomeOffset.name),
     payments: 1,
     settled: codes[i] === settled ? 1 : 0,
@@ -283,7 +287,7 @@ export function readEntryOutcome(entries: Uint8Array, codes: Uint8Array, i: numb
  * bad signature, and the institution's own may follow. So may the copy of a message that is to be retried.
  */
 export const isUndecided = ({ entries, codes }: Pick<MessageOutcome, "entries" | "codes">): boolean =>
-  !entries && codes.every(consumesNoKey);
+  !entries && codes.every(consumesNoId);
 
 /** Returns the outcomes of the messages that a block's message decides: itself, or those that its entries stand for. */
 export function outcomesOf(message: MessageOutcome): readonly MessageOutcome[] {
@@ -291,26 +295,26 @@ export function outcomesOf(message: MessageOutcome): readonly MessageOutcome[] {
   if (!entries) return isUndecided(message) ? [] : [message];
   const outcomes: MessageOutcome[] = [];
   for (let i = 0; i < codes.length; i++)
-    if (!consumesNoKey(codes[i] as number)) outcomes.push(readEntryOutcome(entries, codes, i));
+    if (!consumesNoId(codes[i] as number)) outcomes.push(readEntryOutcome(entries, codes, i));
   return outcomes;
 }
 
-/** Returns the index of the entry with this hash (`name`), or else this message key; −1 if none decides its outcome. */
+/** Returns the index of the entry with this hash (`name`), or else this message id; −1 if none decides its outcome. */
 export function findEntryOutcome(
   { entries, codes }: Pick<MessageOutcome, "entries" | "codes">,
-  sought: { readonly institution?: number; readonly messageKey?: Uint8Array; readonly name?: Uint8Array },
+  sought: { readonly institution?: number; readonly messageIdHash?: Uint8Array; readonly name?: Uint8Array },
   from = 0,
 ): number {
   if (!entries) return -1;
   const view = viewOf(entries);
-  const { institution, messageKey, name } = sought;
-  const at = name ? outcomeOffset.name : outcomeOffset.messageKey;
-  const bytes = name ?? messageKey;
+  const { institution, messageIdHash, name } = sought;
+  const at = name ? outcomeOffset.name : outcomeOffset.messageIdHash;
+  const bytes = name ?? messageIdHash;
   if (!bytes) return -1;
   const first = viewOf(bytes).getUint32(0, true);
   for (let i = from; i < codes.length; i++) {
     const start = i * entryOutcomeLength;
-    if (view.getUint32(start + at, true) !== first || consumesNoKey(codes[i] as number)) continue;
+    if (view.getUint32(start + at, true) !== first || consumesNoId(codes[i] as number)) continue;
     if (institution !== undefined && view.getUint32(start, true) !== institution) continue;
     if (bytes.length === 32 && matchesAt(entries, start + at, bytes, 32)) return i;
   }

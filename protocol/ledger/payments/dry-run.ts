@@ -3,9 +3,9 @@ import type { PaymentMessage } from "../../codec/payment-message.ts";
 import { messageHash, recordLength } from "../../codec/payment-message.ts";
 import { type AccountFields, createAccounts } from "../state/accounts/accounts.ts";
 import type { ChainState } from "../state/chain-state.ts";
-import { dayMs, duplicateWindowDays, openDates } from "../state/executed-keys/duplicate-window.ts";
-import { createMemoryKeys } from "../state/executed-keys/in-memory.ts";
 import { PendingTable } from "../state/pending/table.ts";
+import { dayMs, duplicateWindowDays, openDates } from "../state/remembered-ids/duplicate-window.ts";
+import { createMemoryIds } from "../state/remembered-ids/in-memory.ts";
 import { dayOf, openDaysAt } from "./open-days.ts";
 import { recordWords, transferAll, transferEach } from "./transfers.ts";
 
@@ -14,7 +14,7 @@ export { dayOf };
 export interface DryRun {
   /**
    * Returns a receipt code for each payment of the next message, which runs on the accounts as earlier messages left
-   * them. `isExecuted` returns whether the payment at a position was executed before, by either of its keys.
+   * them. `isExecuted` returns whether the payment at a position was executed before, by either of its ids.
    */
   execute(message: PaymentMessage, isExecuted: (payment: number) => boolean): Uint8Array;
 }
@@ -30,20 +30,20 @@ export function createDryRun(
   dates = openDates(time, duplicateWindowDays.default * dayMs, 0),
   calendars: ChainState["calendars"] = {},
 ): DryRun {
-  const keys = createMemoryKeys();
+  const ids = createMemoryIds();
   const accounts = createAccounts(fields);
   const days = openDaysAt(calendars, time);
   const table = new PendingTable(accounts);
   const rules = { count: accounts.count, columns: accounts.columns, suspended, time, days, dates, table };
   const credited = new Uint8Array(suspended.length);
-  const context = { rules, accounts, keys, height: 0, institutions: [], restoredHeight: 0, ended: [], credited };
+  const context = { rules, accounts, ids, height: 0, institutions: [], restoredHeight: 0, ended: [], credited };
   let position = 0;
   return {
     execute(message, isExecuted) {
       const { kind, institution, count, atomic } = message.header;
       const codes = new Uint8Array(count);
       for (let at = 0; at < count; at++)
-        if (isExecuted(at)) keys.add(kind, institution, message.records, at * recordLength, 0, 0);
+        if (isExecuted(at)) ids.add(kind, institution, message.records, at * recordLength, 0, 0);
       const transfer = atomic ? transferAll : transferEach;
       transfer({ ...context, messageHash: messageHash(message.bytes) }, message, recordWords(message), position, codes);
       position += count;

@@ -5,9 +5,9 @@ import { pendingId } from "../../codec/pending-payment.ts";
 import { unwrap } from "../../codec/testing/unwrap.ts";
 import { openLedger } from "../block-execution.ts";
 import { decodeSnapshot } from "../snapshot-codec.ts";
-import { dateAt, dayMs } from "../state/executed-keys/duplicate-window.ts";
-import { KeptIds } from "../state/executed-keys/kept-ids.ts";
 import { receiptOf } from "../state/receipt-codes.ts";
+import { dateAt, dayMs } from "../state/remembered-ids/duplicate-window.ts";
+import { KeptIds } from "../state/remembered-ids/kept-ids.ts";
 import {
   batchOf,
   bundle,
@@ -25,7 +25,7 @@ const routes = ["message", "bundle"] as const;
 type Route = (typeof routes)[number];
 const day = (offset: number) => dateAt(Date.UTC(2026, 0, 1) + offset * dayMs);
 
-/** Begins on day 0, with so many blocks before the end of an era. Their keys are forgotten after five days. */
+/** Begins on day 0, with so many blocks before the end of an era. Their ids are forgotten after five days. */
 function createBank(blocks = 1) {
   const chain = testChain(delegating(), { from: eraBlocks - blocks });
   function execute(route: Route, id: string, payment: PaymentFields) {

@@ -1,7 +1,7 @@
 /** How long a message's id must be remembered, so that no copy of the message is valid afterwards. */
 import { wordsPerRecord } from "../../codec/payment-message.ts";
 import { recordFlag } from "../../codec/record-types.ts";
-import { dateAt, dayMs, earliestZoneMs, maxScheduleMs } from "../state/executed-keys/duplicate-window.ts";
+import { dateAt, dayMs, earliestZoneMs, maxScheduleMs } from "../state/remembered-ids/duplicate-window.ts";
 import { dateWord, flagsAt, isDecisionAt, type ValidationInputs } from "./rules.ts";
 
 /** Stands for a date so far ahead that a rejection could not be remembered until then. */
@@ -9,7 +9,7 @@ export const beyondHorizon = Number.POSITIVE_INFINITY;
 
 /**
  * Returns the date, yyyymmdd, for which the id of a message with the records from word `from` to `to` is kept; 0 if its
- * executed key lasts long enough, or `beyondHorizon`. Decisions have no date of their own.
+ * remembered id lasts long enough, or `beyondHorizon`. Decisions have no date of their own.
  */
 export function keptDateOf(
   { time, dates, days }: Pick<ValidationInputs, "time" | "dates" | "days">,

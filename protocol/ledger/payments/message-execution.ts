@@ -16,13 +16,13 @@ import type { Header } from "../../consensus/types.ts";
 import { isFenced, newestWriters } from "../../netting/fence.ts";
 import type { Accounts } from "../state/accounts/accounts.ts";
 import type { ChainState } from "../state/chain-state.ts";
-import { type BlockTime, openDates } from "../state/executed-keys/duplicate-window.ts";
-import type { KeptIds } from "../state/executed-keys/kept-ids.ts";
-import { messageKeyKind } from "../state/executed-keys/kinds.ts";
-import type { ExecutedKeys } from "../state/executed-keys/store.ts";
 import { paysOn } from "../state/links/homes.ts";
 import type { PendingTable } from "../state/pending/table.ts";
 import { receiptCode } from "../state/receipt-codes.ts";
+import { type BlockTime, openDates } from "../state/remembered-ids/duplicate-window.ts";
+import type { KeptIds } from "../state/remembered-ids/kept-ids.ts";
+import { messageIdKind } from "../state/remembered-ids/kinds.ts";
+import type { RememberedIds } from "../state/remembered-ids/store.ts";
 import { countUnsettled, type ReceiptSource, receiptSource } from "../trees/receipt-tree.ts";
 import { type Delegations, delegationsOf, encodeEntryOutcomes, type transferEntries } from "./bundle-execution.ts";
 import { beyondHorizon } from "./id-lifetime.ts";
@@ -59,10 +59,10 @@ export interface PaymentsOptions {
   readonly state: ChainState;
   readonly accounts: Accounts;
   readonly table: PendingTable;
-  readonly keys: ExecutedKeys;
+  readonly ids: RememberedIds;
   readonly keptIds: KeptIds;
   readonly restoredHeight: number;
-  /** The newest block whose keys are forgotten. */
+  /** The newest block whose ids are forgotten. */
   readonly forgotten: BlockTime;
   /** Returns the receipt code of a link's packet. */
   readonly receive: (packet: PaymentMessage) => number;
@@ -107,11 +107,11 @@ function openContext(options: PaymentsOptions) {
   const fences = writers.size > 0 ? institutions.map(({ bic }) => writers.get(bic)?.fence) : [];
   const ended: BlockContext["ended"] = [];
   const meter = new ShareMeter(options, rules, ended);
-  const keys = meter.charging(options.keys);
+  const ids = meter.charging(options.ids);
   return {
     rules,
     accounts,
-    keys,
+    ids,
     keptIds,
     height,
     institutions,
@@ -155,18 +155,18 @@ export function openPayments(options: PaymentsOptions): Payments {
   const { height } = options.header;
   const { institutions, zones } = state;
   const common = openContext(options);
-  const { keys, meter, chainId } = common;
+  const { ids, meter, chainId } = common;
   const institutionOf = (account: number) => accounts.columns.institution[account] as number;
   const sources: ReceiptSource[] = [];
   const outcomes: MessageOutcome[] = [];
   let nextPosition = 0;
 
   function executeMessage(message: PaymentMessage, messageHash: Uint8Array, authentic: () => boolean): void {
-    const { kind, institution, messageKey, count, atomic } = message.header;
+    const { kind, institution, messageIdHash, count, atomic } = message.header;
     // A message that was executed before keeps its first result. It gets no second receipts and no second chance. This
     // comes before the check of its signature, which takes far longer.
-    if (institution < institutions.length && keys.find(kind | messageKeyKind, institution, messageKey, 0)) return;
-    if (keptIds.find(institution, messageKey)) return;
+    if (institution < institutions.length && ids.find(kind | messageIdKind, institution, messageIdHash, 0)) return;
+    if (keptIds.find(institution, messageIdHash)) return;
     const codes = new Uint8Array(count);
     const credited = new Uint8Array(institutions.length);
     const records = recordsOf(common.rules, message);
@@ -176,8 +176,8 @@ export function openPayments(options: PaymentsOptions): Payments {
     else {
       const transfer = atomic ? rules.transferAll : rules.transferEach;
       transfer({ ...common, messageHash, credited }, message, records.words, nextPosition, codes);
-      keys.add(kind | messageKeyKind, institution, messageKey, 0, height, nextPosition, countUnsettled(codes));
-      if (keptDate > 0) keptIds.keep(institution, messageKey, keptDate, height, countUnsettled(codes));
+      ids.add(kind | messageIdKind, institution, messageIdHash, 0, height, nextPosition, countUnsettled(codes));
+      if (keptDate > 0) keptIds.keep(institution, messageIdHash, keptDate, height, countUnsettled(codes));
       meter.executed(records);
     }
     recordOutcome(message, messageHash, codes, credited);
@@ -209,8 +209,8 @@ export function openPayments(options: PaymentsOptions): Payments {
     sources.push(receiptSource(message, messageHash, codes));
     const creditors: number[] = [];
     for (let i = 0; i < credited.length; i++) if (credited[i] === 1) creditors.push(i);
-    const messageKey = messageIdOf(message.header, messageHash).slice();
-    const outcome = { institution, messageKey, messageHash, payments: count, settled, codes, creditors };
+    const messageIdHash = messageIdOf(message.header, messageHash).slice();
+    const outcome = { institution, messageIdHash, messageHash, payments: count, settled, codes, creditors };
     outcomes.push({ ...outcome, ...(entries && { entries }), ...askedBy(message, codes, institutionOf) });
   }
 

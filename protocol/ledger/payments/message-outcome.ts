@@ -6,9 +6,9 @@ import { isPending, isReceived, receiptCode } from "../state/receipt-codes.ts";
 
 /** Outcome of one payment message of a block. */
 export interface MessageOutcome {
-  /** 0xffffffff for a bundle, whose messageKey is its messageHash. `entries` has its payments' institutions and keys. */
+  /** 0xffffffff for a bundle, whose messageIdHash is its messageHash. `entries` has its payments' institutions and ids. */
   readonly institution: number;
-  readonly messageKey: Uint8Array;
+  readonly messageIdHash: Uint8Array;
   readonly messageHash: Uint8Array;
   readonly payments: number;
   readonly settled: number;

@@ -5,8 +5,8 @@ import type { Accounts } from "../state/accounts/accounts.ts";
 import { currencyByNumber, currencyOf } from "../state/accounts/currencies.ts";
 import { businessDayAt, type Calendar, closeDay, midnightOf, opensAt, plannedDateAt } from "../state/business-days.ts";
 import type { ChainState } from "../state/chain-state.ts";
-import { type BlockTime, dayMs, earliestZoneMs } from "../state/executed-keys/duplicate-window.ts";
 import { decodeTotals } from "../state/links/totals.ts";
+import { type BlockTime, dayMs, earliestZoneMs } from "../state/remembered-ids/duplicate-window.ts";
 import type { Closing } from "../trees/chain-receipts.ts";
 
 type Calendars = ChainState["calendars"];
@@ -65,8 +65,8 @@ export function openingOf(calendars: Calendars, record: PaymentRecord): number {
 }
 
 /**
- * Returns the time, ms, from which the keys of a block count as aging. Before a weekend a day opens ahead of its date,
- * and its keys must last as if it had begun by the clock: until then, copies with that date are valid.
+ * Returns the time, ms, from which the ids of a block count as aging. Before a weekend a day opens ahead of its date,
+ * and its ids must last as if it had begun by the clock: until then, copies with that date are valid.
  */
 export const retentionTimeOf = ({ latest }: OpenDays, time: number): number =>
   latest === 0 ? time : Math.max(time, midnightOf(latest) - earliestZoneMs);

@@ -7,9 +7,9 @@ import { assert } from "../../../lib/assert.ts";
 import { type PaymentRecord, readRecord, recordLength } from "../../codec/payment-message.ts";
 import { accountMask, recordFlag, recordTypes } from "../../codec/record-types.ts";
 import { type AccountColumns, maxBalance } from "../state/accounts/accounts.ts";
-import { dayMs, maxScheduleMs, type OpenDates } from "../state/executed-keys/duplicate-window.ts";
 import type { Lane, PendingTable } from "../state/pending/table.ts";
 import { receiptCode } from "../state/receipt-codes.ts";
+import { dayMs, maxScheduleMs, type OpenDates } from "../state/remembered-ids/duplicate-window.ts";
 import { checkControls, countOn, noLimit, spentOn } from "./controls.ts";
 import { type OpenDays, openingOf } from "./open-days.ts";
 

@@ -18,10 +18,10 @@ export interface ShareQueries {
    */
   checkShare(message: PaymentMessage): string;
   /**
-   * Returns why a volume with room for so many more keys should not take the message; "" if it may. Only a volume that
+   * Returns why a volume with room for so many more ids should not take the message; "" if it may. Only a volume that
    * is too small for the shares turns a message away. No block enforces this, so one entry decides for its bundle.
    */
-  checkKeyRoom(message: PaymentMessage, freeKeys: number): string;
+  checkIdRoom(message: PaymentMessage, freeIds: number): string;
 }
 
 function* entriesOf(rules: ValidationInputs, bundle: PaymentMessage): Generator<Records> {
@@ -34,17 +34,17 @@ const recordsByBank = (rules: ValidationInputs, message: PaymentMessage): Iterab
   message.header.kind === creditBundle ? entriesOf(rules, message) : [recordsOf(rules, message)];
 
 /**
- * Returns the keys that a bank may have on a volume that is too small for the shares. This is the dynamic threshold of
+ * Returns the ids that a bank may have on a volume that is too small for the shares. This is the dynamic threshold of
  * shared buffers (Choudhury and Hahne, 1998): n banks that flood leave at least one part in n + 1 to the others. The
  * threshold for decisions is higher, so that a bank that has reached it can still decide and cancel.
  */
-const dynamicThreshold = (records: Records, freeKeys: number): number =>
-  hasOnlyDecisions(records) ? 2 * freeKeys : freeKeys;
+const dynamicThreshold = (records: Records, freeIds: number): number =>
+  hasOnlyDecisions(records) ? 2 * freeIds : freeIds;
 
 /** Tells a message that fits later from one that would be retried forever. */
 function describeShortage(rules: ValidationInputs, records: Records, share: Share, resource: Resource): string {
   const name = resourceNames[resource];
-  const isStrict = resource === "keys" || (resource !== "keptIds" && !share.borrows[resource]);
+  const isStrict = resource === "ids" || (resource !== "keptIds" && !share.borrows[resource]);
   return isStrict && records.count > 1 && worstDemand(rules, records)[resource] > share[resource]
     ? `the message exceeds its bank's whole share of ${name} (${share[resource]}): send smaller files, or have the share raised`
     : `the message does not fit into what is left of its bank's share of ${name}`;
@@ -53,9 +53,9 @@ function describeShortage(rules: ValidationInputs, records: Records, share: Shar
 function openMeter(books: Books, time: number) {
   const rules = validationInputs(books, time);
   const meter = new ShareMeter(books, rules);
-  const keys = meter.shares.map((_, bank) => meter.useOf(bank).used.keys);
-  const unusedKeys = meter.shares.reduce((sum, share, bank) => sum + Math.max(0, share.keys - keys[bank]!), 0);
-  return { state: books.state, rules, meter, keys, unusedKeys };
+  const ids = meter.shares.map((_, bank) => meter.useOf(bank).used.ids);
+  const unusedIds = meter.shares.reduce((sum, share, bank) => sum + Math.max(0, share.ids - ids[bank]!), 0);
+  return { state: books.state, rules, meter, ids, unusedIds };
 }
 
 /** `now`: the ledger after its newest block, and that block's time, ms. */
@@ -84,11 +84,11 @@ export function createShareQueries(now: () => Books & { readonly time: number })
       }
       return reason;
     },
-    checkKeyRoom(message, freeKeys) {
-      const { rules, keys, unusedKeys } = current();
-      if (freeKeys >= unusedKeys) return "";
+    checkIdRoom(message, freeIds) {
+      const { rules, ids, unusedIds } = current();
+      if (freeIds >= unusedIds) return "";
       for (const records of recordsByBank(rules, message))
-        if ((keys[records.sender] ?? 0) > dynamicThreshold(records, freeKeys)) return partOfVolumeUsed;
+        if ((ids[records.sender] ?? 0) > dynamicThreshold(records, freeIds)) return partOfVolumeUsed;
       return "";
     },
   };

@@ -5,10 +5,10 @@
 import { type PaymentMessage, wordsPerRecord } from "../../codec/payment-message.ts";
 import { recordFlag, termsOffset } from "../../codec/record-types.ts";
 import type { AccountFields, Accounts } from "../state/accounts/accounts.ts";
-import { usesOnlyNumber } from "../state/executed-keys/follow-up-numbers.ts";
-import { createMemoryKeys } from "../state/executed-keys/in-memory.ts";
-import { openPaymentColumns, type PaymentColumns } from "../state/executed-keys/payment-keys.ts";
 import { isPending, isReceived, receiptCode } from "../state/receipt-codes.ts";
+import { usesOnlyNumber } from "../state/remembered-ids/follow-up-numbers.ts";
+import { createMemoryIds } from "../state/remembered-ids/in-memory.ts";
+import { openPaymentColumns, type PaymentColumns } from "../state/remembered-ids/payment-ids.ts";
 import { admitPending, applyDecision, type BlockContext } from "./pending/execution.ts";
 import {
   amountAt,
@@ -42,19 +42,19 @@ export function recordWords({ records }: PaymentMessage): Uint32Array {
   return new Uint32Array(aligned.buffer, aligned.byteOffset, aligned.byteLength / 4);
 }
 
-/** Returns the code of a duplicate if a settled or pending payment has a key of payment `i`; otherwise 0. */
+/** Returns the code of a duplicate if a settled or pending payment has an id of payment `i`; otherwise 0. */
 export function findDuplicate(
   { rules: { table } }: BlockContext,
   payments: PaymentColumns,
   sender: number,
   i: number,
 ): number {
-  // A refusal may stand for a whole file, so its keys say nothing.
+  // A refusal may stand for a whole file, so its ids say nothing.
   if (payments.view.getUint8(i * payments.stride + termsOffset.flags) & recordFlag.refused) return 0;
   if (payments.isUsed(i)) return duplicatePayment;
   const entry = table.index.byRecord(sender, payments.view, i * payments.stride);
   if (!entry) return 0;
-  // One that settled earlier in this block gets its executed keys at the block's end.
+  // One that settled earlier in this block gets its remembered ids at the block's end.
   return table.has(entry) ? duplicatePending : duplicatePayment;
 }
 
@@ -95,8 +95,8 @@ export function transferEach(
   codes: Uint8Array,
 ): void {
   const { height, rules } = context;
-  const { institution, count, messageKey, expiry, zone } = message.header;
-  const payments = openPaymentColumns(context.keys, message);
+  const { institution, count, messageIdHash, expiry, zone } = message.header;
+  const payments = openPaymentColumns(context.ids, message);
   for (let i = 0; i < count; i++) {
     const at = i * wordsPerRecord;
     const code = isDecisionAt(record, at)
@@ -109,7 +109,7 @@ export function transferEach(
     } else if (isPending(code))
       codes[i] = admitPending(context, decodeAt(record, at), code, {
         sender: institution,
-        messageKey,
+        messageIdHash,
         expiry,
         zone,
         delegated: false,
@@ -134,10 +134,10 @@ export function transferAll(
 ): void {
   const { accounts, height, rules } = context;
   const { institution, count } = message.header;
-  const payments = openPaymentColumns(context.keys, message);
+  const payments = openPaymentColumns(context.ids, message);
   const before = snapshotOf(accounts, record, count);
   const credited = context.credited.slice();
-  const seen = openPaymentColumns(createMemoryKeys(), message);
+  const seen = openPaymentColumns(createMemoryIds(), message);
   for (let i = 0; i < count; i++) {
     const code =
       findDuplicate(context, payments, institution, i) ||

@@ -7,7 +7,7 @@ import { messageHash } from "../../codec/payment-message.ts";
 import { transactionHash } from "../state/governance/transaction.ts";
 import { chainSources, noChainReceipts } from "../trees/chain-receipts.ts";
 import { historyLeaf, indexInEra } from "../trees/receipt-history-tree.ts";
-import { keysDigest, receiptLeaves, receiptSource, receiptsRoot } from "../trees/receipt-tree.ts";
+import { idsDigest, receiptLeaves, receiptSource, receiptsRoot } from "../trees/receipt-tree.ts";
 import { type BlockRange, decodeRange, type RangeBlock } from "./block-range-codec.ts";
 import { checkStateProof, type TrustAnchor, verifySettledHeader } from "./settlement-proof.ts";
 import type { Handover } from "./settlement-proof-codec.ts";
@@ -34,7 +34,7 @@ export function receiptsOf({ height, time, messages, governance, ...made }: Rang
 /** Returns a block's leaf in the history, 32 bytes. */
 export function blockLeaf(block: RangeBlock): Uint8Array {
   const { messages, governance } = receiptsOf(block);
-  return historyLeaf(receiptsRoot(receiptLeaves(messages, governance, block)), keysDigest(messages));
+  return historyLeaf(receiptsRoot(receiptLeaves(messages, governance, block)), idsDigest(messages));
 }
 
 /** Returns the history leaves of all heights of a range, 32 bytes each. */

@@ -16,7 +16,7 @@ import { type HistoryPath, historyLeaf, historyRootOf } from "../trees/receipt-h
 import {
   type GovernanceReceipt,
   governanceLeaf,
-  keysDigest,
+  idsDigest,
   type ReceiptBlock,
   type ReceiptSource,
   receiptLeaves,
@@ -158,7 +158,7 @@ export interface GovernanceReceiptSource extends ReceiptBlock {
 
 /**
  * Encodes the receipt of the block's governance transaction with this index: height u64, time u64, number of the leaf
- * u32, leaves u32, path, keysDigest 32, history, path of the history 96.
+ * u32, leaves u32, path, idsDigest 32, history, path of the history 96.
  */
 export function buildGovernanceReceipt(source: GovernanceReceiptSource, index: number): Uint8Array {
   const leaves = receiptLeaves(source.messages, source.governance, source);
@@ -169,7 +169,7 @@ export function buildGovernanceReceipt(source: GovernanceReceiptSource, index: n
   out.u32(leaf);
   out.u32(leaves.length / 32);
   writePath(out, merklePath(buildMerkleTree(leaves), leaf));
-  out.bytes(keysDigest(source.messages));
+  out.bytes(idsDigest(source.messages));
   writeHistory(out, source.history);
   out.bytes(source.historyPath);
   return out.finish();
@@ -187,13 +187,13 @@ export function provesOutcome(
   const leaf = input.u32();
   const leaves = input.u32();
   const path = readPath(input);
-  const keys = input.bytes(32);
+  const ids = input.bytes(32);
   const history = readHistory(input);
   const historyPath = input.bytes(componentPathLength);
   if (input.failed || input.remaining > 0 || hash.length !== 32 || history.count !== header.rootHeight) return false;
   const own = governanceLeaf({ hash, granted }, { height, time });
   const receiptsRoot = mixedRoot(rootFromPath(own, leaf, path), leaves);
   if (!verifyMerklePath(receiptsRoot, leaves, own, leaf, path)) return false;
-  const historyRoot = historyRootOf(historyLeaf(receiptsRoot, keys), height - 1, history);
+  const historyRoot = historyRootOf(historyLeaf(receiptsRoot, ids), height - 1, history);
   return historyRoot !== undefined && isUnderRoot(header, "history", historyRoot, historyPath);
 }

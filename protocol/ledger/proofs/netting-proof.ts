@@ -17,7 +17,7 @@ import {
 import { type ShareProof, verifyShareProof } from "../../netting/share-tree.ts";
 import { parseTransaction } from "../state/governance/transaction.ts";
 import { historyLeaf, indexInEra } from "../trees/receipt-history-tree.ts";
-import { governanceLeaf, keysDigest, type ReceiptBlock, receiptLeaves, receiptsRoot } from "../trees/receipt-tree.ts";
+import { governanceLeaf, idsDigest, type ReceiptBlock, receiptLeaves, receiptsRoot } from "../trees/receipt-tree.ts";
 import { rangeLeaves, receiptsOf } from "./block-range.ts";
 import { decodeRange, decodeRangeProof, encodeRangeProof, type RangeBlock } from "./block-range-codec.ts";
 import { checkStateProof, type TrustAnchor, verifySettledHeader } from "./settlement-proof.ts";
@@ -35,7 +35,7 @@ const cycleProofSchema = z.strictObject({
   time: count,
   /** The transaction's leaf among the block's receipts. */
   receipt: z.strictObject({ index: count, count, path: bytes, root: bytes.length(64) }),
-  keysDigest: bytes.length(64),
+  idsDigest: bytes.length(64),
   /** From the block to a settled header, as in a block range. */
   block: bytes,
   handovers: z.array(bytes),
@@ -101,7 +101,7 @@ export function proveCycle(
     height,
     time,
     receipt: { index, count: leaves.length / 32, path, root: bytesToHex(receiptsRoot(leaves)) },
-    keysDigest: bytesToHex(keysDigest(messages)),
+    idsDigest: bytesToHex(idsDigest(messages)),
     block: bytesToHex(encodeRangeProof({ ...proof, history: { ...proof.history, era } })),
     handovers: response.handovers.slice(-maxHandovers).map((handover) => bytesToHex(handover)),
   };
@@ -137,7 +137,7 @@ export function verifySettledCycle(given: CycleProof, anchor: TrustAnchor, clock
   const leaf = governanceLeaf({ hash: sha256(transaction), granted: true }, given);
   if (!verifyMerklePath(root, count, leaf, index, hexToBytes(path)))
     return refuse("the block did not settle this cycle");
-  const broken = checkStateProof(historyLeaf(root, hexToBytes(given.keysDigest)), given.height, proof);
+  const broken = checkStateProof(historyLeaf(root, hexToBytes(given.idsDigest)), given.height, proof);
   if (broken !== undefined) return refuse(broken);
   const trusted = verifySettledHeader(proof, handovers, anchor, clock);
   return trusted.kind === "refused" ? trusted : ({ kind: "proven", cycle } as const);

@@ -62,7 +62,7 @@ export interface ReceiptProof extends ReceiptContext {
   readonly codesPath: Uint8Array;
   readonly receiptPath: Uint8Array;
   readonly receiptsRoot: Uint8Array;
-  readonly keysDigest: Uint8Array;
+  readonly idsDigest: Uint8Array;
 }
 
 export interface Proof extends ReceiptProof, StateProof {
@@ -115,7 +115,7 @@ export function encodeProof(proof: Proof): Uint8Array {
   writePath(out, proof.codesPath);
   writePath(out, proof.receiptPath);
   out.bytes(proof.receiptsRoot);
-  out.bytes(proof.keysDigest);
+  out.bytes(proof.idsDigest);
   writeHistory(out, proof.history);
   out.bytes(proof.historyPath);
   writeSized(out, encodeCoverage(proof));
@@ -216,7 +216,7 @@ export function decodeProof(bytes: Uint8Array): Decoded<Proof> {
     codesPath: readPath(input),
     receiptPath: readPath(input),
     receiptsRoot: input.bytes(32).slice(),
-    keysDigest: input.bytes(32).slice(),
+    idsDigest: input.bytes(32).slice(),
   };
   const history = readHistory(input);
   const historyPath = input.bytes(componentPathLength).slice();

@@ -24,7 +24,7 @@ import { historyLeaf, historyRootOf } from "../trees/receipt-history-tree.ts";
 import {
   codeLeaves,
   type GovernanceReceipt,
-  keysDigest,
+  idsDigest,
   messageLeaf,
   type ReceiptSource,
   receiptLeaves,
@@ -88,7 +88,7 @@ export function proveReceipt({ messages, governance, height, time, position }: P
       codesPath: merklePath(buildMerkleTree(chunks), chunk),
       receiptPath: merklePath(buildMerkleTree(leaves), message),
       receiptsRoot: receiptsRoot(leaves),
-      keysDigest: keysDigest(messages),
+      idsDigest: idsDigest(messages),
     };
   }
   return undefined;
@@ -196,7 +196,7 @@ export function bicsOf({ parties: { debtor, creditor } }: Proof) {
 
 /** Returns why the payment and its banks are not under the root that the header names; undefined if they are. */
 export function checkPaths(proof: Proof): string | undefined {
-  const leaf = historyLeaf(proof.receiptsRoot, proof.keysDigest);
+  const leaf = historyLeaf(proof.receiptsRoot, proof.idsDigest);
   return checkReceipt(proof) ?? checkStateProof(leaf, proof.height, proof) ?? checkParties(proof);
 }
 

@@ -5,7 +5,7 @@ import { epoch, height, seatIndex, view } from "../../consensus/types.ts";
 import { openLedger } from "../block-execution.ts";
 import { checkReferenceUnused, recordReference } from "../governance/banks/funding-references.ts";
 import { decodeSnapshot } from "../snapshot-codec.ts";
-import { createMemoryKeys } from "../state/executed-keys/in-memory.ts";
+import { createMemoryIds } from "../state/remembered-ids/in-memory.ts";
 import { acceptingCrypto, batchOf, message, testChain, testGenesis } from "../testing/chain.ts";
 import { createSignedChain, restorePoint } from "../testing/signed-chain.ts";
 import { restoredState } from "./disaster-recovery.ts";
@@ -14,13 +14,13 @@ const hour = 3_600_000;
 
 test("a restored chain remembers executed payments for a whole window after its start, however long the old one was down", () => {
   let forgotten = 0;
-  const keys = {
-    ...createMemoryKeys(),
+  const ids = {
+    ...createMemoryIds(),
     forget(upTo: number) {
       forgotten = upTo;
     },
   };
-  const old = testChain({}, { keys });
+  const old = testChain({}, { ids });
   for (let i = 0; i < 4_300; i++) old.execute([], {}, { minutes: 0.05 });
   const content = unwrap(decodeSnapshot(old.ledger.snapshot()));
 
@@ -33,7 +33,7 @@ test("a restored chain remembers executed payments for a whole window after its 
   const { genesis, chainId } = testGenesis({ time: began, members, institutions: [], accounts: [] });
   const first = restoredState(content, genesis, chainId);
   if (first.kind === "refused") throw new Error(first.reason);
-  const ledger = openLedger({ genesis, chainId, keys, crypto: acceptingCrypto }, first.content);
+  const ledger = openLedger({ genesis, chainId, ids, crypto: acceptingCrypto }, first.content);
   const { header } = old.blocks.at(-1)!;
   const execute = (time: number) => {
     const next = { epoch: epoch(0), view: view(1), height: height(ledger.executed.height + 1), proposer: seatIndex(0) };
@@ -52,7 +52,7 @@ test("a restored chain remembers executed payments for a whole window after its 
 });
 
 test("a rejection for a later date, the use of shares and a booked reference outlast a restore", () => {
-  const old = testChain({ defaultShare: { keys: 100_000 } });
+  const old = testChain({ defaultShare: { ids: 100_000 } });
   const payment = { id: 1, valueDate: 20260109 };
   old.execute([batchOf(message(old, "file", [{ ...payment, refused: true }]))]);
   const content = unwrap(decodeSnapshot(old.ledger.snapshot()));
@@ -61,7 +61,7 @@ test("a rejection for a later date, the use of shares and a booked reference out
   const first = restoredState({ ...content, state }, next.genesis, next.chainId);
   if (first.kind === "refused") throw new Error(first.reason);
   const chain = createSignedChain(next, first.content);
-  expect(chain.ledger().state).toMatchObject({ shares: state.shares, keyCounts: state.keyCounts });
+  expect(chain.ledger().state).toMatchObject({ shares: state.shares, idCounts: state.idCounts });
   const funding = { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 1, reference: "T2-1" } as const;
   expect(checkReferenceUnused(chain.ledger().state, funding)).toContain("booked before");
   const scheduled = ["file", "new attempt"].map((id) => {

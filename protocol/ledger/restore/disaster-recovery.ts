@@ -2,7 +2,7 @@
  * Restores a chain from a checkpoint of another one whose validators and keys are lost: the statement by which its
  * governance set allows this, and the state that the new chain begins with.
  *
- * Accounts, institutions, governance keys, zones, money issued, the history and the executed keys carry over, so heights
+ * Accounts, institutions, governance keys, zones, money issued, the history and the remembered ids carry over, so heights
  * continue and nothing executes twice. The id, sites, validators, epochs, coverage and the beacon start anew.
  */
 

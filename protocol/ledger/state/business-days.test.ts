@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { businessDayAt, type Calendar, closeDay, maxClosedDays, opensAt, planDays } from "./business-days.ts";
-import { dateAt, dayMs } from "./executed-keys/duplicate-window.ts";
+import { dateAt, dayMs } from "./remembered-ids/duplicate-window.ts";
 
 const hourMs = 3_600_000;
 /** A Friday. */

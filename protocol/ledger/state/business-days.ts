@@ -3,7 +3,7 @@
  * differs between releases. Without planned days, each UTC date is a business day.
  */
 import { z } from "zod";
-import { type BlockTime, dateAt, dayMs } from "./executed-keys/duplicate-window.ts";
+import { type BlockTime, dateAt, dayMs } from "./remembered-ids/duplicate-window.ts";
 
 export interface BusinessDay {
   /** yyyymmdd. */

@@ -17,7 +17,7 @@ import { initialReputation, type Reputation, type Standing } from "./membership/
 import type { Attendance, Roles } from "./membership/region-roles.ts";
 import { sortSites } from "./membership/site.ts";
 import { initialShareTerms, type ShareTerms } from "./shares/allocation.ts";
-import { type KeyCounts, noKeyCounts } from "./shares/key-counts.ts";
+import { type IdCounts, noIdCounts } from "./shares/id-counts.ts";
 
 export interface InstitutionState extends Home {
   readonly bic: string;
@@ -151,7 +151,7 @@ export interface ChainState extends Sections {
   /** Rounds in which queued payments were examined since genesis (`queue-release.ts`). */
   readonly queueRounds: number;
   readonly shares: ShareTerms;
-  readonly keyCounts: KeyCounts;
+  readonly idCounts: IdCounts;
   /** Until a restored chain's first block: the time of its checkpoint, ms, whose business days are still open. */
   readonly restoredTime?: number | undefined;
 }
@@ -227,7 +227,7 @@ export function initialChainState(genesis: Genesis, chainId: Digest): ChainState
     calendars: {},
     queueRounds: 0,
     shares: initialShareTerms(genesis.paymentsPerDay, genesis.defaultShare),
-    keyCounts: noKeyCounts,
+    idCounts: noIdCounts,
     ...initialSections(genesis.shard),
   };
 }

@@ -9,7 +9,6 @@ import { type Digest, digest, type Parameters, power } from "../../consensus/typ
 import { isRotatable } from "../../consensus/voting-power.ts";
 import { canonicalJson, forbiddenText } from "../canonical-json.ts";
 import { currencyOf } from "./accounts/currencies.ts";
-import { dayMs, duplicateWindowDays } from "./executed-keys/duplicate-window.ts";
 import { leiSchema } from "./institutions/lei.ts";
 import { secondReferences } from "./institutions/second-reference.ts";
 import { shardNameSchema, shardSchema } from "./links/peer.ts";
@@ -23,6 +22,7 @@ import {
   siteSchema,
 } from "./membership/site.ts";
 import { protocolSchema } from "./protocol-version.ts";
+import { dayMs, duplicateWindowDays } from "./remembered-ids/duplicate-window.ts";
 import { checkSecondKeys } from "./second-keys.ts";
 import { shareSchema, shareTermsSchema } from "./shares/allocation.ts";
 

@@ -153,7 +153,7 @@ export const isRetry = (code: number): boolean =>
 export const isRejection = (code: number): boolean =>
   code !== 0 && (code < held || code > applied) && code !== underReview && !isRetry(code) && !isOfPacket(code);
 
-/** Returns whether the creditor's bank receives the record, as money or as a notice. This uses up the record's keys. */
+/** Returns whether the creditor's bank receives the record, as money or as a notice. This uses up the record's ids. */
 export const isReceived = (code: number): boolean => code === 0 || code === delivered;
 
 /** Codes that any member can cause, by forging or replaying a message. */
@@ -164,15 +164,15 @@ const forgeableCodes: ReadonlySet<number> = new Set([
   receiptCode("repeated-message"),
 ]);
 
-/** Returns whether the code decides nothing. Its message adds no executed key, and has no outcome for its bank. */
-export const consumesNoKey = (code: number): boolean =>
+/** Returns whether the code decides nothing. Its message adds no remembered id, and has no outcome for its bank. */
+export const consumesNoId = (code: number): boolean =>
   code !== 0 && (forgeableCodes.has(code) || isRetry(code) || isOfPacket(code));
 
 /**
  * Returns whether the record was judged. Its message then uses up its id, even if every record is rejected, so that no
  * copy can settle after a rejection.
  */
-export const consumesMessageId = (code: number): boolean => !consumesNoKey(code);
+export const consumesMessageId = (code: number): boolean => !consumesNoId(code);
 
 export function receiptOf(code: number): Receipt | undefined {
   return receiptTable[code];

@@ -33,7 +33,7 @@ import { maxLearners, maxLearnersOfSeat, maxMembers } from "./membership/seat-li
 import { maxSites, maxUsedCards } from "./membership/site.ts";
 import { protocolSchema } from "./protocol-version.ts";
 import { shareTermsSchema } from "./shares/allocation.ts";
-import { keyCountsSchema } from "./shares/key-counts.ts";
+import { idCountsSchema } from "./shares/id-counts.ts";
 
 const count = z.int().nonnegative();
 const digestSchema = z
@@ -170,7 +170,7 @@ const chainState = z.strictObject({
   calendars: z.record(accountSchema.shape.currency, calendarSchema),
   queueRounds: count,
   shares: shareTermsSchema,
-  keyCounts: keyCountsSchema,
+  idCounts: idCountsSchema,
   ...sectionSchemas,
   restoredTime: count.optional(),
 });

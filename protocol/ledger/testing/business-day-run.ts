@@ -6,9 +6,9 @@ import { entryHashesOf, messageHash, type PaymentMessage } from "../../codec/pay
 import { idOf, pendingId } from "../../codec/pending-payment.ts";
 import { recordTypes } from "../../codec/record-types.ts";
 import { bookBlock } from "../bookings.ts";
-import { dateAt, dayMs } from "../state/executed-keys/duplicate-window.ts";
 import type { ActionDocument } from "../state/governance/action.ts";
 import { receiptOf } from "../state/receipt-codes.ts";
+import { dateAt, dayMs } from "../state/remembered-ids/duplicate-window.ts";
 import { readChainReceipts, writeChainReceipts } from "../trees/chain-receipts.ts";
 import type { ExecutedBlock } from "../types.ts";
 import {

@@ -7,7 +7,7 @@ import { concat, viewOf, writeU64 } from "../../codec/binary-reader-writer.ts";
 import { buildBundle, writeEntry } from "../../codec/payment-bundle.ts";
 import {
   checkMessage,
-  messageKey,
+  messageIdHash,
   type PaymentRecord,
   readRecord,
   recordLength,
@@ -27,11 +27,11 @@ import type { LedgerCrypto } from "../governance/execution.ts";
 import { transferAll } from "../payments/transfers.ts";
 import { type RuleBook, ruleBook } from "../rules-by-version.ts";
 import { decodeSnapshot } from "../snapshot-codec.ts";
-import { createMemoryKeys } from "../state/executed-keys/in-memory.ts";
-import type { ExecutedKeys } from "../state/executed-keys/store.ts";
 import { type Genesis, type GenesisDocument, parseGenesis } from "../state/genesis.ts";
 import type { ActionDocument } from "../state/governance/action.ts";
 import { buildProposalTransaction, type Signer } from "../state/governance/transaction.ts";
+import { createMemoryIds } from "../state/remembered-ids/in-memory.ts";
+import type { RememberedIds } from "../state/remembered-ids/store.ts";
 import { createHistory, eraBlocks } from "../trees/receipt-history-tree.ts";
 import type { ExecutedBlock } from "../types.ts";
 
@@ -115,9 +115,9 @@ export function signAction(
   return decisionOf(chain.chainId, time, action, nonce, [{ key: chain.ledger.state.governance.keys[0] ?? "", sign }]);
 }
 
-/** Returns the options for a second ledger of the chain, without executed keys. */
+/** Returns the options for a second ledger of the chain, without remembered ids. */
 export function ledgerOptionsOf({ genesis, chainId }: TestChain) {
-  return { genesis, chainId, keys: createMemoryKeys(), crypto: acceptingCrypto };
+  return { genesis, chainId, ids: createMemoryIds(), crypto: acceptingCrypto };
 }
 
 export interface TestChain {
@@ -160,7 +160,7 @@ function createLedgerAt(at: number, options: LedgerOptions): SettlementLedger {
 export function testChain(
   changes: Partial<GenesisDocument> = {},
   options: {
-    readonly keys?: ExecutedKeys;
+    readonly ids?: RememberedIds;
     readonly verify?: (key: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean;
     readonly crypto?: LedgerCrypto;
     readonly rules?: RuleBook;
@@ -169,9 +169,9 @@ export function testChain(
   } = {},
 ): TestChain {
   const { genesis, chainId } = testGenesis(changes);
-  const { keys = createMemoryKeys(), verify = () => true, rules, from = 0 } = options;
+  const { ids = createMemoryIds(), verify = () => true, rules, from = 0 } = options;
   const crypto = options.crypto ?? { ...acceptingCrypto, verifySignature: verify };
-  let ledger = createLedgerAt(from, { genesis, chainId, keys, crypto, rules });
+  let ledger = createLedgerAt(from, { genesis, chainId, ids, crypto, rules });
   const blocks: Block[] = [];
   let time = genesis.time;
   return {
@@ -179,9 +179,7 @@ export function testChain(
       return ledger;
     },
     reopen() {
-      ledger = unwrap(
-        restoreLedger({ genesis, chainId, keys, crypto, rules }, ledger.snapshot(), ledger.executed.root),
-      );
+      ledger = unwrap(restoreLedger({ genesis, chainId, ids, crypto, rules }, ledger.snapshot(), ledger.executed.root));
     },
     genesis,
     chainId,
@@ -258,7 +256,7 @@ export function message(
     readonly zone?: number;
   } = {},
 ) {
-  const fields = { messageKey: messageKey(id), chainId: chain.chainId, expiry: chain.genesis.time + 3_600_000 };
+  const fields = { messageIdHash: messageIdHash(id), chainId: chain.chainId, expiry: chain.genesis.time + 3_600_000 };
   return unwrap(checkMessage(messageWith({ ...fields, ...changes }, records(payments))));
 }
 
@@ -292,7 +290,7 @@ export function bundle(
   } = {},
 ) {
   const made = entries.map(({ message: id, institution = 0, expiry = chain.genesis.time + 3_600_000, ...payment }) => {
-    const fields = { messageKey: messageKey(id), institution, expiry, fencingToken: payment.fencingToken };
+    const fields = { messageIdHash: messageIdHash(id), institution, expiry, fencingToken: payment.fencingToken };
     return writeEntry({ record: readRecord(records([payment]), 0), ...fields });
   });
   const { chainId = chain.chainId, zone = 0, signedAt = chain.genesis.time } = changes;

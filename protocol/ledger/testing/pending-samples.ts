@@ -6,7 +6,7 @@ import { pendingId } from "../../codec/pending-payment.ts";
 import type { Verdict } from "../../codec/record-types.ts";
 import { receiptsOf } from "../proofs/block-range.ts";
 import { type Proof, proveReceipt } from "../proofs/settlement-proof.ts";
-import { codeLeaves, keysDigest, receiptLeaves, receiptsRoot } from "../trees/receipt-tree.ts";
+import { codeLeaves, idsDigest, receiptLeaves, receiptsRoot } from "../trees/receipt-tree.ts";
 import { message, type PaymentFields, testGenesis } from "./chain.ts";
 import { createSignedChain, memberNamed, type SignedChain } from "./signed-chain.ts";
 
@@ -36,7 +36,7 @@ function proveAnyReceipt(chain: SignedChain, height: number, position: number): 
     codes: codeLeaves(block.messages[receipt.message]!.codes),
     receiptPath: merklePath(buildMerkleTree(leaves), receipt.message),
     receiptsRoot: receiptsRoot(leaves),
-    keysDigest: keysDigest(block.messages),
+    idsDigest: idsDigest(block.messages),
     parties: chain.ledger().partiesProof(readRecord(receipt.record, 0), proof.header.rootHeight)!,
     handovers: [],
   };

@@ -7,8 +7,14 @@ import { toHex } from "../../codec/binary-reader-writer.ts";
 import { messageHash, type PaymentMessage } from "../../codec/payment-message.ts";
 import { blockWith } from "../../codec/testing/builders.ts";
 import { unwrap } from "../../codec/testing/unwrap.ts";
-import type { Block, Body, EpochConfig, GovernanceTransaction } from "../../consensus/types.ts";
-import { height, view } from "../../consensus/types.ts";
+import {
+  type Block,
+  type Body,
+  type EpochConfig,
+  type GovernanceTransaction,
+  height,
+  view,
+} from "../../consensus/types.ts";
 import { type BlsSigner, blsSigner } from "../../crypto/bls.ts";
 import { signatureChecks } from "../../crypto/set-signature-checks.ts";
 import { certify } from "../../crypto/testing/members.ts";
@@ -20,8 +26,8 @@ import { type BlockRange, hasReceipts, type RangeBlock, type RangeProof } from "
 import { genesisAnchor } from "../proofs/validator-set-handover.ts";
 import { restoredState } from "../restore/disaster-recovery.ts";
 import { decodeSnapshot, type SnapshotContent } from "../snapshot-codec.ts";
-import { createMemoryKeys } from "../state/executed-keys/in-memory.ts";
 import type { ActionDocument } from "../state/governance/action.ts";
+import { createMemoryIds } from "../state/remembered-ids/in-memory.ts";
 import { noChainReceipts } from "../trees/chain-receipts.ts";
 import { eraEndOf } from "../trees/receipt-history-tree.ts";
 import type { ExecutedBlock } from "../types.ts";
@@ -102,7 +108,7 @@ export function createSignedChain(
   verifyCertificate = signatureChecks.verifyCertificate,
 ) {
   const crypto = { ...acceptingCrypto, verifyCertificate };
-  const options = { genesis, chainId, keys: createMemoryKeys(), crypto };
+  const options = { genesis, chainId, ids: createMemoryIds(), crypto };
   let ledger = restored ? openLedger(options, restored) : createLedger(options);
   let { time } = genesis;
   const blocks: RangeBlock[] = [];

@@ -87,7 +87,7 @@ function readAmounts(input: Reader): Sweep[] | undefined {
 }
 
 const zeros = new Uint8Array(32);
-const unsigned = { institution: multipleInstitutions, zone: 0, messageKey: zeros, messageHash: zeros };
+const unsigned = { institution: multipleInstitutions, zone: 0, messageIdHash: zeros, messageHash: zeros };
 
 /** Returns the resolutions, the closings and the sweeps as one message each, if there are any. */
 export function chainSources({ resolutions, closings, sweeps }: ChainReceipts): ReceiptSource[] {

@@ -184,9 +184,9 @@ function historyRoot(closedRoot: Uint8Array, currentRoot: Uint8Array, count: num
   return mixedRoot(hash(concat(closedRoot, currentRoot)), count);
 }
 
-/** Returns a block's leaf, over the root of its receipts and the digest of its keys, 32 bytes each. */
-export function historyLeaf(receipts: Uint8Array, keys: Uint8Array): Uint8Array {
-  return hash(concat(receipts, keys));
+/** Returns a block's leaf, over the root of its receipts and the digest of its ids, 32 bytes each. */
+export function historyLeaf(receipts: Uint8Array, ids: Uint8Array): Uint8Array {
+  return hash(concat(receipts, ids));
 }
 
 /** Returns the root that follows from a leaf and its path; undefined if the path does not fit the index. */

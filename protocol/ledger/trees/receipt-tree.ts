@@ -1,5 +1,5 @@
 /**
- * Builds a block's receipts as Merkle leaves, and the digest of the keys that it executed (docs/reference/formats.md, Receipts),
+ * Builds a block's receipts as Merkle leaves, and the digest of the ids that it executed (docs/reference/formats.md, Receipts),
  * for execution and for proofs. A message is one leaf over two trees: its records, which its institution signed, and
  * its codes, one byte for each payment.
  */
@@ -23,11 +23,11 @@ import {
   resolutionsKind,
 } from "../../codec/payment-message.ts";
 import { pendingId, pendingOffset } from "../../codec/pending-payment.ts";
-import { claimsNumber, usesOnlyNumber } from "../state/executed-keys/follow-up-numbers.ts";
-import { messageKeyKind, referenceKind, resolutionKeyKind } from "../state/executed-keys/kinds.ts";
-import { noticeBit, placeOf, tagOf } from "../state/executed-keys/layout.ts";
-import { resolutionDetail } from "../state/executed-keys/resolution-keys.ts";
 import { consumesMessageId, isReceived, isRejection } from "../state/receipt-codes.ts";
+import { claimsNumber, usesOnlyNumber } from "../state/remembered-ids/follow-up-numbers.ts";
+import { messageIdKind, referenceKind, resolutionIdKind } from "../state/remembered-ids/kinds.ts";
+import { noticeBit, placeOf, tagOf } from "../state/remembered-ids/layout.ts";
+import { resolutionDetail } from "../state/remembered-ids/resolution-ids.ts";
 
 /** One message of a block with its results. */
 export interface ReceiptSource {
@@ -35,7 +35,7 @@ export interface ReceiptSource {
   readonly institution: number;
   readonly zone: number;
   /** 32 bytes each. */
-  readonly messageKey: Uint8Array;
+  readonly messageIdHash: Uint8Array;
   readonly messageHash: Uint8Array;
   readonly recordsRoot: Uint8Array;
   /** 80 bytes for each payment, 128 for each bundle entry, 192 for each resolution. */
@@ -48,8 +48,8 @@ export function receiptSource(
   messageHash: Uint8Array,
   codes: Uint8Array,
 ): ReceiptSource {
-  const { kind, institution, zone, messageKey, recordsRoot } = header;
-  return { kind, institution, zone, messageKey, messageHash, recordsRoot, records, codes };
+  const { kind, institution, zone, messageIdHash, recordsRoot } = header;
+  return { kind, institution, zone, messageIdHash, messageHash, recordsRoot, records, codes };
 }
 
 /** Receipt of a governance transaction. */
@@ -59,7 +59,7 @@ export interface GovernanceReceipt {
   readonly granted: boolean;
   /** Why the transaction was refused; "" if it was granted. */
   readonly reason: string;
-  /** Public keys that authorized it, hexadecimal, for the audit trail. Absent if none did. */
+  /** Public ids that authorized it, hexadecimal, for the audit trail. Absent if none did. */
   readonly signers?: readonly string[];
 }
 
@@ -184,55 +184,55 @@ export function countUnsettled(codes: Uint8Array): number {
 export const countRejected = (codes: Uint8Array): number =>
   codes.reduce((sum, code) => (isRejection(code) ? sum + 1 : sum), 0);
 
-/** Length of a key in a block's digest: its 16 bytes, tag u32, place u32 (`executed-keys/layout.ts`). */
-const listedKeyBytes = 24;
-/** Memory for the keys of most blocks. Clearing and collecting new memory would take a third of the time. */
+/** Length of an id in a block's digest: its 16 bytes, tag u32, place u32 (`remembered-ids/layout.ts`). */
+const listedIdBytes = 24;
+/** Memory for the ids of most blocks. Clearing and collecting new memory would take a third of the time. */
 const scratch = new Uint8Array(1 << 20);
 
-/** A block's keys, ascending by position and then descending by kind. */
-export interface KeyList {
+/** A block's ids, ascending by position and then descending by kind. */
+export interface IdList {
   readonly view: DataView;
   /** Bytes written. */
   length: number;
 }
 
-/** Begins a list of at most so many keys. The next list may use the same memory. */
-export function openKeyList(keys: number): KeyList {
-  const bytes = listedKeyBytes * keys;
+/** Begins a list of at most so many ids. The next list may use the same memory. */
+export function openIdList(ids: number): IdList {
+  const bytes = listedIdBytes * ids;
   return { view: viewOf(bytes <= scratch.length ? scratch : new Uint8Array(bytes)), length: 0 };
 }
 
-/** Appends the key whose 16 bytes begin at `at` of `source`. */
-export function listKey(list: KeyList, source: DataView, at: number, tag: number, place: number): void {
+/** Appends the id whose 16 bytes begin at `at` of `source`. */
+export function listId(list: IdList, source: DataView, at: number, tag: number, place: number): void {
   const { view, length } = list;
   copyWords(source, at, view, length, 4);
   view.setInt32(length + 16, tag, true);
   view.setInt32(length + 20, place, true);
-  list.length = length + listedKeyBytes;
+  list.length = length + listedIdBytes;
 }
 
-/** Returns the SHA-256 of the list. No proof is about a single key, so a tree would only cost more. */
-export function keyListDigest({ view, length }: KeyList): Uint8Array {
+/** Returns the SHA-256 of the list. No proof is about a single id, so a tree would only cost more. */
+export function idListDigest({ view, length }: IdList): Uint8Array {
   return flatHash(new Uint8Array(view.buffer, 0, length));
 }
 
-/** Returns the digest of the keys that a block consumed. A bundle entry has those of the message it stands for. */
-export function keysDigest(sources: readonly ReceiptSource[]): Uint8Array {
-  const list = openKeyList(sources.reduce((sum, { codes }) => sum + 3 * codes.length, 0));
+/** Returns the digest of the ids that a block consumed. A bundle entry has those of the message it stands for. */
+export function idsDigest(sources: readonly ReceiptSource[]): Uint8Array {
+  const list = openIdList(sources.reduce((sum, { codes }) => sum + 3 * codes.length, 0));
   let position = 0;
   for (const source of sources) {
     if (source.kind === resolutionsKind) listResolutions(list, source, position);
     else (source.kind === creditBundle ? listEntries : listMessage)(list, source, position);
     position += source.codes.length;
   }
-  return keyListDigest(list);
+  return idListDigest(list);
 }
 
-const idKind = creditTransfer | messageKeyKind;
+const idKind = creditTransfer | messageIdKind;
 
-/** Lists the keys that a record with this code has used up: both, or else at most its number. */
+/** Lists the ids that a record with this code has used up: both, or else at most its number. */
 function listPayment(
-  list: KeyList,
+  list: IdList,
   records: DataView,
   start: number,
   institution: number,
@@ -243,39 +243,39 @@ function listPayment(
   const place = placeOf(position, creditor);
   if (hasReference(records, start)) {
     const tag = tagOf(creditTransfer | referenceKind, institution, creditor);
-    listKey(list, records, start + recordOffset.reference, tag, place);
+    listId(list, records, start + recordOffset.reference, tag, place);
   }
   if (isReceived(code))
-    listKey(list, records, start + recordOffset.uetr, tagOf(creditTransfer, institution, creditor), place);
+    listId(list, records, start + recordOffset.uetr, tagOf(creditTransfer, institution, creditor), place);
 }
 
-const usesKey = (records: DataView, start: number, code: number): boolean =>
+const usesId = (records: DataView, start: number, code: number): boolean =>
   isReceived(code) || usesOnlyNumber(records, start, code);
 
-function listMessage(list: KeyList, source: ReceiptSource, first: number): void {
-  const { institution, records, codes, messageKey } = source;
+function listMessage(list: IdList, source: ReceiptSource, first: number): void {
+  const { institution, records, codes, messageIdHash } = source;
   if (!codes.some(consumesMessageId)) return;
-  listKey(list, viewOf(messageKey), 0, tagOf(idKind, institution), placeOf(first, countUnsettled(codes)));
+  listId(list, viewOf(messageIdHash), 0, tagOf(idKind, institution), placeOf(first, countUnsettled(codes)));
   const view = viewOf(records);
   for (let i = 0; i < codes.length; i++)
-    if (usesKey(view, recordLength * i, codes[i]!))
+    if (usesId(view, recordLength * i, codes[i]!))
       listPayment(list, view, recordLength * i, institution, first + i, codes[i]!);
 }
 
-function listResolutions(list: KeyList, { records, codes }: ReceiptSource, first: number): void {
+function listResolutions(list: IdList, { records, codes }: ReceiptSource, first: number): void {
   const view = viewOf(records);
   for (const [i, code] of codes.entries()) {
     const at = resolutionLength * i;
     const id = pendingId(records.subarray(at + pendingOffset.message), view.getUint16(at + pendingOffset.index, true));
     const reasonCode = readReasonCode(records.subarray(at + pendingOffset.reasonCode));
     const detail = resolutionDetail({ code, reasonCode });
-    listKey(list, viewOf(id), 0, tagOf(resolutionKeyKind, 0, detail), placeOf(first + i, detail));
+    listId(list, viewOf(id), 0, tagOf(resolutionIdKind, 0, detail), placeOf(first + i, detail));
     if (code === 0 || claimsNumber(view, at))
       listPayment(list, view, at, view.getUint32(at + entryOffset.institution, true), first + i, code);
   }
 }
 
-function listEntries(list: KeyList, { records, codes }: ReceiptSource, first: number): void {
+function listEntries(list: IdList, { records, codes }: ReceiptSource, first: number): void {
   const view = viewOf(records);
   for (let i = 0; i < codes.length; i++) {
     const entry = entryLength * i;
@@ -283,8 +283,8 @@ function listEntries(list: KeyList, { records, codes }: ReceiptSource, first: nu
     const code = codes[i] as number;
     if (consumesMessageId(code)) {
       const place = placeOf(first + i, code === 0 ? 0 : 1);
-      listKey(list, view, entry + entryOffset.messageKey, tagOf(idKind, institution), place);
-      if (usesKey(view, entry, code)) listPayment(list, view, entry, institution, first + i, code);
+      listId(list, view, entry + entryOffset.messageIdHash, tagOf(idKind, institution), place);
+      if (usesId(view, entry, code)) listPayment(list, view, entry, institution, first + i, code);
     }
   }
 }

@@ -18,9 +18,9 @@ import type { Anchor, CoverageState, Digest } from "../../consensus/types.ts";
 import { digest, zeroDigest } from "../../consensus/types.ts";
 import { canonicalJson } from "../canonical-json.ts";
 import { type ChainState, type LedgerSet, withoutFormerKeys } from "../state/chain-state.ts";
-import type { RetentionMarks } from "../state/executed-keys/duplicate-window.ts";
 import { committedRoots, committedValues } from "../state/extension-sections.ts";
 import { logNames, type Memory } from "../state/governance/memory.ts";
+import type { RetentionMarks } from "../state/remembered-ids/duplicate-window.ts";
 
 /** The components in order. */
 const components = [
@@ -176,7 +176,7 @@ function memoryDigest(memory: Memory | undefined): Uint8Array {
 }
 
 /** Returns three hashes, of which an ordinary block changes only the last. */
-function sharesDigests({ shares, keyCounts: { marks, now } }: ChainState): Uint8Array {
+function sharesDigests({ shares, idCounts: { marks, now } }: ChainState): Uint8Array {
   return concat(hashOf(shares), hashOf(marks), hashOf(now));
 }
 

@@ -12,10 +12,10 @@ import {
 } from "../../codec/payment-message.ts";
 import { bytesOf } from "../../codec/testing/arbitraries.ts";
 import { type AccountFields, createAccounts, readAccount, writeAccount } from "../state/accounts/accounts.ts";
-import { createMemoryKeys } from "../state/executed-keys/in-memory.ts";
 import { receiptTable } from "../state/receipt-codes.ts";
+import { createMemoryIds } from "../state/remembered-ids/in-memory.ts";
 import { createHistory, decodeHistory, eraBlocks, historyRootOf } from "./receipt-history-tree.ts";
-import { codeLeaves, keysDigest, messageLeaf, receiptLeaves } from "./receipt-tree.ts";
+import { codeLeaves, idsDigest, messageLeaf, receiptLeaves } from "./receipt-tree.ts";
 
 const money = fc.oneof(fc.nat(), fc.constant(Number.MAX_SAFE_INTEGER));
 const limit = fc.oneof(money, fc.constant(Number.POSITIVE_INFINITY));
@@ -138,28 +138,28 @@ describe("the history", () => {
   });
 });
 
-test("executed keys in memory behave like a map", () => {
-  const key = fc.record({ kind: fc.constantFrom(1, 129), institution: fc.nat(2), uetr: fc.nat(40) });
+test("remembered ids in memory behave like a map", () => {
+  const id = fc.record({ kind: fc.constantFrom(1, 129), institution: fc.nat(2), uetr: fc.nat(40) });
   const step = fc.oneof(
-    { weight: 8, arbitrary: fc.record({ do: fc.constant("add" as const), key, height: fc.nat(20) }) },
-    { weight: 4, arbitrary: fc.record({ do: fc.constant("find" as const), key, height: fc.constant(0) }) },
-    { weight: 1, arbitrary: fc.record({ do: fc.constant("forget" as const), key, height: fc.nat(15) }) },
+    { weight: 8, arbitrary: fc.record({ do: fc.constant("add" as const), id, height: fc.nat(20) }) },
+    { weight: 4, arbitrary: fc.record({ do: fc.constant("find" as const), id, height: fc.constant(0) }) },
+    { weight: 1, arbitrary: fc.record({ do: fc.constant("forget" as const), id, height: fc.nat(15) }) },
   );
   fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
-      const keys = createMemoryKeys(4);
+      const ids = createMemoryIds(4);
       const model = new Map<string, { height: number; position: number; detail: number }>();
-      for (const [position, { do: what, key, height }] of steps.entries()) {
-        const { kind, institution, uetr } = key;
+      for (const [position, { do: what, id, height }] of steps.entries()) {
+        const { kind, institution, uetr } = id;
         const source = new Uint8Array(20);
         source[3 + (uetr % 16)] = 1 + uetr;
         const name = `${kind} ${institution} ${uetr}`;
         if (what === "add") {
-          expect(keys.add(kind, institution, source, 3, height, position, uetr)).toBe(!model.has(name));
+          expect(ids.add(kind, institution, source, 3, height, position, uetr)).toBe(!model.has(name));
           if (!model.has(name)) model.set(name, { height, position, detail: uetr });
-        } else if (what === "find") expect(keys.find(kind, institution, source, 3)).toEqual(model.get(name));
+        } else if (what === "find") expect(ids.find(kind, institution, source, 3)).toEqual(model.get(name));
         else {
-          keys.forget(height);
+          ids.forget(height);
           for (const [each, place] of model) if (place.height <= height) model.delete(each);
         }
       }
@@ -173,7 +173,7 @@ test("a block may have more messages than a call may have arguments", () => {
     kind: 1,
     institution: 3,
     zone: 0,
-    messageKey: new Uint8Array(32).fill(1),
+    messageIdHash: new Uint8Array(32).fill(1),
     messageHash: new Uint8Array(32).fill(2),
     recordsRoot: new Uint8Array(32).fill(3),
     records: new Uint8Array(recordLength).fill(4),
@@ -184,10 +184,10 @@ test("a block may have more messages than a call may have arguments", () => {
   const leaves = receiptLeaves(sources, [], block);
   const place = { ...block, institution: 3, kind: 1, zone: 0, first: 199_999, receipts: 200_000 };
   expect(leaves.subarray(-32)).toEqual(messageLeaf(source, merkleRoot(codeLeaves(source.codes)), place));
-  expect(keysDigest(sources)).not.toEqual(keysDigest(sources.slice(1)));
+  expect(idsDigest(sources)).not.toEqual(idsDigest(sources.slice(1)));
 });
 
-test("the keys that a bundle consumed have the same digest as those of its entries' own messages", () => {
+test("the ids that a bundle consumed have the same digest as those of its entries' own messages", () => {
   const entry = fc.record({
     bytes: bytesOf(entryLength),
     code: fc.constantFrom(...receiptTable.map(({ code }) => code)),
@@ -198,7 +198,7 @@ test("the keys that a bundle consumed have the same digest as those of its entri
       kind: creditBundle,
       institution: multipleInstitutions,
       zone: 0,
-      messageKey: none,
+      messageIdHash: none,
       messageHash: none,
       recordsRoot: none,
       records: concat(...entries.map(({ bytes }) => bytes)),
@@ -208,12 +208,12 @@ test("the keys that a bundle consumed have the same digest as those of its entri
       ...bundle,
       kind: creditTransfer,
       institution: readEntry(bytes, 0).institution,
-      messageKey: readEntry(bytes, 0).messageKey,
+      messageIdHash: readEntry(bytes, 0).messageIdHash,
       messageHash: hashEntry(bytes),
       records: bytes.subarray(0, recordLength),
       codes: Uint8Array.of(code),
     }));
-    expect(keysDigest([bundle])).toEqual(keysDigest(messages));
+    expect(idsDigest([bundle])).toEqual(idsDigest(messages));
   });
   fc.assert(property);
 });

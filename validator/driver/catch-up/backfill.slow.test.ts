@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { encodeBlock } from "../../../protocol/codec/block.ts";
-import { messageHash, messageKey } from "../../../protocol/codec/payment-message.ts";
+import { messageHash, messageIdHash } from "../../../protocol/codec/payment-message.ts";
 import { decodeBatches, decodeBlocks, encodeBatches, encodeBlocks } from "../../../protocol/codec/peer-requests.ts";
 import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import { lateViews } from "../../../protocol/consensus/parameters.ts";
@@ -100,7 +100,7 @@ test("payments stay provable after log pruning, and on a validator that started 
     reason: "an outcome that is not the certified one",
   });
   await proven(4, ["a0", "a7", "a15"]);
-  const entry = await awaitQuery(swarm, swarm.driver(4).services.message(1, messageKey("t")));
+  const entry = await awaitQuery(swarm, swarm.driver(4).services.message(1, messageIdHash("t")));
   expect(entry).toMatchObject({ kind: "settled", outcome: { institution: 1, settled: 1, creditors: [2] } });
 
   swarm.crash(4);
@@ -147,7 +147,7 @@ test("a peer whose settlement waits for a region serves fewer old blocks, and is
   expect(services.status().settledHeight).toBeLessThanOrEqual(settledHeight);
   const states = async () => [
     (await awaitQuery(swarm, services.payment(0, { uetr: swarm.uetr("b", 0) }))).kind,
-    (await awaitQuery(swarm, services.message(0, messageKey("b")))).kind,
+    (await awaitQuery(swarm, services.message(0, messageIdHash("b")))).kind,
   ];
   expect(await states()).toEqual(["ordered", "ordered"]);
   await swarm.start(3);

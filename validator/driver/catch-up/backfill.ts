@@ -1,6 +1,6 @@
 /**
  * Fetches the blocks from before this validator's checkpoint, without which it could not prove their payments. They
- * come from peers in the background, newest first, as far back as the executed keys reach. After a restart the backfill
+ * come from peers in the background, newest first, as far back as the remembered ids reach. After a restart the backfill
  * goes on where it was.
  */
 

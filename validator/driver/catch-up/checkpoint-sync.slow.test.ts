@@ -4,9 +4,9 @@ import {
   decodeFetchCheckpoint,
   encodeCheckpointPart,
 } from "../../../protocol/codec/peer-requests.ts";
-import { exportedKeyBytes, keysPerPart } from "../../../protocol/ledger/proofs/executed-keys-verification.ts";
+import { exportedIdBytes, idsPerPart } from "../../../protocol/ledger/proofs/remembered-ids-verification.ts";
 import type { SimNetworkPort } from "../../simulator/ports/sim-network.ts";
-import type { StagedKeys, StagedRange } from "../../storage/executed-keys/staging.ts";
+import type { StagedIds, StagedRange } from "../../storage/remembered-ids/staging.ts";
 import type { Network } from "../io-interfaces.ts";
 import { createSwarm, type Swarm } from "../testing/swarm.ts";
 import {
@@ -16,7 +16,7 @@ import {
   tamperWithReplies,
   withoutBlocksBelow,
 } from "../testing/swarm-helpers.ts";
-import { keysPart, statePart } from "./checkpoint-transfer.ts";
+import { idsPart, statePart } from "./checkpoint-transfer.ts";
 
 /** No peer serves blocks below this height any more. */
 const lowest = 20;
@@ -89,26 +89,26 @@ async function syncFromByzantinePeer(partAfter: (truth: Uint8Array) => Uint8Arra
   );
 }
 
-test("endless executed keys do not fill a syncing validator's volume, and it uses another peer's checkpoint", async () => {
+test("endless remembered ids do not fill a syncing validator's volume, and it uses another peer's checkpoint", async () => {
   let sent = 0;
-  /** Returns a full part with made-up keys of the next block. */
-  const moreKeys = () => {
-    const content = new Uint8Array(1 + keysPerPart * exportedKeyBytes);
+  /** Returns a full part with made-up ids of the next block. */
+  const moreIds = () => {
+    const content = new Uint8Array(1 + idsPerPart * exportedIdBytes);
     const view = new DataView(content.buffer);
-    content[0] = keysPart;
-    for (let at = 1; at < content.length; at += exportedKeyBytes) {
+    content[0] = idsPart;
+    for (let at = 1; at < content.length; at += exportedIdBytes) {
       view.setUint32(at, ++sent, true);
       // The first two are the halves of a receipts root, without which they would be refused at once.
-      const position = (sent - 1) % keysPerPart;
+      const position = (sent - 1) % idsPerPart;
       content[at + 19] = position < 2 ? 0x20 : 1;
-      view.setUint32(at + 20, Math.ceil(sent / keysPerPart), true);
+      view.setUint32(at + 20, Math.ceil(sent / idsPerPart), true);
       view.setUint32(at + 24, position, true);
     }
     return content;
   };
-  const refusals = await syncFromByzantinePeer((truth) => (truth[0] === statePart ? truth : moreKeys()));
+  const refusals = await syncFromByzantinePeer((truth) => (truth[0] === statePart ? truth : moreIds()));
   expect(sent).toBeGreaterThan(100_000);
-  expect(refusals).toMatchObject([{ reason: "its executed keys leave too little space" }]);
+  expect(refusals).toMatchObject([{ reason: "its remembered ids leave too little space" }]);
 });
 
 test("an endless state does not fill a syncing validator's memory, and it uses another peer's checkpoint", async () => {
@@ -125,12 +125,12 @@ test("an endless state does not fill a syncing validator's memory, and it uses a
   expect(refusals).toMatchObject([{ reason: "its state is larger than is taken at first" }]);
 });
 
-test("a learner follows although peers drop the checkpoint and its blocks while it checks the keys", async () => {
+test("a learner follows although peers drop the checkpoint and its blocks while it checks the ids", async () => {
   const interval = 5;
   const heightOf = (node: number) => swarm.nodes[node]!.driver?.services.status().executedHeight ?? 0;
   const ranges: StagedRange[] = [];
   /** Checking takes as long as the chain needed for half of the blocks. */
-  const slow = (staged: StagedKeys): StagedKeys => ({
+  const slow = (staged: StagedIds): StagedIds => ({
     ...staged,
     async begin(range) {
       ranges.push(range);
@@ -146,7 +146,7 @@ test("a learner follows although peers drop the checkpoint and its blocks while 
     segmentBytes: 1 << 13,
     limits: { replyBlocks: 8 },
     parameters: { checkpointInterval: interval, idleInterval: 5_000, tickInterval: 5_000 },
-    store: (_, store) => Object.create(store, { stageKeys: { value: () => slow(store.stageKeys()) } }),
+    store: (_, store) => Object.create(store, { stageIds: { value: () => slow(store.stageIds()) } }),
   });
   for (const i of allMembers) await swarm.start(i);
   await submitUntilAccepted(swarm, 0, "before");
@@ -156,6 +156,6 @@ test("a learner follows although peers drop the checkpoint and its blocks while 
   await submitUntilAccepted(swarm, 0, "during");
   await swarm.until(() => heightOf(4) === heightOf(0), 600_000);
   expect(ranges[1]?.above).toBeGreaterThanOrEqual(ranges[0]!.height);
-  expect(swarm.nodes[4]!.store!.keys.size).toBe(swarm.nodes[0]!.store!.keys.size);
+  expect(swarm.nodes[4]!.store!.ids.size).toBe(swarm.nodes[0]!.store!.ids.size);
   await expectSameRoots(swarm, [...allMembers, 4]);
 });

@@ -10,7 +10,7 @@ import {
 } from "../../../protocol/consensus/types.ts";
 import type { MemberKeys } from "../../../protocol/crypto/bls.ts";
 import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
-import type { StagedKeys } from "../../storage/executed-keys/staging.ts";
+import type { StagedIds } from "../../storage/remembered-ids/staging.ts";
 import type { Execution } from "../execution/execution.ts";
 import type { PeerName } from "../io-interfaces.ts";
 import { isExecutedOrExpired } from "../mempool/batches/unordered.ts";
@@ -91,10 +91,10 @@ export function createCheckpointSync(
   }
 
   /**
-   * Ends execution on the old ledger, then adds the checkpoint's executed keys to the store's. The other way round, the
+   * Ends execution on the old ledger, then adds the checkpoint's remembered ids to the store's. The other way round, the
    * block under way would find its own payments executed, and this member would come to a state of its own.
    */
-  async function abandonLedger(staged: StagedKeys): Promise<void> {
+  async function abandonLedger(staged: StagedIds): Promise<void> {
     await executor.abandon();
     await outbox.idle();
     await guard.retry(staged.adopt);
@@ -144,11 +144,7 @@ export function createCheckpointSync(
   }
 
   /** Fetches a checkpoint to which this member can move; undefined if there is none, or the volume has a fault. */
-  async function fetchUsable(
-    peer: PeerName,
-    above: Height,
-    staged: StagedKeys,
-  ): Promise<FetchedCheckpoint | undefined> {
+  async function fetchUsable(peer: PeerName, above: Height, staged: StagedIds): Promise<FetchedCheckpoint | undefined> {
     const began = clock.now().monotonic;
     const fetched = await fetchCheckpoint({ ...options, staged, allowance }, peer, above).catch(reportDiskFault);
     if (fetched?.kind === "none" && clock.now().monotonic - began > allowance.maxDurationMs)
@@ -170,7 +166,7 @@ export function createCheckpointSync(
   }
 
   return async (peer, above) => {
-    const staged = store.stageKeys();
+    const staged = store.stageIds();
     const fetched = await fetchUsable(peer, toHeight(Math.max(ledger().executed.height, above)), staged);
     if (fetched) await abandonLedger(staged);
     await staged.end().catch(reportDiskFault);

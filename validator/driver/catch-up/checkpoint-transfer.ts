@@ -13,8 +13,8 @@ import {
   type Verified,
 } from "../../../protocol/consensus/types.ts";
 import { verifyFinalization } from "../../../protocol/crypto/quorum-certificate-verification.ts";
-import { exportedKeyBytes, keysPerPart } from "../../../protocol/ledger/proofs/executed-keys-verification.ts";
-import type { StagedKeys } from "../../storage/executed-keys/staging.ts";
+import { exportedIdBytes, idsPerPart } from "../../../protocol/ledger/proofs/remembered-ids-verification.ts";
+import type { StagedIds } from "../../storage/remembered-ids/staging.ts";
 import { baseHeight } from "../chain/open-ledger.ts";
 import { saveEra } from "../execution/receipt-history-store.ts";
 import type { Network, PeerName } from "../io-interfaces.ts";
@@ -28,18 +28,18 @@ import {
   none,
   type VerifiedCheckpoint,
   verifyCheckpointState,
-  wrongKeys,
+  wrongIds,
 } from "./checkpoint-verification.ts";
-import { receiveKeys } from "./executed-key-receiver.ts";
 import { extractHandovers } from "./handover-transfer.ts";
 import { beginTransfer, type Transfer } from "./minimum-rate-transfer.ts";
+import { receiveIds } from "./remembered-id-receiver.ts";
 
 /**
- * The first byte of a checkpoint part says what follows: ledger state, executed keys, or handovers (`handoversPart`).
+ * The first byte of a checkpoint part says what follows: ledger state, remembered ids, or handovers (`handoversPart`).
  */
 export const statePart = 0;
 
-export const keysPart = 1;
+export const idsPart = 1;
 
 export interface FetchedCheckpoint extends VerifiedCheckpoint {
   /**
@@ -71,16 +71,16 @@ export interface TransferBudget {
   stateBytes: number;
 }
 
-/** Parts of keys between two reports of progress: eight million keys. */
+/** Parts of ids between two reports of progress: eight million ids. */
 const progressParts = 256;
 
 interface TransferTerms {
-  readonly staged: StagedKeys;
+  readonly staged: StagedIds;
   readonly allowance: TransferBudget;
 }
 
 /**
- * Fetches a member's newest checkpoint above the height. Its executed keys are then verified, but only staged. Rejects
+ * Fetches a member's newest checkpoint above the height. Its remembered ids are then verified, but only staged. Rejects
  * with `StorageFaultError` when the disk fails.
  */
 export async function fetchCheckpoint(
@@ -90,13 +90,13 @@ export async function fetchCheckpoint(
 ): Promise<CheckpointFetch> {
   const { allowance } = options;
   const transfer = beginTransfer(options, peer, allowance.maxDurationMs);
-  // The peer soon drops the state and its blocks. The keys take longest, but stay for the whole duplicate window.
+  // The peer soon drops the state and its blocks. The ids take longest, but stay for the whole duplicate window.
   const fetched = await fetchState(options, transfer, peer, above);
-  return fetched.kind === "fetched" ? fetchKeys(options, transfer, fetched) : fetched;
+  return fetched.kind === "fetched" ? fetchIds(options, transfer, fetched) : fetched;
 }
 
-/** Fetches the keys that are neither executed here nor staged by an earlier attempt. */
-async function fetchKeys(
+/** Fetches the ids that are neither executed here nor staged by an earlier attempt. */
+async function fetchIds(
   { store, staged, ledger, observe }: TransferOptions & TransferTerms,
   transfer: Transfer,
   fetched: Extract<CheckpointFetch, { kind: "fetched" }>,
@@ -104,22 +104,22 @@ async function fetchKeys(
   const { height } = fetched.checkpoint;
   if (height <= ledger().executed.height) return none("this validator has executed as many blocks by now");
   const closed = (era: number, leaves: Uint8Array) => saveEra(store, era, leaves);
-  const receiver = await receiveKeys(fetched.ledger, { staged, closed, executed: ledger().history });
+  const receiver = await receiveIds(fetched.ledger, { staged, closed, executed: ledger().history });
   for (let parts = 0; ; parts++) {
     const { cursor } = receiver;
-    if (parts % progressParts === 0) observe({ kind: "checkpoint-keys", from: cursor.above, to: height });
-    const bytes = await transfer("fetch-checkpoint", encodeFetchCheckpoint({ height, part: 0, keys: cursor }));
+    if (parts % progressParts === 0) observe({ kind: "checkpoint-ids", from: cursor.above, to: height });
+    const bytes = await transfer("fetch-checkpoint", encodeFetchCheckpoint({ height, part: 0, ids: cursor }));
     if (!bytes) return none("it stopped answering, or is too slow");
     const reply = decodeCheckpointPart(bytes);
     if (reply.kind === "refused") return byzantine("malformed", reply.error.reason);
-    if (reply.value.height !== height) return none("it has dropped the checkpoint's oldest keys");
-    if (reply.value.content[0] !== keysPart) return byzantine("malformed", "executed keys that are none");
-    // The certified state does not include the number of an era's keys, so a peer could send far too many.
-    if (await staged.isFull()) return none("its executed keys leave too little space");
+    if (reply.value.height !== height) return none("it has dropped the checkpoint's oldest ids");
+    if (reply.value.content[0] !== idsPart) return byzantine("malformed", "remembered ids that are none");
+    // The certified state does not include the number of an era's ids, so a peer could send far too many.
+    if (await staged.isFull()) return none("its remembered ids leave too little space");
     const part = reply.value.content.subarray(1);
-    const isLast = part.length < keysPerPart * exportedKeyBytes;
+    const isLast = part.length < idsPerPart * exportedIdBytes;
     const fault = (await receiver.add(part)) ?? (isLast ? await receiver.finish() : undefined);
-    if (fault) return wrongKeys(fault);
+    if (fault) return wrongIds(fault);
     if (isLast) return fetched;
   }
 }

@@ -15,19 +15,19 @@ import {
 } from "../../../protocol/ledger/proofs/validator-set-handover.ts";
 import type { Checkpoint, Store } from "../../storage/types.ts";
 import { type Chain, ledgerFromCheckpoint } from "../chain/open-ledger.ts";
-import { receiveKeys } from "./executed-key-receiver.ts";
 import { followHandovers, type StoredHandover } from "./handover-transfer.ts";
+import { receiveIds } from "./remembered-id-receiver.ts";
 
 /**
- * The fault of a checkpoint, in order: its shape, the handovers to its epoch, its certificate, the state, the executed
- * keys, the blocks above it.
+ * The fault of a checkpoint, in order: its shape, the handovers to its epoch, its certificate, the state, the remembered
+ * ids, the blocks above it.
  */
-type CheckpointFault = "malformed" | "no-handover-path" | "not-certified" | "wrong-state" | "wrong-keys" | "no-chain";
+type CheckpointFault = "malformed" | "no-handover-path" | "not-certified" | "wrong-state" | "wrong-ids" | "no-chain";
 
 /** A part of the checkpoint's content, or the reason why there is none. After a reason nothing follows. */
 export type CheckpointPart =
   | { readonly kind: "state"; readonly content: Uint8Array }
-  | { readonly kind: "keys"; readonly content: Uint8Array }
+  | { readonly kind: "ids"; readonly content: Uint8Array }
   | { readonly kind: "missing"; readonly reason: string }
   | { readonly kind: "malformed"; readonly reason: string };
 
@@ -40,7 +40,7 @@ export interface CheckpointClaim {
   readonly proof: { readonly block: Block; readonly finalization: Certificate };
   /** Returns the handovers after an epoch's set, encoded by `encodeHandovers`; undefined if there are none. */
   readonly handovers: (from: number) => Promise<Uint8Array | undefined>;
-  /** State first, then executed keys. They are read one after the other. */
+  /** State first, then remembered ids. They are read one after the other. */
   readonly parts: AsyncIterable<CheckpointPart>;
 }
 
@@ -66,15 +66,15 @@ export interface CheckpointTrust {
   readonly keys: MemberKeys;
   /** A recent set from which the checkpoint must follow too, because `keys` may be retired. */
   readonly anchor?: TrustedSet | undefined;
-  readonly store: Pick<Store, "keys">;
+  readonly store: Pick<Store, "ids">;
 }
 
 export const none = (reason: string) => ({ kind: "none", reason }) as const;
 export const byzantine = (fault: CheckpointFault, reason: string) => ({ kind: "byzantine", fault, reason }) as const;
 
-export const wrongKeys = (reason: string) => byzantine("wrong-keys", `a checkpoint's executed keys: ${reason}`);
+export const wrongIds = (reason: string) => byzantine("wrong-ids", `a checkpoint's remembered ids: ${reason}`);
 
-/** Checks everything but the executed keys, which must not be among the parts. */
+/** Checks everything but the remembered ids, which must not be among the parts. */
 export async function verifyCheckpointState(trust: CheckpointTrust, claim: CheckpointClaim): Promise<CheckpointCheck> {
   const { chain, store } = trust;
   const { height, proof } = claim;
@@ -94,10 +94,10 @@ export async function verifyCheckpointState(trust: CheckpointTrust, claim: Check
     if (part.kind === "malformed") return byzantine("malformed", part.reason);
     stateBytes += part.content.length;
     if (part.kind !== "state" || stateBytes > maxStateBytes)
-      return byzantine("malformed", "more state than a ledger has, or keys within it");
+      return byzantine("malformed", "more state than a ledger has, or ids within it");
     state.push(part.content.slice());
   }
-  const certified = ledgerFromCheckpoint(chain, store.keys, state);
+  const certified = ledgerFromCheckpoint(chain, store.ids, state);
   if (certified?.executed.height !== height || certified.executed.root !== block.header.root)
     return byzantine("wrong-state", "a checkpoint whose state is not the certified one");
   const untrusted = trust.anchor && checkAgainstAnchor(trust.anchor, { ...path, ledger: certified }, proof);
@@ -124,30 +124,30 @@ function checkAgainstAnchor(
   return result.kind === "refused" ? result : undefined;
 }
 
-/** Verifies a checkpoint and, on success, adds its executed keys to the store's. Rejects with `StorageFaultError`. */
+/** Verifies a checkpoint and, on success, adds its remembered ids to the store's. Rejects with `StorageFaultError`. */
 export async function importCheckpoint(
-  trust: CheckpointTrust & { readonly store: Pick<Store, "stageKeys"> },
+  trust: CheckpointTrust & { readonly store: Pick<Store, "stageIds"> },
   claim: CheckpointClaim,
 ): Promise<CheckpointCheck> {
-  const staged = trust.store.stageKeys();
+  const staged = trust.store.stageIds();
   const parts = claim.parts[Symbol.asyncIterator]();
   const read = async (): Promise<CheckpointPart | undefined> => (await parts.next()).value;
   let part: CheckpointPart | undefined;
   async function* stateParts() {
-    for (part = await read(); part && part.kind !== "keys"; part = await read()) yield part;
+    for (part = await read(); part && part.kind !== "ids"; part = await read()) yield part;
   }
   try {
     const checked = await verifyCheckpointState(trust, { ...claim, parts: stateParts() });
     if (checked.kind !== "verified") return checked;
-    const receiver = await receiveKeys(checked.ledger, { staged });
+    const receiver = await receiveIds(checked.ledger, { staged });
     for (; part; part = await read()) {
       if (part.kind === "missing") return none(part.reason);
-      if (part.kind !== "keys") return byzantine("malformed", part.kind === "state" ? "state after keys" : part.reason);
+      if (part.kind !== "ids") return byzantine("malformed", part.kind === "state" ? "state after ids" : part.reason);
       const fault = await receiver.add(part.content);
-      if (fault) return wrongKeys(fault);
+      if (fault) return wrongIds(fault);
     }
     const fault = await receiver.finish();
-    if (fault) return wrongKeys(fault);
+    if (fault) return wrongIds(fault);
     await staged.adopt();
     return checked;
   } finally {

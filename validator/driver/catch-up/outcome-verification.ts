@@ -27,7 +27,7 @@ import { chainSources } from "../../../protocol/ledger/trees/chain-receipts.ts";
 import { historyLeaf } from "../../../protocol/ledger/trees/receipt-history-tree.ts";
 import {
   countUnsettled,
-  keysDigest,
+  idsDigest,
   type ReceiptSource,
   receiptLeaves,
   receiptSource,
@@ -69,7 +69,7 @@ export function verifyOutcome(
     return { hash: transactionHash(transaction.bytes), granted: granted[i] === true, reason: "" };
   });
   const receipts = receiptsRoot(receiptLeaves(sources, governance, header));
-  const matchesLeaf = bytesEqual(historyLeaf(receipts, keysDigest(sources)), leaf);
+  const matchesLeaf = bytesEqual(historyLeaf(receipts, idsDigest(sources)), leaf);
   if (messages.length !== claimed.value.messages.length || !matchesLeaf)
     return "an outcome that is not the certified one";
   // The leaf does not cover the root after the block, and the root of such an old block is never read.
@@ -100,8 +100,8 @@ export function rebuildOutcome(
     creditors: receiversOf(message, codes, institutionOf, isReceived),
     ...askedBy(message, codes, institutionOf),
   };
-  const messageKey = messageIdOf(header, messageHash);
-  const outcome = { institution, messageKey, messageHash, payments: count, settled, codes, ...parties };
+  const messageIdHash = messageIdOf(header, messageHash);
+  const outcome = { institution, messageIdHash, messageHash, payments: count, settled, codes, ...parties };
   if (kind !== creditBundle) return outcome;
   return { ...outcome, entries: encodeEntryOutcomes(message, recordLeaves(kind, records), codes, institutionOf) };
 }

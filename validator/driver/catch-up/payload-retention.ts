@@ -5,9 +5,9 @@
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { readPending } from "../../../protocol/codec/pending-payment.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
-import { dayMs, maxScheduleMs } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import type { PendingEntry } from "../../../protocol/ledger/state/pending/table.ts";
 import { receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
+import { dayMs, maxScheduleMs } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { retainedBytes, type SignedPayload } from "../../storage/history/retained-payload-store.ts";
 import { StorageFaultError } from "../../storage/storage-errors.ts";
 import { baseHeight } from "../chain/open-ledger.ts";

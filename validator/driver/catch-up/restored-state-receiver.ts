@@ -17,12 +17,12 @@ import type { RestorePoint } from "../../../protocol/ledger/state/genesis.ts";
 import type { Store } from "../../storage/types.ts";
 import { type Chain, openFork } from "../chain/open-ledger.ts";
 import { maxStateBytes } from "./checkpoint-verification.ts";
-import { type KeyReceiver, receiveKeys } from "./executed-key-receiver.ts";
+import { type IdReceiver, receiveIds } from "./remembered-id-receiver.ts";
 
 /** `index` counts from 0. Index 0 starts over, because the sender may have been interrupted. */
 export interface StatePart {
   readonly index: number;
-  readonly kind: "state" | "keys" | "end";
+  readonly kind: "state" | "ids" | "end";
   /** For `end`: the signed recovery statement, JSON. */
   readonly content: Uint8Array;
 }
@@ -41,7 +41,7 @@ export interface StateReceiver {
 const refused = (reason: string) => ({ kind: "refused", reason }) as const;
 const more: StateReceiverResult = { kind: "more" };
 
-/** Governors that a correction names must sign as well: revoked keys do not suffice, and a mistyped one is noticed. */
+/** Governors that a correction names must sign as well: revoked ids do not suffice, and a mistyped one is noticed. */
 function signedFirstState(chain: Chain, content: SnapshotContent, recovery: Recovery): RestoredState {
   const fault = checkRecoveryStatement(recovery, chain.chainId, content.state.governance, verifySignature);
   if (fault !== "") return refused(fault);
@@ -55,9 +55,9 @@ export function createStateReceiver(chain: Chain, statement: RestorePoint, store
   let next = 0;
   let state: Uint8Array[] = [];
   let stateBytes = 0;
-  /** Undefined before the first key comes. */
-  let receiver: KeyReceiver | undefined;
-  const staged = store.stageKeys();
+  /** Undefined before the first id comes. */
+  let receiver: IdReceiver | undefined;
+  const staged = store.stageIds();
 
   async function reset(): Promise<void> {
     next = 0;
@@ -71,22 +71,22 @@ export function createStateReceiver(chain: Chain, statement: RestorePoint, store
   function openOriginalState() {
     const content = decodeSnapshot(state);
     if (content.kind === "refused" || content.value.state.chainId !== statement.chainId) return undefined;
-    const old = { genesis: chain.genesis, chainId: digest(statement.chainId), keys: store.keys };
+    const old = { genesis: chain.genesis, chainId: digest(statement.chainId), ids: store.ids };
     const ledger = openFork(old, content.value);
     const { height, root } = ledger.executed;
     const named = height === statement.height && root === statement.stateRoot;
     return named ? { content: content.value, ledger } : undefined;
   }
 
-  async function addKeys(part: Uint8Array): Promise<StateReceiverResult> {
+  async function addIds(part: Uint8Array): Promise<StateReceiverResult> {
     const found = receiver ? undefined : openOriginalState();
-    receiver ??= found && (await receiveKeys(found.ledger, { staged }));
+    receiver ??= found && (await receiveIds(found.ledger, { staged }));
     if (!receiver) return refused("the state is not the one that the recovery statement names");
-    // After wrong keys or a fault of the disk, the sender has to start over.
+    // After wrong ids or a fault of the disk, the sender has to start over.
     const following = next;
     next = 0;
     const wrong = await receiver.add(part);
-    if (wrong) return refused(`the executed keys: ${wrong}`);
+    if (wrong) return refused(`the remembered ids: ${wrong}`);
     next = following;
     return more;
   }
@@ -99,11 +99,11 @@ export function createStateReceiver(chain: Chain, statement: RestorePoint, store
     if (!recovery) return refused("the recovery statement is missing or malformed");
     const first = signedFirstState(chain, content, recovery);
     if (first.kind === "refused") return first;
-    const wrong = await (receiver ?? (await receiveKeys(ledger, { staged }))).finish();
-    if (wrong) return refused(`the executed keys: ${wrong}`);
+    const wrong = await (receiver ?? (await receiveIds(ledger, { staged }))).finish();
+    if (wrong) return refused(`the remembered ids: ${wrong}`);
     const height = toHeight(statement.height);
     await staged.adopt();
-    const started = openFork({ ...chain, keys: store.keys }, first.content);
+    const started = openFork({ ...chain, ids: store.ids }, first.content);
     const parts = encodeSnapshot(first.content);
     await store.saveCheckpoint({ height, root: started.executed.root, proof: undefined, parts });
     return { kind: "restored", height, root: statement.stateRoot };
@@ -117,11 +117,11 @@ export function createStateReceiver(chain: Chain, statement: RestorePoint, store
       if (kind === "state") {
         stateBytes += content.length;
         if (receiver !== undefined || stateBytes > maxStateBytes)
-          return refused("more state than a ledger has, or state after keys");
+          return refused("more state than a ledger has, or state after ids");
         state.push(content);
         return more;
       }
-      if (kind === "keys") return addKeys(content);
+      if (kind === "ids") return addIds(content);
       try {
         return await finish(content);
       } finally {

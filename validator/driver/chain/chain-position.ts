@@ -39,7 +39,7 @@ export function openChainPosition(options: ChainPositionOptions, ownKey: string)
   const { chain, store, peerName, parameters } = options;
   const kept = store.recovered.checkpoint;
   const statement = chain.genesis.restored;
-  const opened = kept ? ledgerFromCheckpoint(chain, store.keys, kept.parts) : ledgerFromGenesis(chain, store.keys);
+  const opened = kept ? ledgerFromCheckpoint(chain, store.ids, kept.parts) : ledgerFromGenesis(chain, store.ids);
   if (!opened) throw new Error(`the checkpoint at height ${kept?.height} is no snapshot`);
   let ledger = opened;
   let epoch = epochOf(ledger.epochConfig);

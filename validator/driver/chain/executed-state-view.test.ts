@@ -1,11 +1,11 @@
 import { expect, test, vi } from "vitest";
-import { createMemoryKeys } from "../../../protocol/ledger/state/executed-keys/in-memory.ts";
+import { createMemoryIds } from "../../../protocol/ledger/state/remembered-ids/in-memory.ts";
 import { createSwarm } from "../testing/swarm.ts";
 import { createChainView } from "./executed-state-view.ts";
 import { ledgerFromGenesis } from "./open-ledger.ts";
 
 test("the directory reads the accounts only for a caller that uses them, and once for each block", () => {
-  const ledger = ledgerFromGenesis(createSwarm({ seed: 1 }).chain, createMemoryKeys());
+  const ledger = ledgerFromGenesis(createSwarm({ seed: 1 }).chain, createMemoryIds());
   const reads = vi.spyOn(ledger.accounts, "committed");
   const view = createChainView(
     () => ledger,

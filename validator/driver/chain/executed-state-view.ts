@@ -27,7 +27,7 @@ export interface ChainView {
   /** Time of the newest executed block, or the anchor's. */
   readonly time: number;
   readonly checkShare: SettlementLedger["checkShare"];
-  readonly checkKeyRoom: SettlementLedger["checkKeyRoom"];
+  readonly checkIdRoom: SettlementLedger["checkIdRoom"];
   readonly judgePacket: SettlementLedger["judgePacket"];
   shares(): readonly BankShare[];
   horizon(): Horizon;
@@ -103,7 +103,7 @@ export function createChainView(
     },
     judgePacket: (packet) => ledger().judgePacket(packet),
     checkShare: (message) => ledger().checkShare(message),
-    checkKeyRoom: (message, freeKeys) => ledger().checkKeyRoom(message, freeKeys),
+    checkIdRoom: (message, freeIds) => ledger().checkIdRoom(message, freeIds),
     shares: () => ledger().state.institutions.map(({ bic }, i) => ({ bic, ...ledger().shareUse(i)! })),
     horizon: () => ({ forgottenUntil: ledger().forgottenUntil, height: ledger().executed.height, time: time() }),
     directory() {

@@ -10,9 +10,9 @@ import type { LedgerCrypto } from "../../../protocol/ledger/governance/execution
 import type { TrustedSet } from "../../../protocol/ledger/proofs/validator-set-handover.ts";
 import type { RuleBook } from "../../../protocol/ledger/rules-by-version.ts";
 import { decodeSnapshot, type SnapshotContent } from "../../../protocol/ledger/snapshot-codec.ts";
-import type { ExecutedKeys } from "../../../protocol/ledger/state/executed-keys/store.ts";
 import type { Genesis } from "../../../protocol/ledger/state/genesis.ts";
 import { parseTransaction } from "../../../protocol/ledger/state/governance/transaction.ts";
+import type { RememberedIds } from "../../../protocol/ledger/state/remembered-ids/store.ts";
 import { loadProofVerifier, verifyCycleProof } from "../../../protocol/netting/groth16.ts";
 
 export interface Chain {
@@ -51,21 +51,21 @@ function hasCycleProof({ bytes }: GovernanceTransaction): boolean {
  * Opens the ledger at genesis. On a restored chain it stands below the first block and can execute none, so the
  * validator fetches a peer's checkpoint.
  */
-export function ledgerFromGenesis(chain: Chain, keys: ExecutedKeys): SettlementLedger {
-  return createLedger({ ...chain, keys, crypto });
+export function ledgerFromGenesis(chain: Chain, ids: RememberedIds): SettlementLedger {
+  return createLedger({ ...chain, ids, crypto });
 }
 
 /** Opens a separate ledger that continues from a state. */
-export function openFork(chain: Chain & { readonly keys: ExecutedKeys }, content: SnapshotContent): SettlementLedger {
+export function openFork(chain: Chain & { readonly ids: RememberedIds }, content: SnapshotContent): SettlementLedger {
   return openLedger({ ...chain, crypto }, content);
 }
 
 /** Returns undefined if the parts are no snapshot. The caller must compare the root with a certified one. */
 export function ledgerFromCheckpoint(
   chain: Chain,
-  keys: ExecutedKeys,
+  ids: RememberedIds,
   parts: readonly Uint8Array[],
 ): SettlementLedger | undefined {
   const content = decodeSnapshot(parts);
-  return content.kind === "ok" ? openLedger({ ...chain, keys, crypto }, content.value) : undefined;
+  return content.kind === "ok" ? openLedger({ ...chain, ids, crypto }, content.value) : undefined;
 }

@@ -31,18 +31,18 @@ export interface ExecutionOptions {
 
 export type Execution = Awaited<ReturnType<typeof createExecution>>;
 
-/** Writes the newest executed keys. Execution does not wait for the merge, which takes several times as long. */
-async function flushKeys({ store: { keys }, onFatal }: DriverContext, guard: Messaging["guard"]): Promise<void> {
-  await guard.retry(keys.flush);
-  guard.retry(keys.merge).catch(onFatal);
+/** Writes the newest remembered ids. Execution does not wait for the merge, which takes several times as long. */
+async function flushIds({ store: { ids }, onFatal }: DriverContext, guard: Messaging["guard"]): Promise<void> {
+  await guard.retry(ids.flush);
+  guard.retry(ids.merge).catch(onFatal);
 }
 
 /** Executes the final blocks above the volume's checkpoint again. */
 function replayVolume(context: DriverContext, executor: ReturnType<typeof createExecutor>) {
   const { store, ledger } = context;
-  store.keys.setWindow(ledger().state.duplicateWindow);
+  store.ids.setWindow(ledger().state.duplicateWindow);
   return replayBlocks(store, ledger(), async (block) => {
-    if (store.keys.needsFlush) await store.keys.flush().then(store.keys.merge);
+    if (store.ids.needsFlush) await store.ids.flush().then(store.ids.merge);
     const result = await executor.execute(block);
     context.passed(block);
     // The process may have died when the block was durable and its outcome was not.
@@ -111,12 +111,12 @@ export async function createExecution(context: DriverContext, options: Execution
       const degraded = coverage.degraded.includes(region);
       if (degraded !== before.includes(region)) observe({ kind: "region-mode", region, degraded, height });
     }
-    store.keys.setWindow(ledger().state.duplicateWindow);
+    store.ids.setWindow(ledger().state.duplicateWindow);
     watchSpace();
     await checkpoints.executed(block, result);
     if (block.header.closing) await options.advanceEpoch(block, { height, root, coverage });
     options.onExecuted(block);
-    if (store.keys.needsFlush) await flushKeys(context, guard);
+    if (store.ids.needsFlush) await flushIds(context, guard);
     voting.checkProtocolSupport(ledger());
   }
 

@@ -8,8 +8,8 @@ import { runToCompletion } from "../../../lib/async/cooperative-scheduler.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
 import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
 import { decodeSnapshot } from "../../../protocol/ledger/snapshot-codec.ts";
-import { createMemoryKeys } from "../../../protocol/ledger/state/executed-keys/in-memory.ts";
-import type { ExecutedKeys } from "../../../protocol/ledger/state/executed-keys/store.ts";
+import { createMemoryIds } from "../../../protocol/ledger/state/remembered-ids/in-memory.ts";
+import type { RememberedIds } from "../../../protocol/ledger/state/remembered-ids/store.ts";
 import type { Ledger } from "../../../protocol/ledger/types.ts";
 import type { Store } from "../../storage/types.ts";
 import { type Chain, openFork } from "../chain/open-ledger.ts";
@@ -30,7 +30,7 @@ const maxResults = 8;
 
 export interface RehearsalOptions {
   readonly chain: Chain;
-  readonly store: Pick<Store, "keys">;
+  readonly store: Pick<Store, "ids">;
   /** Protocol version to try until it is in force; absent if none. */
   readonly rehearseProtocol?: number | undefined;
   readonly membership: () => Membership;
@@ -68,7 +68,7 @@ export function createRehearsal(options: RehearsalOptions): Rehearsal {
     const content = decodeSnapshot(ledger.snapshot());
     if (content.kind === "refused") throw new Error(content.error.reason);
     const state = { ...content.value.state, governance: { ...governance, protocol: { version } } };
-    fork = openFork({ ...chain, keys: createKeysOverlay(store.keys, height) }, { ...content.value, state });
+    fork = openFork({ ...chain, ids: createIdsOverlay(store.ids, height) }, { ...content.value, state });
   }
 
   return {
@@ -100,12 +100,12 @@ export function createRehearsal(options: RehearsalOptions): Rehearsal {
   };
 }
 
-/** Returns the chain's executed keys up to a height, with those that the fork adds. The chain's keep growing. */
-function createKeysOverlay(keys: ExecutedKeys, upTo: number): ExecutedKeys {
-  const own = createMemoryKeys();
+/** Returns the chain's remembered ids up to a height, with those that the fork adds. The chain's keep growing. */
+function createIdsOverlay(ids: RememberedIds, upTo: number): RememberedIds {
+  const own = createMemoryIds();
   let forgotten = 0;
-  const before: ExecutedKeys["find"] = (...key) => {
-    const found = keys.find(...key);
+  const before: RememberedIds["find"] = (...id) => {
+    const found = ids.find(...id);
     return found && found.height <= upTo && found.height > forgotten ? found : undefined;
   };
   return {
@@ -113,7 +113,7 @@ function createKeysOverlay(keys: ExecutedKeys, upTo: number): ExecutedKeys {
       if (before(kind, institution, source, offset)) return false;
       return own.add(kind, institution, source, offset, ...location);
     },
-    find: (...key) => own.find(...key) ?? before(...key),
+    find: (...id) => own.find(...id) ?? before(...id),
     forget(upToHeight) {
       forgotten = upToHeight;
     },

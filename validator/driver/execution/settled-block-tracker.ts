@@ -20,7 +20,7 @@ import { baseHeight } from "../chain/open-ledger.ts";
 import type { DiskGuard } from "../disk-fault-guard.ts";
 import type { Limits } from "../limits.ts";
 import { decidedFraction } from "../mempool/batches/waste-accounting.ts";
-import { type PendingSubmission, pendingKey, type SubmissionQueue } from "../mempool/submission/queue.ts";
+import { type PendingSubmission, type SubmissionQueue, submissionName } from "../mempool/submission/queue.ts";
 import type { DriverContext } from "../options.ts";
 import { BlockPrunedError, type SettledBlock, type ValidatorStatus } from "../service-interfaces.ts";
 
@@ -44,8 +44,8 @@ export interface Settlement {
   readonly finalization: Certificate | undefined;
   /** Has at least the wanted resolutions; by default, all. */
   outcome(height: Height, wanted?: WantedResolutions): Promise<BlockOutcome | undefined>;
-  /** Returns the height of an executed message by institution and key, or by hash, if it is still in memory. */
-  heightOfMessage(institution: number, messageKey: Uint8Array): Height | undefined;
+  /** Returns the height of an executed message by institution and id, or by hash, if it is still in memory. */
+  heightOfMessage(institution: number, messageIdHash: Uint8Array): Height | undefined;
   heightOfHash(messageHash: Uint8Array): Height | undefined;
   stream(fromHeight: number, signal: AbortSignal, wanted?: WantedResolutions): AsyncIterable<SettledBlock>;
   stop(): void;
@@ -101,7 +101,7 @@ export function createSettlement(options: SettlementOptions): Settlement {
   function complete({ body }: Block, outcome: BlockOutcome, payments: number): void {
     const done: PendingSubmission[] = [];
     for (const message of outcome.messages) {
-      const pending = submissions.find(message.institution, message.messageKey);
+      const pending = submissions.find(message.institution, message.messageIdHash);
       if (!pending || toHex(pending.submission.hash) !== toHex(message.messageHash)) continue;
       finish(pending, 1 - decidedFraction(pending.submission.message, message));
       done.push(pending);
@@ -254,19 +254,22 @@ function createMessageHeights(limits: SettlementOptions["limits"]): Pick<
 > & {
   cacheHeight(height: Height, message: MessageOutcome): void;
 } {
-  const byKey = createCache<string, Height>(limits.rememberedMessages);
+  const byId = createCache<string, Height>(limits.rememberedMessages);
   const byHash = createCache<string, Height>(limits.rememberedMessages);
   const bundles = createCache<string, Height>(limits.rememberedBundles);
   return {
     cacheHeight(height, message) {
-      const { institution, messageKey, messageHash, entries } = message;
-      (entries && !message.codes.some(isUnpaid) ? bundles : byKey).set(pendingKey(institution, messageKey), height);
+      const { institution, messageIdHash, messageHash, entries } = message;
+      (entries && !message.codes.some(isUnpaid) ? bundles : byId).set(
+        submissionName(institution, messageIdHash),
+        height,
+      );
       // The hash locates a private payload, and that of a bundle is read only entry by entry.
       if (!entries) byHash.set(toHex(messageHash), height);
     },
-    heightOfMessage(institution, messageKey) {
-      const key = pendingKey(institution, messageKey);
-      return bundles.peek(key) ?? byKey.peek(key);
+    heightOfMessage(institution, messageIdHash) {
+      const name = submissionName(institution, messageIdHash);
+      return bundles.peek(name) ?? byId.peek(name);
     },
     heightOfHash: (hash) => byHash.peek(toHex(hash)),
   };

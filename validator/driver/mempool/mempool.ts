@@ -36,7 +36,7 @@ export interface MempoolOptions extends Pick<Messaging, "guard">, Pick<BatchFetc
     readonly queries: Pick<SubmitHandlerOptions, "executedAt" | "paidAt"> & {
       executedMessage(
         institution: number,
-        messageKey: Uint8Array,
+        messageIdHash: Uint8Array,
       ): Promise<{ readonly height: Height; readonly outcome: MessageOutcome } | undefined>;
     };
   };
@@ -170,11 +170,11 @@ function createClientIntake(context: DriverContext, parts: SubmitParts, answers:
     submissions,
     dissemination,
     zoneOutage,
-    executed: async (institution, messageKey) => {
-      const found = await answers().queries.executedMessage(institution, messageKey);
+    executed: async (institution, messageIdHash) => {
+      const found = await answers().queries.executedMessage(institution, messageIdHash);
       return found && { height: found.height, hash: toHex(found.outcome.messageHash) };
     },
-    executedAt: (institution, messageKey) => answers().queries.executedAt(institution, messageKey),
+    executedAt: (institution, messageIdHash) => answers().queries.executedAt(institution, messageIdHash),
     paidAt: (institution, payments) => answers().queries.paidAt(institution, payments),
     notReady: () => answers().status.cannotAccept(),
   });

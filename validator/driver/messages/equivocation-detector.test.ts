@@ -8,7 +8,7 @@ import { startEpoch } from "../../../protocol/consensus/state-machine-step.ts";
 import type { Statement, VoteKind } from "../../../protocol/consensus/types.ts";
 import { digest, epoch, seatIndex, view, zeroDigest } from "../../../protocol/consensus/types.ts";
 import { memberKeys } from "../../../protocol/crypto/bls.ts";
-import { createMemoryKeys } from "../../../protocol/ledger/state/executed-keys/in-memory.ts";
+import { createMemoryIds } from "../../../protocol/ledger/state/remembered-ids/in-memory.ts";
 import { alterProposal, type Strategy, sendVote } from "../../simulator/strategies/strategy.ts";
 import { ledgerFromGenesis } from "../chain/open-ledger.ts";
 import { createByzantineSwarm } from "../testing/byzantine.ts";
@@ -81,7 +81,7 @@ function createDetectors() {
   const found: string[] = [];
   const relayed: Statement[] = [];
   const ends: (() => void)[] = [];
-  const state = startEpoch(config, seatIndex(0), ledgerFromGenesis(chain, createMemoryKeys()).executed);
+  const state = startEpoch(config, seatIndex(0), ledgerFromGenesis(chain, createMemoryIds()).executed);
   const createDetector = (name: string, onRelay: (statement: Statement) => void) =>
     createEquivocationDetector({
       clock: {

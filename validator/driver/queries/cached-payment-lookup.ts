@@ -11,12 +11,12 @@ import {
   recordOffset,
   strideOf,
 } from "../../../protocol/codec/payment-message.ts";
-import type { PaymentKeys } from "../../../protocol/ledger/state/executed-keys/payment-keys.ts";
+import type { PaymentIds } from "../../../protocol/ledger/state/remembered-ids/payment-ids.ts";
 import type { Clock } from "../io-interfaces.ts";
 import type { BatchStore } from "../mempool/batches/store.ts";
 
 interface FoundRecord {
-  readonly messageKey: Uint8Array;
+  readonly messageIdHash: Uint8Array;
   /** Hash of the message or bundle entry. */
   readonly hash: Uint8Array;
   readonly record: Uint8Array;
@@ -32,12 +32,12 @@ export interface RecentPaymentsOptions {
 /** How long batches are scanned before yielding to the event loop. */
 const sliceMs = 0.5;
 
-/** Returns a function that finds an institution's payments with either key, newest first, at most one in each batch. */
+/** Returns a function that finds an institution's payments with either id, newest first, at most one in each batch. */
 export function createRecentPayments({ clock, batches }: RecentPaymentsOptions) {
   /** Resolves when the latest search ends. Searches are serialized, so together they use one slice per iteration. */
   let last: Promise<void> = Promise.resolve();
 
-  return async function* find(institution: number, keys: PaymentKeys): AsyncGenerator<FoundRecord> {
+  return async function* find(institution: number, ids: PaymentIds): AsyncGenerator<FoundRecord> {
     const before = last;
     const { promise, resolve } = Promise.withResolvers<void>();
     last = promise;
@@ -50,7 +50,7 @@ export function createRecentPayments({ clock, batches }: RecentPaymentsOptions) 
           began = clock.now().monotonic;
         }
         const stored = batches.recent(digest);
-        const found = stored && findRecord(stored.batch, institution, keys);
+        const found = stored && findRecord(stored.batch, institution, ids);
         if (found) yield found;
       }
     } finally {
@@ -64,24 +64,24 @@ export function recordAt({ header, records }: PaymentMessage, index: number): Ui
   return records.slice(start, start + recordLength);
 }
 
-/** Returns whether the record that begins at `start` has one of the keys. */
-export const hasKey = (records: Uint8Array, start: number, { uetr, reference }: PaymentKeys): boolean =>
+/** Returns whether the record that begins at `start` has one of the ids. */
+export const hasId = (records: Uint8Array, start: number, { uetr, reference }: PaymentIds): boolean =>
   (uetr !== undefined && matchesAt(records, start + recordOffset.uetr, uetr, 16)) ||
   (reference !== undefined && matchesAt(records, start + recordOffset.reference, reference, 16));
 
-function findRecord({ messages, hashes }: Batch, institution: number, keys: PaymentKeys): FoundRecord | undefined {
+function findRecord({ messages, hashes }: Batch, institution: number, ids: PaymentIds): FoundRecord | undefined {
   for (const [at, message] of messages.entries()) {
-    const { kind, count, messageKey } = message.header;
+    const { kind, count, messageIdHash } = message.header;
     const isBundle = kind === creditBundle;
     if (!isBundle && message.header.institution !== institution) continue;
     for (let i = 0; i < count; i++) {
-      if (!hasKey(message.records, i * strideOf(kind), keys)) continue;
+      if (!hasId(message.records, i * strideOf(kind), ids)) continue;
       const record = recordAt(message, i);
-      if (!isBundle) return { messageKey, hash: hashes[at] as Uint8Array, record, offset: i };
+      if (!isBundle) return { messageIdHash, hash: hashes[at] as Uint8Array, record, offset: i };
       const entry = readEntry(message.records, i);
       if (entry.institution !== institution) continue;
       const hash = hashEntry(message.records.subarray(i * entryLength, (i + 1) * entryLength));
-      return { messageKey: entry.messageKey, hash, record, offset: 0 };
+      return { messageIdHash: entry.messageIdHash, hash, record, offset: 0 };
     }
   }
   return undefined;

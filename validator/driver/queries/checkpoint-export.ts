@@ -123,7 +123,7 @@ async function* streamParts(
   handovers: readonly Uint8Array[],
 ): AsyncGenerator<BackupPart> {
   try {
-    const { checkpoint, state, keys } = held;
+    const { checkpoint, state, ids } = held;
     const { height, root, proof } = checkpoint;
     const { blocks, finalization, replayTo } = tail;
     const genesis = encodeGenesis(chain.genesis);
@@ -140,7 +140,7 @@ async function* streamParts(
       }
     }
     for (let part = 0; part < state.parts; part++) yield { kind: "state", content: await state.part(part) };
-    for await (const content of keys.parts()) yield { kind: "keys", content };
+    for await (const content of ids.parts()) yield { kind: "ids", content };
   } finally {
     held.release();
   }

@@ -1,13 +1,13 @@
-/** Finds payments by their receiver. Executed keys name only senders, so it tries every institution of the chain. */
+/** Finds payments by their receiver. Remembered ids name only senders, so it tries every institution of the chain. */
 
 import { createMutex } from "../../../lib/async/mutex.ts";
 import { readEntry } from "../../../protocol/codec/payment-bundle.ts";
 import { creditBundle, type PaymentMessage, readRecord, strideOf } from "../../../protocol/codec/payment-message.ts";
-import { noticeBit } from "../../../protocol/ledger/state/executed-keys/layout.ts";
-import { findPayment, type PaymentKeys } from "../../../protocol/ledger/state/executed-keys/payment-keys.ts";
 import { receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
+import { noticeBit } from "../../../protocol/ledger/state/remembered-ids/layout.ts";
+import { findPayment, type PaymentIds } from "../../../protocol/ledger/state/remembered-ids/payment-ids.ts";
 import type { ReceivedPayment, ReceivedQuery, ValidatorServices } from "../service-interfaces.ts";
-import { hasKey } from "./cached-payment-lookup.ts";
+import { hasId } from "./cached-payment-lookup.ts";
 import { lookupsPerSlice, type Queries, type QueriesOptions } from "./payment-queries.ts";
 
 const ranks = { none: 0, other: 1, held: 2, settled: 3 };
@@ -20,28 +20,28 @@ export function createReceivedPaymentLookup(
   const ownerOf = (account: number) => chain.directory().accounts[account]?.institution;
 
   /**
-   * A payment's keys name the credited account, so this needs no block. Any institution can use a UETR at no cost in a
+   * A payment's ids name the credited account, so this needs no block. Any institution can use a UETR at no cost in a
    * notice or a waiting payment, so those do not hide one that has settled or is held.
    */
   async function findSettled(receiver: number, query: ReceivedQuery, signal: AbortSignal): Found {
     const senders = query.sender === undefined ? chain.directory().institutions.keys() : [query.sender];
-    let best: { readonly sender: number; readonly key: PaymentKeys; readonly rank: number } | undefined;
+    let best: { readonly sender: number; readonly id: PaymentIds; readonly rank: number } | undefined;
     for (const sender of senders) {
       if (sender % lookupsPerSlice === 0) await clock.yield();
       if (signal.aborted) return undefined;
-      // The two keys may be of different payments, of which only one is the receiver's.
-      for (const key of [{ uetr: query.uetr }, { reference: query.reference }]) {
-        const rank = rankOf(receiver, sender, key);
-        if (rank > (best?.rank ?? ranks.none)) best = { sender, key, rank };
+      // The two ids may be of different payments, of which only one is the receiver's.
+      for (const id of [{ uetr: query.uetr }, { reference: query.reference }]) {
+        const rank = rankOf(receiver, sender, id);
+        if (rank > (best?.rank ?? ranks.none)) best = { sender, id, rank };
       }
       if (best?.rank === ranks.settled) break;
     }
-    return best && { sender: best.sender, state: await payment(best.sender, best.key) };
+    return best && { sender: best.sender, state: await payment(best.sender, best.id) };
   }
 
-  function rankOf(receiver: number, sender: number, key: PaymentKeys): number {
-    const paid = findPayment(store.keys, sender, key);
-    const entry = paid ? undefined : ledger().pending.index.byKeys(sender, key);
+  function rankOf(receiver: number, sender: number, id: PaymentIds): number {
+    const paid = findPayment(store.ids, sender, id);
+    const entry = paid ? undefined : ledger().pending.index.byPaymentIds(sender, id);
     if ((paid ? ownerOf(paid.detail & ~noticeBit) : entry?.receiver) !== receiver) return ranks.none;
     if (paid) return paid.detail & noticeBit ? ranks.other : ranks.settled;
     return entry?.reason === receiptCode("held") ? ranks.held : ranks.other;
@@ -69,10 +69,10 @@ export function createReceivedPaymentLookup(
   return (...query) => searches(async () => (await findSettled(...query)) ?? findRecent(...query));
 }
 
-function* sendersIn({ header, records }: PaymentMessage, keys: PaymentKeys): Generator<number> {
+function* sendersIn({ header, records }: PaymentMessage, ids: PaymentIds): Generator<number> {
   const stride = strideOf(header.kind);
   for (let i = 0; i < header.count; i++) {
-    if (!hasKey(records, i * stride, keys)) continue;
+    if (!hasId(records, i * stride, ids)) continue;
     yield header.kind === creditBundle ? readEntry(records, i).institution : header.institution;
   }
 }

@@ -9,7 +9,7 @@ import { createQueries, type QueriesOptions } from "./payment-queries.ts";
 
 test("concurrent payment lookups scan cached batches for at most a millisecond per event loop iteration", async () => {
   const batch = buildBatch(samplePayments.header.zone, [samplePayments]);
-  const { institution, messageKey } = samplePayments.header;
+  const { institution, messageIdHash } = samplePayments.header;
   let time = 0;
   let turn = 0;
   let longest = 0;
@@ -21,7 +21,7 @@ test("concurrent payment lookups scan cached batches for at most a millisecond p
         turn = time;
       },
     },
-    store: { retained: { read: async () => undefined }, keys: { find: () => undefined } },
+    store: { retained: { read: async () => undefined }, ids: { find: () => undefined } },
     settlement: { heightOfMessage: () => undefined },
     index: { find: () => ({ batch: batch.digest }) },
     state: () => ({ finalBatches: new Map() }),
@@ -33,14 +33,17 @@ test("concurrent payment lookups scan cached batches for at most a millisecond p
         return { batch: digest === batch.digest ? batch : { messages: [] } };
       },
     },
-    ledger: () => ({ pending: { index: { byKeys: () => undefined } }, keptIds: { find: () => undefined } }),
+    ledger: () => ({ pending: { index: { byPaymentIds: () => undefined } }, keptIds: { find: () => undefined } }),
   };
   const queries = createQueries(options as QueriesOptions);
   const { uetr } = readRecord(samplePayments.records, 0);
   const sought = [uetr, ...Array.from({ length: 20 }, (_, i) => new Uint8Array(16).fill(i + 1))];
   const found = await Promise.all(sought.map((each) => queries.payment(institution, { uetr: each })));
   const record = samplePayments.records.slice(0, 80);
-  expect(found).toEqual([{ kind: "pending", messageKey, record }, ...sought.slice(1).map(() => ({ kind: "unknown" }))]);
+  expect(found).toEqual([
+    { kind: "pending", messageIdHash, record },
+    ...sought.slice(1).map(() => ({ kind: "unknown" })),
+  ]);
   expect(longest).toBeLessThan(1.1);
 });
 
@@ -109,11 +112,11 @@ test("a rejected payment keeps its outcome, and no other message takes its id", 
   expect([await ask("unfunded"), await ask("a")]).toMatchObject([{ kind: "settled", code: 9 }, { kind: "unknown" }]);
 });
 
-test("a payment is pending by either key, for its own institution, until it is executed", async () => {
+test("a payment is pending by either id, for its own institution, until it is executed", async () => {
   const swarm = await startSwarm({ seed: 2 });
   const { services } = swarm.driver(0);
-  const keys = [{ uetr: swarm.uetr("a", 0) }, { reference: swarm.reference("a", 1) }, { uetr: swarm.uetr("b", 0) }];
-  const ask = (institution: number) => services.pending(institution, keys, new AbortController().signal);
+  const ids = [{ uetr: swarm.uetr("a", 0) }, { reference: swarm.reference("a", 1) }, { uetr: swarm.uetr("b", 0) }];
+  const ask = (institution: number) => services.pending(institution, ids, new AbortController().signal);
   const accepted = services.submit(swarm.message({ id: "a", payments: 2 }), undefined, "");
   const [own, other] = await awaitResult(
     swarm,

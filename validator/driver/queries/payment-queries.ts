@@ -16,15 +16,15 @@ import { type Height, height as toHeight } from "../../../protocol/consensus/typ
 import type { BlockOutcome } from "../../../protocol/ledger/block-outcome.ts";
 import { findEntryOutcome, isUndecided, readEntryOutcome } from "../../../protocol/ledger/payments/bundle-execution.ts";
 import { type MessageOutcome, payloadReaders } from "../../../protocol/ledger/payments/message-outcome.ts";
-import { messageKeyKind } from "../../../protocol/ledger/state/executed-keys/kinds.ts";
-import { noticeBit } from "../../../protocol/ledger/state/executed-keys/layout.ts";
+import { isPending, receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
+import { messageIdKind } from "../../../protocol/ledger/state/remembered-ids/kinds.ts";
+import { noticeBit } from "../../../protocol/ledger/state/remembered-ids/layout.ts";
 import {
   findPayment,
   findResolution,
-  type PaymentKeys,
-} from "../../../protocol/ledger/state/executed-keys/payment-keys.ts";
-import type { KeyLocation } from "../../../protocol/ledger/state/executed-keys/store.ts";
-import { isPending, receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
+  type PaymentIds,
+} from "../../../protocol/ledger/state/remembered-ids/payment-ids.ts";
+import type { IdLocation } from "../../../protocol/ledger/state/remembered-ids/store.ts";
 import type { ChainView } from "../chain/executed-state-view.ts";
 import type { Settlement } from "../execution/settled-block-tracker.ts";
 import type { BatchStore } from "../mempool/batches/store.ts";
@@ -52,10 +52,10 @@ export interface Queries
     ValidatorServices,
     "message" | "payment" | "followUp" | "paidAt" | "findPending" | "listPending" | "privatePayload"
   > {
-  /** Returns the executed message with this key; undefined if none is remembered, or its block is gone. */
-  executedMessage(institution: number, messageKey: Uint8Array): Promise<ExecutedMessage | undefined>;
+  /** Returns the executed message with this id; undefined if none is remembered, or its block is gone. */
+  executedMessage(institution: number, messageIdHash: Uint8Array): Promise<ExecutedMessage | undefined>;
   /** Returns the block whose execution used up the message's id, even if it is no longer kept here. */
-  executedAt(institution: number, messageKey: Uint8Array): Height | undefined;
+  executedAt(institution: number, messageIdHash: Uint8Array): Height | undefined;
 }
 
 /** Newest settled blocks that are searched for a message whose block the caller does not name. */
@@ -86,44 +86,44 @@ export function createQueries(options: QueriesOptions): Queries {
   const readOutcomes = createOutcomeReader(settlement);
   const recentPayments = createRecentPayments(options);
 
-  const findId = (institution: number, messageKey: Uint8Array) =>
-    store.keys.find(creditTransfer | messageKeyKind, institution, messageKey, 0) ??
-    options.ledger().keptIds.find(institution, messageKey);
+  const findId = (institution: number, messageIdHash: Uint8Array) =>
+    store.ids.find(creditTransfer | messageIdKind, institution, messageIdHash, 0) ??
+    options.ledger().keptIds.find(institution, messageIdHash);
 
-  function executedAt(institution: number, messageKey: Uint8Array): Height | undefined {
-    const location = findId(institution, messageKey);
+  function executedAt(institution: number, messageIdHash: Uint8Array): Height | undefined {
+    const location = findId(institution, messageIdHash);
     return location && toHeight(location.height);
   }
 
-  async function executedMessage(institution: number, messageKey: Uint8Array): Promise<ExecutedMessage | undefined> {
+  async function executedMessage(institution: number, messageIdHash: Uint8Array): Promise<ExecutedMessage | undefined> {
     // A bundle leaves no id of its own.
-    const height = executedAt(institution, messageKey) ?? settlement.heightOfMessage(institution, messageKey);
+    const height = executedAt(institution, messageIdHash) ?? settlement.heightOfMessage(institution, messageIdHash);
     const block = height === undefined ? undefined : await settlement.outcome(height, "none");
-    const outcome = block && findOutcome(block.messages, { institution, messageKey })?.outcome;
+    const outcome = block && findOutcome(block.messages, { institution, messageIdHash })?.outcome;
     return outcome && { height: block.height, outcome };
   }
 
-  async function message(institution: number, messageKey: Uint8Array): Promise<MessageState> {
-    const done = await executedMessage(institution, messageKey);
+  async function message(institution: number, messageIdHash: Uint8Array): Promise<MessageState> {
+    const done = await executedMessage(institution, messageIdHash);
     const stateAt = (height: Height, rejected: number, outcome?: MessageOutcome): MessageState => {
       if (height > settlement.height) return { kind: "ordered", height };
-      const keptFor = options.ledger().idKeptFor(institution, messageKey, height);
+      const keptFor = options.ledger().idKeptFor(institution, messageIdHash, height);
       return { kind: "settled", height, outcome, rejected, keptFor };
     };
     if (done) return stateAt(done.height, done.outcome.payments - done.outcome.settled, done.outcome);
     // Its block may be missing because this validator came by a checkpoint, while a late copy of its batch is held.
-    const id = findId(institution, messageKey);
+    const id = findId(institution, messageIdHash);
     if (id) return stateAt(toHeight(id.height), id.detail);
-    const held = index.find(institution, messageKey);
+    const held = index.find(institution, messageIdHash);
     const height = held && state().finalBatches.get(held.batch);
     return height === undefined ? { kind: held ? "pending" : "unknown" } : { kind: "ordered", height };
   }
 
-  /** Finds a payment that used up no key, because it waits or was rejected recently. Searches only memory. */
-  async function findUnexecutedPayment(institution: number, keys: PaymentKeys): Promise<PaymentState> {
-    for await (const { messageKey, hash, record, offset } of recentPayments(institution, keys)) {
-      const common = { messageKey, record };
-      const status = await message(institution, messageKey);
+  /** Finds a payment that used up no id, because it waits or was rejected recently. Searches only memory. */
+  async function findUnexecutedPayment(institution: number, ids: PaymentIds): Promise<PaymentState> {
+    for await (const { messageIdHash, hash, record, offset } of recentPayments(institution, ids)) {
+      const common = { messageIdHash, record };
+      const status = await message(institution, messageIdHash);
       if (status.kind === "unknown") continue;
       if (status.kind === "pending") return { kind: "pending", ...common };
       if (status.kind === "ordered") return { kind: "ordered", height: status.height, ...common };
@@ -131,7 +131,7 @@ export function createQueries(options: QueriesOptions): Queries {
       if (!status.outcome || !bytesEqual(status.outcome.messageHash, hash)) continue;
       const code = status.outcome.codes[offset] ?? 0;
       if (!isPending(code)) return { kind: "settled", height: status.height, code, ...common };
-      const ended = findResolution(store.keys, pendingId(hash, offset));
+      const ended = findResolution(store.ids, pendingId(hash, offset));
       if (ended) return readExecutedPayment(options, messageReader, ended);
     }
     return { kind: "unknown" };
@@ -168,15 +168,15 @@ export function createQueries(options: QueriesOptions): Queries {
     executedMessage,
     executedAt,
     message,
-    async payment(institution, keys) {
-      const known = findByKeys(options, messageReader, institution, keys);
+    async payment(institution, ids) {
+      const known = findByIds(options, messageReader, institution, ids);
       if (known) return known;
-      const unpaid = await findUnexecutedPayment(institution, keys);
+      const unpaid = await findUnexecutedPayment(institution, ids);
       // Blocks are executed during that search.
-      return findByKeys(options, messageReader, institution, keys) ?? unpaid;
+      return findByIds(options, messageReader, institution, ids) ?? unpaid;
     },
     followUp: async (institution, reference) =>
-      findByKeys(options, messageReader, institution, { reference }) ?? { kind: "unknown" },
+      findByIds(options, messageReader, institution, { reference }) ?? { kind: "unknown" },
     ...createBulkLookups(options),
     listPending: createPendingLister(options),
     async privatePayload(hash, of) {
@@ -232,20 +232,20 @@ async function readRetained({ store, chain }: QueriesOptions, hash: Uint8Array):
   return { kind: "found", ...parties, zone: chain.zoneName(kept.zone), signed, content };
 }
 
-/** Finds a payment that has used up one of the keys, or holds it while it is pending. */
-function findByKeys(options: QueriesOptions, reader: MessageReader, institution: number, keys: PaymentKeys) {
-  const paid = findPayment(options.store.keys, institution, keys);
+/** Finds a payment that has used up one of the ids, or holds it while it is pending. */
+function findByIds(options: QueriesOptions, reader: MessageReader, institution: number, ids: PaymentIds) {
+  const paid = findPayment(options.store.ids, institution, ids);
   const code = paid && paid.detail & noticeBit ? receiptCode("delivered") : 0;
   if (paid) return readExecutedPayment(options, reader, { ...paid, code });
-  const entry = options.ledger().pending.index.byKeys(institution, keys);
+  const entry = options.ledger().pending.index.byPaymentIds(institution, ids);
   return entry && stateWhilePending(readPending(entry.bytes));
 }
 
-/** An executed key is remembered for longer than its block may be kept. */
+/** An id is remembered for longer than its block may be kept. */
 async function readExecutedPayment(
   { settlement }: QueriesOptions,
   reader: MessageReader,
-  { position, code, ...location }: Omit<KeyLocation, "detail"> & { readonly code: number },
+  { position, code, ...location }: Omit<IdLocation, "detail"> & { readonly code: number },
 ): Promise<PaymentState> {
   const height = toHeight(location.height);
   const block = await settlement.outcome(height);
@@ -255,12 +255,12 @@ async function readExecutedPayment(
   const found = block && atPosition(block, position);
   const signed = found && (await reader.readSigned(height, found.message.messageHash, position));
   const known = height > settlement.height ? { kind: "ordered" as const } : { kind: "settled" as const, code };
-  if (!found || !signed) return { ...known, height, messageKey: new Uint8Array(32), record: new Uint8Array(0) };
+  if (!found || !signed) return { ...known, height, messageIdHash: new Uint8Array(32), record: new Uint8Array(0) };
   const { message, offset } = found;
-  const { messageKey } = message.entries ? readEntryOutcome(message.entries, message.codes, offset) : message;
-  // The key of a number does not say why its record moved no money.
+  const { messageIdHash } = message.entries ? readEntryOutcome(message.entries, message.codes, offset) : message;
+  // The id of a number does not say why its record moved no money.
   const receipt = known.kind === "settled" && { code: message.codes[offset] ?? code };
-  return { ...known, ...receipt, height, messageKey, record: recordAt(signed, offset) };
+  return { ...known, ...receipt, height, messageIdHash, record: recordAt(signed, offset) };
 }
 
 /** Payments looked up before yielding to the event loop. Each may read a page from the disk. */
@@ -270,19 +270,19 @@ function createBulkLookups(options: QueriesOptions): Pick<Queries, "paidAt" | "f
   const { clock, store, ledger } = options;
   // Callers take turns by the slice, so that many of them do not delay consensus, nor a large file a single payment.
   const slices = createMutex();
-  async function lookUp<Key, Result>(keys: readonly Key[], find: (key: Key) => Result): Promise<Result[]> {
+  async function lookUp<Id, Result>(ids: readonly Id[], find: (id: Id) => Result): Promise<Result[]> {
     const results: Result[] = [];
-    const lookUpSlice = () => results.push(...keys.slice(results.length, results.length + lookupsPerSlice).map(find));
+    const lookUpSlice = () => results.push(...ids.slice(results.length, results.length + lookupsPerSlice).map(find));
     lookUpSlice();
-    while (results.length < keys.length) await slices(() => clock.yield().then(lookUpSlice));
+    while (results.length < ids.length) await slices(() => clock.yield().then(lookUpSlice));
     return results;
   }
   return {
     findPending: (ids) => lookUp(ids, (id) => findPendingState(options, id)),
     paidAt: (institution, payments) =>
-      lookUp(payments, (keys) => {
-        const height = findPayment(store.keys, institution, keys)?.height ?? 0;
-        const entry = height > 0 ? undefined : ledger().pending.index.byKeys(institution, keys);
+      lookUp(payments, (ids) => {
+        const height = findPayment(store.ids, institution, ids)?.height ?? 0;
+        const entry = height > 0 ? undefined : ledger().pending.index.byPaymentIds(institution, ids);
         return { height, pendingId: entry && idOf(readPending(entry.bytes)) };
       }),
   };
@@ -314,10 +314,10 @@ interface FoundOutcome {
  */
 export function findOutcome(
   messages: readonly MessageOutcome[],
-  query: { readonly institution?: number; readonly messageKey?: Uint8Array; readonly name?: Uint8Array },
+  query: { readonly institution?: number; readonly messageIdHash?: Uint8Array; readonly name?: Uint8Array },
   firstEntry = 0,
 ): FoundOutcome | undefined {
-  const { institution, messageKey, name } = query;
+  const { institution, messageIdHash, name } = query;
   for (const message of messages) {
     const entry = findEntryOutcome(message, query, firstEntry);
     if (message.entries && entry >= 0)
@@ -326,7 +326,7 @@ export function findOutcome(
     if (isUndecided(message) || (message.entries && name)) continue;
     const matches = name
       ? bytesEqual(message.messageHash, name)
-      : messageKey && bytesEqual(message.messageKey, messageKey);
+      : messageIdHash && bytesEqual(message.messageIdHash, messageIdHash);
     if (matches) return { outcome: message, message, entry: undefined };
   }
   return undefined;

@@ -21,9 +21,9 @@ import {
   height as toHeight,
 } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
-import type { KeyCursor } from "../../../protocol/ledger/proofs/executed-keys-verification.ts";
+import type { IdCursor } from "../../../protocol/ledger/proofs/remembered-ids-verification.ts";
 import type { HeldCheckpoint } from "../../storage/types.ts";
-import { keysPart, statePart } from "../catch-up/checkpoint-transfer.ts";
+import { idsPart, statePart } from "../catch-up/checkpoint-transfer.ts";
 import { encodeHandovers, handoversPart } from "../catch-up/handover-transfer.ts";
 import { serveOutcome } from "../catch-up/outcome-transfer.ts";
 import { type PayloadSource, servePayload } from "../catch-up/payload-transfer.ts";
@@ -220,12 +220,12 @@ export function createPeerRequestHandler(
   async function serveCheckpoint(from: PeerName, bytes: Uint8Array): Promise<Uint8Array> {
     const request = decodeFetchCheckpoint(bytes);
     if (request.kind === "refused") return rejectMalformed(from, request.error.reason);
-    const { height, part, keys } = request.value;
-    // The keys of a block never change, so the newest checkpoint serves those of any earlier one.
-    const held = await store.holdCheckpoint(height === 0 || keys ? undefined : height);
+    const { height, part, ids } = request.value;
+    // The ids of a block never change, so the newest checkpoint serves those of any earlier one.
+    const held = await store.holdCheckpoint(height === 0 || ids ? undefined : height);
     if (!held) return encodeCheckpointPart(noCheckpoint);
     try {
-      return await (keys ? serveKeys(held, keys, height) : checkpointPart(held, part));
+      return await (ids ? serveIds(held, ids, height) : checkpointPart(held, part));
     } finally {
       held.release();
     }
@@ -267,11 +267,11 @@ export function createPeerRequestHandler(
 
 const noCheckpoint = { height: toHeight(0), parts: 0, content: new Uint8Array(0), proof: undefined };
 
-async function serveKeys({ keys }: HeldCheckpoint, cursor: KeyCursor, height: Height): Promise<Uint8Array> {
-  const part = await keys.read(cursor, height);
+async function serveIds({ ids }: HeldCheckpoint, cursor: IdCursor, height: Height): Promise<Uint8Array> {
+  const part = await ids.read(cursor, height);
   return encodeCheckpointPart({
     ...noCheckpoint,
-    ...(part && { height, content: concat(Uint8Array.of(keysPart), part) }),
+    ...(part && { height, content: concat(Uint8Array.of(idsPart), part) }),
   });
 }
 

@@ -19,24 +19,23 @@ export function createPendingLookup({
   // Callers take turns by the batch, so that many of them do not delay consensus.
   const turns = createMutex();
   return async (institution, payments, signal) => {
-    const keys = payments.map((payment) => kinds.flatMap((kind) => payment[kind] ?? []));
-    const endings = new Set(keys.flat().map((key) => viewOf(key).getInt32(12)));
+    const ids = payments.map((payment) => kinds.flatMap((kind) => payment[kind] ?? []));
+    const endings = new Set(ids.flat().map((id) => viewOf(id).getInt32(12)));
     const held = new Set<string>();
     for (const digest of [...index.batches()]) {
       await turns(() => clock.yield());
       if (signal.aborted) break;
       for (const message of (await batches.load(digest))?.batch.messages ?? []) {
-        const found = keysIn(message, institution, endings);
-        if (found.length > 0 && !isExecutedOrExpired(store, message, chain.time))
-          for (const key of found) held.add(key);
+        const found = idsIn(message, institution, endings);
+        if (found.length > 0 && !isExecutedOrExpired(store, message, chain.time)) for (const id of found) held.add(id);
       }
     }
-    return keys.map((own) => held.size > 0 && own.some((key) => held.has(toHex(key))));
+    return ids.map((own) => held.size > 0 && own.some((id) => held.has(toHex(id))));
   };
 }
 
-/** Returns the institution's keys, hexadecimal, whose last word is among `endings`. Allocates nothing for others. */
-function keysIn({ header, records }: PaymentMessage, institution: number, endings: ReadonlySet<number>): string[] {
+/** Returns the institution's ids, hexadecimal, whose last word is among `endings`. Allocates nothing for others. */
+function idsIn({ header, records }: PaymentMessage, institution: number, endings: ReadonlySet<number>): string[] {
   const isBundle = header.kind === creditBundle;
   if (!isBundle && header.institution !== institution) return [];
   const view = viewOf(records);

@@ -1,9 +1,9 @@
-/** Serves queries for held, queued and scheduled payments, from the ledger's table and the executed keys. */
+/** Serves queries for held, queued and scheduled payments, from the ledger's table and the remembered ids. */
 
 import { recordLength, writeRecord } from "../../../protocol/codec/payment-message.ts";
 import { type PendingPayment, type Resolution, readPending } from "../../../protocol/codec/pending-payment.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
-import { findResolution } from "../../../protocol/ledger/state/executed-keys/payment-keys.ts";
+import { findResolution } from "../../../protocol/ledger/state/remembered-ids/payment-ids.ts";
 import type { Settlement } from "../execution/settled-block-tracker.ts";
 import type { DriverContext } from "../options.ts";
 import type { PaymentState, PendingState, ValidatorServices } from "../service-interfaces.ts";
@@ -19,20 +19,20 @@ export function recordBytes({ record }: PendingPayment): Uint8Array {
 }
 
 export const stateWhilePending = (pending: PendingPayment): PaymentState => {
-  return { kind: "pending", messageKey: pending.messageKey, record: recordBytes(pending), pending };
+  return { kind: "pending", messageIdHash: pending.messageIdHash, record: recordBytes(pending), pending };
 };
 
 /** `height`: that of the resolution's block, which is settled. */
 export const stateWhenResolved = ({ payment: pending, ...result }: Resolution, height: number): PaymentState => {
-  const { messageKey } = pending;
-  return { kind: "settled", height: toHeight(height), messageKey, record: recordBytes(pending), pending, ...result };
+  const { messageIdHash } = pending;
+  return { kind: "settled", height: toHeight(height), messageIdHash, record: recordBytes(pending), pending, ...result };
 };
 
 /** A payment counts as pending until the block that ended it is settled. */
 export function findPendingState({ store, ledger, settlement }: PendingQueriesOptions, id: Uint8Array): PendingState {
   const entry = ledger().pending.index.byId(id);
   if (entry) return { kind: "pending", payment: readPending(entry.bytes) };
-  const found = findResolution(store.keys, id);
+  const found = findResolution(store.ids, id);
   if (!found) return { kind: "unknown" };
   return found.height > settlement.height ? { kind: "pending" } : { kind: "resolved", ...found };
 }

@@ -42,7 +42,7 @@ export interface Proofs {
   finalized(block: Block, finalization: Certificate): void;
   /** Returns a payment's proof for a reader who trusts the validator set of epoch `from`. */
   proof(institution: number, uetr: Uint8Array, from: number): Promise<ProofResult>;
-  /** Returns a saved proof with a path to a recent root. It needs neither the payment's block nor its key. */
+  /** Returns a saved proof with a path to a recent root. It needs neither the payment's block nor its id. */
   refresh(saved: Proof, from: number): Promise<ProofResult>;
   /** Returns the newest header that settles an executed root, with handovers from the set of epoch `from`. */
   settledHeader(from: number): Pick<Proof, "header" | "finalization" | "handovers"> | undefined;
@@ -209,7 +209,7 @@ export function createProofs(options: ProofsOptions): Proofs {
     },
     refresh: (saved, from) => prove(saved, from, saved.history),
     async proof(institution, uetr, from) {
-      const location = store.keys.find(creditTransfer, institution, uetr, 0);
+      const location = store.ids.find(creditTransfer, institution, uetr, 0);
       if (!location) return none(describeUnknown(ledger(), institution, uetr));
       const height = toHeight(location.height);
       if (height > settlement.height) return none("its block is not settled yet");
@@ -292,7 +292,7 @@ function describeUnknown(
   institution: number,
   uetr: Uint8Array,
 ): string {
-  if (pending.index.byKeys(institution, { uetr })) return "the payment is pending";
+  if (pending.index.byPaymentIds(institution, { uetr })) return "the payment is pending";
   if (forgottenUntil === 0) return "no payment of this UETR was executed";
   const since = new Date(forgottenUntil).toISOString();
   return `no payment of this UETR was executed after ${since}; whether one was before is no longer known`;

@@ -5,7 +5,7 @@ import { concat } from "../../../protocol/codec/binary-reader-writer.ts";
 import { buildBundle, messageToEntry } from "../../../protocol/codec/payment-bundle.ts";
 import {
   checkMessage,
-  messageKey,
+  messageIdHash,
   type PaymentRecord,
   recordLength,
   writeRecord,
@@ -15,7 +15,7 @@ import { messageWith } from "../../../protocol/codec/testing/builders.ts";
 import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
-import { dateAt } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dateAt } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 
 export const seeded = (name: string) => sha256(new TextEncoder().encode(name));
 export const signerNamed = (name: string) => ed25519Signer(seeded(name));
@@ -100,7 +100,7 @@ export function createMessages({ chainId, institutions, delegate, wall }: Messag
       zone,
       atomic: of.atomic ?? false,
       fencingToken: of.fencingToken ?? 0,
-      messageKey: messageKey(id),
+      messageIdHash: messageIdHash(id),
       chainId,
       expiry: wall() + life,
       privateRoot: items.length > 0 ? privateRoot(items) : new Uint8Array(32),

@@ -11,9 +11,9 @@ import type { EpochConfig, GovernanceTransaction } from "../../../protocol/conse
 import { blsSigner } from "../../../protocol/crypto/bls.ts";
 import { memberSigners, type Signers } from "../../../protocol/crypto/quorum-certificate-verification.ts";
 import type { RuleBook } from "../../../protocol/ledger/rules-by-version.ts";
-import { createMemoryKeys } from "../../../protocol/ledger/state/executed-keys/in-memory.ts";
 import { type GenesisDocument, parseGenesis } from "../../../protocol/ledger/state/genesis.ts";
 import type { ActionDocument } from "../../../protocol/ledger/state/governance/action.ts";
+import { createMemoryIds } from "../../../protocol/ledger/state/remembered-ids/in-memory.ts";
 import { decisionOf } from "../../../protocol/ledger/testing/chain.ts";
 import { inSites, type SiteKeys } from "../../../protocol/ledger/testing/sites.ts";
 import { possessionOf } from "../../../protocol/seals/seal.ts";
@@ -93,8 +93,8 @@ export interface SwarmOptions {
   readonly signers?: (node: number, signers: Signers) => Signers;
   /** Wraps a node's signing guard. */
   readonly signingGuard?: (node: number, signingGuard: SigningGuard) => SigningGuard;
-  /** Wraps the executed keys of a node's ledger. */
-  readonly keys?: (node: number, keys: Store["keys"]) => Store["keys"];
+  /** Wraps the remembered ids of a node's ledger. */
+  readonly ids?: (node: number, ids: Store["ids"]) => Store["ids"];
   /** Wraps the volume of a node's driver. */
   readonly store?: (node: number, store: Store) => Store;
   readonly wrapContext?: (context: DriverContext, node: number) => DriverContext;
@@ -294,7 +294,7 @@ export function createSwarm(options: SwarmOptions): Swarm {
       ...sizesOf(options),
       minFreeBytes: 1 << 12,
       // Small tables for hundreds of small worlds: a real one has 17 MiB.
-      keysInMemory: 1 << 12,
+      idsInMemory: 1 << 12,
       trail: options.trails ? trailOptions(chain, index, signersOf(index).peer, node.clock) : undefined,
       onCorrupt: (fault) => {
         node.damage = fault;
@@ -320,7 +320,7 @@ export function createSwarm(options: SwarmOptions): Swarm {
     const live = await startDriver({
       clock,
       network: options.port?.(index, node.port) ?? node.port,
-      store: options.keys ? Object.create(store, { keys: { value: options.keys(index, volume.keys) } }) : store,
+      store: options.ids ? Object.create(store, { ids: { value: options.ids(index, volume.ids) } }) : store,
       chain: { ...chain, rules: options.rules?.(index), anchor: options.anchor?.(index) },
       rehearseProtocol: options.rehearseProtocol,
       wrapContext: (context) => options.wrapContext?.(context, index) ?? context,
@@ -363,7 +363,7 @@ export function createSwarm(options: SwarmOptions): Swarm {
     openings: chain.genesis.accounts.map((account) => BigInt(account.openingBalance)),
     signersOf,
     chain,
-    genesisConfig: ledgerFromGenesis(chain, createMemoryKeys()).epochConfig,
+    genesisConfig: ledgerFromGenesis(chain, createMemoryIds()).epochConfig,
     world,
     network,
     host,

@@ -103,9 +103,9 @@ describe("computed roots are compared with certified ones", () => {
   });
 });
 
-/** Returns keys that report every message as executed before, so that this ledger rejects what the others settle. */
-const withFalseDuplicates = (keys: Store["keys"]): Store["keys"] =>
-  new Proxy(keys, {
+/** Returns ids that report every message as executed before, so that this ledger rejects what the others settle. */
+const withFalseDuplicates = (ids: Store["ids"]): Store["ids"] =>
+  new Proxy(ids, {
     get(target, name) {
       if (name === "find") return () => ({ height: 1 as Height, position: 0 });
       const value: unknown = Reflect.get(target, name);
@@ -115,7 +115,7 @@ const withFalseDuplicates = (keys: Store["keys"]): Store["keys"] =>
 
 describe("a process whose ledger has diverged", () => {
   const faulty = (seed: number, node: number, learners: number) =>
-    createSwarm({ seed, learners, keys: (index, keys) => (index === node ? withFalseDuplicates(keys) : keys) });
+    createSwarm({ seed, learners, ids: (index, ids) => (index === node ? withFalseDuplicates(ids) : ids) });
 
   test("a learner reports the height and both roots, and executes no further", async () => {
     const swarm = faulty(71, 4, 2);

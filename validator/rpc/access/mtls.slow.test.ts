@@ -202,7 +202,7 @@ describe("what a certificate may submit", () => {
   test("a bundle's outcome is visible only to callers that may submit it", async () => {
     const stateFor = async (caller: Issued, institutions: readonly number[]) => {
       script.bundle = institutions;
-      const request = { institution: allInstitutions, messageKey: new Uint8Array(32) };
+      const request = { institution: allInstitutions, messageIdHash: new Uint8Array(32) };
       return (await as(caller).settlement.getMessage(request)).state;
     };
     expect(await stateFor(gateway, [0, 1, 2])).toBe(State.SETTLED);
@@ -292,7 +292,7 @@ describe("what a certificate may read", () => {
       expect(await codeOf(as(party).settlement.getReceivedPayment({ institution: 1, uetr }))).toBe("ok");
     await expectDenied(as(bankA).settlement.getReceivedPayment({ institution: 1, uetr }));
     await expectDenied(as(outsider).settlement.getProof({ institution: 0, uetr }));
-    await expectDenied(as(outsider).settlement.getMessage({ institution: 0, messageKey: new Uint8Array(32) }));
+    await expectDenied(as(outsider).settlement.getMessage({ institution: 0, messageIdHash: new Uint8Array(32) }));
   });
 
   test("all settlements are an operator's to watch, an institution's its own", async () => {

@@ -63,7 +63,7 @@ const uetr = new Uint8Array(16).fill(1);
 const limited: Readonly<Record<string, object>> = {
   submit: { message: paymentMessage(0) },
   watchSettlements: {},
-  getMessage: { messageKey: new Uint8Array(32) },
+  getMessage: { messageIdHash: new Uint8Array(32) },
   getPayment: { uetr },
   getReceivedPayment: { uetr },
   findPayments: {},

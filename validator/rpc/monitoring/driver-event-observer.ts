@@ -208,8 +208,8 @@ function observeStateless(event: StatelessEvent, metrics: Metrics, log: Log): vo
       return log("trust-expired", { epoch: event.epoch });
     case "checkpoint-refused":
       return log("checkpoint-refused", { peer: event.peer, reason: event.reason });
-    case "checkpoint-keys":
-      return log("checkpoint-keys", { from: event.from, to: event.to });
+    case "checkpoint-ids":
+      return log("checkpoint-ids", { from: event.from, to: event.to });
     case "checkpoint":
       metrics.set("storage_checkpoint_height", {}, event.height);
       return log("checkpoint", { height: event.height });
@@ -300,13 +300,13 @@ export function observeStore(
   });
 }
 
-/** Exports the declared capacity, and how much of it the executed keys use. */
-export function observeCapacity(metrics: Metrics, keys: Store["keys"], paymentsPerDay: number): void {
+/** Exports the declared capacity, and how much of it the remembered ids use. */
+export function observeCapacity(metrics: Metrics, ids: Store["ids"], paymentsPerDay: number): void {
   metrics.set("capacity_daily_payments", {}, paymentsPerDay);
   metrics.beforeScrape(() => {
-    metrics.set("storage_executed_keys", {}, keys.size);
-    metrics.set("capacity_executed_keys", {}, keys.capacity);
-    metrics.set("storage_key_table_bytes", {}, keys.tableBytes);
+    metrics.set("storage_remembered_ids", {}, ids.size);
+    metrics.set("capacity_remembered_ids", {}, ids.capacity);
+    metrics.set("storage_id_table_bytes", {}, ids.tableBytes);
   });
 }
 

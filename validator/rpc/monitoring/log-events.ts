@@ -135,10 +135,10 @@ export const logEvents = {
     fields: ["epoch"],
     help: "The newest validator set that this validator knows is more than 14 days old. It goes on with that set, which is right if the whole chain stood still. Otherwise keys retired since then could mislead it: set `anchor` in its configuration, or replace the seat.",
   },
-  "checkpoint-keys": {
+  "checkpoint-ids": {
     level: "info",
     fields: ["from", "to"],
-    help: "Progress of a join: the executed keys of the blocks between these heights are still to be fetched. Verified ones are kept if the transfer is interrupted.",
+    help: "Progress of a join: the remembered ids of the blocks between these heights are still to be fetched. Verified ones are kept if the transfer is interrupted.",
   },
   "checkpoint-refused": {
     level: "info",

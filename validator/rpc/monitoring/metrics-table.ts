@@ -169,7 +169,7 @@ export const metricTable = {
     labels: {},
     unit: "",
     owner: "storage",
-    help: "1 once this process has found damage in its log, a checkpoint or its executed keys.",
+    help: "1 once this process has found damage in its log, a checkpoint or its remembered ids.",
   },
   ledger_unsupported_protocol_height: {
     type: "gauge",
@@ -413,26 +413,26 @@ export const metricTable = {
     owner: "storage",
     help: "Declared payments per day.",
   },
-  capacity_executed_keys: {
+  capacity_remembered_ids: {
     type: "gauge",
     labels: {},
     unit: "",
     owner: "storage",
-    help: "Executed keys that the declared rate leaves in the duplicate window, as far as they fit the memory limit.",
+    help: "Remembered ids that the declared rate leaves in the duplicate window, as far as they fit the memory limit.",
   },
-  storage_executed_keys: {
+  storage_remembered_ids: {
     type: "gauge",
     labels: {},
     unit: "",
     owner: "storage",
-    help: "Executed keys on the volume. Beyond `capacity_executed_keys` the validator takes more memory.",
+    help: "Remembered ids on the volume. Beyond `capacity_remembered_ids` the validator takes more memory.",
   },
-  storage_key_table_bytes: {
+  storage_id_table_bytes: {
     type: "gauge",
     labels: {},
     unit: "bytes",
     owner: "storage",
-    help: "Memory of the tables over all executed keys.",
+    help: "Memory of the tables over all remembered ids.",
   },
   storage_history_height: {
     type: "gauge",

@@ -48,7 +48,7 @@ export function encodeResolutionFields(resolutions: readonly Resolution[]): Uint
     writeBytes(field.record, record);
     writeNumber(field.sender, payment.sender);
     writeNumber(field.receiver, payment.receiver);
-    writeBytes(field.messageKey, payment.messageKey);
+    writeBytes(field.messageIdHash, payment.messageIdHash);
     writeNumber(field.height, payment.origin.height);
     writeBytes(field.message, payment.origin.message);
     writeNumber(field.index, payment.origin.index);

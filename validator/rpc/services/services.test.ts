@@ -148,25 +148,25 @@ test("watching from below what is kept is OUT_OF_RANGE, and says from where on i
   expect([code, metadata.get("kept-from")]).toEqual([Code.OutOfRange, "100"]);
 });
 
-test("lookups take either key, state their horizon, and refuse malformed keys", async () => {
+test("lookups take either id, state their horizon, and refuse malformed ids", async () => {
   const { settlement } = await start();
   const horizon = { forgottenUntil: 1_000n, height: 2n ** 32n + 7n, time: 9_000n };
   const reference = new Uint8Array(16).fill(5);
   const unknown = { state: State.UNKNOWN, horizon };
-  expect(await settlement.getMessage({ institution: 1, messageKey: new Uint8Array(32) })).toMatchObject(unknown);
+  expect(await settlement.getMessage({ institution: 1, messageIdHash: new Uint8Array(32) })).toMatchObject(unknown);
   expect(await settlement.getPayment({ institution: 1, reference })).toMatchObject(unknown);
   expect(await settlement.getReceivedPayment({ institution: 0, reference })).toMatchObject(unknown);
-  const keys = new Uint8Array(32 * 8_000).fill(3, 0, 16).fill(4, 48, 64);
-  const found = await settlement.findPayments({ keys });
+  const ids = new Uint8Array(32 * 8_000).fill(3, 0, 16).fill(4, 48, 64);
+  const found = await settlement.findPayments({ ids });
   expect([found.heights.slice(0, 3), found.heights.length, found.horizon]).toMatchObject([
     [3n, 4n, 0n],
     8_000,
     horizon,
   ]);
-  const { pending } = await settlement.findPayments({ keys: keys.subarray(0, 64), withPending: true });
+  const { pending } = await settlement.findPayments({ ids: ids.subarray(0, 64), withPending: true });
   expect([found.pending, pending]).toEqual([[], [true, false]]);
   for (const length of [31, 32 * 8_001])
-    expect((await errorOf(settlement.findPayments({ keys: new Uint8Array(length) }))).code).toBe(Code.InvalidArgument);
+    expect((await errorOf(settlement.findPayments({ ids: new Uint8Array(length) }))).code).toBe(Code.InvalidArgument);
   for (const length of [0, 15])
     expect((await errorOf(settlement.getPayment({ reference: new Uint8Array(length) }))).code).toBe(
       Code.InvalidArgument,
@@ -175,11 +175,13 @@ test("lookups take either key, state their horizon, and refuse malformed keys", 
 
 test("queries answer what the validator knows", async () => {
   const { settlement } = await start();
-  expect(await settlement.getMessage({ institution: 0, messageKey: new Uint8Array(32) })).toMatchObject({
+  expect(await settlement.getMessage({ institution: 0, messageIdHash: new Uint8Array(32) })).toMatchObject({
     state: State.SETTLED,
     height: 1n,
   });
-  expect((await settlement.getMessage({ institution: 1, messageKey: new Uint8Array(32) })).state).toBe(State.UNKNOWN);
+  expect((await settlement.getMessage({ institution: 1, messageIdHash: new Uint8Array(32) })).state).toBe(
+    State.UNKNOWN,
+  );
   expect(await settlement.getPayment({ institution: 0, uetr: new Uint8Array(16).fill(5) })).toMatchObject({
     state: State.SETTLED,
     reason: 0,
@@ -263,21 +265,26 @@ test("one call reads 1,000 payloads of several blocks, and looks each bundle up 
 test("an institution the chain does not have is unknown, whatever its number", async () => {
   const { settlement } = await start();
   const institution = 0xffff_fffe;
-  expect((await settlement.getMessage({ institution, messageKey: new Uint8Array(32) })).state).toBe(State.UNKNOWN);
+  expect((await settlement.getMessage({ institution, messageIdHash: new Uint8Array(32) })).state).toBe(State.UNKNOWN);
   expect((await settlement.getPayment({ institution, uetr: new Uint8Array(16) })).state).toBe(State.UNKNOWN);
   expect((await errorOf(settlement.getProof({ institution, uetr: new Uint8Array(16) }))).code).toBe(Code.NotFound);
 });
 
-test("keys of a wrong length are refused by name", async () => {
+test("ids of a wrong length are refused by name", async () => {
   const { settlement } = await start();
   const errors = await Promise.all([
     errorOf(settlement.getPayment({ institution: 0, uetr: new Uint8Array(15) })),
-    errorOf(settlement.getMessage({ institution: 0, messageKey: new Uint8Array(31) })),
+    errorOf(settlement.getMessage({ institution: 0, messageIdHash: new Uint8Array(31) })),
     errorOf(settlement.getPrivate({ messages: [new Uint8Array(0)] })),
     errorOf(settlement.getProof({ institution: 0, uetr: new Uint8Array(17) })),
   ]);
   expect(errors.map(({ code }) => code)).toEqual(Array(4).fill(Code.InvalidArgument));
-  expect(errors.map(({ rawMessage }) => rawMessage.split(":")[0])).toEqual(["uetr", "message_key", "messages", "uetr"]);
+  expect(errors.map(({ rawMessage }) => rawMessage.split(":")[0])).toEqual([
+    "uetr",
+    "message_id_hash",
+    "messages",
+    "uetr",
+  ]);
 });
 
 describe("bounds", () => {

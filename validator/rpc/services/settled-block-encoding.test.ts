@@ -52,7 +52,7 @@ const single = fc
   .map((message) => ({ ...message, payments: 2, settled: message.codes.filter((code) => code === 0).length }));
 const message = fc
   .tuple(fc.oneof(bundle, single), bytesOf(32), bytesOf(32))
-  .map(([outcome, messageKey, messageHash]) => ({ ...outcome, messageKey, messageHash }));
+  .map(([outcome, messageIdHash, messageHash]) => ({ ...outcome, messageIdHash, messageHash }));
 
 test("a bundle's entries are encoded like the messages that they stand for, in the same order", () => {
   const wanted = fc.option(fc.nat(3), { nil: undefined });

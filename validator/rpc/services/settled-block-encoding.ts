@@ -15,7 +15,7 @@ import {
   outcomesOf,
 } from "../../../protocol/ledger/payments/bundle-execution.ts";
 import type { MessageOutcome } from "../../../protocol/ledger/payments/message-outcome.ts";
-import { consumesNoKey, isRejection, receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
+import { consumesNoId, isRejection, receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { MessageOutcomeSchema, SettledBlockSchema } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import type { SettledBlock } from "../../driver/service-interfaces.ts";
 import { encodeResolutionFields } from "./resolution-encoding.ts";
@@ -77,7 +77,7 @@ const messagesField = SettledBlockSchema.field.messages.number;
 const tagOf = (name: keyof typeof MessageOutcomeSchema.field, type: WireType) =>
   (MessageOutcomeSchema.field[name].number << 3) | type;
 const institutionTag = tagOf("institution", WireType.Varint);
-const messageKeyTag = tagOf("messageKey", WireType.LengthDelimited);
+const messageIdHashTag = tagOf("messageIdHash", WireType.LengthDelimited);
 const messageTag = tagOf("message", WireType.LengthDelimited);
 const settledTag = tagOf("settled", WireType.Varint);
 const rejectedTag = tagOf("rejected", WireType.Varint);
@@ -124,7 +124,7 @@ function encodeEntries(entries: Uint8Array, codes: Uint8Array, wanted: ReadonlyS
     const entryStart = entryOutcomeLength * i;
     const institution = from.getUint32(entryStart, true);
     const creditor = from.getUint32(entryStart + outcomeOffset.credited, true);
-    if (consumesNoKey(code) || (wanted && !wanted.has(institution) && !wanted.has(creditor))) continue;
+    if (consumesNoId(code) || (wanted && !wanted.has(institution) && !wanted.has(creditor))) continue;
     out[at] = (messagesField << 3) | WireType.LengthDelimited;
     const start = at + 2;
     at = start;
@@ -132,7 +132,7 @@ function encodeEntries(entries: Uint8Array, codes: Uint8Array, wanted: ReadonlyS
       out[at++] = institutionTag;
       writeVarint(institution);
     }
-    writeHash(messageKeyTag, entryStart + outcomeOffset.messageKey);
+    writeHash(messageIdHashTag, entryStart + outcomeOffset.messageIdHash);
     writeHash(messageTag, entryStart + outcomeOffset.name);
     at = writeCode(out, at, code);
     if (creditor !== multipleInstitutions) {

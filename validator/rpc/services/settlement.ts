@@ -22,7 +22,7 @@ import { maxFollowUps } from "../../../protocol/codec/record-types.ts";
 import { secondPartLength } from "../../../protocol/codec/signature.ts";
 import { type Height, height as toHeight } from "../../../protocol/consensus/types.ts";
 import { readEntryOutcome } from "../../../protocol/ledger/payments/bundle-execution.ts";
-import type { PaymentKeys } from "../../../protocol/ledger/state/executed-keys/payment-keys.ts";
+import type { PaymentIds } from "../../../protocol/ledger/state/remembered-ids/payment-ids.ts";
 import {
   type GetPrivateRequest,
   HorizonSchema,
@@ -37,7 +37,7 @@ import type { SealServices } from "../../driver/service-interfaces.ts";
 import {
   BlockPrunedError,
   type Directory,
-  type KeyUse,
+  type IdUse,
   type MessageState,
   type PendingState,
   type PrivateResult,
@@ -84,7 +84,7 @@ export interface ReadServices
   readonly seals?: (Pick<SealServices, "cover"> & Partial<SealServices>) | undefined;
   /** May leave out blocks that have nothing for `institution`. */
   settlements(fromHeight: number, signal: AbortSignal, institution?: number): AsyncIterable<SettledBlock>;
-  paidAt(institution: number, payments: readonly PaymentKeys[], signal?: AbortSignal): Promise<readonly KeyUse[]>;
+  paidAt(institution: number, payments: readonly PaymentIds[], signal?: AbortSignal): Promise<readonly IdUse[]>;
   findPending(ids: readonly Uint8Array[], signal?: AbortSignal): Promise<readonly PendingState[]>;
   /** With the institution of each account, in either form. */
   directory(): Subjects & (Pick<Directory, "accounts" | "chainId"> | { readonly owners: ArrayLike<number> });
@@ -136,9 +136,9 @@ function createAccessChecks({ services, gateways, operators, readers }: ReadOpti
   /** Returns whether the institution exists. Requests may contain any u32. */
   const exists = (institution: number): boolean => institution < services().directory().institutions.length;
   /** Returns whether the caller may read a message's outcome: its sender, credited institutions, operators. */
-  const mayRead = async (context: HandlerContext, institution: number, messageKey: Uint8Array): Promise<boolean> => {
+  const mayRead = async (context: HandlerContext, institution: number, messageIdHash: Uint8Array): Promise<boolean> => {
     if (isOperator(context) || actsFor(context, [institution])) return true;
-    const state = await services().message(institution, messageKey);
+    const state = await services().message(institution, messageIdHash);
     const { creditors = [], asked = [] } = (state.kind === "settled" && state.outcome) || {};
     return actsFor(context, [...creditors, ...asked]);
   };
@@ -152,10 +152,10 @@ function createAccessChecks({ services, gateways, operators, readers }: ReadOpti
     return isOwn ? state : { kind: "unknown" };
   };
   /** Returns a payment's state. Throws PERMISSION_DENIED if the caller may not read its message. */
-  const readPayment = async (context: HandlerContext, institution: number, keys: PaymentKeys) => {
-    const state = await services().payment(institution, keys);
+  const readPayment = async (context: HandlerContext, institution: number, ids: PaymentIds) => {
+    const state = await services().payment(institution, ids);
     if ("pending" in state && state.pending && actsFor(context, [state.pending.receiver])) return state;
-    if (!(await mayRead(context, institution, state.kind === "unknown" ? new Uint8Array(32) : state.messageKey)))
+    if (!(await mayRead(context, institution, state.kind === "unknown" ? new Uint8Array(32) : state.messageIdHash)))
       throw forbidden("read this payment");
     return state;
   };
@@ -359,13 +359,13 @@ function routeLookups(router: ConnectRouter, options: ReadOptions): void {
 
   router.rpc(
     SettlementService.method.getMessage,
-    calls.unary(({ institution, messageKey }, context) =>
+    calls.unary(({ institution, messageIdHash }, context) =>
       withHorizon(services, async () => {
-        requireLength("message_key", messageKey, 32);
-        if (institution === multipleInstitutions) return messageStateMessage(await readBundle(context, messageKey));
+        requireLength("message_id_hash", messageIdHash, 32);
+        if (institution === multipleInstitutions) return messageStateMessage(await readBundle(context, messageIdHash));
         if (!exists(institution)) return messageStateMessage({ kind: "unknown" });
-        if (!(await mayRead(context, institution, messageKey))) throw forbidden("read this message");
-        return messageStateMessage(await services().message(institution, messageKey));
+        if (!(await mayRead(context, institution, messageIdHash))) throw forbidden("read this message");
+        return messageStateMessage(await services().message(institution, messageIdHash));
       }),
     ),
   );
@@ -374,18 +374,18 @@ function routeLookups(router: ConnectRouter, options: ReadOptions): void {
     SettlementService.method.getPayment,
     calls.unary((request, context) =>
       withHorizon(services, async () => {
-        const keys = parseKeys(request);
+        const ids = parseIds(request);
         if (!exists(request.institution)) return paymentStateMessage({ kind: "unknown" });
-        return paymentStateMessage(await readPayment(context, request.institution, keys));
+        return paymentStateMessage(await readPayment(context, request.institution, ids));
       }),
     ),
   );
 
   router.rpc(
     SettlementService.method.getReceivedPayment,
-    calls.unary(({ institution, sender, ...keys }, context) =>
+    calls.unary(({ institution, sender, ...ids }, context) =>
       withHorizon(services, async () => {
-        const query = { ...parseKeys(keys), sender };
+        const query = { ...parseIds(ids), sender };
         if (!isOperator(context) && !actsFor(context, [institution])) throw forbidden("read this payment");
         const found = await services().received(institution, query, context.signal);
         // A search that was cut short does not show that there is no such payment.
@@ -397,10 +397,10 @@ function routeLookups(router: ConnectRouter, options: ReadOptions): void {
 
   router.rpc(
     SettlementService.method.findPayments,
-    calls.unary(({ institution, keys, withPending }, context) =>
+    calls.unary(({ institution, ids, withPending }, context) =>
       withHorizon(services, async () => {
         if (!isOperator(context) && !actsFor(context, [institution])) throw forbidden("read these payments");
-        const payments = parseKeyPairs(keys);
+        const payments = parseIdPairs(ids);
         // In this order, a payment that is executed meanwhile is found by one of the two searches.
         const pending = withPending ? [...(await services().pending(institution, payments, context.signal))] : [];
         if (context.signal.aborted) throw callerGone();
@@ -437,7 +437,7 @@ function routeFollowUps(router: ConnectRouter, options: ReadOptions): void {
         for (const number of numbers) {
           if (context.signal.aborted) throw callerGone();
           const found = paymentStateMessage(await services().followUp(sender, referenceOfNumber(sequence, number)));
-          // A caller can choose an original that leads to any key of the sender.
+          // A caller can choose an original that leads to any id of the sender.
           const isOthers = found.record?.length && readRecord(found.record, 0).creditor !== creditor;
           followUps.push(isOthers ? paymentStateMessage({ kind: "unknown" }) : found);
         }
@@ -515,19 +515,19 @@ async function withHorizon<T extends object>(services: ReadOptions["services"], 
   return { ...answer, horizon: create(HorizonSchema, { forgottenUntil, height: BigInt(height), time: BigInt(time) }) };
 }
 
-const unlessZero = (key: Uint8Array) => (isZero(key) ? undefined : key);
+const unlessZero = (id: Uint8Array) => (isZero(id) ? undefined : id);
 
-function parseKeys({ uetr, reference }: { readonly uetr: Uint8Array; readonly reference: Uint8Array }): PaymentKeys {
+function parseIds({ uetr, reference }: { readonly uetr: Uint8Array; readonly reference: Uint8Array }): PaymentIds {
   if (uetr.length > 0 || reference.length === 0) requireLength("uetr", uetr, 16);
   if (reference.length > 0) requireLength("reference", reference, 16);
   return { uetr: uetr.length > 0 ? uetr : undefined, reference: unlessZero(reference) };
 }
 
-function parseKeyPairs(keys: Uint8Array): readonly PaymentKeys[] {
-  if (keys.length % 32 !== 0 || keys.length > 32 * maxMessagePayments)
-    throw invalid("keys", `must be 32 bytes for each of at most ${maxMessagePayments} payments, got ${keys.length}`);
-  const keyAt = (at: number) => unlessZero(keys.subarray(at, at + 16));
-  return Array.from({ length: keys.length / 32 }, (_, i) => ({ uetr: keyAt(32 * i), reference: keyAt(32 * i + 16) }));
+function parseIdPairs(ids: Uint8Array): readonly PaymentIds[] {
+  if (ids.length % 32 !== 0 || ids.length > 32 * maxMessagePayments)
+    throw invalid("ids", `must be 32 bytes for each of at most ${maxMessagePayments} payments, got ${ids.length}`);
+  const idAt = (at: number) => unlessZero(ids.subarray(at, at + 16));
+  return Array.from({ length: ids.length / 32 }, (_, i) => ({ uetr: idAt(32 * i), reference: idAt(32 * i + 16) }));
 }
 
 function requireRangeReader(

@@ -37,7 +37,7 @@ export function outcomeMessage(outcome: MessageOutcome): MessageInitShape<typeof
   const isAllSettled = outcome.settled === outcome.payments;
   return {
     institution: outcome.institution,
-    messageKey: outcome.messageKey,
+    messageIdHash: outcome.messageIdHash,
     message: outcome.messageHash,
     settled: outcome.settled,
     rejected: isAllSettled ? 0 : countRejected(outcome.codes),
@@ -49,14 +49,14 @@ export function outcomeMessage(outcome: MessageOutcome): MessageInitShape<typeof
 }
 
 export function pendingMessage(payment: PendingPayment): MessageInitShape<typeof PendingPaymentSchema> {
-  const { sender, receiver, messageKey, origin, reason } = payment;
+  const { sender, receiver, messageIdHash, origin, reason } = payment;
   const numbers = { height: BigInt(origin.height), deadline: BigInt(payment.deadline), time: BigInt(payment.time) };
   return {
     id: idOf(payment),
     record: recordBytes(payment),
     sender,
     receiver,
-    messageKey,
+    messageIdHash,
     reason,
     ...origin,
     ...numbers,
@@ -84,18 +84,18 @@ export function messageStateMessage(state: MessageState): MessageInitShape<typeo
 
 export function paymentStateMessage(state: PaymentState): MessageInitShape<typeof GetPaymentResponseSchema> {
   if (state.kind === "unknown") return { state: State.UNKNOWN };
-  const { messageKey, record } = state;
+  const { messageIdHash, record } = state;
   const pending = state.kind !== "ordered" && state.pending && { pending: pendingMessage(state.pending) };
   if (state.kind === "pending")
-    return { state: State.PENDING, reason: state.pending?.reason ?? 0, messageKey, record, ...pending };
+    return { state: State.PENDING, reason: state.pending?.reason ?? 0, messageIdHash, record, ...pending };
   const height = BigInt(state.height);
-  if (state.kind === "ordered") return { state: State.ORDERED, height, messageKey, record };
+  if (state.kind === "ordered") return { state: State.ORDERED, height, messageIdHash, record };
   return {
     state: State.SETTLED,
     height,
     reason: state.code,
     reasonCode: state.reasonCode ?? "",
-    messageKey,
+    messageIdHash,
     record,
     ...pending,
   };

@@ -120,14 +120,14 @@ export function paymentMessage(institution: number, payments = 1): Uint8Array {
       valueDate: 20_260_101,
       commitment: new Uint8Array(24),
     });
-  return messageWith({ institution, messageKey: new Uint8Array(32).fill(1), expiry: 1_800_000_000_000 }, records);
+  return messageWith({ institution, messageIdHash: new Uint8Array(32).fill(1), expiry: 1_800_000_000_000 }, records);
 }
 
 /** Returns a bundle with one payment of each institution. Its signature is invalid. */
 export function paymentBundle(institutions: readonly number[]): Uint8Array {
   const entries = institutions.map((institution) => {
     const record = readRecord(paymentMessage(institution).subarray(messageHeaderLength), 0);
-    return writeEntry({ record, institution, messageKey: new Uint8Array(32).fill(1), expiry: 1_800_000_000_000 });
+    return writeEntry({ record, institution, messageIdHash: new Uint8Array(32).fill(1), expiry: 1_800_000_000_000 });
   });
   const fields = {
     chainId: zeroDigest,
@@ -143,7 +143,7 @@ export function paymentBundle(institutions: readonly number[]): Uint8Array {
 export function settledBlock(at: number): SettledBlock {
   const outcome = {
     institution: 0,
-    messageKey: new Uint8Array(32).fill(1),
+    messageIdHash: new Uint8Array(32).fill(1),
     messageHash: new Uint8Array(32).fill(2),
     payments: 2,
     settled: 1,
@@ -166,7 +166,7 @@ function outcomeOfBundle(institutions: readonly number[]): MessageOutcome {
   const codes = new Uint8Array(institutions.length);
   return {
     institution: multipleInstitutions,
-    messageKey: new Uint8Array(32),
+    messageIdHash: new Uint8Array(32),
     messageHash: new Uint8Array(32),
     payments: codes.length,
     settled: codes.length,
@@ -202,11 +202,11 @@ const settledPayment = (uetr: Uint8Array): PaymentState => ({
   kind: "settled",
   height: height(1),
   code: 0,
-  messageKey: new Uint8Array(32),
+  messageIdHash: new Uint8Array(32),
   record: new Uint8Array(64).fill(uetr[0] ?? 0),
 });
 
-const keyLookups: Pick<Script["services"], "paidAt" | "followUp" | "pending" | "findPending" | "listPending"> = {
+const idLookups: Pick<Script["services"], "paidAt" | "followUp" | "pending" | "findPending" | "listPending"> = {
   followUp: async () => ({ kind: "unknown" }),
   paidAt: async (_, payments) => payments.map(({ uetr, reference }) => ({ height: (uetr ?? reference)?.[0] ?? 0 })),
   findPending: async (ids) => ids.map(() => ({ kind: "unknown" })),
@@ -259,7 +259,7 @@ export function scriptedServices(): Script {
         institution === 0 ? settledPayment(uetr) : { kind: "unknown" },
       received: async (institution, { reference = new Uint8Array(16), uetr = reference }) =>
         institution === 1 ? { sender: 0, state: settledPayment(uetr) } : undefined,
-      ...keyLookups,
+      ...idLookups,
       horizon: () => ({ forgottenUntil: 1_000, height: 2 ** 32 + 7, time: 9_000 }),
       proof: async (institution) =>
         institution === 0

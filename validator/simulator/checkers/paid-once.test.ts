@@ -12,7 +12,7 @@ test.each<[ReceiptName, ReceiptName, string[]]>([
   ["insufficient-funds", "duplicate-payment", ["true answer"]],
 ])("%s and then %s under one reference violates %j", (first, second, rules) => {
   const sent = (id: string) =>
-    [id, { ...message(id), payments: [{ debtor: 0, creditor: 1, amount: 1, keys: [id, "reference"] }] }] as const;
+    [id, { ...message(id), payments: [{ debtor: 0, creditor: 1, amount: 1, ids: [id, "reference"] }] }] as const;
   const block = (height: number, hash: string, name: ReceiptName): Event => {
     return { kind: "settled", node: 0, height, receipts: "", messages: [{ hash, codes: [receiptCode(name)] }] };
   };

@@ -1,25 +1,25 @@
-/** Checks payments by their keys, in whichever message or bundle a bank sends them again. */
+/** Checks payments by their ids, in whichever message or bundle a bank sends them again. */
 import { consumesMessageId, receiptOf } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { type History, settledBlocks, shortHash, type Violation } from "../run-history-types.ts";
 
 /**
- * No key is paid twice. A payment that has settled is afterwards reported only as a duplicate or as no longer known, and
+ * No id is paid twice. A payment that has settled is afterwards reported only as a duplicate or as no longer known, and
  * no other payment as a duplicate. Simulated banks keep the settlement date when they resend.
  */
 export function checkPaidOnce({ facts, submitted }: History): readonly Violation[] {
   const paid = new Set<string>();
   const violations: Violation[] = [];
-  const keysOf = (hash: string, index: number) => submitted.get(hash)?.payments[index]?.keys ?? [];
+  const idsOf = (hash: string, index: number) => submitted.get(hash)?.payments[index]?.ids ?? [];
   for (const { height, messages, resolutions = [], at } of settledBlocks(facts)) {
     const receipts = messages.flatMap(({ hash, codes }) => codes.map((code, index) => ({ hash, index, code })));
     const settled = resolutions.filter(({ code }) => code === 0);
     // Resolutions are listed last, but may have moved their money before any message.
-    const paidHere = new Set(settled.flatMap(({ hash, index }) => keysOf(hash, index)));
+    const paidHere = new Set(settled.flatMap(({ hash, index }) => idsOf(hash, index)));
     for (const { hash, index, code } of [...receipts, ...settled]) {
-      const [keys, name] = [keysOf(hash, index), receiptOf(code)?.name];
-      const wasPaid = keys.some((key) => paid.has(key) || (name === "duplicate-payment" && paidHere.has(key)));
-      if (name === "settled") for (const key of keys) paid.add(key);
-      if (keys.length === 0 || name === "forgotten-date" || wasPaid === (name === "duplicate-payment")) continue;
+      const [ids, name] = [idsOf(hash, index), receiptOf(code)?.name];
+      const wasPaid = ids.some((id) => paid.has(id) || (name === "duplicate-payment" && paidHere.has(id)));
+      if (name === "settled") for (const id of ids) paid.add(id);
+      if (ids.length === 0 || name === "forgotten-date" || wasPaid === (name === "duplicate-payment")) continue;
       const detail = `payment ${index} of ${shortHash(hash)} was ${wasPaid ? "" : "not "}paid before, and is ${name} in block ${height}`;
       violations.push({ rule: name === "settled" ? "paid once" : "true answer", detail, at });
     }

@@ -2,7 +2,7 @@
  * Banks send copies of their attempts: signed again, by their present key or their delegate, at any member, or withheld
  * until the first copy was rejected. `checkers/final-rejections.ts` judges the result.
  */
-import { dateAt, dayMs } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dateAt, dayMs } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { defaultLifetimeMs, type MessageOptions } from "../../driver/testing/payment-messages.ts";
 import { pendingAccountOf, trueTime } from "../../driver/testing/swarm.ts";
 import { listRejections } from "../checkers/final-rejections.ts";

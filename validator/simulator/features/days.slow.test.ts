@@ -9,7 +9,7 @@ const { logLines } = await runSeed(1, { ...only("days"), rounds: 0, members: 4, 
 console.log(logLines.join("\\n"));
 `;
 
-test("days pass, keys are forgotten, and no resend is paid", async () => {
+test("days pass, ids are forgotten, and no resend is paid", async () => {
   // Only a process of the simulator has eras short enough to be forgotten.
   const flags = ["--import", "../signatures/install.ts", "--input-type=module", "--eval", script];
   const { stdout } = await promisify(execFile)(process.execPath, flags, { cwd: import.meta.dirname });

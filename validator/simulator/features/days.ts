@@ -2,8 +2,9 @@
  * Hours and days pass between rounds. In the healed world about twelve more follow: at each step a member restarts, the
  * other features play a round, and a bank resends what it has paid and asks about it.
  */
-import { dateAt, dayMs, isRemembered } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+
 import { receiptOf } from "../../../protocol/ledger/state/receipt-codes.ts";
+import { dateAt, dayMs, isRemembered } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import type { MessageOptions } from "../../driver/testing/payment-messages.ts";
 import { trueTime } from "../../driver/testing/swarm.ts";
 import { eraDepth } from "../short-eras.ts";
@@ -98,7 +99,7 @@ async function payAndResend(world: HostileWorld, paid: readonly Paid[]): Promise
   return fresh;
 }
 
-/** Returns a payment that the member finds by only one of its keys or by none, although its horizon covers it. */
+/** Returns a payment that the member finds by only one of its ids or by none, although its horizon covers it. */
 async function findLost({ swarm }: HostileWorld, node: number, paid: readonly Paid[]): Promise<Paid | undefined> {
   const { paidAt, horizon } = swarm.driver(node).services;
   for (const each of paid) {

@@ -2,10 +2,11 @@
  * The validators run a hub or a shard, and bare ledgers the other chains. Bank 1 pays elsewhere, and a troubled bank
  * moves in or out. Relayers lose, delay, replay and forge, and one shard invents money. `checkers/links.ts` judges.
  */
-import { dateAt } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+
 import { isMoving } from "../../../protocol/ledger/state/links/homes.ts";
 import { hubName } from "../../../protocol/ledger/state/links/peer.ts";
 import { findLink } from "../../../protocol/ledger/state/links/state.ts";
+import { dateAt } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { message } from "../../../protocol/ledger/testing/chain.ts";
 import { trueTime } from "../../driver/testing/swarm.ts";
 import { creditsUpTo } from "../checkers/links.ts";

@@ -1,8 +1,8 @@
 /** Banks whose payments are held, queued and scheduled, and which decide about them at any time, also too late or twice. */
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { pendingId } from "../../../protocol/codec/pending-payment.ts";
-import { dateAt, dayMs } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import { isPending } from "../../../protocol/ledger/state/receipt-codes.ts";
+import { dateAt, dayMs } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import type { MessageOptions } from "../../driver/testing/payment-messages.ts";
 import { pendingAccountOf, trueTime } from "../../driver/testing/swarm.ts";
 import { banks, ownerOf } from "../parties.ts";

@@ -57,7 +57,7 @@ async function readBackup(store: Store): Promise<Backup | undefined> {
   try {
     const parts: Backup["parts"][number][] = [];
     for (let i = 0; i < held.state.parts; i++) parts.push({ kind: "state", content: await held.state.part(i) });
-    for await (const content of held.keys.parts()) parts.push({ kind: "keys", content: Uint8Array.from(content) });
+    for await (const content of held.ids.parts()) parts.push({ kind: "ids", content: Uint8Array.from(content) });
     return { height: held.checkpoint.height, stateRoot: held.checkpoint.root, parts };
   } finally {
     held.release();

@@ -3,7 +3,7 @@
  * bank gets a share that the volumes cannot hold and fills them through a member with more room, and governance must
  * still be able to suspend it. All the while the volumes are scrubbed, and no correct one may seem damaged.
  */
-import { dateAt, dayMs } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { dateAt, dayMs } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import type { SubmitResult } from "../../driver/service-interfaces.ts";
 import type { MessageOptions } from "../../driver/testing/payment-messages.ts";
 import { pendingAccountOf, trueTime } from "../../driver/testing/swarm.ts";
@@ -14,8 +14,8 @@ import type { HostileWorld } from "../world.ts";
 import type { Feature } from "./feature.ts";
 
 /** Enough for a bank that does not flood. */
-const share = { keys: 1_500, keptIds: 100, holds: 100, waiting: 100 };
-/** The reserve for governance is two segments. As on a real volume, that must exceed the keys that wait in memory. */
+const share = { ids: 1_500, keptIds: 100, holds: 100, waiting: 100 };
+/** The reserve for governance is two segments. As on a real volume, that must exceed the ids that wait in memory. */
 const segmentBytes = 1 << 18;
 /** Room for the flooding bank's share and the bystander, but not for `maxFiles` of notices. */
 const roomBytes = 400 << 10;
@@ -58,7 +58,7 @@ export const volumes: Feature = {
         shrinkVolumes(world);
         await floodToShare(world, bank);
         await payAsBystander(world);
-        council.demand({ kind: "set-share", bic, share: { keys: 1_000_000 } });
+        council.demand({ kind: "set-share", bic, share: { ids: 1_000_000 } });
         await until(council.isIdle);
         wereFull = await fillVolumes(world, bank);
         council.demand({ kind: "suspend-institution", bic });

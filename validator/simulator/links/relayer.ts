@@ -4,9 +4,9 @@ import { buildPacketMessage, packetOf } from "../../../protocol/codec/link-packe
 import { checkMessage } from "../../../protocol/codec/payment-message.ts";
 import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import { defaultTrustingPeriod } from "../../../protocol/ledger/proofs/trusting-period.ts";
-import { dayMs } from "../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
 import { hubName } from "../../../protocol/ledger/state/links/peer.ts";
 import { findLink, outboxHash } from "../../../protocol/ledger/state/links/state.ts";
+import { dayMs } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { trueTime } from "../../driver/testing/swarm.ts";
 import type { HostileWorld } from "../world.ts";
 import type { End } from "./ends.ts";

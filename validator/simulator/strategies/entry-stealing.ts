@@ -21,7 +21,7 @@ function misbehave(member: ByzantineMember): Misbehaviour {
     const fields = {
       chainId: digest(toHex(header.chainId)),
       zone: header.zone,
-      delegate: isOwn ? publicKey : header.messageKey,
+      delegate: isOwn ? publicKey : header.messageIdHash,
       signedAt: header.expiry,
       privateRoot: new Uint8Array(32),
     };

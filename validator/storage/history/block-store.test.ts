@@ -9,7 +9,7 @@ import { openHistory } from "./block-store.ts";
 
 const contentOf = (at: number) => Buffer.from(`batch ${at} `.repeat(30));
 const digestAt = (at: number) => digestOf(contentOf(at));
-const small = { segmentBytes: 4096, minFreeBytes: 0, batchGrace: 2, keysInMemory: 64 };
+const small = { segmentBytes: 4096, minFreeBytes: 0, batchGrace: 2, idsInMemory: 64 };
 
 async function openAt(disk: SimDisk, seed: number, historyBytes = 1 << 20): Promise<Store> {
   const random = bytesFrom(createRandom(seed));

@@ -8,7 +8,7 @@ import { bytesFrom, digestOf, unwrapStore } from "../testing.ts";
 import type { Entry, Store } from "../types.ts";
 
 const reopen = async (disk: SimDisk, open = disk.open): Promise<Store> => {
-  const options = { segmentBytes: 4096, minFreeBytes: 0, keysInMemory: 64, random: bytesFrom(createRandom(1)) };
+  const options = { segmentBytes: 4096, minFreeBytes: 0, idsInMemory: 64, random: bytesFrom(createRandom(1)) };
   return unwrapStore(await openStore({ ...disk, open }, "/v", options));
 };
 const ballot = (at: number): Entry => ({

@@ -1,9 +1,9 @@
 /** Executes the governance actions that change the capacity or its division. */
 
 import type { ChainState } from "../../state/chain-state.ts";
-import { dayMs } from "../../state/executed-keys/duplicate-window.ts";
 import type { ActionOf } from "../../state/governance/action.ts";
 import { findInstitution } from "../../state/lookup.ts";
+import { dayMs } from "../../state/remembered-ids/duplicate-window.ts";
 import { checkShares, type ShareTerms } from "../../state/shares/allocation.ts";
 import { type ActionResult, grant, refuse } from "../action-result.ts";
 

@@ -11,9 +11,9 @@ import { digest, epoch, power, seatIndex, view, zeroDigest } from "../../../cons
 import { blsSigner, verifyBls, verifyPossession } from "../../../crypto/bls.ts";
 import { sha256 } from "../../../crypto/hash.ts";
 import { restoreLedger } from "../../block-execution.ts";
-import { createMemoryKeys } from "../../state/executed-keys/in-memory.ts";
 import { buildSiteTransaction } from "../../state/governance/transaction.ts";
 import { provePeerKey } from "../../state/membership/peer-proof.ts";
+import { createMemoryIds } from "../../state/remembered-ids/in-memory.ts";
 import { signAction, type TestChain, testChain } from "../../testing/chain.ts";
 import { inSites, type SiteKeys } from "../../testing/sites.ts";
 import { encodeEvidence, evidenceTransaction, parseEvidence } from "./equivocation-evidence.ts";
@@ -68,7 +68,7 @@ function proposal(chain: TestChain, time: number): Proposal {
 /** Returns the ledger that a restart makes from a snapshot. */
 function restartLedger({ genesis, chainId, ledger }: TestChain) {
   const crypto = { verifyEd25519, verifySignature, verifyBls, provesPossession: verifyPossession };
-  const options = { genesis, chainId, keys: createMemoryKeys(), crypto };
+  const options = { genesis, chainId, ids: createMemoryIds(), crypto };
   return unwrap(restoreLedger(options, ledger.snapshot(), ledger.executed.root));
 }
 

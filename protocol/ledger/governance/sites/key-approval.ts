@@ -6,9 +6,9 @@ import type { FaultModel } from "../../../consensus/types.ts";
 import { computeThresholds } from "../../../consensus/voting-power.ts";
 import { canonicalJson } from "../../canonical-json.ts";
 import type { ChainState, ValidatorSet } from "../../state/chain-state.ts";
-import { dayMs } from "../../state/executed-keys/duplicate-window.ts";
 import type { ActionOf } from "../../state/governance/action.ts";
 import { approvalOf, type KeyApproval, type KeyPair, seatsOfSite } from "../../state/membership/site.ts";
+import { dayMs } from "../../state/remembered-ids/duplicate-window.ts";
 import { type ActionResult, grant, refuse } from "../action-result.ts";
 import { updateSite } from "./changes.ts";
 

@@ -12,14 +12,14 @@ import { encodeProof, type Proof, verifyProof } from "../../proofs/settlement-pr
 import { restoredState } from "../../restore/disaster-recovery.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../snapshot-codec.ts";
 import { createAccounts } from "../../state/accounts/accounts.ts";
-import { dayMs } from "../../state/executed-keys/duplicate-window.ts";
-import { createMemoryKeys } from "../../state/executed-keys/in-memory.ts";
-import { findResolution } from "../../state/executed-keys/payment-keys.ts";
 import type { GenesisDocument } from "../../state/genesis.ts";
 import type { ActionDocument } from "../../state/governance/action.ts";
 import { buildProposalTransaction } from "../../state/governance/transaction.ts";
 import { PendingTable } from "../../state/pending/table.ts";
 import { receiptCode, receiptOf } from "../../state/receipt-codes.ts";
+import { dayMs } from "../../state/remembered-ids/duplicate-window.ts";
+import { createMemoryIds } from "../../state/remembered-ids/in-memory.ts";
+import { findResolution } from "../../state/remembered-ids/payment-ids.ts";
 import { gridlockShare } from "../../state/shares/allocation.ts";
 import { expectedResults, runBusinessDays } from "../../testing/business-day-run.ts";
 import {
@@ -48,8 +48,8 @@ const many = (length: number, fields: Omit<PaymentFields, "id">) =>
   Array.from({ length }, (_, i) => ({ id: 1_000 + i, ...fields }));
 
 function start(changes: Partial<GenesisDocument> = {}) {
-  const keys = createMemoryKeys();
-  const chain = testChain({ accounts: pendingAccounts, ...changes }, { keys });
+  const ids = createMemoryIds();
+  const chain = testChain({ accounts: pendingAccounts, ...changes }, { ids });
   let [time, serial] = [chain.genesis.time, 0];
   function run(messages: readonly PaymentMessage[], actions: readonly ActionDocument[] = [], afterMs = 1_000) {
     time += afterMs;
@@ -71,7 +71,7 @@ function start(changes: Partial<GenesisDocument> = {}) {
     message(chain, `m${serial++}`, payments, { expiry: time + 8_000, ...fields });
   const accept = (signed: PaymentMessage, index = 0) =>
     sign([decisionOn(signed, index, "accept")], { institution: 1, expiry: time + 100_000 });
-  return { chain, keys, run, sign, accept };
+  return { chain, ids, run, sign, accept };
 }
 
 test("twenty business days agree with the model, conserve money with holds, and book to each closing balance", () => {
@@ -142,8 +142,8 @@ test("a suspension moves deadlines without entering the payments anew, and leave
   expect(run([]).ended).toEqual(Array(600).fill("suspended"));
 });
 
-test.each(["0000", "AC04", "ZZZZ", ""])("the executed keys keep the reason %j of a rejection", (reasonCode) => {
-  const { run, sign, keys } = start();
+test.each(["0000", "AC04", "ZZZZ", ""])("the remembered ids keep the reason %j of a rejection", (reasonCode) => {
+  const { run, sign, ids } = start();
   const signed = sign([
     { id: 1, instant: true },
     { id: 2, amount: 5_000 },
@@ -152,13 +152,13 @@ test.each(["0000", "AC04", "ZZZZ", ""])("the executed keys keep the reason %j of
     sign([decisionOn(signed, 0, "reject", reasonCode)], { institution: 1 }),
     sign([decisionOn(signed, 1, "cancel", reasonCode)]),
   ];
-  expect(run([signed, ...decisions]).resolutions.map(({ payment }) => findResolution(keys, idOf(payment)))).toEqual([
+  expect(run([signed, ...decisions]).resolutions.map(({ payment }) => findResolution(ids, idOf(payment)))).toEqual([
     { height: 1, position: 4, code: receiptCode("refused-by-creditor"), reasonCode },
     { height: 1, position: 5, code: receiptCode("cancelled"), reasonCode },
   ]);
 });
 
-test("a copy of a pending payment is a duplicate, by either key", () => {
+test("a copy of a pending payment is a duplicate, by either id", () => {
   const { run, sign } = start();
   run([sign([{ id: 1, reference: 7, instant: true }])]);
   const copies = [{ id: 1 }, { id: 2, reference: 7 }];
@@ -180,7 +180,7 @@ test("an all-or-none message never waits, and a decision must name its payment's
   expect(run([signed, other]).codes).toEqual(["held", "queued", "scheduled", "not-allowed"]);
 });
 
-test("a payment under review keeps its keys, and can be released after its date has left the duplicate window", () => {
+test("a payment under review keeps its ids, and can be released after its date has left the duplicate window", () => {
   const { chain, run, sign } = start();
   const signed = sign([
     { id: 1, review: true },

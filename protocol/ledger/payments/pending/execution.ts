@@ -16,16 +16,16 @@ import { recordFlag, termsOffset } from "../../../codec/record-types.ts";
 import { type Accounts, maxBalance } from "../../state/accounts/accounts.ts";
 import { businessDayAt } from "../../state/business-days.ts";
 import type { ChainState } from "../../state/chain-state.ts";
-import { claimsNumber } from "../../state/executed-keys/follow-up-numbers.ts";
-import { referenceKind, resolutionKeyKind } from "../../state/executed-keys/kinds.ts";
-import { noticeBit } from "../../state/executed-keys/layout.ts";
-import { findResolution } from "../../state/executed-keys/payment-keys.ts";
-import { resolutionDetail } from "../../state/executed-keys/resolution-keys.ts";
-import type { ExecutedKeys } from "../../state/executed-keys/store.ts";
 import { isStoppedBetween } from "../../state/institutions/stops.ts";
 import { homeOf } from "../../state/links/homes.ts";
 import type { Lane, PendingEntry, PendingTable } from "../../state/pending/table.ts";
 import { isPending, receiptCode } from "../../state/receipt-codes.ts";
+import { claimsNumber } from "../../state/remembered-ids/follow-up-numbers.ts";
+import { referenceKind, resolutionIdKind } from "../../state/remembered-ids/kinds.ts";
+import { noticeBit } from "../../state/remembered-ids/layout.ts";
+import { findResolution } from "../../state/remembered-ids/payment-ids.ts";
+import { resolutionDetail } from "../../state/remembered-ids/resolution-ids.ts";
+import type { RememberedIds } from "../../state/remembered-ids/store.ts";
 import { checkControls, noLimit } from "../controls.ts";
 import { calendarOf, dayOf, openingOf } from "../open-days.ts";
 import { countToday, maxReviewMs, moveMoney, type ValidationInputs, validatePayment } from "../rules.ts";
@@ -50,7 +50,7 @@ const moved = 2;
 export interface BlockContext {
   readonly rules: ValidationInputs;
   readonly accounts: Accounts;
-  readonly keys: ExecutedKeys;
+  readonly ids: RememberedIds;
   readonly height: number;
   readonly institutions: ChainState["institutions"];
   /** Height of the checkpoint from which the chain was restored; 0 if it was not. */
@@ -60,7 +60,7 @@ export interface BlockContext {
 }
 
 /** Where a record stands. `message` and `index`: as in `Origin`. */
-export interface Envelope extends Pick<PendingPayment, "sender" | "messageKey" | "position" | "zone" | "delegated"> {
+export interface Envelope extends Pick<PendingPayment, "sender" | "messageIdHash" | "position" | "zone" | "delegated"> {
   readonly message: Uint8Array;
   readonly index: number;
   readonly expiry: number;
@@ -79,7 +79,7 @@ export function admitPending(context: BlockContext, record: PaymentRecord, reaso
   assert(isPending(reason), "a payment waits for a reason");
   const { rules, height } = context;
   const { table, time, days } = rules;
-  const { sender, messageKey, position, zone, delegated, message, index, expiry } = envelope;
+  const { sender, messageIdHash, position, zone, delegated, message, index, expiry } = envelope;
   const deadline =
     reason === held ? holdDeadline(expiry, time, record) : waitingDeadline(days.calendars, time, record, reason);
   const isCounted = reason === held || reason === queued;
@@ -90,7 +90,7 @@ export function admitPending(context: BlockContext, record: PaymentRecord, reaso
     record,
     sender,
     receiver,
-    messageKey,
+    messageIdHash,
     origin,
     time,
     position,
@@ -102,7 +102,7 @@ export function admitPending(context: BlockContext, record: PaymentRecord, reaso
   };
   // An id is too short to rule out that a sender finds two messages of its own with the same one.
   const id = idOf(payment);
-  if (table.index.byId(id) || findResolution(context.keys, id)) return receiptCode("not-allowed");
+  if (table.index.byId(id) || findResolution(context.ids, id)) return receiptCode("not-allowed");
   table.add(payment);
   countToday(rules, record.debtor, isCounted ? record.amount : 0);
   context.accounts.touch(record.debtor);
@@ -117,8 +117,8 @@ export function resolve(context: BlockContext, entry: PendingEntry, code: number
   context.ended.push({ entry, resolution: { payment, code, reasonCode } });
   context.accounts.touch(entry.debtor);
   if (code === settled) return context.accounts.touch(entry.creditor);
-  if (hasNumber(entry)) context.rules.table.index.freeKey(entry, "uetr");
-  else context.rules.table.index.freeKeys(entry);
+  if (hasNumber(entry)) context.rules.table.index.freeOneId(entry, "uetr");
+  else context.rules.table.index.freeIds(entry);
   restoreLimits(context, payment);
 }
 
@@ -202,7 +202,7 @@ export function applyDecision(
 }
 
 function endReview(context: BlockContext, entry: PendingEntry, isReleased: boolean): void {
-  // A review may outlast the duplicate window. The table has held the payment's keys, so no copy has settled.
+  // A review may outlast the duplicate window. The table has held the payment's ids, so no copy has settled.
   const rules = { ...context.rules, dates: { ...context.rules.dates, first: 0 } };
   if (isReleased) judgeAgain({ ...context, rules }, entry);
   else resolve(context, entry, receiptCode("review-rejected"));
@@ -253,7 +253,7 @@ function judgeAgain(context: BlockContext, entry: PendingEntry): void {
     rules.table.replace(entry, { ...payment, reason: code, deadline, day });
     context.accounts.touch(debtor);
   } else {
-    // The table has held its keys, so it is known to be unpaid however old its date is.
+    // The table has held its ids, so it is known to be unpaid however old its date is.
     resolve(context, entry, code === receiptCode("forgotten-date") ? receiptCode("reject-time") : code);
   }
 }
@@ -265,22 +265,22 @@ export function takeUpAllDue(context: BlockContext): void {
     for (const entry of table.due(lane, time, maxDuePerBlock[lane])) takeUpDue(context, entry);
 }
 
-/** Adds the executed keys of the block's resolutions, and returns those. `first`: the position after its messages. */
-export function commitResolutions({ rules, keys, height, ended }: BlockContext, first: number): Resolution[] {
+/** Adds the remembered ids of the block's resolutions, and returns those. `first`: the position after its messages. */
+export function commitResolutions({ rules, ids, height, ended }: BlockContext, first: number): Resolution[] {
   return ended.map(({ entry, resolution }, i) => {
     const id = idOf(resolution.payment);
-    keys.add(resolutionKeyKind, 0, id, 0, height, first + i, resolutionDetail(resolution));
-    rules.table.index.freeId(id);
+    ids.add(resolutionIdKind, 0, id, 0, height, first + i, resolutionDetail(resolution));
+    rules.table.index.freePendingId(id);
     const { uetr, reference, creditor } = resolution.payment.record;
     if (resolution.code !== settled) {
       if (!hasNumber(entry)) return resolution;
-      keys.add(creditTransfer | referenceKind, entry.sender, reference!, 0, height, first + i, creditor | noticeBit);
-      rules.table.index.freeKey(entry, "reference");
+      ids.add(creditTransfer | referenceKind, entry.sender, reference!, 0, height, first + i, creditor | noticeBit);
+      rules.table.index.freeOneId(entry, "reference");
       return resolution;
     }
-    keys.add(creditTransfer, entry.sender, uetr, 0, height, first + i, creditor);
-    if (reference) keys.add(creditTransfer | referenceKind, entry.sender, reference, 0, height, first + i, creditor);
-    rules.table.index.freeKeys(entry);
+    ids.add(creditTransfer, entry.sender, uetr, 0, height, first + i, creditor);
+    if (reference) ids.add(creditTransfer | referenceKind, entry.sender, reference, 0, height, first + i, creditor);
+    rules.table.index.freeIds(entry);
     return resolution;
   });
 }

@@ -5,9 +5,9 @@ import { amountAt, debtorAt, isDecisionAt, isRefusedAt, possibleLane, type Valid
 import { recordWords } from "../transfers.ts";
 
 /** Its UETR and its second reference. */
-export const keysOfPayment = 2;
+export const idsOfPayment = 2;
 /** Also its resolution, and the id of the message that decides it. */
-export const keysOfPending = keysOfPayment + 2;
+export const idsOfPending = idsOfPayment + 2;
 
 /** The records of one message, or the one of a bundle's entry. */
 export interface Records {
@@ -39,7 +39,7 @@ export function hasOnlyDecisions({ words, at, count }: Records): boolean {
 
 /** Assumes that no record is rejected, and that none brings funds for a later one. */
 export function worstDemand(rules: ValidationInputs, { words, at: first, count, atomic }: Records) {
-  const demand = { keys: 1, holds: 0, waiting: 0 };
+  const demand = { ids: 1, holds: 0, waiting: 0 };
   const debits = new Map<number, number>();
   for (let i = 0; i < count; i++) {
     const at = first + i * wordsPerRecord;
@@ -50,7 +50,7 @@ export function worstDemand(rules: ValidationInputs, { words, at: first, count, 
     if (isDecisionAt(words, at) || isRefusedAt(words, at)) continue;
     const lane = atomic ? undefined : possibleLane(rules, words, at, debited);
     if (lane) demand[lane] += 1;
-    demand.keys += lane ? keysOfPending : keysOfPayment;
+    demand.ids += lane ? idsOfPending : idsOfPayment;
   }
   return demand;
 }

@@ -1,32 +1,32 @@
 /** Measures what each bank uses of its share during one block, and whether a message fits. */
 import { wordsPerRecord } from "../../../codec/payment-message.ts";
 import type { ChainState } from "../../state/chain-state.ts";
-import type { BlockTime } from "../../state/executed-keys/duplicate-window.ts";
-import type { KeptIds } from "../../state/executed-keys/kept-ids.ts";
-import { resolutionKeyKind } from "../../state/executed-keys/kinds.ts";
-import type { ExecutedKeys } from "../../state/executed-keys/store.ts";
-import { openKeyColumn } from "../../state/executed-keys/store.ts";
 import { maxSlots } from "../../state/pending/slot-tree.ts";
 import type { Lane } from "../../state/pending/table.ts";
 import { receiptCode } from "../../state/receipt-codes.ts";
+import type { BlockTime } from "../../state/remembered-ids/duplicate-window.ts";
+import type { KeptIds } from "../../state/remembered-ids/kept-ids.ts";
+import { resolutionIdKind } from "../../state/remembered-ids/kinds.ts";
+import { openIdColumn } from "../../state/remembered-ids/lookup.ts";
+import type { RememberedIds } from "../../state/remembered-ids/store.ts";
 import { type Amounts, type Resource, type Share, sharesOf, spareSlots } from "../../state/shares/allocation.ts";
-import { type Counts, forgottenCounts } from "../../state/shares/key-counts.ts";
+import { type Counts, forgottenCounts } from "../../state/shares/id-counts.ts";
 import { type BlockContext, findDecided, hasNumber } from "../pending/execution.ts";
 import { decodeAt, type ValidationInputs } from "../rules.ts";
-import { hasOnlyDecisions, keysOfPayment, keysOfPending, type Records, worstDemand } from "./demand.ts";
+import { hasOnlyDecisions, idsOfPayment, idsOfPending, type Records, worstDemand } from "./demand.ts";
 
 const held = receiptCode("held");
 
 export interface ShareUse {
   readonly share: Share;
-  /** Keys include those that pending payments reserve. Slots exceed the share while the bank has spare ones. */
+  /** Ids include those that pending payments reserve. Slots exceed the share while the bank has spare ones. */
   readonly used: Amounts;
 }
 
 interface MeteredLedger {
   readonly state: ChainState;
   readonly keptIds: KeptIds;
-  /** The newest block whose keys are forgotten. */
+  /** The newest block whose ids are forgotten. */
   readonly forgotten: BlockTime;
 }
 
@@ -40,7 +40,7 @@ export class ShareMeter {
   private readonly ended: BlockContext["ended"];
   /** Number of ended payments that are accounted for. */
   private charged = 0;
-  /** Keys of pending payments that have ended in this block. Its end adds them. */
+  /** Ids of pending payments that have ended in this block. Its end adds them. */
   private readonly settling: number[];
 
   /** `ended`: the block's list, which grows. */
@@ -51,28 +51,28 @@ export class ShareMeter {
   ) {
     this.shares = sharesOf(state);
     const forAll = (counts: readonly number[]) => this.shares.map((_, bank) => counts[bank] ?? 0);
-    const copy = ({ keys, decisions }: Counts) => ({ keys: forAll(keys), decisions: forAll(decisions) });
+    const copy = ({ ids, decisions }: Counts) => ({ ids: forAll(ids), decisions: forAll(decisions) });
     this.rules = rules;
-    this.now = copy(state.keyCounts.now);
-    this.forgotten = copy(forgottenCounts(state.keyCounts, forgotten.height));
+    this.now = copy(state.idCounts.now);
+    this.forgotten = copy(forgottenCounts(state.idCounts, forgotten.height));
     this.keptIds = keptIds;
     this.ended = ended;
     this.settling = forAll([]);
   }
 
-  /** Returns the store, such that each key added to it is charged to its institution. */
-  charging(keys: ExecutedKeys): ExecutedKeys {
-    const counts = this.now.keys;
+  /** Returns the store, such that each id added to it is charged to its institution. */
+  charging(ids: RememberedIds): RememberedIds {
+    const counts = this.now.ids;
     return {
-      find: keys.find,
-      forget: keys.forget,
+      find: ids.find,
+      forget: ids.forget,
       add(kind, institution, source, offset, height, position, detail) {
-        // A resolution's key names no institution. `chargeEnded` counts it.
-        if (kind !== resolutionKeyKind) counts[institution]! += 1;
-        return keys.add(kind, institution, source, offset, height, position, detail);
+        // A resolution's id names no institution. `chargeEnded` counts it.
+        if (kind !== resolutionIdKind) counts[institution]! += 1;
+        return ids.add(kind, institution, source, offset, height, position, detail);
       },
       column(column) {
-        const opened = openKeyColumn(keys, column);
+        const opened = openIdColumn(ids, column);
         return {
           find: (i) => opened.find(i),
           insert(i, height, position, detail) {
@@ -87,7 +87,7 @@ export class ShareMeter {
   /** Call it after an executed message's id is added: that of decisions belongs to the other count. */
   executed(records: Records): void {
     if (!hasOnlyDecisions(records)) return;
-    this.now.keys[records.sender]! -= 1;
+    this.now.ids[records.sender]! -= 1;
     this.now.decisions[records.sender]! += 1;
   }
 
@@ -97,14 +97,14 @@ export class ShareMeter {
     this.chargeEnded();
     const { table } = this.rules;
     const pending = table.sentBy(sender, "holds") + table.sentBy(sender, "waiting");
-    const freeKeys = this.shares[sender]!.keys - this.usedKeys(sender, pending);
-    if (hasOnlyDecisions(records)) return freeKeys > 0 || this.isPaidFor(records) ? undefined : "keys";
+    const freeIds = this.shares[sender]!.ids - this.usedIds(sender, pending);
+    if (hasOnlyDecisions(records)) return freeIds > 0 || this.isPaidFor(records) ? undefined : "ids";
     if (records.keptDate > 0 && this.keptIds.countOf(sender) >= this.shares[sender]!.keptIds) return "keptIds";
     // Far from its share, a bank's records need not be read.
     const hasSlots = this.hasSlots(sender, "holds", count) && this.hasSlots(sender, "waiting", count);
-    if (hasSlots && freeKeys > keysOfPending * count) return undefined;
-    const { keys, holds, waiting } = worstDemand(this.rules, records);
-    if (keys > freeKeys) return "keys";
+    if (hasSlots && freeIds > idsOfPending * count) return undefined;
+    const { ids, holds, waiting } = worstDemand(this.rules, records);
+    if (ids > freeIds) return "ids";
     if (!this.hasSlots(sender, "holds", holds)) return "holds";
     return this.hasSlots(sender, "waiting", waiting) ? undefined : "waiting";
   }
@@ -112,19 +112,19 @@ export class ShareMeter {
   /** Returns the use as of the newest state root, if this meter has charged nothing. */
   useOf(bank: number): ShareUse {
     const { holds, waiting } = this.rules.table.committedBy(bank);
-    const keys = this.usedKeys(bank, holds + waiting);
-    return { share: this.shares[bank]!, used: { keys, keptIds: this.keptIds.committedCountOf(bank), holds, waiting } };
+    const ids = this.usedIds(bank, holds + waiting);
+    return { share: this.shares[bank]!, used: { ids, keptIds: this.keptIds.committedCountOf(bank), holds, waiting } };
   }
 
-  /** Returns the counts since genesis. Call it after the block's last key is added. */
+  /** Returns the counts since genesis. Call it after the block's last id is added. */
   finish(): Counts {
     this.chargeEnded();
     return this.now;
   }
 
-  private usedKeys(bank: number, pending: number): number {
-    const reserved = keysOfPending * pending + this.settling[bank]!;
-    return this.now.keys[bank]! - this.forgotten.keys[bank]! + Math.max(0, this.unpaidDecisions(bank)) + reserved;
+  private usedIds(bank: number, pending: number): number {
+    const reserved = idsOfPending * pending + this.settling[bank]!;
+    return this.now.ids[bank]! - this.forgotten.ids[bank]! + Math.max(0, this.unpaidDecisions(bank)) + reserved;
   }
 
   private unpaidDecisions(bank: number): number {
@@ -145,12 +145,12 @@ export class ShareMeter {
   private chargeEnded(): void {
     while (this.charged < this.ended.length) {
       const { entry, resolution } = this.ended[this.charged++]!;
-      this.now.keys[entry.sender]! += 1;
-      if (resolution.code === 0) this.settling[entry.sender]! += keysOfPayment;
+      this.now.ids[entry.sender]! += 1;
+      if (resolution.code === 0) this.settling[entry.sender]! += idsOfPayment;
       else if (hasNumber(entry)) this.settling[entry.sender]! += 1;
       if (entry.reason !== held) continue;
       // The sender pays for the answer, also for a late one. Otherwise holds would use up their receiver's share.
-      this.now.keys[entry.sender]! += 1;
+      this.now.ids[entry.sender]! += 1;
       this.now.decisions[entry.receiver]! -= 1;
     }
   }

@@ -1,12 +1,12 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { PaymentMessage } from "../../../codec/payment-message.ts";
-import { dateAt, dayMs } from "../../state/executed-keys/duplicate-window.ts";
-import { createMemoryKeys } from "../../state/executed-keys/in-memory.ts";
-import { receiptsRootKind } from "../../state/executed-keys/kinds.ts";
 import type { GenesisDocument } from "../../state/genesis.ts";
 import type { ActionDocument } from "../../state/governance/action.ts";
 import { receiptOf } from "../../state/receipt-codes.ts";
+import { dateAt, dayMs } from "../../state/remembered-ids/duplicate-window.ts";
+import { createMemoryIds } from "../../state/remembered-ids/in-memory.ts";
+import { receiptsRootKind } from "../../state/remembered-ids/kinds.ts";
 import { resources, spareSlots } from "../../state/shares/allocation.ts";
 import { batchOf, bundle, delegate, message, type PaymentFields, signAction, testChain } from "../../testing/chain.ts";
 import { decisionOn } from "../../testing/pending-samples.ts";
@@ -84,35 +84,35 @@ function start(
 }
 
 test("a bank at its share is told to retry, also through its delegate, while the others pay", () => {
-  const { chain, sign, signBundle, run, send, use, govern } = start({ keys: 21 });
+  const { chain, sign, signBundle, run, send, use, govern } = start({ ids: 21 });
   expect(send(0, 10, { type: "notice" })).toEqual({ delivered: 10 });
   const late = sign(0, [{}]);
-  expect(chain.ledger.checkShare(late)).toContain("share of executed keys");
+  expect(chain.ledger.checkShare(late)).toContain("share of remembered ids");
   expect(run(late, sign(1, [{}]))).toEqual({ "share-full": 1, settled: 1 });
   const mixed = signBundle([0, 1].map((bank) => [bank, {}]));
   expect(chain.ledger.checkShare(mixed)).toBe("");
   expect(run(mixed)).toEqual({ "share-full": 1, settled: 1 });
-  expect(use(0).used.keys).toBe(21);
-  expect(govern({ kind: "set-share", bic: bicOf(0), share: { keys: 24 } })).toBe("");
+  expect(use(0).used.ids).toBe(21);
+  expect(govern({ kind: "set-share", bic: bicOf(0), share: { ids: 24 } })).toBe("");
   expect(run(late)).toEqual({ settled: 1 });
 });
 
-test("on a volume that is too small for the shares, a bank may have no more keys than stay free", () => {
-  const { chain, sign, signBundle, send } = start({ keys: 100 });
+test("on a volume that is too small for the shares, a bank may have no more ids than stay free", () => {
+  const { chain, sign, signBundle, send } = start({ ids: 100 });
   send(0, 10, { type: "notice" });
-  const isTaken = (message: PaymentMessage, freeKeys: number) => chain.ledger.checkKeyRoom(message, freeKeys) === "";
-  expect([21, 20].map((freeKeys) => isTaken(sign(0, [{}]), freeKeys))).toEqual([true, false]);
-  expect([11, 10].map((freeKeys) => isTaken(sign(0, [{ type: "cancel" }]), freeKeys))).toEqual([true, false]);
+  const isTaken = (message: PaymentMessage, freeIds: number) => chain.ledger.checkIdRoom(message, freeIds) === "";
+  expect([21, 20].map((freeIds) => isTaken(sign(0, [{}]), freeIds))).toEqual([true, false]);
+  expect([11, 10].map((freeIds) => isTaken(sign(0, [{ type: "cancel" }]), freeIds))).toEqual([true, false]);
   expect(isTaken(sign(1, [{}]), 1)).toBe(true);
   expect(isTaken(signBundle([1, 0].map((bank) => [bank, {}])), 20)).toBe(false);
 });
 
-test("a volume that holds the rest of all shares takes a bank's messages, however many keys it has", () => {
-  const { chain, sign, send, govern } = start({ keys: 2 });
-  govern({ kind: "set-share", bic: bicOf(0), share: { keys: 25 } });
+test("a volume that holds the rest of all shares takes a bank's messages, however many ids it has", () => {
+  const { chain, sign, send, govern } = start({ ids: 2 });
+  govern({ kind: "set-share", bic: bicOf(0), share: { ids: 25 } });
   send(0, 10, { type: "notice" });
-  expect(chain.ledger.checkKeyRoom(sign(0, [{}]), 10)).toBe("");
-  expect(chain.ledger.checkKeyRoom(sign(0, [{}]), 9)).toContain("its part of the volume");
+  expect(chain.ledger.checkIdRoom(sign(0, [{}]), 10)).toBe("");
+  expect(chain.ledger.checkIdRoom(sign(0, [{}]), 9)).toContain("its part of the volume");
 });
 
 test("rejections count towards the share, and forged, replayed or expired messages do not", () => {
@@ -120,7 +120,7 @@ test("rejections count towards the share, and forged, replayed or expired messag
   const rejected = sign(0, [{ amount: 0 }]);
   run(rejected, rejected, sign(0, [{}], { expiry: 1 }));
   chain.execute([batchOf(sign(0, [{}]))], {}, { authentic: false, minutes: 0 });
-  expect(use(0).used.keys).toBe(1);
+  expect(use(0).used.ids).toBe(1);
 });
 
 test("refusals that are remembered for longer have a share of their own", () => {
@@ -130,15 +130,15 @@ test("refusals that are remembered for longer have a share of their own", () => 
   expect(results).toEqual(["refused", "share-full", "share-full", "settled"]);
 });
 
-test("a share comes back when its keys are forgotten, also after a restart", () => {
-  const { chain, send, use, pass } = start({ keys: 24 }, 4, { from: eraBlocks - 1 });
+test("a share comes back when its ids are forgotten, also after a restart", () => {
+  const { chain, send, use, pass } = start({ ids: 24 }, 4, { from: eraBlocks - 1 });
   send(0, 10);
   send(0, 1);
   chain.reopen();
   pass(4 * dayMs);
   expect(send(0, 1)).toEqual({ "share-full": 1 });
   pass(dayMs);
-  expect(use(0).used.keys).toBe(3);
+  expect(use(0).used.ids).toBe(3);
   expect(send(0, 10)).toEqual({ settled: 10 });
 });
 
@@ -147,7 +147,7 @@ test("a bank above its share still accepts, releases and cancels, but sends no u
   const own = sign(1, [later, { review: true }]);
   const hold = sign(0, [{ instant: true }]);
   run(own, hold);
-  govern({ kind: "set-share", bic: bicOf(1), share: { keys: 1 } });
+  govern({ kind: "set-share", bic: bicOf(1), share: { ids: 1 } });
   const cancel = decisionOn(own, 0, "cancel");
   expect(send(1, 1, { type: "cancel" })).toEqual({ "share-full": 1 });
   expect(run(sign(1, [cancel], { atomic: true }), sign(1, [cancel, {}]))).toEqual({ "share-full": 3 });
@@ -163,7 +163,7 @@ test("holds cost their receiver nothing, whether it answers in time or late", ()
   expect(send(1, 1, decisionOn(holds, 0, "accept"))).toEqual({ applied: 1 });
   pass(60_000);
   expect(send(1, 1, decisionOn(holds, 1, "accept"))).toEqual({ "not-pending": 1 });
-  expect([0, 1].map((bank) => use(bank).used.keys)).toEqual([7, 0]);
+  expect([0, 1].map((bank) => use(bank).used.ids)).toEqual([7, 0]);
 });
 
 test("a bank without a free slot still makes the payments that need none", () => {
@@ -203,15 +203,15 @@ test.each([5_000, 1])("a gridlock resolves whatever waits in other banks' queues
 
 test("governance divides the capacity, and cannot promise more than it", () => {
   const { govern, use } = start();
-  const large = { kind: "set-share", bic: bicOf(0), share: { keys: 120_000_000 } } as const;
-  expect(govern(large)).toContain("120000000 executed keys, and the capacity allows 90000000");
+  const large = { kind: "set-share", bic: bicOf(0), share: { ids: 120_000_000 } } as const;
+  expect(govern(large)).toContain("120000000 remembered ids, and the capacity allows 90000000");
   expect(govern({ kind: "set-capacity", paymentsPerDay: 10_000_000 }) + govern(large)).toBe("");
-  expect([0, 1].map((bank) => use(bank).share.keys)).toEqual([120_000_000, 10_000_000]);
+  expect([0, 1].map((bank) => use(bank).share.ids)).toEqual([120_000_000, 10_000_000]);
   expect(govern({ kind: "set-capacity", paymentsPerDay: 1 })).toContain("the capacity allows");
   expect(govern({ kind: "set-duplicate-window", days: 3 })).toContain("the capacity allows");
   expect(govern({ ...large, bic: bicOf(9) })).toContain("is not on the chain");
   govern({ ...large, share: {} });
-  expect(use(1).share.keys).toBe(37_500_000);
+  expect(use(1).share.ids).toBe(37_500_000);
 });
 
 const kinds: readonly Fields[] = [
@@ -233,16 +233,16 @@ const step = fc.record({
 });
 const blocks = fc.array(fc.array(step, { maxLength: 4 }), { minLength: 10, maxLength: 20 });
 
-test("whatever banks send, every key is charged and the shares bound all that the ledger keeps", () => {
-  const property = fc.property(blocks, fc.integer({ min: 5, max: 80 }), (plan, keys) => {
-    const { add, find, forget } = createMemoryKeys();
+test("whatever banks send, every id is charged and the shares bound all that the ledger keeps", () => {
+  const property = fc.property(blocks, fc.integer({ min: 5, max: 80 }), (plan, ids) => {
+    const { add, find, forget } = createMemoryIds();
     let stored = 0;
     const count: typeof add = (kind, ...rest) => {
       if (kind !== receiptsRootKind) stored += 1;
       return add(kind, ...rest);
     };
-    const { sign, signBundle, run, use, pass } = start({ keys, keptIds: 3, holds: 2, waiting: 3 }, 2, {
-      keys: { add: count, find, forget },
+    const { sign, signBundle, run, use, pass } = start({ ids, keptIds: 3, holds: 2, waiting: 3 }, 2, {
+      ids: { add: count, find, forget },
     });
     const sent = [sign(0, [{}])];
     for (const steps of plan) {
@@ -256,10 +256,10 @@ test("whatever banks send, every key is charged and the shares bound all that th
       });
       if (messages.length > 0) run(...messages);
       else pass(60_000);
-      expect(stored).toBeLessThanOrEqual(use(0).used.keys + use(1).used.keys);
+      expect(stored).toBeLessThanOrEqual(use(0).used.ids + use(1).used.ids);
       for (const { used, share } of [use(0), use(1)]) {
-        // A released payment that waits on still reserves the key which its release has taken.
-        const needed = { ...used, keys: used.keys - used.waiting };
+        // A released payment that waits on still reserves the id which its release has taken.
+        const needed = { ...used, ids: used.ids - used.waiting };
         expect(resources.filter((resource) => needed[resource] > share[resource])).toEqual([]);
       }
     }

@@ -7,7 +7,6 @@ import { z } from "zod";
 import type { authorities } from "../../../consensus/governance/transaction-header.ts";
 import { parameterTable } from "../../../consensus/parameters.ts";
 import { plannedDaysSchema } from "../business-days.ts";
-import { duplicateWindowDays } from "../executed-keys/duplicate-window.ts";
 import {
   accountSchema,
   delegateSchema,
@@ -20,6 +19,7 @@ import {
 } from "../genesis.ts";
 import { maxMembers } from "../membership/seat-limits.ts";
 import { maxKeysPerApproval, maxSites, siteProfileSchema, siteSchema } from "../membership/site.ts";
+import { duplicateWindowDays } from "../remembered-ids/duplicate-window.ts";
 import { shareSchema, shareTermsSchema } from "../shares/allocation.ts";
 import { extensionActionSchemas } from "./extension-actions.ts";
 import { seatChangesSchema } from "./seat-changes.ts";
@@ -111,7 +111,7 @@ export const actionSchema = z.discriminatedUnion("kind", [
   z.strictObject({ kind: z.literal("configure-account"), ...account, iban, confirmInstant, queue }),
   /** Replaces the currency's future business days (`business-days.ts`). */
   z.strictObject({ kind: z.literal("set-calendar"), currency, days: plannedDaysSchema }),
-  /** Sets how long payments' keys are kept. A longer window does not bring back what is forgotten. */
+  /** Sets how long payments' ids are kept. A longer window does not bring back what is forgotten. */
   z.strictObject({
     kind: z.literal("set-duplicate-window"),
     days: z.int().min(duplicateWindowDays.min).max(duplicateWindowDays.max),

@@ -5,7 +5,7 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
 import { z } from "zod";
-import { dayMs } from "../executed-keys/duplicate-window.ts";
+import { dayMs } from "../remembered-ids/duplicate-window.ts";
 
 export const maxProposalLifetimeMs = 7 * dayMs;
 

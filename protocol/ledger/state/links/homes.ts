@@ -1,6 +1,6 @@
 /** Where each bank pays. It has an account on every linked chain, but one home, which alone knows its duplicates. */
 import { z } from "zod";
-import { dayMs, maxScheduleMs } from "../executed-keys/duplicate-window.ts";
+import { dayMs, maxScheduleMs } from "../remembered-ids/duplicate-window.ts";
 import { homeNameSchema, hubName } from "./peer.ts";
 
 const count = z.int().nonnegative();

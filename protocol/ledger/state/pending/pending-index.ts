@@ -1,17 +1,17 @@
-/** Finds pending payments by their id and by their two keys. */
+/** Finds pending payments by their pending id, their UETR or their second reference. */
 import { viewOf } from "../../../codec/binary-reader-writer.ts";
 import { hasReference, recordOffset } from "../../../codec/payment-message.ts";
-import type { PaymentKeys } from "../executed-keys/payment-keys.ts";
+import type { PaymentIds } from "../remembered-ids/payment-ids.ts";
 
-/** Keys are unique within one sender and kind, which is their offset in a record. Ids have a kind of their own. */
-const idKind = 1;
+/** A payment's ids are unique within one sender and kind, which is their offset in a record. Pending ids have this one. */
+const pendingIdKind = 1;
 
 function nameOf(sender: number, kind: number, view: DataView, at: number): string {
   const unit = (i: number) => view.getUint16(at + 2 * i);
   return String.fromCharCode(sender, kind, unit(0), unit(1), unit(2), unit(3), unit(4), unit(5), unit(6), unit(7));
 }
 
-const bothKeys = [recordOffset.uetr, recordOffset.reference];
+const bothIds = [recordOffset.uetr, recordOffset.reference];
 
 const filterBits = 16;
 
@@ -23,13 +23,13 @@ function bucketOf(view: DataView, at: number): number {
 /** `bytes` begin with the payment's record. */
 export function createPendingIndex<Entry extends { readonly sender: number; readonly bytes: Uint8Array }>() {
   const entries = new Map<string, Entry>();
-  /** Counts keys by a cheap hash, so that a payment whose keys are not here rarely costs a string. */
+  /** Counts ids by a cheap hash, so that a payment whose ids are not here rarely costs a string. */
   let filter: Uint32Array | undefined;
 
   const find = (sender: number, kind: number, view: DataView, at: number) =>
     filter?.[bucketOf(view, at)] ? entries.get(nameOf(sender, kind, view, at)) : undefined;
 
-  function updateKeys(entry: Entry, change: 1 | -1, kinds: readonly number[] = bothKeys): void {
+  function updateIds(entry: Entry, change: 1 | -1, kinds: readonly number[] = bothIds): void {
     const view = viewOf(entry.bytes);
     filter ??= new Uint32Array(2 ** filterBits);
     for (const at of kinds) {
@@ -43,17 +43,17 @@ export function createPendingIndex<Entry extends { readonly sender: number; read
 
   return {
     add(entry: Entry, id: Uint8Array): void {
-      entries.set(nameOf(0, idKind, viewOf(id), 0), entry);
-      updateKeys(entry, 1);
+      entries.set(nameOf(0, pendingIdKind, viewOf(id), 0), entry);
+      updateIds(entry, 1);
     },
-    freeKeys: (entry: Entry) => updateKeys(entry, -1),
-    freeKey: (entry: Entry, key: keyof PaymentKeys) => updateKeys(entry, -1, [recordOffset[key]]),
-    freeId: (id: Uint8Array) => entries.delete(nameOf(0, idKind, viewOf(id), 0)),
-    byId: (id: Uint8Array) => entries.get(nameOf(0, idKind, viewOf(id), 0)),
-    byKeys: (sender: number, { uetr, reference }: PaymentKeys) =>
+    freeIds: (entry: Entry) => updateIds(entry, -1),
+    freeOneId: (entry: Entry, which: keyof PaymentIds) => updateIds(entry, -1, [recordOffset[which]]),
+    freePendingId: (id: Uint8Array) => entries.delete(nameOf(0, pendingIdKind, viewOf(id), 0)),
+    byId: (id: Uint8Array) => entries.get(nameOf(0, pendingIdKind, viewOf(id), 0)),
+    byPaymentIds: (sender: number, { uetr, reference }: PaymentIds) =>
       (uetr && find(sender, recordOffset.uetr, viewOf(uetr), 0)) ??
       (reference && find(sender, recordOffset.reference, viewOf(reference), 0)),
-    /** Like `byKeys`, for the record that begins at byte `start`. */
+    /** Like `byPaymentIds`, for the record that begins at byte `start`. */
     byRecord(sender: number, records: DataView, start: number): Entry | undefined {
       if (entries.size === 0) return undefined;
       const { uetr, reference } = recordOffset;

@@ -157,7 +157,7 @@ export class PendingTable {
     this.update(entry, "add");
   }
 
-  /** Frees the entry's slot and held money. Its id and keys stay in `index` until the caller frees them. */
+  /** Frees the entry's slot and held money. Its pending id, UETR and second reference stay in `index` until the caller frees them. */
   remove(entry: PendingEntry): void {
     assert(this.has(entry), "a pending payment ends once");
     this.free.add(entry.slot);
@@ -168,7 +168,7 @@ export class PendingTable {
 
   replace(entry: PendingEntry, payment: PendingPayment): void {
     this.remove(entry);
-    this.index.freeKeys(entry);
+    this.index.freeIds(entry);
     this.add(payment, entry.slot);
   }
 

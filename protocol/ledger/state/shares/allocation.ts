@@ -1,15 +1,15 @@
 /** Divides what the ledger can hold among the banks (docs/operations/sizing.md#shares). */
 import { z } from "zod";
-import { defaultPaymentsPerDay, maxPaymentsPerDay, paymentKeysInWindow } from "../executed-keys/capacity.ts";
-import { dayMs } from "../executed-keys/duplicate-window.ts";
+import { defaultPaymentsPerDay, maxPaymentsPerDay, paymentIdsInWindow } from "../remembered-ids/capacity.ts";
+import { dayMs } from "../remembered-ids/duplicate-window.ts";
 
 /** What a bank's messages use up. */
-export const resources = ["keys", "keptIds", "holds", "waiting"] as const;
+export const resources = ["ids", "keptIds", "holds", "waiting"] as const;
 export type Resource = (typeof resources)[number];
 export type Amounts = Readonly<Record<Resource, number>>;
 
 export const resourceNames: Readonly<Record<Resource, string>> = {
-  keys: "executed keys",
+  ids: "remembered ids",
   keptIds: "kept message ids",
   holds: "held payments",
   waiting: "waiting payments",
@@ -24,7 +24,7 @@ export const gridlockShare = { min: 2, default: 4_096, max: 16_384 } as const;
 const amount = z.int().min(1).optional();
 /** Limits that governance has set. Absent fields have their default. */
 export const shareSchema = z.strictObject({
-  keys: amount,
+  ids: amount,
   keptIds: amount,
   holds: amount,
   waiting: amount,
@@ -64,7 +64,7 @@ const clamp = (value: number, min: number, max: number) => Math.min(Math.max(Mat
  */
 export function sharedCapacity(paymentsPerDay: number, days: number): Amounts {
   return {
-    keys: Math.max(paymentKeysInWindow(paymentsPerDay, days), 100_000_000),
+    ids: Math.max(paymentIdsInWindow(paymentsPerDay, days), 100_000_000),
     // The payments of half an hour, of a minute, and of five minutes.
     keptIds: clamp(paymentsPerDay / 48, 2 ** 20, 2 ** 21),
     holds: clamp(paymentsPerDay / 1_440, 32_768, 65_536),

@@ -560,11 +560,11 @@ export declare type FetchCheckpointRequest = Message<"validator.v1.FetchCheckpoi
   part: number;
 
   /**
-   * If present, asks instead for the next 32,768 executed keys of blocks up to `height`, in block order.
+   * If present, asks instead for the next 32,768 remembered ids of blocks up to `height`, in block order.
    *
-   * @generated from field: validator.v1.KeyCursor keys = 3;
+   * @generated from field: validator.v1.IdCursor ids = 3;
    */
-  keys?: KeyCursor | undefined;
+  ids?: IdCursor | undefined;
 };
 
 /**
@@ -574,11 +574,11 @@ export declare type FetchCheckpointRequest = Message<"validator.v1.FetchCheckpoi
 export declare const FetchCheckpointRequestSchema: GenMessage<FetchCheckpointRequest>;
 
 /**
- * The place after the keys of blocks up to `above`, and `skip` more keys.
+ * The place after the ids of blocks up to `above`, and `skip` more ids.
  *
- * @generated from message validator.v1.KeyCursor
+ * @generated from message validator.v1.IdCursor
  */
-export declare type KeyCursor = Message<"validator.v1.KeyCursor"> & {
+export declare type IdCursor = Message<"validator.v1.IdCursor"> & {
   /**
    * @generated from field: uint64 above = 1;
    */
@@ -591,10 +591,10 @@ export declare type KeyCursor = Message<"validator.v1.KeyCursor"> & {
 };
 
 /**
- * Describes the message validator.v1.KeyCursor.
- * Use `create(KeyCursorSchema)` to create a new message.
+ * Describes the message validator.v1.IdCursor.
+ * Use `create(IdCursorSchema)` to create a new message.
  */
-export declare const KeyCursorSchema: GenMessage<KeyCursor>;
+export declare const IdCursorSchema: GenMessage<IdCursor>;
 
 /**
  * @generated from message validator.v1.FetchCheckpointReply

@@ -460,9 +460,9 @@ export declare type PendingPayment = Message<"validator.v1.PendingPayment"> & {
   receiver: number;
 
   /**
-   * @generated from field: bytes message_key = 5;
+   * @generated from field: bytes message_id_hash = 5;
    */
-  messageKey: Uint8Array;
+  messageIdHash: Uint8Array;
 
   /**
    * Its origin, by which `GetPrivate` finds it: the block, the hash of its message or entry, and its number there.
@@ -743,9 +743,9 @@ export declare type MessageOutcome = Message<"validator.v1.MessageOutcome"> & {
   institution: number;
 
   /**
-   * @generated from field: bytes message_key = 2;
+   * @generated from field: bytes message_id_hash = 2;
    */
-  messageKey: Uint8Array;
+  messageIdHash: Uint8Array;
 
   /**
    * @generated from field: bytes message = 3;
@@ -802,9 +802,9 @@ export declare type GetMessageRequest = Message<"validator.v1.GetMessageRequest"
   institution: number;
 
   /**
-   * @generated from field: bytes message_key = 2;
+   * @generated from field: bytes message_id_hash = 2;
    */
-  messageKey: Uint8Array;
+  messageIdHash: Uint8Array;
 };
 
 /**
@@ -903,7 +903,7 @@ export declare const GetMessageResponse_StateSchema: GenEnum<GetMessageResponse_
  */
 export declare type Horizon = Message<"validator.v1.Horizon"> & {
   /**
-   * Time of the newest block whose keys may be forgotten, ms; 0: the answer covers the chain from its beginning.
+   * Time of the newest block whose ids may be forgotten, ms; 0: the answer covers the chain from its beginning.
    *
    * @generated from field: uint64 forgotten_until = 1;
    */
@@ -942,9 +942,9 @@ export declare type FindPaymentsRequest = Message<"validator.v1.FindPaymentsRequ
   /**
    * 32 bytes for each payment: its UETR and its second reference. Zeros stand for none.
    *
-   * @generated from field: bytes keys = 2;
+   * @generated from field: bytes ids = 2;
    */
-  keys: Uint8Array;
+  ids: Uint8Array;
 
   /**
    * Also search the batches that wait for execution.
@@ -965,7 +965,7 @@ export declare const FindPaymentsRequestSchema: GenMessage<FindPaymentsRequest>;
  */
 export declare type FindPaymentsResponse = Message<"validator.v1.FindPaymentsResponse"> & {
   /**
-   * For each payment, the block that paid one with either of its keys; 0: none within the horizon.
+   * For each payment, the block that paid one with either of its ids; 0: none within the horizon.
    *
    * @generated from field: repeated uint64 heights = 1;
    */
@@ -984,14 +984,14 @@ export declare type FindPaymentsResponse = Message<"validator.v1.FindPaymentsRes
   horizon?: Horizon | undefined;
 
   /**
-   * For each payment, whether a message that may still execute has either of its keys. Empty without `with_pending`.
+   * For each payment, whether a message that may still execute has either of its ids. Empty without `with_pending`.
    *
    * @generated from field: repeated bool pending = 4;
    */
   pending: boolean[];
 
   /**
-   * For each payment, the id of the held, queued or scheduled one with either of its keys, or no bytes. Such a payment
+   * For each payment, the pending id of the held, queued or scheduled one with either of its ids, or no bytes. Such a payment
    * also counts as `pending`. Empty if there is none at all.
    *
    * @generated from field: repeated bytes pending_ids = 5;
@@ -1010,7 +1010,7 @@ export declare const FindPaymentsResponseSchema: GenMessage<FindPaymentsResponse
  */
 export declare type FindFollowUpsRequest = Message<"validator.v1.FindFollowUpsRequest"> & {
   /**
-   * The key of the original payment, 16 bytes.
+   * The id of the original payment, 16 bytes.
    *
    * @generated from field: bytes original = 1;
    */
@@ -1043,7 +1043,7 @@ export declare type FindFollowUpsRequest = Message<"validator.v1.FindFollowUpsRe
   numbers: number[];
 
   /**
-   * Tells the original from other payments with its key.
+   * Tells the original from other payments with its id.
    *
    * @generated from field: uint32 occurrence = 6;
    */
@@ -1091,7 +1091,7 @@ export declare type GetPaymentRequest = Message<"validator.v1.GetPaymentRequest"
   institution: number;
 
   /**
-   * One key or both, 16 bytes each. A payment that settled is preferred, then one with the UETR.
+   * One id or both, 16 bytes each. A payment that settled is preferred, then one with the UETR.
    *
    * @generated from field: bytes uetr = 2;
    */
@@ -1133,7 +1133,7 @@ export declare type GetReceivedPaymentRequest = Message<"validator.v1.GetReceive
   reference: Uint8Array;
 
   /**
-   * Keys are unique only for one sender. Absent: the first institution that sent such a payment.
+   * Ids are unique only for one sender. Absent: the first institution that sent such a payment.
    *
    * @generated from field: optional uint32 sender = 4;
    */
@@ -1166,9 +1166,9 @@ export declare type GetPaymentResponse = Message<"validator.v1.GetPaymentRespons
   reason: number;
 
   /**
-   * @generated from field: bytes message_key = 4;
+   * @generated from field: bytes message_id_hash = 4;
    */
-  messageKey: Uint8Array;
+  messageIdHash: Uint8Array;
 
   /**
    * The payment's record, 80 bytes; empty when it settled in a block that is no longer kept here.
@@ -1607,7 +1607,7 @@ export declare type GetDirectoryResponse = Message<"validator.v1.GetDirectoryRes
   restored?: RestoredFrom | undefined;
 
   /**
-   * How long a settled payment's keys make a duplicate, ms of block time.
+   * How long a settled payment's ids make a duplicate, ms of block time.
    *
    * @generated from field: uint64 duplicate_window = 9;
    */
@@ -2376,10 +2376,10 @@ export declare type ProvideStateRequest = Message<"validator.v1.ProvideStateRequ
     case: "state";
   } | {
     /**
-     * @generated from field: bytes keys = 3;
+     * @generated from field: bytes ids = 3;
      */
     value: Uint8Array;
-    case: "keys";
+    case: "ids";
   } | {
     /**
      * The last part: the signed recovery statement, JSON.
@@ -2543,7 +2543,7 @@ export declare type CheckpointPart = Message<"validator.v1.CheckpointPart"> & {
     case: "batch";
   } | {
     /**
-     * Ledger state, then executed keys (docs/reference/formats.md), each at most 1 MiB.
+     * Ledger state, then remembered ids (docs/reference/formats.md), each at most 1 MiB.
      *
      * @generated from field: bytes state = 4;
      */
@@ -2551,10 +2551,10 @@ export declare type CheckpointPart = Message<"validator.v1.CheckpointPart"> & {
     case: "state";
   } | {
     /**
-     * @generated from field: bytes keys = 5;
+     * @generated from field: bytes ids = 5;
      */
     value: Uint8Array;
-    case: "keys";
+    case: "ids";
   } | { case: undefined; value?: undefined };
 };
 
@@ -3777,7 +3777,7 @@ export declare const SettlementService: GenService<{
     output: typeof GetPaymentResponseSchema;
   },
   /**
-   * Returns for up to 8,000 payments of one sender whether they have been paid, from the executed keys alone.
+   * Returns for up to 8,000 payments of one sender whether they have been paid, from the remembered ids alone.
    *
    * @generated from rpc validator.v1.SettlementService.FindPayments
    */
@@ -4045,7 +4045,7 @@ export declare const AdminService: GenService<{
   },
   /**
    * Streams a checkpoint of this validator, to be stored elsewhere: proof, final blocks above it with their batches,
-   * state, executed keys, in this order. Serves one reader at a time; while it reads, everything it needs stays on the
+   * state, remembered ids, in this order. Serves one reader at a time; while it reads, everything it needs stays on the
    * volume.
    *
    * @generated from rpc validator.v1.AdminService.ReadCheckpoint
@@ -4068,7 +4068,7 @@ export declare const AdminService: GenService<{
     output: typeof TrailFileSchema;
   },
   /**
-   * Gives a member of a restored chain the state that it waits for: state, then keys, then an empty `end`. Part 0
+   * Gives a member of a restored chain the state that it waits for: state, then ids, then an empty `end`. Part 0
    * starts over. Fails with FAILED_PRECONDITION when the member does not wait, or its genesis names another state.
    *
    * @generated from rpc validator.v1.AdminService.ProvideState

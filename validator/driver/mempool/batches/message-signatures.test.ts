@@ -4,7 +4,7 @@ import { runToCompletion } from "../../../../lib/async/cooperative-scheduler.ts"
 import { ed25519Signer, verifyEd25519 } from "../../../../lib/keys/ed25519.ts";
 import { generateKeyFile, keyFileSigner, verifySignature } from "../../../../lib/keys/hybrid.ts";
 import { buildBatch } from "../../../../protocol/codec/batch.ts";
-import { buildMessage, checkMessage, messageKey, recordLength } from "../../../../protocol/codec/payment-message.ts";
+import { buildMessage, checkMessage, messageIdHash, recordLength } from "../../../../protocol/codec/payment-message.ts";
 import { messageWith } from "../../../../protocol/codec/testing/builders.ts";
 import { sampleBundle } from "../../../../protocol/codec/testing/samples.ts";
 import { unwrap } from "../../../../protocol/codec/testing/unwrap.ts";
@@ -29,7 +29,7 @@ test("a signature by an institution's previous key is valid until that key expir
   );
   const signed = [1, 2].map((fill) => {
     const fields = {
-      messageKey: messageKey(`m${fill}`),
+      messageIdHash: messageIdHash(`m${fill}`),
       chainId: chain.chainId,
       expiry: chain.genesis.time + 3_600_000,
     };

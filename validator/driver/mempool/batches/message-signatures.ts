@@ -61,8 +61,8 @@ export function* checkPeerBatch(bytes: Uint8Array): Generator<void, Decoded<Batc
 export function isAuthentic(stored: StoredBatch, i: number, chain: ChainView, time: number): boolean {
   const message = stored.batch.messages[i];
   if (!message) return false;
-  const { kind, institution, messageKey } = message.header;
-  const keys = kind === creditBundle ? [messageKey] : chain.keysAt(institution, time);
+  const { kind, institution, messageIdHash } = message.header;
+  const keys = kind === creditBundle ? [messageIdHash] : chain.keysAt(institution, time);
   const checked = stored.authenticUnder[i];
   if (checked && keys.some((key) => bytesEqual(checked, key))) return true;
   const alreadyTried = failedKeys.get(message) ?? [];

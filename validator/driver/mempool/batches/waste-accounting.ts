@@ -2,7 +2,7 @@
 import type { PaymentMessage } from "../../../../protocol/codec/payment-message.ts";
 import { createOutcomeMatcher } from "../../../../protocol/ledger/block-outcome.ts";
 import type { MessageOutcome } from "../../../../protocol/ledger/payments/message-outcome.ts";
-import { consumesNoKey, receiptCode } from "../../../../protocol/ledger/state/receipt-codes.ts";
+import { consumesNoId, receiptCode } from "../../../../protocol/ledger/state/receipt-codes.ts";
 import type { StoredBatch } from "./cache.ts";
 import { isForged } from "./message-signatures.ts";
 import type { BatchUsage } from "./storage-quotas.ts";
@@ -33,6 +33,6 @@ export function measureBatchUsage(
 /** Returns the fraction of a message's payments that the block decided. Only a bundle can be partly decided. */
 export function decidedFraction({ header }: PaymentMessage, { codes, entries }: MessageOutcome): number {
   if (codes[0] === packetTaken) return 1;
-  if (!entries) return codes.every(consumesNoKey) ? 0 : 1;
-  return codes.reduce((sum, code) => (consumesNoKey(code) ? sum : sum + 1), 0) / header.count;
+  if (!entries) return codes.every(consumesNoId) ? 0 : 1;
+  return codes.reduce((sum, code) => (consumesNoId(code) ? sum : sum + 1), 0) / header.count;
 }

@@ -4,10 +4,10 @@ import { matchesAt } from "../../../../protocol/codec/binary-reader-writer.ts";
 import { entryOffset } from "../../../../protocol/codec/payment-bundle.ts";
 import { creditBundle, entryLength, messageHeaderLength } from "../../../../protocol/codec/payment-message.ts";
 import { randomBytes } from "../../../../protocol/crypto/hash.ts";
-import { hashKey, hashSeed, seedWords } from "../../../storage/executed-keys/hash-table.ts";
+import { hashId, hashSeed, seedWords } from "../../../storage/remembered-ids/hash-table.ts";
 
 /** Returns the entry for the institution's message with this id, as a view of the batch. */
-export type FindEntry = (institution: number, messageKey: Uint8Array) => Uint8Array | undefined;
+export type FindEntry = (institution: number, messageIdHash: Uint8Array) => Uint8Array | undefined;
 
 /** Secret, so that an attacker cannot choose colliding ids. */
 const seed = hashSeed(randomBytes(4 * seedWords));
@@ -15,9 +15,9 @@ const seed = hashSeed(randomBytes(4 * seedWords));
 const u32 = (source: Uint8Array, at: number): number =>
   (source[at]! | (source[at + 1]! << 8) | (source[at + 2]! << 16) | (source[at + 3]! << 24)) >>> 0;
 
-/** Like the executed keys, this distinguishes ids by their first 16 bytes. */
+/** Like the ledger, this distinguishes ids by their first 16 bytes. */
 const hashOf = (institution: number, id: Uint8Array, at: number): number =>
-  hashKey(seed, u32(id, at), u32(id, at + 4), u32(id, at + 8), u32(id, at + 12), institution);
+  hashId(seed, u32(id, at), u32(id, at + 4), u32(id, at + 8), u32(id, at + 12), institution);
 
 function startsOfEntries({ messages }: Batch): readonly number[] {
   const starts: number[] = [];
@@ -43,18 +43,18 @@ export function createEntryFinder(batch: Batch): FindEntry | undefined {
   const mask = first.length - 1;
   for (let entry = starts.length; entry > 0; entry--) {
     const start = starts[entry - 1]!;
-    const chain = hashOf(institutionAt(start), bytes, start + entryOffset.messageKey) & mask;
+    const chain = hashOf(institutionAt(start), bytes, start + entryOffset.messageIdHash) & mask;
     next[entry] = first[chain]!;
     first[chain] = entry;
   }
 
-  const isOf = (start: number, institution: number, messageKey: Uint8Array) =>
-    matchesAt(bytes, start + entryOffset.messageKey, messageKey, 16) && institutionAt(start) === institution;
+  const isOf = (start: number, institution: number, messageIdHash: Uint8Array) =>
+    matchesAt(bytes, start + entryOffset.messageIdHash, messageIdHash, 16) && institutionAt(start) === institution;
 
-  return (institution, messageKey) => {
-    for (let entry = first[hashOf(institution, messageKey, 0) & mask]!; entry > 0; entry = next[entry]!) {
+  return (institution, messageIdHash) => {
+    for (let entry = first[hashOf(institution, messageIdHash, 0) & mask]!; entry > 0; entry = next[entry]!) {
       const start = starts[entry - 1]!;
-      if (isOf(start, institution, messageKey)) return bytes.subarray(start, start + entryLength);
+      if (isOf(start, institution, messageIdHash)) return bytes.subarray(start, start + entryLength);
     }
     return undefined;
   };

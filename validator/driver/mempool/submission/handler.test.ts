@@ -3,7 +3,7 @@ import { generateKeyFile, keyFileSigner } from "../../../../lib/keys/hybrid.ts";
 import { decodeGossip } from "../../../../protocol/codec/gossip.ts";
 import {
   messageHash,
-  messageKey,
+  messageIdHash,
   messageSignedBytes,
   withSignature,
 } from "../../../../protocol/codec/payment-message.ts";
@@ -172,7 +172,7 @@ test("a message of which every payment was rejected has its outcome after a rest
   await resultOf(swarm, swarm.submit(1, swarm.message({ ...poor, amount: 3_000_000_000 })), 2_000);
   await swarm.world.runFor(2_000);
   const again = await resultOf(swarm, swarm.submit(2, message), 2_000);
-  const state = await awaitResult(swarm, swarm.driver(2).services.message(0, messageKey("poor")), 1_000);
+  const state = await awaitResult(swarm, swarm.driver(2).services.message(0, messageIdHash("poor")), 1_000);
   expect(state).toMatchObject({ kind: "settled", outcome: { settled: 0, messageHash: messageHash(message) } });
   // A repeated submission gets the height of its outcome.
   expect(again).toEqual({ ...sent, height: state.kind === "settled" && state.height });

@@ -5,7 +5,7 @@ import { messageIdOf } from "../../../../protocol/codec/payment-message.ts";
 import type { State } from "../../../../protocol/consensus/state.ts";
 import type { Digest, Height } from "../../../../protocol/consensus/types.ts";
 import { archiveHeadroom } from "../../../storage/history/archive-progress.ts";
-import { keysIn } from "../../../storage/volume-reserve.ts";
+import { idsIn } from "../../../storage/volume-reserve.ts";
 import type { AuditLogger } from "../../audit-logger.ts";
 import type { ChainView } from "../../chain/executed-state-view.ts";
 import { maxBatchesPerMember } from "../../limits.ts";
@@ -36,10 +36,10 @@ export interface SubmitHandlerOptions
   /** Finds a message that a block already has. Returns the block's height and the message's hash, hexadecimal. */
   readonly executed: (
     institution: number,
-    messageKey: Uint8Array,
+    messageIdHash: Uint8Array,
   ) => Promise<{ readonly height: Height; readonly hash: string } | undefined>;
   /** Returns the block whose execution used up the message's id, even if it is no longer kept here. */
-  readonly executedAt: (institution: number, messageKey: Uint8Array) => Height | undefined;
+  readonly executedAt: (institution: number, messageIdHash: Uint8Array) => Height | undefined;
   readonly paidAt: ValidatorServices["paidAt"];
   readonly auditLogger: Pick<AuditLogger, "logBatch">;
   readonly state: () => Pick<State, "finalBatches">;
@@ -226,7 +226,7 @@ export function createSubmitHandler(options: SubmitHandlerOptions): SubmitHandle
 function checkRoom({ store, chain }: SubmitHandlerOptions, { message }: Submission): string {
   const { left, reserve } = store.space;
   if (left < reserve) return "the volume is full, except for its reserve for governance";
-  return chain().checkShare(message) || chain().checkKeyRoom(message, keysIn(store.history.capacityBytes - reserve));
+  return chain().checkShare(message) || chain().checkIdRoom(message, idsIn(store.history.capacityBytes - reserve));
 }
 
 /** Measures the free space again for the client's next attempt, because the volume may have been expanded. */

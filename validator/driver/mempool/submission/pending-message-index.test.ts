@@ -13,7 +13,7 @@ function bundleFrom(first: number) {
   const entries = new Uint8Array(maxBundleEntries * entryLength);
   const view = new DataView(entries.buffer);
   for (let i = 0; i < maxBundleEntries; i++) {
-    view.setUint32(i * entryLength + entryOffset.messageKey, first + i, true);
+    view.setUint32(i * entryLength + entryOffset.messageIdHash, first + i, true);
     view.setUint32(i * entryLength + entryOffset.institution, 1, true);
   }
   const fields = { chainId: digest("11".repeat(32)), zone: 0, delegate: new Uint8Array(32), signedAt: 1 };

@@ -9,7 +9,7 @@ import { hashEntry } from "../../../../protocol/codec/payment-bundle.ts";
 import { messageIdOf } from "../../../../protocol/codec/payment-message.ts";
 import type { Digest } from "../../../../protocol/consensus/types.ts";
 import { createEntryFinder, type FindEntry } from "./bundle-entry-index.ts";
-import { pendingKey } from "./queue.ts";
+import { submissionName } from "./queue.ts";
 
 interface HeldMessage {
   readonly batch: Digest;
@@ -36,9 +36,9 @@ export function createMessageIndex(): MessageIndex {
    */
   const entryFinders = new Map<Digest, FindEntry>();
 
-  function findInBundles(institution: number, messageKey: Uint8Array): HeldMessage | undefined {
+  function findInBundles(institution: number, messageIdHash: Uint8Array): HeldMessage | undefined {
     for (const [batch, findEntry] of entryFinders) {
-      const entry = findEntry(institution, messageKey);
+      const entry = findEntry(institution, messageIdHash);
       if (entry) return { batch, hash: toHex(hashEntry(entry)) };
     }
     return undefined;
@@ -50,17 +50,17 @@ export function createMessageIndex(): MessageIndex {
       held.add(batch.digest);
       for (const [i, { header }] of batch.messages.entries()) {
         const hash = batch.hashes[i] as Uint8Array;
-        const key = pendingKey(header.institution, messageIdOf(header, hash));
+        const key = submissionName(header.institution, messageIdOf(header, hash));
         byKey.set(key, { batch: batch.digest, hash: toHex(hash) });
       }
       const findEntry = createEntryFinder(batch);
       if (findEntry) entryFinders.set(batch.digest, findEntry);
     },
-    find: (institution, id) => byKey.get(pendingKey(institution, id)) ?? findInBundles(institution, id),
+    find: (institution, id) => byKey.get(submissionName(institution, id)) ?? findInBundles(institution, id),
     remove(batch) {
       if (!held.delete(batch.digest)) return;
       for (const [i, { header }] of batch.messages.entries()) {
-        const key = pendingKey(header.institution, messageIdOf(header, batch.hashes[i] as Uint8Array));
+        const key = submissionName(header.institution, messageIdOf(header, batch.hashes[i] as Uint8Array));
         if (byKey.get(key)?.batch === batch.digest) byKey.delete(key);
       }
       entryFinders.delete(batch.digest);

@@ -14,7 +14,7 @@ function start(members = 4) {
   );
   let serial = 0;
   function add(sender: string) {
-    const header = { ...samplePayments.header, count: 1_000, messageKey: Buffer.from(String(serial++)) };
+    const header = { ...samplePayments.header, count: 1_000, messageIdHash: Buffer.from(String(serial++)) };
     const submission: unknown = { sender, zone: "", message: { ...samplePayments, header } };
     return queue.add(submission as Submission);
   }

@@ -45,11 +45,12 @@ export interface SubmissionQueue {
   all(): Iterable<PendingSubmission>;
 }
 
-export function pendingKey(institution: number, id: Uint8Array): string {
+export function submissionName(institution: number, id: Uint8Array): string {
   return `${institution} ${toHex(id)}`;
 }
 
-const keyOf = ({ message: { header }, hash }: Submission) => pendingKey(header.institution, messageIdOf(header, hash));
+const keyOf = ({ message: { header }, hash }: Submission) =>
+  submissionName(header.institution, messageIdOf(header, hash));
 const sizeOf = ({ message, private: part }: Submission) => message.bytes.length + (part?.content.length ?? 0);
 
 /** Maximum fraction of the queue that one sender may fill. */
@@ -113,7 +114,7 @@ export function createSubmissionQueue(
       const oldest = [...byZone.values()].flatMap(([first]) => first?.since ?? []);
       return oldest.length > 0 ? clock.now().monotonic - Math.max(...oldest) : 0;
     },
-    find: (institution, id) => pending.get(pendingKey(institution, id)),
+    find: (institution, id) => pending.get(submissionName(institution, id)),
     reserve: (sender, count, size) =>
       !pacer.isHeldBack(sender) && acquire(sender, count, size) ? () => release(sender, count, size) : undefined,
     add(submission) {

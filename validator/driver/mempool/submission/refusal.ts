@@ -8,7 +8,7 @@ import {
   type PaymentRecord,
   readRecord,
 } from "../../../../protocol/codec/payment-message.ts";
-import { isRemembered } from "../../../../protocol/ledger/state/executed-keys/duplicate-window.ts";
+import { isRemembered } from "../../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import type { SubmitResult, ValidatorServices } from "../../service-interfaces.ts";
 import type { IngressContext } from "./validation.ts";
 

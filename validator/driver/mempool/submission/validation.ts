@@ -90,7 +90,7 @@ export function* validateSubmission(
   }
   // The key is copied, because it is kept with the batch and would keep the whole request in memory.
   const keys = isBundle
-    ? [Uint8Array.from(header.messageKey)]
+    ? [Uint8Array.from(header.messageIdHash)]
     : context.chain.keysAt(header.institution, context.chain.time);
   const key = keys.find((each) => context.verifySignature(each, message));
   if (!key && keys.some(hasSecondKey) && !secondPartOf(message)) return refuse("DS17", missingSecondSignature);
@@ -119,7 +119,7 @@ function validatePacket(message: PaymentMessage, content: Uint8Array | undefined
 /** Returns the `sender` of a message's submission. A delegate is one for each zone, since one zone may be stuck. */
 export function senderOf({ header, records }: PaymentMessage): string {
   const [first, ...others] = header.kind === creditBundle ? institutionsOf(records) : [header.institution];
-  return others.length > 0 ? `${toHex(header.messageKey)} ${header.zone}` : String(first);
+  return others.length > 0 ? `${toHex(header.messageIdHash)} ${header.zone}` : String(first);
 }
 
 /** Expiry and suspension are judged after the search for duplicates (`submission/refusal.ts`). */
@@ -134,7 +134,7 @@ function validateDelegate({ header, records }: PaymentMessage, { chain }: Ingres
     .values()
     .some((institution) => {
       const delegate = chain.delegateOf(institution);
-      return delegate !== undefined && bytesEqual(delegate, header.messageKey);
+      return delegate !== undefined && bytesEqual(delegate, header.messageIdHash);
     });
   return signs ? undefined : refuse("DS0H", "no institution in the bundle has named its signer");
 }

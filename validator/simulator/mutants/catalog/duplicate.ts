@@ -4,15 +4,15 @@ import type { Mutant } from "../types.ts";
 export const duplicateMutants: readonly Mutant[] = [
   {
     name: "second reference ignored",
-    breaks: "either key makes a duplicate",
+    breaks: "either id makes a duplicate",
     edits: [
       {
-        file: "protocol/ledger/state/executed-keys/payment-keys.ts",
+        file: "protocol/ledger/state/remembered-ids/payment-ids.ts",
         search: "references.find(i) !== undefined",
         replace: "false",
       },
     ],
-    test: { file: "protocol/ledger/state/executed-keys/duplicate-window.test.ts", title: "either key makes" },
+    test: { file: "protocol/ledger/state/remembered-ids/duplicate-window.test.ts", title: "either id makes" },
   },
   {
     name: "funds before duplicates",
@@ -25,7 +25,7 @@ export const duplicateMutants: readonly Mutant[] = [
           ": validatePayment(rules, institution, record, at, false) || findDuplicate(context, payments, institution, i) ||",
       },
     ],
-    test: { file: "protocol/ledger/state/executed-keys/duplicate-window.test.ts", title: "a duplicate before funds" },
+    test: { file: "protocol/ledger/state/remembered-ids/duplicate-window.test.ts", title: "a duplicate before funds" },
   },
   {
     name: "rejected entry leaves its id free",
@@ -33,8 +33,8 @@ export const duplicateMutants: readonly Mutant[] = [
     edits: [
       {
         file: "protocol/ledger/payments/bundle-execution.ts",
-        search: "known.ids.insert(",
-        replace: "if (isReceived(code)) known.ids.insert(",
+        search: "known.messageIds.insert(",
+        replace: "if (isReceived(code)) known.messageIds.insert(",
       },
     ],
     test: { file: "protocol/ledger/payments/final-answers.test.ts", title: "no copy of a rejected" },
@@ -80,7 +80,7 @@ export const duplicateMutants: readonly Mutant[] = [
   },
   {
     name: "forgotten dates accepted",
-    breaks: "no date is accepted whose keys may be forgotten",
+    breaks: "no date is accepted whose ids may be forgotten",
     edits: [{ file: "protocol/ledger/payments/rules.ts", search: "if (date < dates.first)", replace: "if (false)" }],
     test: { file: "validator/simulator/features/days.slow.test.ts", title: "days pass" },
     failsWith: "paid once",
@@ -89,38 +89,38 @@ export const duplicateMutants: readonly Mutant[] = [
     name: "future dates accepted",
     breaks: "no payment settles before its date opens",
     edits: [{ file: "protocol/ledger/payments/rules.ts", search: " && date <= (openDate || dates.last)", replace: "" }],
-    test: { file: "protocol/ledger/state/executed-keys/duplicate-window.test.ts", title: "before its date" },
+    test: { file: "protocol/ledger/state/remembered-ids/duplicate-window.test.ts", title: "before its date" },
   },
   {
-    name: "keys kept for the expiry window",
-    breaks: "keys are kept for the duplicate window",
+    name: "ids kept for the expiry window",
+    breaks: "ids are kept for the duplicate window",
     edits: [
       {
-        file: "protocol/ledger/state/executed-keys/duplicate-window.ts",
+        file: "protocol/ledger/state/remembered-ids/duplicate-window.ts",
         search: "Math.max(windows.duplicateWindow, windows.expiryWindow)",
         replace: "windows.expiryWindow",
       },
     ],
-    test: { file: "protocol/ledger/state/executed-keys/duplicate-window.test.ts", title: "for five days" },
+    test: { file: "protocol/ledger/state/remembered-ids/duplicate-window.test.ts", title: "for five days" },
   },
   {
     name: "raised window reopens dates",
-    breaks: "a longer window does not bring keys back",
+    breaks: "a longer window does not bring ids back",
     edits: [
       {
-        file: "protocol/ledger/state/executed-keys/duplicate-window.ts",
+        file: "protocol/ledger/state/remembered-ids/duplicate-window.ts",
         search: "Math.max(time - window, forgottenUntil)",
         replace: "time - window",
       },
     ],
-    test: { file: "protocol/ledger/state/executed-keys/duplicate-window.test.ts", title: "for five days" },
+    test: { file: "protocol/ledger/state/remembered-ids/duplicate-window.test.ts", title: "for five days" },
   },
   {
     name: "heights of 32 bits",
-    breaks: "a key has its full height",
+    breaks: "an id has its full height",
     edits: [
       {
-        file: "protocol/ledger/state/executed-keys/layout.ts",
+        file: "protocol/ledger/state/remembered-ids/layout.ts",
         search: "newest - ((newest - low) >>> 0)",
         replace: "low",
       },

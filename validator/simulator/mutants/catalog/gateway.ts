@@ -6,7 +6,7 @@ const file = "gateway/submission/idempotency.slow.test.ts";
 export const gatewayMutants: readonly Mutant[] = [
   {
     name: "gateway omits the second reference",
-    breaks: "a payment uses up both its keys",
+    breaks: "a payment uses up both its ids",
     edits: [
       {
         file: "gateway/chain/signed-message-builder.ts",
@@ -53,7 +53,7 @@ export const gatewayMutants: readonly Mutant[] = [
     breaks: "a derived UETR is the same at every gateway",
     edits: [
       {
-        file: "gateway/iso20022/payment-keys.ts",
+        file: "gateway/iso20022/payment-ids.ts",
         search: "uetr ?? substituteUetr(bic, payment)",
         replace: "uetr ?? deriveUetr(bic, text, debtorAgent)",
       },

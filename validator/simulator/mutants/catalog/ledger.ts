@@ -124,7 +124,7 @@ export const ledgerMutants: readonly Mutant[] = [
     edits: [
       {
         file: "protocol/ledger/payments/bundle-execution.ts",
-        search: "if (!consumesNoKey(codes[i] as number)) outcomes",
+        search: "if (!consumesNoId(codes[i] as number)) outcomes",
         replace: "outcomes",
       },
     ],

@@ -42,16 +42,16 @@ export const peerMutants: readonly Mutant[] = [
     test: { file: "validator/driver/byzantine-replies.test.ts", title: "merely notarized blocks" },
   },
   {
-    name: "checkpoint keys unchecked",
-    breaks: "a checkpoint's executed keys must be those of the certified history",
+    name: "checkpoint ids unchecked",
+    breaks: "a checkpoint's remembered ids must be those of the certified history",
     edits: [
       {
         file: "validator/driver/catch-up/checkpoint-transfer.ts",
-        search: "if (fault) return wrongKeys(fault);",
+        search: "if (fault) return wrongIds(fault);",
         replace: "",
       },
     ],
-    test: { file: "validator/driver/driver.slow.test.ts", title: "leaves executed keys out of its checkpoint" },
+    test: { file: "validator/driver/driver.slow.test.ts", title: "leaves remembered ids out of its checkpoint" },
   },
   {
     name: "old outcomes unchecked",

@@ -50,7 +50,7 @@ export const pendingMutants: readonly Mutant[] = [
     test: { file, title: "twenty business days" },
   },
   {
-    name: "pending keys are free",
+    name: "pending ids are free",
     breaks: "a copy of a pending payment is not paid",
     edits: [
       {

@@ -51,7 +51,7 @@ export const shareMutants: readonly Mutant[] = [
   {
     name: "one bank fills a small volume",
     breaks: "a volume that is too small for the shares keeps room for the other banks",
-    edits: [{ file: "protocol/ledger/payments/share-queries.ts", search: "freeKeys >= unusedKeys", replace: "true" }],
+    edits: [{ file: "protocol/ledger/payments/share-queries.ts", search: "freeIds >= unusedIds", replace: "true" }],
     test: { file: "validator/driver/flooded-volumes.slow.test.ts", title: "leave room for the others" },
   },
   {

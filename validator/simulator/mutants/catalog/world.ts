@@ -18,8 +18,8 @@ function foundBy(rule: Property, features: string, seeds: number, name: string, 
 export const worldMutants: readonly Mutant[] = [
   foundBy("a rejection is final", "copies", 4, "a rejected message leaves its id free", {
     file: "protocol/ledger/payments/message-execution.ts",
-    search: "keys.add(kind | messageKeyKind",
-    replace: "if (codes.includes(0)) keys.add(kind | messageKeyKind",
+    search: "ids.add(kind | messageIdKind",
+    replace: "if (codes.includes(0)) ids.add(kind | messageIdKind",
   }),
   foundBy("a rejection is final", "copies,days", 3, "an id is forgotten before its date", {
     file: "protocol/ledger/payments/id-lifetime.ts",
@@ -36,7 +36,7 @@ export const worldMutants: readonly Mutant[] = [
       search: "const { sender, count } = records;",
       replace: "return undefined;",
     },
-    { file: "protocol/ledger/payments/share-queries.ts", search: "freeKeys >= unusedKeys", replace: "true" },
+    { file: "protocol/ledger/payments/share-queries.ts", search: "freeIds >= unusedIds", replace: "true" },
   ),
   foundBy("governance can act", "volumes", 3, "volumes have no reserve", {
     file: "validator/storage/store.ts",

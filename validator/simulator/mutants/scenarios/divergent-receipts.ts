@@ -1,5 +1,5 @@
 /**
- * Two members execute one block and give one payment different receipts, while all balances and keys are equal. Their
+ * Two members execute one block and give one payment different receipts, while all balances and ids are equal. Their
  * roots must differ. Otherwise the divergence would go unnoticed, and proofs of receipts would mean nothing
  * (internals/consensus.md, Execution).
  */

@@ -74,7 +74,7 @@ export async function checkDurableAfterCut(
     random: (bytes) => new Uint8Array(bytes),
     segmentBytes: 1 << 18,
     minFreeBytes: 1 << 12,
-    keysInMemory: 1 << 12,
+    idsInMemory: 1 << 12,
   });
   const violation = (what: string) => new Violation("durable before sent", `member ${from} lost ${what}`);
   if (opening.kind === "fault") return violation(`its volume: ${opening.fault.message}`);

@@ -26,8 +26,8 @@ function adoptCheckpointOnVote(swarm: () => Swarm): Pick<HarnessOptions, "signin
       return { ...signingGuard, vote };
     },
     store(member, store) {
-      const stageKeys = () => {
-        const staged = store.stageKeys();
+      const stageIds = () => {
+        const staged = store.stageIds();
         const adopt = async () => {
           await staged.adopt();
           swarm().nodes[member]!.syncDelay = 1_000;
@@ -37,7 +37,7 @@ function adoptCheckpointOnVote(swarm: () => Swarm): Pick<HarnessOptions, "signin
         };
         return Object.create(staged, { adopt: { value: adopt } });
       };
-      return Object.create(store, { stageKeys: { value: stageKeys } });
+      return Object.create(store, { stageIds: { value: stageIds } });
     },
   };
 }

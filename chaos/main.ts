@@ -1,6 +1,6 @@
 /** `npm run chaos -- EXPERIMENT…`: runs experiments on the devnet. For a cluster it stands for `swarm chaos`. */
 import { Command, Option } from "commander";
-import { readExperiments } from "../cli/chaos/experiment-parser.ts";
+import { readExperiments } from "../cli/chaos/experiment/parser.ts";
 import { type ChaosOptions, withExperiments } from "../cli/chaos/options.ts";
 import { printProgress, runAll } from "../cli/chaos/run-all.ts";
 import { stopSignal } from "../cli/client/stop-signal.ts";

@@ -25,16 +25,13 @@ import {
   type Shell,
   shells,
 } from "./parsing/completion.ts";
+import { addBankCommands, addHoldCommands, addPaymentCommands, addWebhookCommands } from "./payments/commands.ts";
 import {
   addAnchorCommands,
-  addBankCommands,
-  addHoldCommands,
-  addPaymentCommands,
   addProofCommands,
   addVerifyArchiveCommand,
   addVerifyChainCommand,
-  addWebhookCommands,
-} from "./payments/commands.ts";
+} from "./proofs/commands.ts";
 import { addSiteCommands } from "./sites/commands.ts";
 import {
   addConfirmDateCommand,

@@ -1,8 +1,8 @@
 /** `docs/reference/cli.md`, generated from the commands and their JSON output. */
 import type { Argument, Command, Option } from "commander";
 import { z } from "zod";
+import { outputSchemas } from "./json-outputs.ts";
 import { exitMeanings } from "./output/exit-codes.ts";
-import { outputSchemas } from "./output/schemas.ts";
 import { commandsOf, nameOf } from "./parsing/command-tree.ts";
 import { createProgram } from "./program.ts";
 

@@ -1,8 +1,8 @@
 /** `npm start -- --demo`: submits payments continuously while one region goes down and returns, again and again. */
 import { randomInt, randomUUID } from "node:crypto";
 import { awaitSettlement, submitFile } from "../cli/client/gateway-client.ts";
-import { green, red, yellow } from "../cli/client/terminal-formatting.ts";
 import type { LiveStats } from "../cli/live/live-stats.ts";
+import { green, red, yellow } from "../cli/output/terminal-formatting.ts";
 import { sleep } from "../lib/async/sleep.ts";
 import type { ValidatorSwarm } from "../operator/api/validator-swarm.ts";
 import { computeThresholds } from "../protocol/consensus/voting-power.ts";

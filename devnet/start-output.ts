@@ -1,5 +1,5 @@
 /** What `npm start` prints and returns, both before and after it has loaded its bundle. */
-import { dim, red } from "../cli/client/terminal-formatting.ts";
+import { dim, red } from "../cli/output/terminal-formatting.ts";
 import { printLine } from "./view/terminal-dashboard.ts";
 
 /** Exit codes, as printed by --help. */

@@ -7,7 +7,7 @@ import { join, relative } from "node:path";
 import { pathToFileURL } from "node:url";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { stopSignal } from "../cli/client/stop-signal.ts";
-import { bold, dim } from "../cli/client/terminal-formatting.ts";
+import { bold, dim } from "../cli/output/terminal-formatting.ts";
 import { waitForAbort } from "../operator/kube/clock.ts";
 import { bundledPrograms, type Programs, programCache } from "./bundled-programs.ts";
 import { systemErrorMessage } from "./kubelet/system-errors.ts";

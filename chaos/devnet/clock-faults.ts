@@ -3,7 +3,7 @@
  * this changes the result of `Date` inside the running Node process (`inspector-code-injection.ts`).
  */
 
-import { parseDuration } from "../../cli/chaos/duration.ts";
+import { parseDuration } from "../../cli/chaos/experiment/duration.ts";
 import { isAlive } from "../../devnet/process-identity.ts";
 import { textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import {

@@ -1,7 +1,7 @@
 /** Opens the devnet's swarm: that of a running `npm start`, or a new one that is removed after the experiments. */
 import { join, resolve } from "node:path";
-import type { Experiment } from "../../cli/chaos/experiment-parser.ts";
-import { isRole, regionsOf } from "../../cli/chaos/retarget.ts";
+import type { Experiment } from "../../cli/chaos/experiment/parser.ts";
+import { isRole, regionsOf } from "../../cli/chaos/experiment/retarget.ts";
 import { type OpenTargetResult, openRunningSwarm } from "../../cli/chaos/target-swarm.ts";
 import { lockFilePath, swarmDirectory } from "../../cli/client/devnet-directory-layout.ts";
 import { failed } from "../../cli/cluster/api-error-messages.ts";

@@ -5,7 +5,7 @@
  */
 import { realpathSync } from "node:fs";
 import { getSystemErrorName } from "node:util";
-import type { Fault } from "../../cli/chaos/steps.ts";
+import type { Fault } from "../../cli/chaos/experiment/steps.ts";
 import { kubeletLayout, podPath } from "../../devnet/kubelet/directory-layout.ts";
 import { isAlive } from "../../devnet/process-identity.ts";
 import { numberAt, textAt } from "../../operator/kube/object-types-and-accessors.ts";

@@ -1,7 +1,7 @@
 /** Types shared by the faults that the devnet supports. */
 
+import type { Fault } from "../../cli/chaos/experiment/steps.ts";
 import type { InjectedFault } from "../../cli/chaos/injector-interface.ts";
-import type { Fault } from "../../cli/chaos/steps.ts";
 import type { ApiClient } from "../../operator/kube/api-client.ts";
 import type { StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 

@@ -1,7 +1,8 @@
 /** Injects faults on the devnet: on links, by signals, and inside running processes (docs/operations/chaos.md). */
 
 import { listPodsAndNodes } from "../../cli/chaos/cluster-snapshot.ts";
-import type { Experiment } from "../../cli/chaos/experiment-parser.ts";
+import type { Experiment } from "../../cli/chaos/experiment/parser.ts";
+import { type Fault, type FaultKind, faultsOf, parseSteps } from "../../cli/chaos/experiment/steps.ts";
 import type { FaultInjector } from "../../cli/chaos/injector-interface.ts";
 import {
   type ClusterSnapshot,
@@ -10,7 +11,6 @@ import {
   selectPods,
   unknownFields,
 } from "../../cli/chaos/pod-selector.ts";
-import { type Fault, type FaultKind, faultsOf, parseSteps } from "../../cli/chaos/steps.ts";
 import { isRecord, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { createClockInjector, validateClockFault } from "./clock-faults.ts";
 import { createDiskInjector, validateDiskFault } from "./disk-faults.ts";

@@ -1,7 +1,7 @@
 /** Network faults: cuts, delays and limits on the links between validators (`devnet/links/`). */
 
-import { parseDuration } from "../../cli/chaos/duration.ts";
-import type { Fault } from "../../cli/chaos/steps.ts";
+import { parseDuration } from "../../cli/chaos/experiment/duration.ts";
+import type { Fault } from "../../cli/chaos/experiment/steps.ts";
 import { createMutex } from "../../lib/async/mutex.ts";
 import { configMaps } from "../../operator/kube/kinds.ts";
 import { apiVersionOf, isRecord, pathOf, textAt } from "../../operator/kube/object-types-and-accessors.ts";

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { type Experiment, readExperiments } from "../../cli/chaos/experiment-parser.ts";
+import { type Experiment, readExperiments } from "../../cli/chaos/experiment/parser.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { validateForDevnet } from "./injector.ts";
 

@@ -5,7 +5,7 @@
 import { randomBytes, randomInt } from "node:crypto";
 import { open, readdir } from "node:fs/promises";
 import { join, matchesGlob, relative } from "node:path";
-import type { Fault } from "../../cli/chaos/steps.ts";
+import type { Fault } from "../../cli/chaos/experiment/steps.ts";
 import { arrayAt, numberAt, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { commonFields, findUnsupportedFields, type ValidateFault } from "./fault-types.ts";
 

@@ -3,9 +3,9 @@ import type { CertifiedBlock } from "../../protocol/audit/trail/final-blocks.ts"
 import { createUnconfirmedBlocks } from "../../protocol/audit/unconfirmed-blocks.ts";
 import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import type { TrustAnchor } from "../../protocol/ledger/proofs/validator-set-handover.ts";
-import { yellow } from "../client/terminal-formatting.ts";
 import { remedies, type TrustOptions } from "../cluster/trusted-chain.ts";
 import type { Output } from "../output/output.ts";
+import { yellow } from "../output/terminal-formatting.ts";
 
 /** `named`: the anchor of `--anchor`. Without one, genesis confirms every block until it expires, and then none. */
 export function createConfirmation(genesis: TrustAnchor, named: TrustAnchor | undefined, options: TrustOptions) {

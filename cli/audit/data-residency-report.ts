@@ -2,9 +2,9 @@
 import { createResidencyAnalyzer, type ZonedBatch } from "../../protocol/audit/data-residency-analyzer.ts";
 import type { TrailVerdict } from "../../protocol/audit/trail/verification.ts";
 import { createZoneHolders, type ZoneHolder } from "../../protocol/audit/zone-holders.ts";
-import { bold, dim, green, red } from "../client/terminal-formatting.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
+import { bold, dim, green, red } from "../output/terminal-formatting.ts";
 import type { ResidencyOutput } from "./json-output-schemas.ts";
 import { readChains } from "./read-proven-blocks.ts";
 

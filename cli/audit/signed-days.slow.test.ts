@@ -13,7 +13,7 @@ import { encodeAnchor } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import { encodeGenesis } from "../../protocol/ledger/state/genesis.ts";
 import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { storeSwarm } from "../../testkit/virtual-time/validators.ts";
-import { outputSchemas } from "../output/schemas.ts";
+import { outputSchemas } from "../json-outputs.ts";
 import { failure, parseDocumentedOutput } from "../testing/api-server-fixture.ts";
 import { createHome, type Home } from "../testing/run-cli-process.ts";
 

@@ -26,12 +26,12 @@ import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-wind
 import { verifyAuditorSignature } from "../client/auditor-key-folder.ts";
 import { developmentAuditorDirectory } from "../client/devnet-directory-layout.ts";
 import { tryReadFile } from "../client/read-file.ts";
-import { bold, dim, green, red } from "../client/terminal-formatting.ts";
 import { loadAnchorFile, loadGenesisFile, remedies, type TrustOptions } from "../cluster/trusted-chain.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { money } from "../output/money.ts";
 import { type Output, writeJson } from "../output/output.ts";
-import { openCheckpointLocation } from "../payments/final-block-sources.ts";
+import { bold, dim, green, red } from "../output/terminal-formatting.ts";
+import { openCheckpointLocation } from "../proofs/final-block-sources.ts";
 import { withSigners } from "./auditor-keys-command.ts";
 import { countDayBlocks } from "./daily-block-totals.ts";
 import type { DayResult } from "./json-output-schemas.ts";

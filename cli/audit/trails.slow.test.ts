@@ -10,7 +10,7 @@ import { wrapFirstKey } from "../../protocol/audit/trail/wrapped-first-key.ts";
 import { encodeGossip } from "../../protocol/codec/gossip.ts";
 import { digest, epoch, seatIndex, view } from "../../protocol/consensus/types.ts";
 import { makeAuditorKeys } from "../client/auditor-key-folder.ts";
-import { outputSchemas } from "../output/schemas.ts";
+import { outputSchemas } from "../json-outputs.ts";
 import { createCluster, failure, parseDocumentedLines, parseDocumentedOutput } from "../testing/api-server-fixture.ts";
 import { createHome, type Home } from "../testing/run-cli-process.ts";
 

@@ -13,10 +13,10 @@ import { type TrailFiles, type TrailVerdict, verifyRecords } from "../../protoco
 import { unwrapFirstKey } from "../../protocol/audit/trail/wrapped-first-key.ts";
 import { developmentAuditorDirectory, swarmDirectory } from "../client/devnet-directory-layout.ts";
 import { tryReadFile } from "../client/read-file.ts";
-import { bold, dim, green, red, yellow } from "../client/terminal-formatting.ts";
 import type { TrustOptions } from "../cluster/trusted-chain.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { awaitStdoutDrain, type Output, writeJson } from "../output/output.ts";
+import { bold, dim, green, red, yellow } from "../output/terminal-formatting.ts";
 import { createAuditChains } from "./chains-from-trails.ts";
 import type { RecordOutput, TrailsResult } from "./json-output-schemas.ts";
 import { findTrailFolders, openTrailFolder, originOf } from "./trail-folders.ts";

@@ -13,7 +13,7 @@ import { encodeAnchor } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import { createSwarm, type Swarm } from "../../validator/driver/testing/swarm.ts";
 import { anchorOf } from "../../validator/driver/testing/trust-anchor.ts";
 import { type RecordedTrails, readTrailFiles, recordTrails, zoned } from "../../validator/testing/recorded-trails.ts";
-import { outputSchemas } from "../output/schemas.ts";
+import { outputSchemas } from "../json-outputs.ts";
 import { parseDocumentedLines, parseDocumentedOutput } from "../testing/api-server-fixture.ts";
 import { createHome, type Home } from "../testing/run-cli-process.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { executeSteps } from "./execute-steps.ts";
-import { readExperiments } from "./experiment-parser.ts";
+import { readExperiments } from "./experiment/parser.ts";
 import type { FaultInjector } from "./injector-interface.ts";
 
 const read = readExperiments(["rolling-partition"]);

@@ -1,8 +1,8 @@
 /** Carries out an experiment step by step, with any fault injector. */
 import { sleep } from "../../lib/async/sleep.ts";
-import type { Experiment } from "./experiment-parser.ts";
+import type { Experiment } from "./experiment/parser.ts";
+import { parseSteps, type Step } from "./experiment/steps.ts";
 import type { FaultInjector } from "./injector-interface.ts";
-import { parseSteps, type Step } from "./steps.ts";
 
 /**
  * Injects each fault, holds it for its duration and removes it, also when `signal` aborts. Calls `onInjected` with a

@@ -1,6 +1,6 @@
 /** The interface through which an experiment injects faults. Implemented for the devnet and for a cluster. */
-import type { Experiment } from "./experiment-parser.ts";
-import type { Fault } from "./steps.ts";
+import type { Experiment } from "./experiment/parser.ts";
+import type { Fault } from "./experiment/steps.ts";
 
 export interface FaultInjector {
   /** Name for the report. */

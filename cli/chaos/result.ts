@@ -1,7 +1,7 @@
 /** The result of an experiment, for people and for programs. */
-import { bold, dim, green, red, yellow } from "../client/terminal-formatting.ts";
-import { formatMs } from "./duration.ts";
-import type { Bounds, Experiment } from "./experiment-parser.ts";
+import { bold, dim, green, red, yellow } from "../output/terminal-formatting.ts";
+import { formatMs } from "./experiment/duration.ts";
+import type { Bounds, Experiment } from "./experiment/parser.ts";
 import type { Safety } from "./safety-checks.ts";
 import type { Finding } from "./symptoms/evaluation.ts";
 

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { swarmLabels } from "../../operator/objects/names.ts";
 import { type Bank, createLoadTarget, seed } from "../testing/load-target-fixture.ts";
 import { createRecordingOutput } from "../testing/recording-output.ts";
-import { readExperiments } from "./experiment-parser.ts";
+import { readExperiments } from "./experiment/parser.ts";
 import type { FaultInjector } from "./injector-interface.ts";
 import type { ChaosOptions } from "./options.ts";
 import { runAll } from "./run-all.ts";

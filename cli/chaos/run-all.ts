@@ -4,12 +4,12 @@ import { messageOf } from "../../operator/kube/api-client.ts";
 import { findPayer } from "../live/load/payer.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
-import { type Experiment, readExperiments } from "./experiment-parser.ts";
+import { type Experiment, readExperiments } from "./experiment/parser.ts";
+import { describeMismatch, regionsOf, retarget } from "./experiment/retarget.ts";
+import { readShippedExperiments } from "./experiment/shipped-experiments.ts";
 import type { ChaosOptions } from "./options.ts";
 import { formatResultJson, formatResultLines } from "./result.ts";
-import { describeMismatch, regionsOf, retarget } from "./retarget.ts";
 import { runExperiment } from "./run.ts";
-import { readShippedExperiments } from "./shipped-experiments.ts";
 import type { TargetSwarm } from "./target-swarm.ts";
 
 export const printProgress = (output: Output, line: string): void =>

@@ -1,7 +1,7 @@
 /** A compliance desk's requests to a gateway. Each rejects with `GatewayError`. */
 import { z } from "zod";
-import { holdDecisionSchema, holdsSchema } from "../payments/json-output-schemas.ts";
 import { askGateway, type Caller } from "./ask-gateway.ts";
+import { holdDecisionSchema, holdsSchema } from "./gateway-responses.ts";
 
 const pageSchema = z.object({ holds: holdsSchema.shape.holds, next: z.string().optional() });
 

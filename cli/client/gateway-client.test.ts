@@ -4,8 +4,9 @@ import { expect, test, vi } from "vitest";
 import { sampleFiles } from "../../devnet/view/send-sample-payments.ts";
 import { writeFile } from "../../gateway/testing/pacs008-fixtures.ts";
 import { listenLocally } from "../../lib/testing/free-port.ts";
+import { groupThousands } from "../output/terminal-formatting.ts";
 import { isFinal, readCreditTransfer, submitFile, withAllPayments, withTodaysDate } from "./gateway-client.ts";
-import { groupThousands, paymentTable } from "./terminal-formatting.ts";
+import { paymentTable } from "./payment-table.ts";
 
 test("every sample file is read with its parties, and each payment has a UETR", () => {
   for (const file of sampleFiles()) {

@@ -10,7 +10,7 @@ import type { Action, ActionOf, Proposal } from "../../protocol/ledger/state/gov
 import { summarizeAction } from "../../protocol/ledger/state/governance/proposal-summary.ts";
 import { proposalId, shortId } from "../../protocol/ledger/state/governance/transaction.ts";
 import { type Site, weightOf } from "../../protocol/ledger/state/membership/site.ts";
-import { bold, table } from "../client/terminal-formatting.ts";
+import { bold, table } from "../output/terminal-formatting.ts";
 import { formatChange } from "./change-document.ts";
 
 type Holder = Pick<NonNullable<GovernanceStatus["holders"]>[number], "name" | "owner" | "power" | "zones">;

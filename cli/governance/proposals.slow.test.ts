@@ -12,7 +12,7 @@ import { type Action, actionSchema } from "../../protocol/ledger/state/governanc
 import { parseTransaction, proposalId } from "../../protocol/ledger/state/governance/transaction.ts";
 import { testChain } from "../../protocol/ledger/testing/chain.ts";
 import { cardOf, foundConsortium } from "../../protocol/ledger/testing/consortium.ts";
-import { outputSchemas } from "../output/schemas.ts";
+import { outputSchemas } from "../json-outputs.ts";
 import {
   type Cluster,
   createCluster,

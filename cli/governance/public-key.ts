@@ -6,7 +6,7 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 import { createKeyring } from "../../lib/keys/keyring.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
-import type { PublicKeyResult } from "../output/schemas.ts";
+import type { PublicKeyResult } from "./json-output-schemas.ts";
 
 export async function showPublicKey(key: string, output: Output): Promise<ExitCode> {
   const keyring = createKeyring();

@@ -13,14 +13,14 @@ import { governanceAnnotation } from "../../operator/objects/names.ts";
 import { isUrgent } from "../../protocol/consensus/governance/transaction-header.ts";
 import { type Digest, digest } from "../../protocol/consensus/types.ts";
 import { parseTransaction, shortId, transactionHash } from "../../protocol/ledger/state/governance/transaction.ts";
-import { bold, green, red } from "../client/terminal-formatting.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
-import type { GovernResult } from "../output/schemas.ts";
+import { bold, green, red } from "../output/terminal-formatting.ts";
 import { isFailed, sendOrder, swarmReader } from "../swarms/lifecycle.ts";
 import { waitForSwarm } from "../swarms/wait-helpers.ts";
+import type { GovernResult } from "./json-output-schemas.ts";
 
 /** A swarm's chain, as its status shows it. */
 export interface Chain {

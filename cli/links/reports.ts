@@ -2,11 +2,11 @@
 import type { DirectionStatus } from "../../client/relay-status.ts";
 import { homeOf, isMoving } from "../../protocol/ledger/state/links/homes.ts";
 import { hubName } from "../../protocol/ledger/state/links/peer.ts";
-import { green, table, yellow } from "../client/terminal-formatting.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { money } from "../output/money.ts";
 import { type Output, writeJson } from "../output/output.ts";
+import { green, table, yellow } from "../output/terminal-formatting.ts";
 import {
   describeDebt,
   directionOf,

@@ -4,13 +4,13 @@ import type { Connection } from "../../client/connect.ts";
 import { believedReplies } from "../../client/trust.ts";
 import { digest } from "../../protocol/consensus/types.ts";
 import { decodeGroups, type NettingGroup } from "../../protocol/netting/group.ts";
-import { bold } from "../client/terminal-formatting.ts";
 import { failed } from "../cluster/api-error-messages.ts";
 import type { OpenAccess, ValidatorOptions } from "../cluster/find-swarm-endpoints.ts";
 import { connectValidators, trustIn } from "../cluster/validator-client.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { money } from "../output/money.ts";
 import { type Output, writeJson } from "../output/output.ts";
+import { bold } from "../output/terminal-formatting.ts";
 
 export const callOptions = { timeoutMs: 5_000 };
 

@@ -2,12 +2,12 @@
 import { verifyNettedProof } from "../../protocol/ledger/proofs/netting-proof.ts";
 import { verifySealedNettedProof } from "../../protocol/seals/sealed-cycle.ts";
 import { readInput } from "../client/read-file.ts";
-import { green, red } from "../client/terminal-formatting.ts";
 import type { OpenAccess } from "../cluster/find-swarm-endpoints.ts";
 import { loadTrust, remedies, type TrustOptions } from "../cluster/trusted-chain.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { money } from "../output/money.ts";
 import { type Output, writeJson } from "../output/output.ts";
+import { green, red } from "../output/terminal-formatting.ts";
 
 export async function verifyNettedFile(
   open: OpenAccess,

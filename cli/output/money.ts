@@ -2,7 +2,7 @@
 
 import { formatMinorUnits } from "../../gateway/iso20022/money.ts";
 import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
-import { groupThousands } from "../client/terminal-formatting.ts";
+import { groupThousands } from "./terminal-formatting.ts";
 
 /** `minor` are minor units; the result is like `1,250.00 EUR`. */
 export const money = (minor: number | bigint, currency: string): string =>

@@ -107,12 +107,3 @@ export function finishClusterCommands(command: Command): void {
 
 const describeDefaultKubeconfig = (plugin: boolean) =>
   plugin ? "kubectl's" : "KUBECONFIG, the local devnet, ~/.kube/config";
-
-/** Adds the argument and option of a command that verifies a saved proof. */
-export const withProofToVerify = (command: Command): Command =>
-  command
-    .argument("<file>", "file with the proof, or - for standard input")
-    .option(
-      "--sealed",
-      "also require a chain of post-quantum seals from the anchor; the default anchor is then genesis",
-    );

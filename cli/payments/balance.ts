@@ -1,12 +1,12 @@
 /** `swarm balance [BIC]` */
 import { problemOf } from "../client/gateway-client.ts";
 import { type GatewayAddress, type GatewayResponse, requestGateway } from "../client/gateway-http.ts";
-import { groupThousands, table } from "../client/terminal-formatting.ts";
+import type { BalanceResult } from "../client/gateway-responses.ts";
+import { balanceResultSchema } from "../client/gateway-responses.ts";
 import { type GatewayOptions, type OpenAccess, withGateway } from "../cluster/find-swarm-endpoints.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
-import { outputSchemas } from "../output/schemas.ts";
-import type { BalanceResult } from "./json-output-schemas.ts";
+import { groupThousands, table } from "../output/terminal-formatting.ts";
 
 const balanceTimeoutMs = 10_000;
 
@@ -33,7 +33,7 @@ async function fetchAndPrintBalances(
     output.error(`The gateway does not answer (${error instanceof Error ? error.message : error}).`);
     return exitCodes.unreachable;
   }
-  const balances = outputSchemas.balance.safeParse(answer.body);
+  const balances = balanceResultSchema.safeParse(answer.body);
   if (answer.status !== 200 || !balances.success) {
     output.error(`The gateway refuses: ${problemOf(answer.body) ?? `HTTP ${answer.status}`}.`);
     return answer.status === 503 ? exitCodes.unreachable : exitCodes.refused;

@@ -1,12 +1,12 @@
 /** `swarm bank payments [REFERENCE]` */
 import { problemOf } from "../client/gateway-client.ts";
 import { type GatewayAddress, requestGateway } from "../client/gateway-http.ts";
-import { groupThousands, table } from "../client/terminal-formatting.ts";
+import type { PaymentsResult } from "../client/gateway-responses.ts";
+import { paymentsResultSchema } from "../client/gateway-responses.ts";
 import { type GatewayOptions, type OpenAccess, withGateway } from "../cluster/find-swarm-endpoints.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
-import { outputSchemas } from "../output/schemas.ts";
-import type { PaymentsResult } from "./json-output-schemas.ts";
+import { groupThousands, table } from "../output/terminal-formatting.ts";
 
 export interface FindOptions extends GatewayOptions {
   readonly as?: string;
@@ -51,7 +51,7 @@ async function readPages(
     const answer = await requestGateway(gateway, request).catch((error: Error) => error);
     if (answer instanceof Error)
       return output.fail(exitCodes.unreachable, `The gateway does not answer (${answer.message}).`);
-    const page = outputSchemas["bank payments"].safeParse(answer.body).data;
+    const page = paymentsResultSchema.safeParse(answer.body).data;
     if (answer.status !== 200 || page === undefined) {
       const code = [429, 503].includes(answer.status) ? exitCodes.unreachable : exitCodes.refused;
       return output.fail(code, `The gateway refuses: ${problemOf(answer.body) ?? `HTTP ${answer.status}`}.`);

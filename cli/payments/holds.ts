@@ -1,8 +1,8 @@
 /** `swarm bank holds` */
 import { describeParticipants, readDesk, requestDecision } from "../client/desk-client.ts";
-import { groupThousands, table } from "../client/terminal-formatting.ts";
 import type { GatewayOptions, OpenAccess } from "../cluster/find-swarm-endpoints.ts";
 import { type Output, writeJson } from "../output/output.ts";
+import { groupThousands, table } from "../output/terminal-formatting.ts";
 import { runOnGateway } from "./run-on-gateway.ts";
 
 export type DeskOptions = GatewayOptions & { readonly as?: string };

@@ -8,7 +8,7 @@ import { startTlsGateway, type TlsGateway } from "../../gateway/testing/tls-gate
 import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
 import { until } from "../../operator/kube/testing/until.ts";
 import { SteppedSwarm } from "../../testkit/virtual-time/stepped-swarm.ts";
-import { outputSchemas } from "../output/schemas.ts";
+import { outputSchemas } from "../json-outputs.ts";
 import { failure, parseDocumentedOutput } from "../testing/api-server-fixture.ts";
 import { createHome, type Home } from "../testing/run-cli-process.ts";
 

@@ -10,10 +10,11 @@ import {
   withTodaysDate,
 } from "../client/gateway-client.ts";
 import type { GatewayAddress } from "../client/gateway-http.ts";
-import { bold, paymentTable, red } from "../client/terminal-formatting.ts";
+import { paymentTable } from "../client/payment-table.ts";
 import { type GatewayOptions, type OpenAccess, withGateway } from "../cluster/find-swarm-endpoints.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
+import { bold, red } from "../output/terminal-formatting.ts";
 import type { SubmitResult } from "./json-output-schemas.ts";
 
 export interface SubmitOptions {

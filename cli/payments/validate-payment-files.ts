@@ -5,10 +5,10 @@ import { isReasonCode } from "../../gateway/iso20022/reason-codes.ts";
 import { checkOffline } from "../../gateway/submission/offline-check.ts";
 import { type DryRunResult, dryRunFile, type FileStatus, readCreditTransfer } from "../client/gateway-client.ts";
 import type { GatewayAddress } from "../client/gateway-http.ts";
-import { bold, green, red, table } from "../client/terminal-formatting.ts";
 import { findGateway, type GatewayOptions, type OpenAccess } from "../cluster/find-swarm-endpoints.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
+import { bold, green, red, table } from "../output/terminal-formatting.ts";
 import type { CheckResult } from "./json-output-schemas.ts";
 import { readPayments } from "./submit.ts";
 

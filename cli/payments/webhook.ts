@@ -1,10 +1,10 @@
 /** `swarm bank webhook` */
 import type { z } from "zod";
 import { askGateway } from "../client/ask-gateway.ts";
-import { table } from "../client/terminal-formatting.ts";
+import { webhookReplaySchema, webhookStatusSchema } from "../client/gateway-responses.ts";
 import type { GatewayOptions, OpenAccess } from "../cluster/find-swarm-endpoints.ts";
 import { type Output, writeJson } from "../output/output.ts";
-import { webhookReplaySchema, webhookStatusSchema } from "./json-output-schemas.ts";
+import { table } from "../output/terminal-formatting.ts";
 import { runOnGateway } from "./run-on-gateway.ts";
 
 export type ReplayOptions = GatewayOptions & { readonly feed: string; readonly from: string };

@@ -10,9 +10,9 @@ import { summarizeAction } from "../../protocol/ledger/state/governance/proposal
 import { defaultMaxSeats } from "../../protocol/ledger/state/membership/site.ts";
 import { defaultPaymentsPerDay } from "../../protocol/ledger/state/remembered-ids/capacity.ts";
 import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
-import { bold, table, yellow } from "../client/terminal-formatting.ts";
 import { formatChange } from "../governance/change-document.ts";
 import { money } from "../output/money.ts";
+import { bold, table, yellow } from "../output/terminal-formatting.ts";
 
 const columns = (...titles: readonly string[]) => titles.map((title) => ({ title }));
 

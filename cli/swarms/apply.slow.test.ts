@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { statusError } from "../../devnet/api-server/responses.ts";
 import { invalidSpecs, withEdits } from "../../operator/api/testing/invalid-specs.ts";
-import { outputSchemas } from "../output/schemas.ts";
+import { outputSchemas } from "../json-outputs.ts";
 import {
   type Cluster,
   createCluster,

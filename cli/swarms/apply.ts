@@ -6,13 +6,13 @@ import { checkValidatorSwarm, type ValidatorSwarmSpec } from "../../operator/api
 import { isRecord, type JsonRecord, pathOf, readObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { classifyFailure, type FieldConflict } from "../../operator/kube/writer.ts";
 import { fieldManager } from "../client/apply-manifest.ts";
-import { bold, dim, green, red, yellow } from "../client/terminal-formatting.ts";
 import { failureOf } from "../cluster/api-error-messages.ts";
 import { sendRequest } from "../cluster/api-reads.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
-import type { ApplyResult } from "../output/schemas.ts";
+import { bold, dim, green, red, yellow } from "../output/terminal-formatting.ts";
+import type { ApplyResult } from "./json-output-schemas.ts";
 import { type Manifest, readManifests } from "./read-manifest-files.ts";
 
 export interface ApplyOptions {

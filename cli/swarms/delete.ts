@@ -4,12 +4,12 @@ import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import { isRecord, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { createWriter } from "../../operator/kube/writer.ts";
 import { fieldManager } from "../client/apply-manifest.ts";
-import { bold, red } from "../client/terminal-formatting.ts";
 import { getObject, noSignal, requestTimeoutMs } from "../cluster/api-reads.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
-import type { DeleteResult } from "../output/schemas.ts";
+import { bold, red } from "../output/terminal-formatting.ts";
+import type { DeleteResult } from "./json-output-schemas.ts";
 import { waitForSwarm } from "./wait-helpers.ts";
 
 export interface DeleteOptions {

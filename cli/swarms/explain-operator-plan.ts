@@ -3,12 +3,12 @@
 import { explanationName, formatExplanation, readExplanation } from "../../operator/api/plan-explanation-config-map.ts";
 import { configMaps, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { arrayAt, textAt } from "../../operator/kube/object-types-and-accessors.ts";
-import { bold, dim, yellow } from "../client/terminal-formatting.ts";
 import { getObject } from "../cluster/api-reads.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
-import type { ExplainResult } from "../output/schemas.ts";
+import { bold, dim, yellow } from "../output/terminal-formatting.ts";
+import type { ExplainResult } from "./json-output-schemas.ts";
 
 /**
  * Shows the explanation that the operator published with its last plan, and any condition that keeps it from planning.

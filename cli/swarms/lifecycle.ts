@@ -14,13 +14,13 @@ import {
 import { dateAnnotation, replaceAnnotation, replacedOf, restartAnnotation } from "../../operator/objects/names.ts";
 import { isCoveredBy } from "../../protocol/consensus/time-gap.ts";
 import { fieldManager } from "../client/apply-manifest.ts";
-import { bold } from "../client/terminal-formatting.ts";
 import { type Failed, failed, failureOf } from "../cluster/api-error-messages.ts";
 import { getObject, listObjects, sendRequest } from "../cluster/api-reads.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
-import type { OrderResult } from "../output/schemas.ts";
+import { bold } from "../output/terminal-formatting.ts";
+import type { OrderResult } from "./json-output-schemas.ts";
 
 /** Ends every pod of the swarm and keeps every volume, or starts the pods again. */
 export async function setHibernation(

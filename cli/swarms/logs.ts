@@ -10,7 +10,7 @@ import { instanceLabel, seatLabel } from "../cluster/pods.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
-import type { LogLine } from "../output/schemas.ts";
+import type { LogLine } from "./json-output-schemas.ts";
 import { identityOf } from "./lifecycle.ts";
 
 export interface LogsOptions {

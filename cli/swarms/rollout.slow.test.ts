@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { JsonObject } from "../../devnet/api-server/json.ts";
 import type { StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
-import { outputSchemas } from "../output/schemas.ts";
+import { outputSchemas } from "../json-outputs.ts";
 import {
   type Cluster,
   createCluster,

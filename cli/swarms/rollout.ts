@@ -3,14 +3,16 @@
 import { isRecord, type StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { formatRolloutCommand, readRolloutCommand, rolloutAnnotation } from "../../operator/objects/names.ts";
 import type { RolloutCommand } from "../../operator/plan/desired-state.ts";
-import { dim, green, progressText, red } from "../client/terminal-formatting.ts";
 import { failed } from "../cluster/api-error-messages.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
-import type { RolloutControlResult, RolloutReport } from "../output/schemas.ts";
+import { dim, green, red } from "../output/terminal-formatting.ts";
+import type { RolloutControlResult } from "./json-output-schemas.ts";
 import { formatSentOrder, sendOrder, swarmReader } from "./lifecycle.ts";
+import { progressText } from "./rollout-progress.ts";
 import { buildSwarmReport } from "./status-report.ts";
+import type { RolloutReport } from "./status-schema.ts";
 import { waitForSwarm } from "./wait-helpers.ts";
 
 type RolloutVerb = RolloutCommand["word"];

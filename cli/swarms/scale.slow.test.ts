@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { JsonObject } from "../../devnet/api-server/json.ts";
-import { outputSchemas } from "../output/schemas.ts";
+import { outputSchemas } from "../json-outputs.ts";
 import {
   type Cluster,
   createCluster,

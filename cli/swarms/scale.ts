@@ -4,14 +4,15 @@ import { checkValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import { isRecord, numberAt, pathOf, type StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { fieldManager } from "../client/apply-manifest.ts";
-import { bold, dim, green } from "../client/terminal-formatting.ts";
 import { failureOf } from "../cluster/api-error-messages.ts";
 import { getObject, sendRequest } from "../cluster/api-reads.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
-import type { ScaleResult, SwarmReport } from "../output/schemas.ts";
+import { bold, dim, green } from "../output/terminal-formatting.ts";
+import type { ScaleResult } from "./json-output-schemas.ts";
 import { buildSwarmReport } from "./status-report.ts";
+import type { SwarmReport } from "./status-schema.ts";
 import { waitForSwarm } from "./wait-helpers.ts";
 
 export interface ScaleOptions {

@@ -1,7 +1,7 @@
 /** Formats a swarm for a terminal: a summary, then its regions with their seats. */
 import { countTolerableFailures } from "../../protocol/consensus/voting-power.ts";
-import { bold, cyan, dim, green, red, table, yellow } from "../client/terminal-formatting.ts";
-import type { PairReport, RegionReport, SeatReport, SwarmReport } from "../output/schemas.ts";
+import { bold, cyan, dim, green, red, table, yellow } from "../output/terminal-formatting.ts";
+import type { PairReport, RegionReport, SeatReport, SwarmReport } from "./status-schema.ts";
 
 /** One swarm in full, or all of a namespace with a line each. */
 export function statusLines(

@@ -13,9 +13,14 @@ import {
 } from "../../operator/kube/object-types-and-accessors.ts";
 import { mainContainerStatus } from "../../operator/objects/containers.ts";
 import { isReady, podsOf, readinessOf } from "../cluster/pods.ts";
-import { type RegionReport, type SeatReport, type SwarmReport, statusParts } from "../output/schemas.ts";
-import { archiveStateSchema } from "../payments/json-output-schemas.ts";
 import type { LiveMetrics } from "./live-metrics.ts";
+import {
+  archiveStateSchema,
+  type RegionReport,
+  type SeatReport,
+  type SwarmReport,
+  statusParts,
+} from "./status-schema.ts";
 
 const count = z.int().min(0);
 const specPart = z.object({

@@ -1,18 +1,9 @@
 /** The live view in the terminal: redrawn in place on a terminal, occasional plain lines elsewhere. */
 
-import {
-  bold,
-  cyan,
-  dim,
-  green,
-  progressText,
-  red,
-  table,
-  useColour,
-  yellow,
-} from "../../cli/client/terminal-formatting.ts";
 import type { LinkAge } from "../../cli/live/link-ages.ts";
 import type { LiveStats, SwarmStats } from "../../cli/live/live-stats.ts";
+import { bold, cyan, dim, green, red, table, useColour, yellow } from "../../cli/output/terminal-formatting.ts";
+import { progressText } from "../../cli/swarms/rollout-progress.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/status.ts";
 import type { SwarmObserver, SwarmView } from "../live-swarm-state.ts";
 

@@ -3,8 +3,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
-import { readExperiments } from "../../cli/chaos/experiment-parser.ts";
-import { describeMismatch, retarget } from "../../cli/chaos/retarget.ts";
+import { readExperiments } from "../../cli/chaos/experiment/parser.ts";
+import { describeMismatch, retarget } from "../../cli/chaos/experiment/retarget.ts";
 
 const read = (path: string) => readFileSync(join(import.meta.dirname, "../..", path), "utf8");
 const readme = read("README.md");

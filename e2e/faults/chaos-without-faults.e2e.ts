@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { expect } from "vitest";
 import { startTemporaryDevnet } from "../../chaos/devnet/connect.ts";
-import { type Experiment, readExperiments } from "../../cli/chaos/experiment-parser.ts";
+import { type Experiment, readExperiments } from "../../cli/chaos/experiment/parser.ts";
+import { readShippedExperiments } from "../../cli/chaos/experiment/shipped-experiments.ts";
 import type { FaultInjector } from "../../cli/chaos/injector-interface.ts";
 import { runAll } from "../../cli/chaos/run-all.ts";
-import { readShippedExperiments } from "../../cli/chaos/shipped-experiments.ts";
 import { exitCodes } from "../../cli/output/exit-codes.ts";
 import { createRecordingOutput } from "../../cli/testing/recording-output.ts";
 import { copyExperiments } from "../../testkit/faults/chaos-experiments.ts";

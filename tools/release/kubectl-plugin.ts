@@ -11,7 +11,7 @@ import { gzipSync } from "node:zlib";
 import { build, type Plugin } from "esbuild";
 import { inject } from "postject";
 import { stringify } from "yaml";
-import { readShippedExperiments } from "../../cli/chaos/shipped-experiments.ts";
+import { readShippedExperiments } from "../../cli/chaos/experiment/shipped-experiments.ts";
 import { type Asset, buildAssets, pagePackages } from "../../cli/console/assets.ts";
 import { readCommit } from "../../cli/version.ts";
 import { deviceSubcommand } from "../../lib/keys/device-process-client.ts";
@@ -58,7 +58,7 @@ const nativeModulesPlugin = (assets: Map<string, string>): Plugin => ({
 const repositoryFiles = (pageFiles: readonly (readonly [string, Asset])[]): Plugin => ({
   name: "repository files",
   setup({ onLoad }) {
-    onLoad({ filter: /\/cli\/chaos\/shipped-experiments\.ts$/ }, () => ({
+    onLoad({ filter: /\/cli\/chaos\/experiment\/shipped-experiments\.ts$/ }, () => ({
       contents: `export const readShippedExperiments = () => new Map(${JSON.stringify([...readShippedExperiments()])});`,
     }));
     onLoad({ filter: /\/cli\/console\/assets\.ts$/ }, () => ({

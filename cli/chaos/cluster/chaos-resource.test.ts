@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Fault } from "../steps.ts";
+import type { Fault } from "../experiment/steps.ts";
 import { buildChaosResource, describeFailures, describeFault, isInjected } from "./chaos-resource.ts";
 
 const selector = { labelSelectors: { app: "swarm" } };

@@ -5,7 +5,7 @@ import {
   type KubeObject,
   textAt,
 } from "../../../operator/kube/object-types-and-accessors.ts";
-import type { Fault } from "../steps.ts";
+import type { Fault } from "../experiment/steps.ts";
 
 /**
  * Time limit for applying a fault, and for removing it: Chaos Mesh handles one pod after the other, with retries, which

@@ -3,7 +3,7 @@ import { stopSignal } from "../../client/stop-signal.ts";
 import type { ClusterAccess } from "../../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../../output/exit-codes.ts";
 import type { Output } from "../../output/output.ts";
-import { readExperiments } from "../experiment-parser.ts";
+import { readExperiments } from "../experiment/parser.ts";
 import type { ChaosOptions } from "../options.ts";
 import { runAll } from "../run-all.ts";
 import { openRunningSwarm } from "../target-swarm.ts";

@@ -15,10 +15,10 @@ import {
 import type { Right } from "../../cluster/rights.ts";
 import { type ClusterAccess, describePlace } from "../../cluster/select-api-server.ts";
 import { listPodsAndNodes } from "../cluster-snapshot.ts";
-import type { Experiment } from "../experiment-parser.ts";
+import type { Experiment } from "../experiment/parser.ts";
+import { type Fault, type FaultKind, faultsOf, parseSteps } from "../experiment/steps.ts";
 import type { FaultInjector } from "../injector-interface.ts";
 import { type ClusterSnapshot, selectorsOf, selectPods } from "../pod-selector.ts";
-import { type Fault, type FaultKind, faultsOf, parseSteps } from "../steps.ts";
 import {
   buildChaosResource,
   describeFailures,

@@ -6,7 +6,7 @@ import { listPages } from "../../../operator/kube/list-pages.ts";
 import { pathOf, type StoredObject, textAt } from "../../../operator/kube/object-types-and-accessors.ts";
 import { openChannel } from "../../cluster/pod-channel.ts";
 import type { ClusterAccess } from "../../cluster/select-api-server.ts";
-import type { Fault } from "../steps.ts";
+import type { Fault } from "../experiment/steps.ts";
 
 /** Arguments of `tc` that need the same feature as a NetworkChaos, by its action. */
 const netem = ["netem", "delay", "1ms"];

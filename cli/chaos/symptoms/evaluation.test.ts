@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { parseSymptom } from "./declaration.ts";
+import { parseSymptom } from "../experiment/symptom.ts";
 import { evaluateSymptom } from "./evaluation.ts";
 
 /** Amounts by name; a text is the reason why one cannot be read. */

@@ -1,5 +1,5 @@
 /** Decides whether a symptom was there during a fault, and not before it. */
-import { describeSign, isMeasure, type Sign, type Symptom } from "./declaration.ts";
+import { describeSign, isMeasure, type Sign, type Symptom } from "../experiment/symptom.ts";
 
 /** What was observed of one event or measure in a period. */
 export interface Reading {

@@ -4,8 +4,8 @@ import { arrayAt, isRecord, numberAt, textAt } from "../../../operator/kube/obje
 import { mainContainerStatus } from "../../../operator/objects/containers.ts";
 import { containerOfComponent } from "../../../operator/objects/names.ts";
 import { instanceLabel, podsOf } from "../../cluster/pods.ts";
+import { type Measure, parseUsage } from "../experiment/symptom.ts";
 import type { TargetSwarm } from "../target-swarm.ts";
-import { type Measure, parseUsage } from "./declaration.ts";
 import type { Probe } from "./probe-interface.ts";
 
 /** The present values of a measure, by link or by pod. */

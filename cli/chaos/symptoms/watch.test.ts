@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { swarmLabels } from "../../../operator/objects/names.ts";
+import { parseSymptom } from "../experiment/symptom.ts";
 import type { TargetSwarm } from "../target-swarm.ts";
-import { parseSymptom } from "./declaration.ts";
 import { watchSymptom } from "./watch.ts";
 
 const podOf = (uid: string, restartCount = 0) => ({

@@ -1,8 +1,8 @@
 /** Observes the signs of a symptom in a swarm, period by period. */
 import { createMutex } from "../../../lib/async/mutex.ts";
 import { sleep } from "../../../lib/async/sleep.ts";
+import { isMeasure, type Symptom } from "../experiment/symptom.ts";
 import type { TargetSwarm } from "../target-swarm.ts";
-import { isMeasure, type Symptom } from "./declaration.ts";
 import type { Observation } from "./evaluation.ts";
 import { createEventProbe } from "./event-probe.ts";
 import { createMeasureProbe } from "./measure-probes.ts";

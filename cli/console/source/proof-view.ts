@@ -5,9 +5,9 @@ import { bicsOf, decodeProof, type Proof } from "../../../protocol/ledger/proofs
 import { parseHandoverSet } from "../../../protocol/ledger/proofs/validator-set-handover.ts";
 import { currencyByNumber } from "../../../protocol/ledger/state/accounts/currencies.ts";
 import { fetchProof } from "../../client/fetch-payment-proof.ts";
-import { groupThousands } from "../../client/terminal-formatting.ts";
 import type { LiveSwarm } from "../../live/observer.ts";
 import { hex } from "../../live/seat-status.ts";
+import { groupThousands } from "../../output/terminal-formatting.ts";
 import type { ConsoleProof, ConsoleProofStep } from "../data-source.ts";
 
 const requestProof = ({ links }: LiveSwarm, uetr: string) =>

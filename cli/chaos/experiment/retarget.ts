@@ -1,9 +1,9 @@
 /** Points an experiment's selectors at the swarm and the regions that the user means. */
-import { region as regionSchema } from "../../operator/api/spec/regions.ts";
-import { isRecord, type JsonRecord } from "../../operator/kube/object-types-and-accessors.ts";
-import { regionLabel } from "../../operator/objects/names.ts";
-import { instanceLabel } from "../cluster/pods.ts";
-import type { Experiment } from "./experiment-parser.ts";
+import { region as regionSchema } from "../../../operator/api/spec/regions.ts";
+import { isRecord, type JsonRecord } from "../../../operator/kube/object-types-and-accessors.ts";
+import { regionLabel } from "../../../operator/objects/names.ts";
+import { instanceLabel } from "../../cluster/pods.ts";
+import type { Experiment } from "./parser.ts";
 
 /** The swarm that the shipped experiments, and copies of them, name. */
 const sampleSwarm = "quickstart";

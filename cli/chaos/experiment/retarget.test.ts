@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { type RegionRole, regionsByRole } from "../../operator/api/spec/regions.ts";
-import { type Experiment, readExperiments } from "./experiment-parser.ts";
+import { type RegionRole, regionsByRole } from "../../../operator/api/spec/regions.ts";
+import { type Experiment, readExperiments } from "./parser.ts";
 import { describeMismatch, regionsOf, retarget } from "./retarget.ts";
 import { readShippedExperiments } from "./shipped-experiments.ts";
 

@@ -3,14 +3,14 @@
 import { type DoubleSigners, findDoubleSigners, type Side } from "../../operator/fork/bisect.ts";
 import { type Comparison, compareChains, createHttpMember, type Member } from "../../operator/fork/compare-chains.ts";
 import { finalityDocument } from "../../protocol/ledger/proofs/finality-proof.ts";
-import { bold, dim, green, red, yellow } from "../client/terminal-formatting.ts";
 import { noSignal } from "../cluster/api-reads.ts";
 import { inCluster, type OpenAccess } from "../cluster/find-swarm-endpoints.ts";
 import { loadTrust, loadTrustedGenesis } from "../cluster/trusted-chain.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
-import type { ChainResult } from "../output/schemas.ts";
+import { bold, dim, green, red, yellow } from "../output/terminal-formatting.ts";
 import { findMembers, readCheckpoints } from "./final-block-sources.ts";
+import type { ChainResult } from "./json-output-schemas.ts";
 
 export interface VerifyChainOptions {
   readonly member?: readonly string[];

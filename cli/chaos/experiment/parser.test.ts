@@ -1,10 +1,10 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { sharedFolder } from "../../lib/testing/temporary-folder.ts";
-import { readExperiments } from "./experiment-parser.ts";
+import { sharedFolder } from "../../../lib/testing/temporary-folder.ts";
+import { readExperiments } from "./parser.ts";
 
-const directory = join(import.meta.dirname, "../../chaos");
+const directory = join(import.meta.dirname, "../../../chaos");
 const files = readdirSync(directory).filter((name) => name.endsWith(".yaml"));
 const scratch = sharedFolder();
 

@@ -2,7 +2,7 @@
  * The symptom by which an experiment knows that its fault arrived, as its annotation declares it:
  * `round-trip +100ms, peer-disconnected or peer-unreachable`.
  */
-import { formatMs, parseDuration } from "../duration.ts";
+import { formatMs, parseDuration } from "./duration.ts";
 
 /** A log event that occurs, or a measure that rises by at least `threshold`. */
 export interface Sign {

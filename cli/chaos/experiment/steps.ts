@@ -1,7 +1,7 @@
 /** The steps of an experiment: one fault, or a workflow with faults at its leaves. */
-import { isRecord, type JsonRecord, textAt } from "../../operator/kube/object-types-and-accessors.ts";
+import { isRecord, type JsonRecord, textAt } from "../../../operator/kube/object-types-and-accessors.ts";
 import { parseDuration } from "./duration.ts";
-import type { Experiment } from "./experiment-parser.ts";
+import type { Experiment } from "./parser.ts";
 
 export type FaultKind = Exclude<Experiment["kind"], "Workflow">;
 

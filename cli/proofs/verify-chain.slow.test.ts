@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { branch, forged, genesisDocument, proofOf, serveBlocks } from "../../operator/fork/testing/branches.ts";
 import { encodeManifest, manifestKey } from "../../protocol/checkpoint/manifest.ts";
-import { outputSchemas } from "../output/schemas.ts";
+import { outputSchemas } from "../json-outputs.ts";
 import {
   type Cluster,
   createCluster,

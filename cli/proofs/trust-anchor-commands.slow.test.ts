@@ -13,8 +13,8 @@ import {
 } from "../../validator/driver/testing/retired-keys.ts";
 import { anchorOf } from "../../validator/driver/testing/trust-anchor.ts";
 import { scriptedHost, startTestServer, type TestServer } from "../../validator/rpc/testing/servers.ts";
+import { outputSchemas } from "../json-outputs.ts";
 import { exitCodes } from "../output/exit-codes.ts";
-import { outputSchemas } from "../output/schemas.ts";
 import { failure, parseDocumentedOutput } from "../testing/api-server-fixture.ts";
 import { createHome } from "../testing/run-cli-process.ts";
 

@@ -6,11 +6,11 @@ import { uuidFromBytes } from "../../gateway/iso20022/uetr.ts";
 import type { ProofVerdict } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { currencyByNumber } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { readInput } from "../client/read-file.ts";
-import { bold, dim, green, groupThousands, red } from "../client/terminal-formatting.ts";
 import type { OpenAccess } from "../cluster/find-swarm-endpoints.ts";
 import { loadTrust, remedies, type TrustOptions } from "../cluster/trusted-chain.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
+import { bold, dim, green, groupThousands, red } from "../output/terminal-formatting.ts";
 import type { VerifyResult } from "./json-output-schemas.ts";
 
 export async function verifyProofFile(

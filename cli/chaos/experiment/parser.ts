@@ -5,13 +5,13 @@
  */
 import { parseAllDocuments } from "yaml";
 import { z } from "zod";
-import { issueToProblems } from "../../operator/api/validation-errors.ts";
-import type { JsonRecord } from "../../operator/kube/object-types-and-accessors.ts";
-import { tryReadFile } from "../client/read-file.ts";
+import { issueToProblems } from "../../../operator/api/validation-errors.ts";
+import type { JsonRecord } from "../../../operator/kube/object-types-and-accessors.ts";
+import { tryReadFile } from "../../client/read-file.ts";
 import { parseDuration } from "./duration.ts";
 import schemas from "./schemas.json" with { type: "json" };
 import { readShippedExperiments } from "./shipped-experiments.ts";
-import { parseSymptom, type Symptom, symptomSyntax } from "./symptoms/declaration.ts";
+import { parseSymptom, type Symptom, symptomSyntax } from "./symptom.ts";
 
 /** Limits of the hypothesis, in milliseconds. Safety is always required in addition. */
 export interface Bounds {

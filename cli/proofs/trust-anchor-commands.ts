@@ -17,13 +17,13 @@ import { sealKeysOf } from "../../protocol/ledger/state/chain-state.ts";
 import { verifySeals } from "../../protocol/seals/seal.ts";
 import { decodeSealedRoot } from "../../protocol/seals/sealed-proof.ts";
 import { tryReplaceFile } from "../client/replace-file.ts";
-import { green, red } from "../client/terminal-formatting.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import type { OpenAccess, ValidatorOptions } from "../cluster/find-swarm-endpoints.ts";
 import { loadAnchorFile, loadTrust, type TrustOptions } from "../cluster/trusted-chain.ts";
 import { connectValidators, trustIn } from "../cluster/validator-client.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
+import { green, red } from "../output/terminal-formatting.ts";
 import type { AnchorOutput } from "./json-output-schemas.ts";
 
 export interface AnchorOptions extends ValidatorOptions, TrustOptions {

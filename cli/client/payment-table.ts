@@ -1,0 +1,56 @@
+/** Shows the outcome of a file on a terminal. */
+import { type Column, cyan, green, groupThousands, red, table, yellow } from "../output/terminal-formatting.ts";
+import type { FilePayment, FileStatus } from "./gateway-client.ts";
+
+/** Colours of the ISO status codes. */
+const statusColours: Readonly<Record<string, (text: string) => string>> = {
+  ACSC: green,
+  RJCT: red,
+  ACSP: cyan,
+  ACTC: cyan,
+  PDNG: yellow,
+};
+const statusNames: Readonly<Record<string, string>> = {
+  ACSC: "settled",
+  RJCT: "rejected",
+  ACSP: "ordered",
+  ACTC: "accepted",
+  PDNG: "pending",
+};
+
+/** Returns one payment's status: `ACSC settled`, or `RJCT rejected, AM04` with the ledger's message. */
+function statusText({ status, reason, pending }: FileStatus["payments"][number]): string {
+  const words = `${status} ${statusNames[status] ?? ""}`.trimEnd();
+  const wait = pending ? `, waits for ${pending.waitsFor}${pending.deadline ? ` until ${pending.deadline}` : ""}` : "";
+  const why = reason === undefined ? wait : `, ${reason.code} ${reason.message}`.trimEnd();
+  return (statusColours[status] ?? ((text: string) => text))(words + why);
+}
+
+/** Returns the table of a file's payments: UETR, from, to, amount, status, and how long it took. */
+export function paymentTable(
+  payments: readonly FilePayment[],
+  status: FileStatus,
+  milliseconds: number | undefined,
+): readonly string[] {
+  const columns: readonly Column[] = [
+    { title: "UETR" },
+    { title: "from" },
+    { title: "to" },
+    { title: "amount", right: true },
+    { title: "settled after", right: true },
+    { title: "status" },
+  ];
+  const rows = payments.map(({ uetr, from, to, amount, currency }, i) => {
+    const outcome = status.payments[i];
+    const settled = outcome?.status === "ACSC" && milliseconds !== undefined;
+    return [
+      uetr,
+      from,
+      to,
+      `${groupThousands(amount)} ${currency}`,
+      settled ? `${milliseconds.toFixed(0)} ms` : "",
+      statusText(outcome ?? { status: status.status }),
+    ];
+  });
+  return table(columns, rows);
+}

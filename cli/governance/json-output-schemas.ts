@@ -1,0 +1,21 @@
+/** JSON output of `swarm governance` and `swarm key`. */
+import { z } from "zod";
+import { text } from "../output/schema-fields.ts";
+
+export const governResultSchema = z.object({
+  name: text("Name of the swarm."),
+  namespace: text("Namespace of the swarm."),
+  transaction: text("SHA-256 of the signed transaction, hexadecimal."),
+  proposal: text("ID of the proposal; empty for an order."),
+  outcome: z.enum(["Granted", "Recorded", "Refused", "Superseded", "Pending"]).meta({
+    description:
+      "Answer of the chain. `Recorded`: the proposal needs more approvals. `Superseded`: a later order was executed first. `Pending`: no answer in time.",
+  }),
+  message: text("Reason, in a sentence; may be empty."),
+});
+/** JSON output of the commands that submit a governance transaction. */
+export type GovernResult = Readonly<z.infer<typeof governResultSchema>>;
+
+export const publicKeyResultSchema = z.object({ publicKey: text("Ed25519 public key, 32 bytes in hexadecimal.") });
+/** JSON output of `swarm key public`. */
+export type PublicKeyResult = Readonly<z.infer<typeof publicKeyResultSchema>>;

@@ -1,0 +1,104 @@
+/**
+ * Schemas of the JSON that `--output json` writes. Later versions may add fields; they never rename or remove one, or
+ * change its meaning. Consumers must ignore unknown fields.
+ */
+
+import { z } from "zod";
+import { governance } from "../operator/api/governance-status.ts";
+import {
+  dayResultSchema,
+  incidentOutputSchema,
+  recordOutputSchema,
+  residencyOutputSchema,
+  trailsResultSchema,
+} from "./audit/json-output-schemas.ts";
+import {
+  balanceResultSchema,
+  holdDecisionSchema,
+  holdsSchema,
+  paymentsResultSchema,
+  webhookReplaySchema,
+  webhookStatusSchema,
+} from "./client/gateway-responses.ts";
+import { governResultSchema, publicKeyResultSchema } from "./governance/json-output-schemas.ts";
+import { linkAuditSchema, linkChangeSchema, linkStatusSchema } from "./links/json-output-schemas.ts";
+import { text } from "./output/schema-fields.ts";
+import { checkResultSchema, submitResultSchema } from "./payments/json-output-schemas.ts";
+import {
+  anchorOutputSchema,
+  archiveResultSchema,
+  chainResultSchema,
+  proofResultSchema,
+  verifyResultSchema,
+} from "./proofs/json-output-schemas.ts";
+import {
+  applyOutputSchema,
+  deleteResultSchema,
+  explainResultSchema,
+  logLine,
+  orderResultSchema,
+  rolloutControlResultSchema,
+  scaleResultSchema,
+} from "./swarms/json-output-schemas.ts";
+import { statusOutputSchema } from "./swarms/status-schema.ts";
+
+/** The schema of each command's JSON; of each line for commands that write NDJSON. */
+export const outputSchemas = {
+  submit: submitResultSchema,
+  "bank check": checkResultSchema,
+  balance: balanceResultSchema,
+  "bank payments": paymentsResultSchema,
+  "bank webhook status": webhookStatusSchema,
+  "bank webhook replay": webhookReplaySchema,
+  "bank holds list": holdsSchema,
+  "bank holds release": holdDecisionSchema,
+  "bank holds reject": holdDecisionSchema,
+  "bank holds decision": holdDecisionSchema,
+  "bank statement": z.object({
+    file: text("The file that was written; null if there are no bookings to notify.").nullable(),
+    cursor: text("Pass it as --after for the bookings that follow."),
+  }),
+  "proof fetch": proofResultSchema,
+  "proof verify": verifyResultSchema,
+  "proof refresh": proofResultSchema,
+  "proof anchor create": anchorOutputSchema,
+  "proof anchor update": anchorOutputSchema,
+  "proof anchor show": anchorOutputSchema,
+  "chain verify": chainResultSchema,
+  "audit verify-archive": archiveResultSchema,
+  "audit verify": trailsResultSchema,
+  "audit show": recordOutputSchema,
+  "audit residency": residencyOutputSchema,
+  "audit incident": incidentOutputSchema,
+  "audit verify-day": dayResultSchema,
+  apply: applyOutputSchema,
+  scale: scaleResultSchema,
+  replace: orderResultSchema,
+  "rollout restart": orderResultSchema,
+  hibernate: orderResultSchema,
+  wake: orderResultSchema,
+  "chain confirm-date": orderResultSchema,
+  "rollout promote": rolloutControlResultSchema,
+  "rollout pause": rolloutControlResultSchema,
+  "rollout resume": rolloutControlResultSchema,
+  "rollout rollback": rolloutControlResultSchema,
+  "governance propose": governResultSchema,
+  "governance proposals": governance.pick({ threshold: true, proposals: true }),
+  "governance approve": governResultSchema,
+  "governance withdraw-approval": governResultSchema,
+  "governance approve-keys": governResultSchema,
+  "governance order": governResultSchema,
+  "governance relay": governResultSchema,
+  "link add": linkChangeSchema,
+  "link renew": linkChangeSchema,
+  "link move": linkChangeSchema,
+  "link status": linkStatusSchema,
+  "link audit": linkAuditSchema,
+  "key generate": publicKeyResultSchema,
+  "key public": publicKeyResultSchema,
+  explain: explainResultSchema,
+  logs: logLine,
+  console: z.object({ url: z.string().meta({ description: "Address of the page." }) }),
+  delete: deleteResultSchema,
+  status: statusOutputSchema,
+} as const;

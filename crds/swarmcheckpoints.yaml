@@ -139,7 +139,7 @@ spec:
                             - rule: self.matches('^(https:\\/\\/[!-~]+|http:\\/\\/(127\\.0\\.0\\.1|localhost)(:[0-9]{1,5})?\\/?)$')
                               message: Must be an https URL, or http on the loopback address.
                         region:
-                          description: Region of the store.
+                          description: Region of the store. Required without `endpoint`.
                           type: string
                           default: ""
                           maxLength: 63
@@ -169,6 +169,9 @@ spec:
                               format: int32
                               minimum: 1
                               maximum: 36500
+                      x-kubernetes-validations:
+                        - rule: has(self.endpoint) || (has(self.region) && self.region != '')
+                          message: The store has no address. Set region for AWS, or endpoint for another store.
                 verifyByRestore:
                   description: "Whether the checkpoint is verified: restored into a scratch validator that replays blocks up to a later certified state root. Default: `true`."
                   type: boolean
@@ -184,9 +187,6 @@ spec:
                 - rule: "!has(self.destination) || has(self.destination.pvc) != has(self.destination.s3)"
                   message: Set exactly one of pvc and s3, or remove destination to use the swarm's.
                   fieldPath: .destination
-                - rule: "!has(self.destination) || !has(self.destination.s3) || has(self.destination.s3.endpoint) || self.destination.s3.region != ''"
-                  message: The store has no address. Set region for AWS, or endpoint for another store.
-                  fieldPath: .destination.s3
                 - rule: self.swarm == oldSelf.swarm
                   message: "This cannot change: a checkpoint has one swarm, height and destination. Create another SwarmCheckpoint."
                   reason: FieldValueForbidden

@@ -924,6 +924,78 @@ spec:
                       description: Human-readable purpose of the trial.
                       type: string
                       maxLength: 280
+                objectStores:
+                  description: Buckets, to which `checkpoints`, `archive` and `restoreFrom` refer by name. A pod gets the credentials of only those that it uses.
+                  type: array
+                  default: []
+                  maxItems: 40
+                  items:
+                    type: object
+                    required:
+                      - name
+                      - bucket
+                      - credentialsSecret
+                    properties:
+                      name:
+                        description: Name by which other fields refer to the store.
+                        type: string
+                        maxLength: 40
+                        x-kubernetes-validations:
+                          - rule: self.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')
+                            message: Must be lower-case letters, digits and dashes, start with a letter, and be at most 40 characters.
+                      bucket:
+                        description: Name of the bucket.
+                        type: string
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')
+                            message: Must be the name of a bucket.
+                      prefix:
+                        description: Prefix of every object's key.
+                        type: string
+                        maxLength: 512
+                      endpoint:
+                        description: "URL of a store other than AWS that is compatible with S3. Default: the AWS endpoint of `region`."
+                        type: string
+                        maxLength: 512
+                        x-kubernetes-validations:
+                          - rule: self.matches('^(https:\\/\\/[!-~]+|http:\\/\\/(127\\.0\\.0\\.1|localhost)(:[0-9]{1,5})?\\/?)$')
+                            message: Must be an https URL, or http on the loopback address.
+                      region:
+                        description: Region of the store. Required without `endpoint`.
+                        type: string
+                        maxLength: 63
+                      credentialsSecret:
+                        description: Secret in the swarm's namespace, with `accessKeyId` and `secretAccessKey`.
+                        type: string
+                        maxLength: 253
+                        x-kubernetes-validations:
+                          - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                            message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                      objectLock:
+                        description: "Object Lock of the written objects. Default: none."
+                        type: object
+                        required:
+                          - days
+                        properties:
+                          mode:
+                            description: "Object Lock mode. Default: `Compliance`."
+                            type: string
+                            enum:
+                              - Governance
+                              - Compliance
+                          days:
+                            description: How long a written object is protected from deletion, days.
+                            type: integer
+                            format: int32
+                            minimum: 1
+                            maximum: 36500
+                    x-kubernetes-validations:
+                      - rule: has(self.endpoint) || (has(self.region) && self.region != '')
+                        message: The store has no address. Set region for AWS, or endpoint for another store.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
                 checkpoints:
                   description: "Checkpoints kept outside the validators' volumes. Default: none."
                   type: object
@@ -944,7 +1016,7 @@ spec:
                       minimum: 100
                       maximum: 1000000000
                     destination:
-                      description: "Where checkpoints are written: exactly one of pvc and s3."
+                      description: "Where checkpoints are written: exactly one of pvc and objectStore."
                       type: object
                       properties:
                         pvc:
@@ -966,61 +1038,13 @@ spec:
                               x-kubernetes-validations:
                                 - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                                   message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
-                        s3:
-                          description: Bucket of an object store.
-                          type: object
-                          required:
-                            - bucket
-                            - credentialsSecret
-                          properties:
-                            bucket:
-                              description: Name of the bucket.
-                              type: string
-                              maxLength: 63
-                              x-kubernetes-validations:
-                                - rule: self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')
-                                  message: Must be the name of a bucket.
-                            prefix:
-                              description: Prefix of every object's key.
-                              type: string
-                              maxLength: 512
-                            endpoint:
-                              description: "URL of a store other than AWS that is compatible with S3. Default: the AWS endpoint of `region`."
-                              type: string
-                              maxLength: 512
-                              x-kubernetes-validations:
-                                - rule: self.matches('^(https:\\/\\/[!-~]+|http:\\/\\/(127\\.0\\.0\\.1|localhost)(:[0-9]{1,5})?\\/?)$')
-                                  message: Must be an https URL, or http on the loopback address.
-                            region:
-                              description: Region of the store.
-                              type: string
-                              default: ""
-                              maxLength: 63
-                            credentialsSecret:
-                              description: Secret in the swarm's namespace, with `accessKeyId` and `secretAccessKey`.
-                              type: string
-                              maxLength: 253
-                              x-kubernetes-validations:
-                                - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
-                                  message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
-                            objectLock:
-                              description: "Object Lock of the written objects. Default: none."
-                              type: object
-                              required:
-                                - days
-                              properties:
-                                mode:
-                                  description: "Object Lock mode. Default: `Compliance`."
-                                  type: string
-                                  enum:
-                                    - Governance
-                                    - Compliance
-                                days:
-                                  description: How long a written object is protected from deletion, days.
-                                  type: integer
-                                  format: int32
-                                  minimum: 1
-                                  maximum: 36500
+                        objectStore:
+                          description: Name of an entry of `objectStores`.
+                          type: string
+                          maxLength: 40
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')
+                              message: Must be lower-case letters, digits and dashes, start with a letter, and be at most 40 characters.
                     retention:
                       description: "How many checkpoints made by `schedule` or `everyBlocks` are kept. Older ones are deleted. Default: `14`."
                       type: integer
@@ -1448,7 +1472,7 @@ spec:
                     - destination
                   properties:
                     destination:
-                      description: "Where the archive is written: exactly one of pvc and s3."
+                      description: "Where the archive is written: exactly one of pvc and objectStore."
                       type: object
                       properties:
                         pvc:
@@ -1470,199 +1494,43 @@ spec:
                               x-kubernetes-validations:
                                 - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                                   message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
-                        s3:
-                          description: Bucket of an object store.
-                          type: object
-                          required:
-                            - bucket
-                            - credentialsSecret
-                          properties:
-                            bucket:
-                              description: Name of the bucket.
-                              type: string
-                              maxLength: 63
-                              x-kubernetes-validations:
-                                - rule: self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')
-                                  message: Must be the name of a bucket.
-                            prefix:
-                              description: Prefix of every object's key.
-                              type: string
-                              maxLength: 512
-                            endpoint:
-                              description: "URL of a store other than AWS that is compatible with S3. Default: the AWS endpoint of `region`."
-                              type: string
-                              maxLength: 512
-                              x-kubernetes-validations:
-                                - rule: self.matches('^(https:\\/\\/[!-~]+|http:\\/\\/(127\\.0\\.0\\.1|localhost)(:[0-9]{1,5})?\\/?)$')
-                                  message: Must be an https URL, or http on the loopback address.
-                            region:
-                              description: Region of the store.
-                              type: string
-                              default: ""
-                              maxLength: 63
-                            credentialsSecret:
-                              description: Secret in the swarm's namespace, with `accessKeyId` and `secretAccessKey`.
-                              type: string
-                              maxLength: 253
-                              x-kubernetes-validations:
-                                - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
-                                  message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
-                            objectLock:
-                              description: "Object Lock of the written objects. Default: none."
-                              type: object
-                              required:
-                                - days
-                              properties:
-                                mode:
-                                  description: "Object Lock mode. Default: `Compliance`."
-                                  type: string
-                                  enum:
-                                    - Governance
-                                    - Compliance
-                                days:
-                                  description: How long a written object is protected from deletion, days.
-                                  type: integer
-                                  format: int32
-                                  minimum: 1
-                                  maximum: 36500
-                    keys:
-                      description: Bucket for the keys of personal data and the signing key, required with s3. Give it credentials of its own. Erasure deletes from it, so it must have no default retention. With pvc the keys are on the volume by default.
-                      type: object
-                      required:
-                        - bucket
-                        - credentialsSecret
-                      properties:
-                        bucket:
-                          description: Name of the bucket.
+                        objectStore:
+                          description: Name of an entry of `objectStores`.
                           type: string
-                          maxLength: 63
+                          maxLength: 40
                           x-kubernetes-validations:
-                            - rule: self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')
-                              message: Must be the name of a bucket.
-                        prefix:
-                          description: Prefix of every object's key.
-                          type: string
-                          maxLength: 512
-                        endpoint:
-                          description: "URL of a store other than AWS that is compatible with S3. Default: the AWS endpoint of `region`."
-                          type: string
-                          maxLength: 512
-                          x-kubernetes-validations:
-                            - rule: self.matches('^(https:\\/\\/[!-~]+|http:\\/\\/(127\\.0\\.0\\.1|localhost)(:[0-9]{1,5})?\\/?)$')
-                              message: Must be an https URL, or http on the loopback address.
-                        region:
-                          description: Region of the store.
-                          type: string
-                          default: ""
-                          maxLength: 63
-                        credentialsSecret:
-                          description: Secret in the swarm's namespace, with `accessKeyId` and `secretAccessKey`.
-                          type: string
-                          maxLength: 253
-                          x-kubernetes-validations:
-                            - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
-                              message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                            - rule: self.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')
+                              message: Must be lower-case letters, digits and dashes, start with a letter, and be at most 40 characters.
+                    keyStore:
+                      description: Entry of `objectStores` for the keys of personal data and the signing key, required with an object store. Give it credentials of its own. Erasure deletes from it, so it must have no `objectLock` and no default retention. With pvc the keys are on the volume by default.
+                      type: string
+                      maxLength: 40
+                      x-kubernetes-validations:
+                        - rule: self.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')
+                          message: Must be lower-case letters, digits and dashes, start with a letter, and be at most 40 characters.
                     second:
                       description: "Second destination, which keeps payments going while the first is away, and fills it afterwards. It gets the same personal data, so a zone's must be inside the zone. Default: none."
                       type: object
                       required:
-                        - s3
-                        - keys
+                        - objectStore
+                        - keyStore
                       properties:
-                        s3:
-                          description: Bucket for a second complete archive.
-                          type: object
-                          required:
-                            - bucket
-                            - credentialsSecret
-                          properties:
-                            bucket:
-                              description: Name of the bucket.
-                              type: string
-                              maxLength: 63
-                              x-kubernetes-validations:
-                                - rule: self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')
-                                  message: Must be the name of a bucket.
-                            prefix:
-                              description: Prefix of every object's key.
-                              type: string
-                              maxLength: 512
-                            endpoint:
-                              description: "URL of a store other than AWS that is compatible with S3. Default: the AWS endpoint of `region`."
-                              type: string
-                              maxLength: 512
-                              x-kubernetes-validations:
-                                - rule: self.matches('^(https:\\/\\/[!-~]+|http:\\/\\/(127\\.0\\.0\\.1|localhost)(:[0-9]{1,5})?\\/?)$')
-                                  message: Must be an https URL, or http on the loopback address.
-                            region:
-                              description: Region of the store.
-                              type: string
-                              default: ""
-                              maxLength: 63
-                            credentialsSecret:
-                              description: Secret in the swarm's namespace, with `accessKeyId` and `secretAccessKey`.
-                              type: string
-                              maxLength: 253
-                              x-kubernetes-validations:
-                                - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
-                                  message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
-                            objectLock:
-                              description: "Object Lock of the written objects. Default: none."
-                              type: object
-                              required:
-                                - days
-                              properties:
-                                mode:
-                                  description: "Object Lock mode. Default: `Compliance`."
-                                  type: string
-                                  enum:
-                                    - Governance
-                                    - Compliance
-                                days:
-                                  description: How long a written object is protected from deletion, days.
-                                  type: integer
-                                  format: int32
-                                  minimum: 1
-                                  maximum: 36500
-                        keys:
-                          description: Bucket for its keys.
-                          type: object
-                          required:
-                            - bucket
-                            - credentialsSecret
-                          properties:
-                            bucket:
-                              description: Name of the bucket.
-                              type: string
-                              maxLength: 63
-                              x-kubernetes-validations:
-                                - rule: self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')
-                                  message: Must be the name of a bucket.
-                            prefix:
-                              description: Prefix of every object's key.
-                              type: string
-                              maxLength: 512
-                            endpoint:
-                              description: "URL of a store other than AWS that is compatible with S3. Default: the AWS endpoint of `region`."
-                              type: string
-                              maxLength: 512
-                              x-kubernetes-validations:
-                                - rule: self.matches('^(https:\\/\\/[!-~]+|http:\\/\\/(127\\.0\\.0\\.1|localhost)(:[0-9]{1,5})?\\/?)$')
-                                  message: Must be an https URL, or http on the loopback address.
-                            region:
-                              description: Region of the store.
-                              type: string
-                              default: ""
-                              maxLength: 63
-                            credentialsSecret:
-                              description: Secret in the swarm's namespace, with `accessKeyId` and `secretAccessKey`.
-                              type: string
-                              maxLength: 253
-                              x-kubernetes-validations:
-                                - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
-                                  message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                        objectStore:
+                          description: Entry of `objectStores` for a second complete archive.
+                          type: string
+                          maxLength: 40
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')
+                              message: Must be lower-case letters, digits and dashes, start with a letter, and be at most 40 characters.
+                        keyStore:
+                          description: Entry of `objectStores` for its keys.
+                          type: string
+                          maxLength: 40
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')
+                              message: Must be lower-case letters, digits and dashes, start with a letter, and be at most 40 characters.
                     zones:
-                      description: Stores inside residency zones, for their private payloads. Each gets an archiver in the zone's regions. With s3, every zone of an institution needs an entry; with pvc, it gets a volume by default.
+                      description: Stores inside residency zones, for their private payloads. Each gets an archiver in the zone's regions. With an object store, every zone of an institution needs an entry; with pvc, it gets a volume by default.
                       type: array
                       default: []
                       maxItems: 8
@@ -1680,7 +1548,7 @@ spec:
                               - rule: self.matches('^[A-Z][A-Z0-9-]{0,31}$')
                                 message: Must be upper-case, such as EU.
                           destination:
-                            description: "Where the archive is written: exactly one of pvc and s3."
+                            description: "Where the archive is written: exactly one of pvc and objectStore."
                             type: object
                             properties:
                               pvc:
@@ -1701,193 +1569,41 @@ spec:
                                     x-kubernetes-validations:
                                       - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                                         message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
-                              s3:
-                                description: Bucket of an object store.
-                                type: object
-                                required:
-                                  - bucket
-                                  - credentialsSecret
-                                properties:
-                                  bucket:
-                                    description: Name of the bucket.
-                                    type: string
-                                    maxLength: 63
-                                    x-kubernetes-validations:
-                                      - rule: self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')
-                                        message: Must be the name of a bucket.
-                                  prefix:
-                                    description: Prefix of every object's key.
-                                    type: string
-                                    maxLength: 512
-                                  endpoint:
-                                    description: "URL of a store other than AWS that is compatible with S3. Default: the AWS endpoint of `region`."
-                                    type: string
-                                    maxLength: 512
-                                    x-kubernetes-validations:
-                                      - rule: self.matches('^(https:\\/\\/[!-~]+|http:\\/\\/(127\\.0\\.0\\.1|localhost)(:[0-9]{1,5})?\\/?)$')
-                                        message: Must be an https URL, or http on the loopback address.
-                                  region:
-                                    description: Region of the store.
-                                    type: string
-                                    maxLength: 63
-                                  credentialsSecret:
-                                    description: Secret in the swarm's namespace, with `accessKeyId` and `secretAccessKey`.
-                                    type: string
-                                    maxLength: 253
-                                    x-kubernetes-validations:
-                                      - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
-                                        message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
-                                  objectLock:
-                                    description: "Object Lock of the written objects. Default: none."
-                                    type: object
-                                    required:
-                                      - days
-                                    properties:
-                                      mode:
-                                        description: "Object Lock mode. Default: `Compliance`."
-                                        type: string
-                                        enum:
-                                          - Governance
-                                          - Compliance
-                                      days:
-                                        description: How long a written object is protected from deletion, days.
-                                        type: integer
-                                        format: int32
-                                        minimum: 1
-                                        maximum: 36500
-                          keys:
-                            description: Bucket for the keys of personal data and the signing key, required with s3. Give it credentials of its own. Erasure deletes from it, so it must have no default retention. With pvc the keys are on the volume by default.
-                            type: object
-                            required:
-                              - bucket
-                              - credentialsSecret
-                            properties:
-                              bucket:
-                                description: Name of the bucket.
+                              objectStore:
+                                description: Name of an entry of `objectStores`.
                                 type: string
-                                maxLength: 63
+                                maxLength: 40
                                 x-kubernetes-validations:
-                                  - rule: self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')
-                                    message: Must be the name of a bucket.
-                              prefix:
-                                description: Prefix of every object's key.
-                                type: string
-                                maxLength: 512
-                              endpoint:
-                                description: "URL of a store other than AWS that is compatible with S3. Default: the AWS endpoint of `region`."
-                                type: string
-                                maxLength: 512
-                                x-kubernetes-validations:
-                                  - rule: self.matches('^(https:\\/\\/[!-~]+|http:\\/\\/(127\\.0\\.0\\.1|localhost)(:[0-9]{1,5})?\\/?)$')
-                                    message: Must be an https URL, or http on the loopback address.
-                              region:
-                                description: Region of the store.
-                                type: string
-                                maxLength: 63
-                              credentialsSecret:
-                                description: Secret in the swarm's namespace, with `accessKeyId` and `secretAccessKey`.
-                                type: string
-                                maxLength: 253
-                                x-kubernetes-validations:
-                                  - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
-                                    message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                                  - rule: self.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')
+                                    message: Must be lower-case letters, digits and dashes, start with a letter, and be at most 40 characters.
+                          keyStore:
+                            description: Entry of `objectStores` for the keys of personal data and the signing key, required with an object store. Give it credentials of its own. Erasure deletes from it, so it must have no `objectLock` and no default retention. With pvc the keys are on the volume by default.
+                            type: string
+                            maxLength: 40
+                            x-kubernetes-validations:
+                              - rule: self.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')
+                                message: Must be lower-case letters, digits and dashes, start with a letter, and be at most 40 characters.
                           second:
                             description: "Second destination, which keeps payments going while the first is away, and fills it afterwards. It gets the same personal data, so a zone's must be inside the zone. Default: none."
                             type: object
                             required:
-                              - s3
-                              - keys
+                              - objectStore
+                              - keyStore
                             properties:
-                              s3:
-                                description: Bucket for a second complete archive.
-                                type: object
-                                required:
-                                  - bucket
-                                  - credentialsSecret
-                                properties:
-                                  bucket:
-                                    description: Name of the bucket.
-                                    type: string
-                                    maxLength: 63
-                                    x-kubernetes-validations:
-                                      - rule: self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')
-                                        message: Must be the name of a bucket.
-                                  prefix:
-                                    description: Prefix of every object's key.
-                                    type: string
-                                    maxLength: 512
-                                  endpoint:
-                                    description: "URL of a store other than AWS that is compatible with S3. Default: the AWS endpoint of `region`."
-                                    type: string
-                                    maxLength: 512
-                                    x-kubernetes-validations:
-                                      - rule: self.matches('^(https:\\/\\/[!-~]+|http:\\/\\/(127\\.0\\.0\\.1|localhost)(:[0-9]{1,5})?\\/?)$')
-                                        message: Must be an https URL, or http on the loopback address.
-                                  region:
-                                    description: Region of the store.
-                                    type: string
-                                    maxLength: 63
-                                  credentialsSecret:
-                                    description: Secret in the swarm's namespace, with `accessKeyId` and `secretAccessKey`.
-                                    type: string
-                                    maxLength: 253
-                                    x-kubernetes-validations:
-                                      - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
-                                        message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
-                                  objectLock:
-                                    description: "Object Lock of the written objects. Default: none."
-                                    type: object
-                                    required:
-                                      - days
-                                    properties:
-                                      mode:
-                                        description: "Object Lock mode. Default: `Compliance`."
-                                        type: string
-                                        enum:
-                                          - Governance
-                                          - Compliance
-                                      days:
-                                        description: How long a written object is protected from deletion, days.
-                                        type: integer
-                                        format: int32
-                                        minimum: 1
-                                        maximum: 36500
-                              keys:
-                                description: Bucket for its keys.
-                                type: object
-                                required:
-                                  - bucket
-                                  - credentialsSecret
-                                properties:
-                                  bucket:
-                                    description: Name of the bucket.
-                                    type: string
-                                    maxLength: 63
-                                    x-kubernetes-validations:
-                                      - rule: self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')
-                                        message: Must be the name of a bucket.
-                                  prefix:
-                                    description: Prefix of every object's key.
-                                    type: string
-                                    maxLength: 512
-                                  endpoint:
-                                    description: "URL of a store other than AWS that is compatible with S3. Default: the AWS endpoint of `region`."
-                                    type: string
-                                    maxLength: 512
-                                    x-kubernetes-validations:
-                                      - rule: self.matches('^(https:\\/\\/[!-~]+|http:\\/\\/(127\\.0\\.0\\.1|localhost)(:[0-9]{1,5})?\\/?)$')
-                                        message: Must be an https URL, or http on the loopback address.
-                                  region:
-                                    description: Region of the store.
-                                    type: string
-                                    maxLength: 63
-                                  credentialsSecret:
-                                    description: Secret in the swarm's namespace, with `accessKeyId` and `secretAccessKey`.
-                                    type: string
-                                    maxLength: 253
-                                    x-kubernetes-validations:
-                                      - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
-                                        message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                              objectStore:
+                                description: Entry of `objectStores` for a second complete archive.
+                                type: string
+                                maxLength: 40
+                                x-kubernetes-validations:
+                                  - rule: self.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')
+                                    message: Must be lower-case letters, digits and dashes, start with a letter, and be at most 40 characters.
+                              keyStore:
+                                description: Entry of `objectStores` for its keys.
+                                type: string
+                                maxLength: 40
+                                x-kubernetes-validations:
+                                  - rule: self.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')
+                                    message: Must be lower-case letters, digits and dashes, start with a letter, and be at most 40 characters.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
@@ -2363,48 +2079,17 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                           message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
-                    s3:
-                      description: Checkpoint in an object store.
-                      type: object
-                      required:
-                        - bucket
-                        - credentialsSecret
-                        - manifest
-                      properties:
-                        bucket:
-                          description: Name of the bucket.
-                          type: string
-                          maxLength: 63
-                          x-kubernetes-validations:
-                            - rule: self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')
-                              message: Must be the name of a bucket.
-                        prefix:
-                          description: Prefix of every object's key.
-                          type: string
-                          maxLength: 512
-                        endpoint:
-                          description: "URL of a store other than AWS that is compatible with S3. Default: the AWS endpoint of `region`."
-                          type: string
-                          maxLength: 512
-                          x-kubernetes-validations:
-                            - rule: self.matches('^(https:\\/\\/[!-~]+|http:\\/\\/(127\\.0\\.0\\.1|localhost)(:[0-9]{1,5})?\\/?)$')
-                              message: Must be an https URL, or http on the loopback address.
-                        region:
-                          description: Region of the store.
-                          type: string
-                          default: ""
-                          maxLength: 63
-                        credentialsSecret:
-                          description: Secret in the swarm's namespace, with `accessKeyId` and `secretAccessKey`.
-                          type: string
-                          maxLength: 253
-                          x-kubernetes-validations:
-                            - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
-                              message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
-                        manifest:
-                          description: Key of the checkpoint's manifest in the bucket.
-                          type: string
-                          maxLength: 1024
+                    objectStore:
+                      description: Entry of `objectStores` that holds the checkpoint.
+                      type: string
+                      maxLength: 40
+                      x-kubernetes-validations:
+                        - rule: self.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')
+                          message: Must be lower-case letters, digits and dashes, start with a letter, and be at most 40 characters.
+                    manifest:
+                      description: Key of the checkpoint's manifest in that store.
+                      type: string
+                      maxLength: 1024
                 capacity:
                   description: Load from which default memory requests and volumes are computed (docs/operations/sizing.md).
                   type: object
@@ -4148,24 +3833,6 @@ spec:
                   message: The chain certifies checkpoints less often. Raise it, or lower consensus.checkpointInterval.
                   messageExpression: "'The chain certifies a checkpoint every %d blocks. Set it to at least that, or lower consensus.checkpointInterval.'.format([self.consensus.checkpointInterval])"
                   fieldPath: .checkpoints.everyBlocks
-                - rule: "!has(self.checkpoints) || has(self.checkpoints.destination.pvc) != has(self.checkpoints.destination.s3)"
-                  message: Set exactly one of pvc and s3.
-                  fieldPath: .checkpoints.destination
-                - rule: "!has(self.checkpoints) || !has(self.checkpoints.destination.s3) || has(self.checkpoints.destination.s3.endpoint) || self.checkpoints.destination.s3.region != ''"
-                  message: The store has no address. Set region for AWS, or endpoint for another store.
-                  fieldPath: .checkpoints.destination.s3
-                - rule: "!has(self.archive) || ((has(self.archive.destination.pvc) ? !has(self.archive.destination.s3) : has(self.archive.destination.s3) && has(self.archive.keys)) && (!has(self.archive.destination.s3) || has(self.archive.destination.s3.endpoint) || self.archive.destination.s3.region != '') && (!has(self.archive.keys) || has(self.archive.keys.endpoint) || self.archive.keys.region != '') && self.archive.zones.all(z, (has(z.destination.pvc) ? !has(z.destination.s3) : has(z.destination.s3) && has(z.keys)) && (!has(z.destination.s3) || has(z.destination.s3.endpoint) || z.destination.s3.region != '') && (!has(z.keys) || has(z.keys.endpoint) || z.keys.region != '')))"
-                  message: Set either pvc, or s3 together with keys. Each bucket needs a region or an endpoint.
-                  fieldPath: .archive
-                - rule: "!has(self.archive) || ((!has(self.archive.second) || ((!has(self.archive.destination.s3) || self.archive.destination.s3.bucket != self.archive.second.s3.bucket) && (has(self.archive.second.s3.endpoint) || self.archive.second.s3.region != '') && (has(self.archive.second.keys.endpoint) || self.archive.second.keys.region != ''))) && self.archive.zones.all(z, (!has(z.second) || ((!has(z.destination.s3) || z.destination.s3.bucket != z.second.s3.bucket) && (has(z.second.s3.endpoint) || z.second.s3.region != '') && (has(z.second.keys.endpoint) || z.second.keys.region != '')))))"
-                  message: Give second a bucket with another name than that of destination, and each of its buckets a region or an endpoint.
-                  fieldPath: .archive
-                - rule: "!has(self.restoreFrom) || has(self.restoreFrom.checkpoint) != has(self.restoreFrom.s3)"
-                  message: Set exactly one of checkpoint and s3.
-                  fieldPath: .restoreFrom
-                - rule: "!has(self.restoreFrom) || !has(self.restoreFrom.s3) || has(self.restoreFrom.s3.endpoint) || self.restoreFrom.s3.region != ''"
-                  message: The store has no address. Set region for AWS, or endpoint for another store.
-                  fieldPath: .restoreFrom.s3
                 - rule: "!(self.exposure.port in [7101, 7102])"
                   message: Validators use the ports 7101 and 7102 for requests and metrics. Use another port.
                   fieldPath: .exposure.port
@@ -4282,6 +3949,37 @@ spec:
                 - rule: "!((has(self.tls) && has(self.tls.issuerRef)) && (has(self.tls) && has(self.tls.selfManaged)))"
                   message: issuerRef and selfManaged exclude each other. Remove one of them.
                   fieldPath: .tls
+                - rule: "!has(self.checkpoints) || has(self.checkpoints.destination.pvc) != has(self.checkpoints.destination.objectStore)"
+                  message: Set exactly one of pvc and objectStore.
+                  fieldPath: .checkpoints.destination
+                - rule: "!has(self.checkpoints) || size(((has(self.checkpoints.destination.objectStore) ? [self.checkpoints.destination.objectStore] : [])).filter(n, !self.objectStores.exists(s, s.name == n))) == 0"
+                  message: No object store has this name. Add it to objectStores, or correct the name.
+                  messageExpression: "'No object store is named %s. Add it to objectStores, or correct the name.'.format([((has(self.checkpoints.destination.objectStore) ? [self.checkpoints.destination.objectStore] : [])).filter(n, !self.objectStores.exists(s, s.name == n))[0]])"
+                  fieldPath: .checkpoints.destination.objectStore
+                - rule: "!has(self.archive) || ((has(self.archive.destination.pvc) ? !has(self.archive.destination.objectStore) : has(self.archive.destination.objectStore) && has(self.archive.keyStore)) && self.archive.zones.all(z, has(z.destination.pvc) ? !has(z.destination.objectStore) : has(z.destination.objectStore) && has(z.keyStore)))"
+                  message: Set either pvc, or objectStore together with keyStore.
+                  fieldPath: .archive
+                - rule: "!has(self.archive) || size(((has(self.archive.destination.objectStore) ? [self.archive.destination.objectStore] : []) + (has(self.archive.keyStore) ? [self.archive.keyStore] : []) + (has(self.archive.second) ? [self.archive.second.objectStore, self.archive.second.keyStore] : [])).filter(n, !self.objectStores.exists(s, s.name == n))) == 0"
+                  message: No object store has this name. Add it to objectStores, or correct the name.
+                  messageExpression: "'No object store is named %s. Add it to objectStores, or correct the name.'.format([((has(self.archive.destination.objectStore) ? [self.archive.destination.objectStore] : []) + (has(self.archive.keyStore) ? [self.archive.keyStore] : []) + (has(self.archive.second) ? [self.archive.second.objectStore, self.archive.second.keyStore] : [])).filter(n, !self.objectStores.exists(s, s.name == n))[0]])"
+                  fieldPath: .archive
+                - rule: "!has(self.archive) || size(self.archive.zones.map(z, ((has(z.destination.objectStore) ? [z.destination.objectStore] : []) + (has(z.keyStore) ? [z.keyStore] : []) + (has(z.second) ? [z.second.objectStore, z.second.keyStore] : [])).filter(n, !self.objectStores.exists(s, s.name == n))).filter(names, size(names) > 0).map(names, names[0])) == 0"
+                  message: No object store has this name. Add it to objectStores, or correct the name.
+                  messageExpression: "'No object store is named %s. Add it to objectStores, or correct the name.'.format([self.archive.zones.map(z, ((has(z.destination.objectStore) ? [z.destination.objectStore] : []) + (has(z.keyStore) ? [z.keyStore] : []) + (has(z.second) ? [z.second.objectStore, z.second.keyStore] : [])).filter(n, !self.objectStores.exists(s, s.name == n))).filter(names, size(names) > 0).map(names, names[0])[0]])"
+                  fieldPath: .archive.zones
+                - rule: "!has(self.archive) || ((!self.objectStores.exists(s, has(s.objectLock) && ((has(self.archive.keyStore) && s.name == self.archive.keyStore) || (has(self.archive.second) && s.name == self.archive.second.keyStore)))) && self.archive.zones.all(z, !self.objectStores.exists(s, has(s.objectLock) && ((has(z.keyStore) && s.name == z.keyStore) || (has(z.second) && s.name == z.second.keyStore)))))"
+                  message: Erasure deletes from a keyStore, so it must have no objectLock. Name another store.
+                  fieldPath: .archive
+                - rule: "!has(self.archive) || ((!has(self.archive.second) || !has(self.archive.destination.objectStore) || self.objectStores.all(a, a.name != self.archive.destination.objectStore || self.objectStores.all(b, b.name != self.archive.second.objectStore || a.bucket != b.bucket))) && self.archive.zones.all(z, !has(z.second) || !has(z.destination.objectStore) || self.objectStores.all(a, a.name != z.destination.objectStore || self.objectStores.all(b, b.name != z.second.objectStore || a.bucket != b.bucket))))"
+                  message: Give second a bucket with another name than that of destination.
+                  fieldPath: .archive
+                - rule: "!has(self.restoreFrom) || (has(self.restoreFrom.checkpoint) != has(self.restoreFrom.objectStore) && has(self.restoreFrom.objectStore) == has(self.restoreFrom.manifest))"
+                  message: Set either checkpoint, or objectStore together with manifest.
+                  fieldPath: .restoreFrom
+                - rule: "!has(self.restoreFrom) || size(((has(self.restoreFrom.objectStore) ? [self.restoreFrom.objectStore] : [])).filter(n, !self.objectStores.exists(s, s.name == n))) == 0"
+                  message: No object store has this name. Add it to objectStores, or correct the name.
+                  messageExpression: "'No object store is named %s. Add it to objectStores, or correct the name.'.format([((has(self.restoreFrom.objectStore) ? [self.restoreFrom.objectStore] : [])).filter(n, !self.objectStores.exists(s, s.name == n))[0]])"
+                  fieldPath: .restoreFrom.objectStore
                 - rule: has(self.links) || size(self.genesis.institutions) > 0
                   message: A chain needs an institution. Add one, or make the swarm a shard with spec.links.
                   fieldPath: .genesis.institutions

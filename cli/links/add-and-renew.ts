@@ -3,7 +3,7 @@ import { apiVersion } from "../../operator/api/common.ts";
 import { linkOf } from "../../operator/api/spec/links.ts";
 import type { ValidatorSwarmSpec } from "../../operator/api/validator-swarm.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
-import { isRecord, type JsonRecord } from "../../operator/kube/object-types-and-accessors.ts";
+import type { JsonRecord } from "../../operator/kube/object-types-and-accessors.ts";
 import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import { peerOf, shardNameSchema } from "../../protocol/ledger/state/links/peer.ts";
 import { failed } from "../cluster/api-error-messages.ts";
@@ -62,9 +62,8 @@ export function shardSpec(spec: ValidatorSwarmSpec, hub: string, name: string): 
   const { keyApproval } = genesis;
   const own = { links: [{ name, hub: { swarm: hub } }], genesis: { keyApproval }, gateway: { replicas: 0 } };
   // Two chains must not share an archive or its keys.
-  const separate = (_: string, value: unknown) =>
-    isRecord(value) && "bucket" in value ? { ...value, prefix: `${value["prefix"]}shards/${name}/` } : value;
-  return JSON.parse(JSON.stringify({ ...shared, ...own }, separate));
+  const objectStores = spec.objectStores.map((store) => ({ ...store, prefix: `${store.prefix}shards/${name}/` }));
+  return JSON.parse(JSON.stringify({ ...shared, ...own, objectStores }));
 }
 
 async function ensureSwarm(steps: Steps, hub: string, name: string, file: string | undefined): Promise<Outcome> {

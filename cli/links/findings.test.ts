@@ -158,19 +158,16 @@ test("a direction is stale from the sixtieth second, and then forbids a move", (
 test("a shard that is modelled on its hub is valid, and has a folder of its own in each bucket", () => {
   const read = readStartFile(`${import.meta.dirname}/../../manifests/shards/hub.yaml`);
   if (read.kind !== "ok") return expect.unreachable();
-  const s3 = { bucket: "bank", prefix: "euro/", region: "here", credentialsSecret: "keys" };
+  const store = (name: string) => ({ name, bucket: name, prefix: "euro/", region: "here", credentialsSecret: name });
   const hub = {
     ...read.swarm.spec,
-    archive: {
-      ...read.swarm.spec.archive!,
-      destination: { s3 },
-      keys: { ...s3, bucket: "keys", credentialsSecret: "other" },
-    },
+    objectStores: [store("bank"), store("keys")],
+    archive: { ...read.swarm.spec.archive!, destination: { objectStore: "bank" }, keyStore: "keys" },
   };
   const spec = shardSpec(hub, "hub", "p3");
   expect(checkValidatorSwarm({ ...read.swarm, spec })).toMatchObject({ kind: "ok" });
   const own = { prefix: "euro/shards/p3/" };
-  expect(spec).toMatchObject({ archive: { destination: { s3: own }, keys: own } });
+  expect(spec).toMatchObject({ objectStores: [own, own], archive: hub.archive });
 });
 
 test("a move that a restored hub repeats asks for no checkpoint until its first step is settled", async () => {

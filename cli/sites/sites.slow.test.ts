@@ -134,8 +134,9 @@ test("a company founds its chain with one command, which can be repeated", async
 });
 
 test("banks restore with three commands each, and their statements allow no other genesis", async () => {
-  const s3 = { bucket: "backup", region: "eu-central-1", credentialsSecret: "store", manifest: "m.json" };
-  const { swarm, write, get } = await startBanks({ restoreFrom: { s3 } });
+  const objectStores = [{ name: "backup", bucket: "backup", region: "eu-central-1", credentialsSecret: "store" }];
+  const restoreFrom = { objectStore: "backup", manifest: "m.json" };
+  const { swarm, write, get } = await startBanks({ objectStores, restoreFrom });
   const point = { chainId: "ab".repeat(32), height: 1_000, stateRoot: "cd".repeat(32) };
   const found = `site found terms.yaml ${each("card")} --from checkpoint.json`;
   for (const bank of banks) await swarm(cardOf(bank));

@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parseAllDocuments } from "yaml";
+import { bucketNamed } from "../../operator/api/spec/object-stores.ts";
 import { readSample, readSites } from "../../operator/api/testing/samples.ts";
 import { describeLayout } from "../../operator/plan/placement.ts";
 import { found, foundAlone } from "../../operator/sites/found.ts";
@@ -40,13 +41,16 @@ test.each(["consortium", "production"] as const)("the banks of %s share the capa
 
 test("every archiver of the production sample has a second destination in another region, a zone's in the zone", () => {
   for (const manifest of readSites("production").sites.values()) {
-    const archive = cardInputOf(manifest).spec.archive!;
-    for (const { destination, second } of [archive, ...archive.zones]) {
-      expect(second?.s3.objectLock).toEqual(destination.s3?.objectLock);
-      expect([second?.s3.region, second?.keys.region]).not.toContain(destination.s3?.region);
+    const { spec } = cardInputOf(manifest);
+    const archive = spec.archive!;
+    for (const archiver of [archive, ...archive.zones]) {
+      const first = bucketNamed(spec, archiver.destination.objectStore!);
+      const second = bucketNamed(spec, archiver.second!.objectStore);
+      const regions = [second.region, bucketNamed(spec, archiver.second!.keyStore).region];
+      expect(second.objectLock).toEqual(first.objectLock);
+      expect(regions).not.toContain(first.region);
+      if (archiver !== archive) for (const region of regions) expect(region).toMatch(/^eu-/);
     }
-    for (const { second } of archive.zones)
-      for (const bucket of [second?.s3, second?.keys]) expect(bucket?.region).toMatch(/^eu-/);
   }
 });
 

@@ -40,7 +40,7 @@ export interface Bank {
 
 const smallArchive = {
   destination: { pvc: { size: "1Gi" } },
-  keys: undefined,
+  keyStore: undefined,
   second: undefined,
   zones: [],
   intervalSeconds: 10,
@@ -77,6 +77,7 @@ export async function openBank({ kubectl }: Suite, terminal: Terminal, seats: 4 
   // There are few files, so all are traced.
   spec.monitoring.tracing.samplePercent = 100;
   // This suite has no object store; `faults` has one.
+  spec.objectStores = undefined;
   spec.checkpoints = { ...spec.checkpoints, destination: { pvc: { size: "1Gi" } } };
   spec.archive = { ...spec.archive, ...smallArchive };
 

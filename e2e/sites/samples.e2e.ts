@@ -21,7 +21,13 @@ const seedFor = (publicKey: string) => hash("sha256", publicKey);
 async function launchSample(name: string): Promise<Site> {
   const manifest = readManifest(name);
   const { spec } = manifest;
-  spec.archive &&= { ...spec.archive, destination: { pvc: {} }, keys: undefined, second: undefined, zones: undefined };
+  spec.archive &&= {
+    ...spec.archive,
+    destination: { pvc: {} },
+    keyStore: undefined,
+    second: undefined,
+    zones: undefined,
+  };
   for (const placed of [...spec.regions, spec.gateway?.podTemplate ?? {}, spec.archive?.podTemplate ?? {}])
     placed.nodeSelector = undefined;
   const keyFiles: Record<string, string> = {};
@@ -32,7 +38,13 @@ async function launchSample(name: string): Promise<Site> {
   }
   mkdirSync(join(directory, name), { recursive: true });
   writeFileSync(join(directory, name, "owner.hex"), seedFor(spec.site.owner));
-  const local = { image: null, monitoring: null, checkpoints: null, gateway: { replicas: 1, tls: null } };
+  const local = {
+    image: null,
+    monitoring: null,
+    objectStores: null,
+    checkpoints: null,
+    gateway: { replicas: 1, tls: null },
+  };
   const site = await launch(manifest, local, { folder: name });
   onTestFinished(site.close);
   await site.objects.createSecret(institutionKeys(site.name), keyFiles);

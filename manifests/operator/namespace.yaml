@@ -421,78 +421,85 @@ spec:
       expression: variables.chosen_gateway_podTemplate_sidecars[0].filter(it, it != '' && !(it in
         variables.chosen_gateway_podTemplate_sidecars[1]) && !variables.repositories.exists(one, one == '*' || it == one
         || ((it.startsWith(one + ':') || it.startsWith(one + '@')) && !it.substring(size(one)).contains('/'))))
-    - name: chosen_checkpoints_destination_s3
-      expression: "variables.specs.map(spec, [spec.?checkpoints.?destination.?s3.hasValue() ?
-        (spec.?checkpoints.?destination.?s3.?endpoint.hasValue() ?
-        spec.?checkpoints.?destination.?s3.?endpoint.orValue('') + '/' : '') +
-        spec.?checkpoints.?destination.?s3.?bucket.orValue('') : ''])"
-    - name: refused_checkpoints_destination_s3
-      expression: variables.chosen_checkpoints_destination_s3[0].filter(it, it != '' && !(it in
-        variables.chosen_checkpoints_destination_s3[1]) && !variables.buckets.exists(one, one == '*' || it == one))
-    - name: chosen_archive_destination_s3
-      expression: "variables.specs.map(spec, [spec.?archive.?destination.?s3.hasValue() ?
-        (spec.?archive.?destination.?s3.?endpoint.hasValue() ? spec.?archive.?destination.?s3.?endpoint.orValue('') +
-        '/' : '') + spec.?archive.?destination.?s3.?bucket.orValue('') : ''])"
-    - name: refused_archive_destination_s3
-      expression: variables.chosen_archive_destination_s3[0].filter(it, it != '' && !(it in
-        variables.chosen_archive_destination_s3[1]) && !variables.buckets.exists(one, one == '*' || it == one))
-    - name: chosen_archive_keys
-      expression: "variables.specs.map(spec, [spec.?archive.?keys.hasValue() ? (spec.?archive.?keys.?endpoint.hasValue() ?
-        spec.?archive.?keys.?endpoint.orValue('') + '/' : '') + spec.?archive.?keys.?bucket.orValue('') : ''])"
-    - name: refused_archive_keys
-      expression: variables.chosen_archive_keys[0].filter(it, it != '' && !(it in variables.chosen_archive_keys[1]) &&
+    - name: chosen_checkpoints_destination_objectStore
+      expression: "variables.specs.map(spec, [spec.?objectStores.orValue([]).filter(store, store.name ==
+        spec.?checkpoints.?destination.?objectStore.orValue('')).map(store, (store.?endpoint.hasValue() ?
+        store.?endpoint.orValue('') + '/' : '') + store.?bucket.orValue('')).join('')])"
+    - name: refused_checkpoints_destination_objectStore
+      expression: variables.chosen_checkpoints_destination_objectStore[0].filter(it, it != '' && !(it in
+        variables.chosen_checkpoints_destination_objectStore[1]) && !variables.buckets.exists(one, one == '*' || it ==
+        one))
+    - name: chosen_archive_destination_objectStore
+      expression: "variables.specs.map(spec, [spec.?objectStores.orValue([]).filter(store, store.name ==
+        spec.?archive.?destination.?objectStore.orValue('')).map(store, (store.?endpoint.hasValue() ?
+        store.?endpoint.orValue('') + '/' : '') + store.?bucket.orValue('')).join('')])"
+    - name: refused_archive_destination_objectStore
+      expression: variables.chosen_archive_destination_objectStore[0].filter(it, it != '' && !(it in
+        variables.chosen_archive_destination_objectStore[1]) && !variables.buckets.exists(one, one == '*' || it == one))
+    - name: chosen_archive_keyStore
+      expression: "variables.specs.map(spec, [spec.?objectStores.orValue([]).filter(store, store.name ==
+        spec.?archive.?keyStore.orValue('')).map(store, (store.?endpoint.hasValue() ? store.?endpoint.orValue('') + '/'
+        : '') + store.?bucket.orValue('')).join('')])"
+    - name: refused_archive_keyStore
+      expression: variables.chosen_archive_keyStore[0].filter(it, it != '' && !(it in variables.chosen_archive_keyStore[1]) &&
         !variables.buckets.exists(one, one == '*' || it == one))
-    - name: chosen_archive_second_s3
-      expression: "variables.specs.map(spec, [spec.?archive.?second.?s3.hasValue() ?
-        (spec.?archive.?second.?s3.?endpoint.hasValue() ? spec.?archive.?second.?s3.?endpoint.orValue('') + '/' : '') +
-        spec.?archive.?second.?s3.?bucket.orValue('') : ''])"
-    - name: refused_archive_second_s3
-      expression: variables.chosen_archive_second_s3[0].filter(it, it != '' && !(it in variables.chosen_archive_second_s3[1])
-        && !variables.buckets.exists(one, one == '*' || it == one))
-    - name: chosen_archive_second_keys
-      expression: "variables.specs.map(spec, [spec.?archive.?second.?keys.hasValue() ?
-        (spec.?archive.?second.?keys.?endpoint.hasValue() ? spec.?archive.?second.?keys.?endpoint.orValue('') + '/' :
-        '') + spec.?archive.?second.?keys.?bucket.orValue('') : ''])"
-    - name: refused_archive_second_keys
-      expression: variables.chosen_archive_second_keys[0].filter(it, it != '' && !(it in
-        variables.chosen_archive_second_keys[1]) && !variables.buckets.exists(one, one == '*' || it == one))
-    - name: chosen_archive_zones_destination_s3
-      expression: "variables.specs.map(spec, spec.?archive.?zones.orValue([]).map(it, it.?destination.?s3.hasValue() ? it.name
-        + ':' + (it.?destination.?s3.?endpoint.hasValue() ? it.?destination.?s3.?endpoint.orValue('') + '/' : '') +
-        it.?destination.?s3.?bucket.orValue('') : ''))"
-    - name: refused_archive_zones_destination_s3
-      expression: variables.chosen_archive_zones_destination_s3[0].filter(it, it != '' && !(it in
-        variables.chosen_archive_zones_destination_s3[1]) && !variables.buckets.exists(one, one == '*' || it == one))
-    - name: chosen_archive_zones_keys
-      expression: "variables.specs.map(spec, spec.?archive.?zones.orValue([]).map(it, it.?keys.hasValue() ? it.name + ':' +
-        (it.?keys.?endpoint.hasValue() ? it.?keys.?endpoint.orValue('') + '/' : '') + it.?keys.?bucket.orValue('') :
-        ''))"
-    - name: refused_archive_zones_keys
-      expression: variables.chosen_archive_zones_keys[0].filter(it, it != '' && !(it in
-        variables.chosen_archive_zones_keys[1]) && !variables.buckets.exists(one, one == '*' || it == one))
-    - name: chosen_archive_zones_second_s3
-      expression: "variables.specs.map(spec, spec.?archive.?zones.orValue([]).map(it, it.?second.?s3.hasValue() ? it.name +
-        ':' + (it.?second.?s3.?endpoint.hasValue() ? it.?second.?s3.?endpoint.orValue('') + '/' : '') +
-        it.?second.?s3.?bucket.orValue('') : ''))"
-    - name: refused_archive_zones_second_s3
-      expression: variables.chosen_archive_zones_second_s3[0].filter(it, it != '' && !(it in
-        variables.chosen_archive_zones_second_s3[1]) && !variables.buckets.exists(one, one == '*' || it == one))
-    - name: chosen_archive_zones_second_keys
-      expression: "variables.specs.map(spec, spec.?archive.?zones.orValue([]).map(it, it.?second.?keys.hasValue() ? it.name +
-        ':' + (it.?second.?keys.?endpoint.hasValue() ? it.?second.?keys.?endpoint.orValue('') + '/' : '') +
-        it.?second.?keys.?bucket.orValue('') : ''))"
-    - name: refused_archive_zones_second_keys
-      expression: variables.chosen_archive_zones_second_keys[0].filter(it, it != '' && !(it in
-        variables.chosen_archive_zones_second_keys[1]) && !variables.buckets.exists(one, one == '*' || it == one))
-    - name: chosen_restoreFrom_s3
-      expression: "variables.specs.map(spec, [spec.?restoreFrom.?s3.hasValue() ? (spec.?restoreFrom.?s3.?endpoint.hasValue() ?
-        spec.?restoreFrom.?s3.?endpoint.orValue('') + '/' : '') + spec.?restoreFrom.?s3.?bucket.orValue('') : ''])"
-    - name: refused_restoreFrom_s3
-      expression: variables.chosen_restoreFrom_s3[0].filter(it, it != '' && !(it in variables.chosen_restoreFrom_s3[1]) &&
-        !variables.buckets.exists(one, one == '*' || it == one))
+    - name: chosen_archive_second_objectStore
+      expression: "variables.specs.map(spec, [spec.?objectStores.orValue([]).filter(store, store.name ==
+        spec.?archive.?second.?objectStore.orValue('')).map(store, (store.?endpoint.hasValue() ?
+        store.?endpoint.orValue('') + '/' : '') + store.?bucket.orValue('')).join('')])"
+    - name: refused_archive_second_objectStore
+      expression: variables.chosen_archive_second_objectStore[0].filter(it, it != '' && !(it in
+        variables.chosen_archive_second_objectStore[1]) && !variables.buckets.exists(one, one == '*' || it == one))
+    - name: chosen_archive_second_keyStore
+      expression: "variables.specs.map(spec, [spec.?objectStores.orValue([]).filter(store, store.name ==
+        spec.?archive.?second.?keyStore.orValue('')).map(store, (store.?endpoint.hasValue() ?
+        store.?endpoint.orValue('') + '/' : '') + store.?bucket.orValue('')).join('')])"
+    - name: refused_archive_second_keyStore
+      expression: variables.chosen_archive_second_keyStore[0].filter(it, it != '' && !(it in
+        variables.chosen_archive_second_keyStore[1]) && !variables.buckets.exists(one, one == '*' || it == one))
+    - name: chosen_archive_zones_destination_objectStore
+      expression: "variables.specs.map(spec, spec.?archive.?zones.orValue([]).map(it,
+        spec.?objectStores.orValue([]).filter(store, store.name == it.?destination.?objectStore.orValue('')).map(store,
+        it.name + ':' + (store.?endpoint.hasValue() ? store.?endpoint.orValue('') + '/' : '') +
+        store.?bucket.orValue('')).join('')))"
+    - name: refused_archive_zones_destination_objectStore
+      expression: variables.chosen_archive_zones_destination_objectStore[0].filter(it, it != '' && !(it in
+        variables.chosen_archive_zones_destination_objectStore[1]) && !variables.buckets.exists(one, one == '*' || it ==
+        one))
+    - name: chosen_archive_zones_keyStore
+      expression: "variables.specs.map(spec, spec.?archive.?zones.orValue([]).map(it,
+        spec.?objectStores.orValue([]).filter(store, store.name == it.?keyStore.orValue('')).map(store, it.name + ':' +
+        (store.?endpoint.hasValue() ? store.?endpoint.orValue('') + '/' : '') + store.?bucket.orValue('')).join('')))"
+    - name: refused_archive_zones_keyStore
+      expression: variables.chosen_archive_zones_keyStore[0].filter(it, it != '' && !(it in
+        variables.chosen_archive_zones_keyStore[1]) && !variables.buckets.exists(one, one == '*' || it == one))
+    - name: chosen_archive_zones_second_objectStore
+      expression: "variables.specs.map(spec, spec.?archive.?zones.orValue([]).map(it,
+        spec.?objectStores.orValue([]).filter(store, store.name == it.?second.?objectStore.orValue('')).map(store,
+        it.name + ':' + (store.?endpoint.hasValue() ? store.?endpoint.orValue('') + '/' : '') +
+        store.?bucket.orValue('')).join('')))"
+    - name: refused_archive_zones_second_objectStore
+      expression: variables.chosen_archive_zones_second_objectStore[0].filter(it, it != '' && !(it in
+        variables.chosen_archive_zones_second_objectStore[1]) && !variables.buckets.exists(one, one == '*' || it ==
+        one))
+    - name: chosen_archive_zones_second_keyStore
+      expression: "variables.specs.map(spec, spec.?archive.?zones.orValue([]).map(it,
+        spec.?objectStores.orValue([]).filter(store, store.name == it.?second.?keyStore.orValue('')).map(store, it.name
+        + ':' + (store.?endpoint.hasValue() ? store.?endpoint.orValue('') + '/' : '') +
+        store.?bucket.orValue('')).join('')))"
+    - name: refused_archive_zones_second_keyStore
+      expression: variables.chosen_archive_zones_second_keyStore[0].filter(it, it != '' && !(it in
+        variables.chosen_archive_zones_second_keyStore[1]) && !variables.buckets.exists(one, one == '*' || it == one))
+    - name: chosen_restoreFrom_objectStore
+      expression: "variables.specs.map(spec, [spec.?objectStores.orValue([]).filter(store, store.name ==
+        spec.?restoreFrom.?objectStore.orValue('')).map(store, (store.?endpoint.hasValue() ? store.?endpoint.orValue('')
+        + '/' : '') + store.?bucket.orValue('')).join('')])"
+    - name: refused_restoreFrom_objectStore
+      expression: variables.chosen_restoreFrom_objectStore[0].filter(it, it != '' && !(it in
+        variables.chosen_restoreFrom_objectStore[1]) && !variables.buckets.exists(one, one == '*' || it == one))
     - name: chosen_destination_s3
-      expression: "variables.specs.map(spec, [spec.?destination.?s3.hasValue() ? (spec.?destination.?s3.?endpoint.hasValue() ?
-        spec.?destination.?s3.?endpoint.orValue('') + '/' : '') + spec.?destination.?s3.?bucket.orValue('') : ''])"
+      expression: "variables.specs.map(spec, [(spec.?destination.?s3.?endpoint.hasValue() ?
+        spec.?destination.?s3.?endpoint.orValue('') + '/' : '') + spec.?destination.?s3.?bucket.orValue('')])"
     - name: refused_destination_s3
       expression: variables.chosen_destination_s3[0].filter(it, it != '' && !(it in variables.chosen_destination_s3[1]) &&
         !variables.buckets.exists(one, one == '*' || it == one))
@@ -605,44 +612,46 @@ spec:
     - expression: size(variables.refused_gateway_podTemplate_sidecars) == 0
       messageExpression: "variables.refused_gateway_podTemplate_sidecars[0].split('=')[0] + ' is not allowed: a sidecar runs
         in the network of the swarm. The administrator of the operator can add it to imagePolicy.repositories.'"
-    - expression: size(variables.refused_checkpoints_destination_s3) == 0
-      messageExpression: "variables.refused_checkpoints_destination_s3[0].split('=')[0] + ' is not allowed:
-        spec.checkpoints.destination.s3 entrusts the records of the swarm to that bucket. The administrator of the
+    - expression: size(variables.refused_checkpoints_destination_objectStore) == 0
+      messageExpression: "variables.refused_checkpoints_destination_objectStore[0].split('=')[0] + ' is not allowed:
+        spec.checkpoints.destination.objectStore entrusts the records of the swarm to that bucket. The administrator of
+        the operator can add it to editorPolicy.buckets.'"
+    - expression: size(variables.refused_archive_destination_objectStore) == 0
+      messageExpression: "variables.refused_archive_destination_objectStore[0].split('=')[0] + ' is not allowed:
+        spec.archive.destination.objectStore entrusts the records of the swarm to that bucket. The administrator of the
         operator can add it to editorPolicy.buckets.'"
-    - expression: size(variables.refused_archive_destination_s3) == 0
-      messageExpression: "variables.refused_archive_destination_s3[0].split('=')[0] + ' is not allowed:
-        spec.archive.destination.s3 entrusts the records of the swarm to that bucket. The administrator of the operator
+    - expression: size(variables.refused_archive_keyStore) == 0
+      messageExpression: "variables.refused_archive_keyStore[0].split('=')[0] + ' is not allowed: spec.archive.keyStore
+        entrusts the records of the swarm to that bucket. The administrator of the operator can add it to
+        editorPolicy.buckets.'"
+    - expression: size(variables.refused_archive_second_objectStore) == 0
+      messageExpression: "variables.refused_archive_second_objectStore[0].split('=')[0] + ' is not allowed:
+        spec.archive.second.objectStore entrusts the records of the swarm to that bucket. The administrator of the
+        operator can add it to editorPolicy.buckets.'"
+    - expression: size(variables.refused_archive_second_keyStore) == 0
+      messageExpression: "variables.refused_archive_second_keyStore[0].split('=')[0] + ' is not allowed:
+        spec.archive.second.keyStore entrusts the records of the swarm to that bucket. The administrator of the operator
         can add it to editorPolicy.buckets.'"
-    - expression: size(variables.refused_archive_keys) == 0
-      messageExpression: "variables.refused_archive_keys[0].split('=')[0] + ' is not allowed: spec.archive.keys entrusts the
-        records of the swarm to that bucket. The administrator of the operator can add it to editorPolicy.buckets.'"
-    - expression: size(variables.refused_archive_second_s3) == 0
-      messageExpression: "variables.refused_archive_second_s3[0].split('=')[0] + ' is not allowed: spec.archive.second.s3
-        entrusts the records of the swarm to that bucket. The administrator of the operator can add it to
-        editorPolicy.buckets.'"
-    - expression: size(variables.refused_archive_second_keys) == 0
-      messageExpression: "variables.refused_archive_second_keys[0].split('=')[0] + ' is not allowed: spec.archive.second.keys
-        entrusts the records of the swarm to that bucket. The administrator of the operator can add it to
-        editorPolicy.buckets.'"
-    - expression: size(variables.refused_archive_zones_destination_s3) == 0
-      messageExpression: "variables.refused_archive_zones_destination_s3[0].split('=')[0] + ' is not allowed:
-        spec.archive.zones[].destination.s3 entrusts the records of the swarm to that bucket. The administrator of the
+    - expression: size(variables.refused_archive_zones_destination_objectStore) == 0
+      messageExpression: "variables.refused_archive_zones_destination_objectStore[0].split('=')[0] + ' is not allowed:
+        spec.archive.zones[].destination.objectStore entrusts the records of the swarm to that bucket. The administrator
+        of the operator can add it to editorPolicy.buckets.'"
+    - expression: size(variables.refused_archive_zones_keyStore) == 0
+      messageExpression: "variables.refused_archive_zones_keyStore[0].split('=')[0] + ' is not allowed:
+        spec.archive.zones[].keyStore entrusts the records of the swarm to that bucket. The administrator of the
         operator can add it to editorPolicy.buckets.'"
-    - expression: size(variables.refused_archive_zones_keys) == 0
-      messageExpression: "variables.refused_archive_zones_keys[0].split('=')[0] + ' is not allowed: spec.archive.zones[].keys
-        entrusts the records of the swarm to that bucket. The administrator of the operator can add it to
-        editorPolicy.buckets.'"
-    - expression: size(variables.refused_archive_zones_second_s3) == 0
-      messageExpression: "variables.refused_archive_zones_second_s3[0].split('=')[0] + ' is not allowed:
-        spec.archive.zones[].second.s3 entrusts the records of the swarm to that bucket. The administrator of the
+    - expression: size(variables.refused_archive_zones_second_objectStore) == 0
+      messageExpression: "variables.refused_archive_zones_second_objectStore[0].split('=')[0] + ' is not allowed:
+        spec.archive.zones[].second.objectStore entrusts the records of the swarm to that bucket. The administrator of
+        the operator can add it to editorPolicy.buckets.'"
+    - expression: size(variables.refused_archive_zones_second_keyStore) == 0
+      messageExpression: "variables.refused_archive_zones_second_keyStore[0].split('=')[0] + ' is not allowed:
+        spec.archive.zones[].second.keyStore entrusts the records of the swarm to that bucket. The administrator of the
         operator can add it to editorPolicy.buckets.'"
-    - expression: size(variables.refused_archive_zones_second_keys) == 0
-      messageExpression: "variables.refused_archive_zones_second_keys[0].split('=')[0] + ' is not allowed:
-        spec.archive.zones[].second.keys entrusts the records of the swarm to that bucket. The administrator of the
-        operator can add it to editorPolicy.buckets.'"
-    - expression: size(variables.refused_restoreFrom_s3) == 0
-      messageExpression: "variables.refused_restoreFrom_s3[0].split('=')[0] + ' is not allowed: spec.restoreFrom.s3 entrusts
-        the records of the swarm to that bucket. The administrator of the operator can add it to editorPolicy.buckets.'"
+    - expression: size(variables.refused_restoreFrom_objectStore) == 0
+      messageExpression: "variables.refused_restoreFrom_objectStore[0].split('=')[0] + ' is not allowed:
+        spec.restoreFrom.objectStore entrusts the records of the swarm to that bucket. The administrator of the operator
+        can add it to editorPolicy.buckets.'"
     - expression: size(variables.refused_destination_s3) == 0
       messageExpression: "variables.refused_destination_s3[0].split('=')[0] + ' is not allowed: spec.destination.s3 entrusts
         the records of the swarm to that bucket. The administrator of the operator can add it to editorPolicy.buckets.'"

@@ -55,7 +55,53 @@ spec:
   rollout:
     strategy: BlueGreen
 
-  # Checkpoints cannot be deleted for 35 days, even with the bucket's credentials.
+  # Each bucket has credentials of its own. `checkpoints` and `archive` refer to the buckets by name.
+  objectStores:
+    # Checkpoints cannot be deleted for 35 days, even with the bucket's credentials.
+    - name: checkpoints
+      bucket: bank-settlement-frankfurt-checkpoints
+      prefix: production/
+      region: eu-central-1
+      credentialsSecret: checkpoint-store
+      objectLock: { mode: Compliance, days: 35 }
+    - name: archive
+      bucket: bank-settlement-frankfurt-archive
+      region: eu-central-1
+      credentialsSecret: archive-store
+      objectLock: { mode: Compliance, days: 3653 }
+    # Erasing personal data deletes its key, so a store for keys has no lock.
+    - name: keys
+      bucket: bank-settlement-frankfurt-keys
+      region: eu-central-1
+      credentialsSecret: archive-keys
+    - name: archive-2
+      bucket: bank-settlement-frankfurt-archive-2
+      region: eu-west-1
+      credentialsSecret: archive-store-2
+      objectLock: { mode: Compliance, days: 3653 }
+    - name: keys-2
+      bucket: bank-settlement-frankfurt-keys-2
+      region: eu-west-1
+      credentialsSecret: archive-keys-2
+    - name: archive-eu
+      bucket: bank-settlement-frankfurt-archive-eu
+      region: eu-central-1
+      credentialsSecret: archive-store-eu
+      objectLock: { mode: Compliance, days: 3653 }
+    - name: keys-eu
+      bucket: bank-settlement-frankfurt-keys-eu
+      region: eu-central-1
+      credentialsSecret: archive-keys-eu
+    - name: archive-eu-2
+      bucket: bank-settlement-frankfurt-archive-eu-2
+      region: eu-west-1
+      credentialsSecret: archive-store-eu-2
+      objectLock: { mode: Compliance, days: 3653 }
+    - name: keys-eu-2
+      bucket: bank-settlement-frankfurt-keys-eu-2
+      region: eu-west-1
+      credentialsSecret: archive-keys-eu-2
+
   checkpoints:
     schedule: "0 */6 * * *"
     retention: 56
@@ -64,49 +110,21 @@ spec:
       nodeSelector: { bank.example/pool: settlement }
       tolerations: *settlement
       priorityClassName: settlement
-    destination:
-      s3:
-        bucket: bank-settlement-frankfurt-checkpoints
-        prefix: production/
-        region: eu-central-1
-        credentialsSecret: checkpoint-store
-        objectLock: { mode: Compliance, days: 35 }
+    destination: { objectStore: checkpoints }
 
   # Payments stay provable for ten years, and their personal data readable for five. That of the EU stays in the EU.
   archive:
     retentionDays: 3653
     personalData: { retentionDays: 1827 }
-    destination:
-      s3:
-        bucket: bank-settlement-frankfurt-archive
-        region: eu-central-1
-        credentialsSecret: archive-store
-        objectLock: { mode: Compliance, days: 3653 }
-    keys: { bucket: bank-settlement-frankfurt-keys, region: eu-central-1, credentialsSecret: archive-keys }
+    destination: { objectStore: archive }
+    keyStore: keys
     # In another region, so that payments go on while the first store is away.
-    second:
-      s3:
-        bucket: bank-settlement-frankfurt-archive-2
-        region: eu-west-1
-        credentialsSecret: archive-store-2
-        objectLock: { mode: Compliance, days: 3653 }
-      keys: { bucket: bank-settlement-frankfurt-keys-2, region: eu-west-1, credentialsSecret: archive-keys-2 }
+    second: { objectStore: archive-2, keyStore: keys-2 }
     zones:
       - name: EU
-        destination:
-          s3:
-            bucket: bank-settlement-frankfurt-archive-eu
-            region: eu-central-1
-            credentialsSecret: archive-store-eu
-            objectLock: { mode: Compliance, days: 3653 }
-        keys: { bucket: bank-settlement-frankfurt-keys-eu, region: eu-central-1, credentialsSecret: archive-keys-eu }
-        second:
-          s3:
-            bucket: bank-settlement-frankfurt-archive-eu-2
-            region: eu-west-1
-            credentialsSecret: archive-store-eu-2
-            objectLock: { mode: Compliance, days: 3653 }
-          keys: { bucket: bank-settlement-frankfurt-keys-eu-2, region: eu-west-1, credentialsSecret: archive-keys-eu-2 }
+        destination: { objectStore: archive-eu }
+        keyStore: keys-eu
+        second: { objectStore: archive-eu-2, keyStore: keys-eu-2 }
     podTemplate:
       resources:
         requests: { cpu: 500m, memory: 512Mi }

@@ -54,7 +54,35 @@ spec:
   rollout:
     strategy: BlueGreen
 
-  # Checkpoints cannot be deleted for 35 days, even with the bucket's credentials.
+  # Each bucket has credentials of its own. `checkpoints` and `archive` refer to the buckets by name.
+  objectStores:
+    # Checkpoints cannot be deleted for 35 days, even with the bucket's credentials.
+    - name: checkpoints
+      bucket: bank-settlement-virginia-checkpoints
+      prefix: production/
+      region: us-east-1
+      credentialsSecret: checkpoint-store
+      objectLock: { mode: Compliance, days: 35 }
+    - name: archive
+      bucket: bank-settlement-virginia-archive
+      region: us-east-1
+      credentialsSecret: archive-store
+      objectLock: { mode: Compliance, days: 3653 }
+    # Erasing personal data deletes its key, so a store for keys has no lock.
+    - name: keys
+      bucket: bank-settlement-virginia-keys
+      region: us-east-1
+      credentialsSecret: archive-keys
+    - name: archive-2
+      bucket: bank-settlement-virginia-archive-2
+      region: us-west-2
+      credentialsSecret: archive-store-2
+      objectLock: { mode: Compliance, days: 3653 }
+    - name: keys-2
+      bucket: bank-settlement-virginia-keys-2
+      region: us-west-2
+      credentialsSecret: archive-keys-2
+
   checkpoints:
     schedule: "0 */6 * * *"
     retention: 56
@@ -63,33 +91,16 @@ spec:
       nodeSelector: { bank.example/pool: settlement }
       tolerations: *settlement
       priorityClassName: settlement
-    destination:
-      s3:
-        bucket: bank-settlement-virginia-checkpoints
-        prefix: production/
-        region: us-east-1
-        credentialsSecret: checkpoint-store
-        objectLock: { mode: Compliance, days: 35 }
+    destination: { objectStore: checkpoints }
 
   # Payments stay provable for ten years, and their personal data readable for five.
   archive:
     retentionDays: 3653
     personalData: { retentionDays: 1827 }
-    destination:
-      s3:
-        bucket: bank-settlement-virginia-archive
-        region: us-east-1
-        credentialsSecret: archive-store
-        objectLock: { mode: Compliance, days: 3653 }
-    keys: { bucket: bank-settlement-virginia-keys, region: us-east-1, credentialsSecret: archive-keys }
+    destination: { objectStore: archive }
+    keyStore: keys
     # In another region, so that payments go on while the first store is away.
-    second:
-      s3:
-        bucket: bank-settlement-virginia-archive-2
-        region: us-west-2
-        credentialsSecret: archive-store-2
-        objectLock: { mode: Compliance, days: 3653 }
-      keys: { bucket: bank-settlement-virginia-keys-2, region: us-west-2, credentialsSecret: archive-keys-2 }
+    second: { objectStore: archive-2, keyStore: keys-2 }
     podTemplate:
       resources:
         requests: { cpu: 500m, memory: 512Mi }

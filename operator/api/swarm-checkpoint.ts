@@ -14,7 +14,7 @@ export const checkpointSpec = z.strictObject({
   height: integer(1, 9_007_199_254_740_991)
     .optional()
     .meta({ description: "Height of the checkpoint, blocks. Default: the newest when work on it begins." }),
-  destination: destination().optional().meta({
+  destination: destination.optional().meta({
     description:
       "Where the checkpoint is written: exactly one of pvc and s3. Default: the swarm's `checkpoints.destination`.",
   }),

@@ -1,12 +1,13 @@
 /** Collects a swarm's checkpoints and their runs from the API, without evaluating them. */
 
 import { decodeOutcome } from "../../protocol/checkpoint/pod-termination-message.ts";
+import { checkpointDestination, type Destination } from "../api/spec/storage.ts";
 import { checkSwarmCheckpoint, readCheckpointStatus, type SwarmCheckpoint } from "../api/swarm-checkpoint.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import { persistentVolumeClaims, pods, swarmCheckpoints } from "../kube/kinds.ts";
 import { keyOf, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
-import { type Destination, isAbandoned, readTermination } from "../objects/checkpoint-job-pod.ts";
+import { isAbandoned, readTermination } from "../objects/checkpoint-job-pod.ts";
 import { checkpointLabel, scheduledLabel } from "../objects/names.ts";
 import { podProgress, type Surroundings } from "../objects/workload-progress.ts";
 import type { CheckpointPolicy, ObservedCheckpoint, ObservedRun, RunResult } from "../plan/checkpoints/input.ts";
@@ -47,7 +48,7 @@ function parseCheckpoint(object: StoredObject, swarm: ValidatorSwarmSpec): ReadC
   const parsed = checkSwarmCheckpoint(object, true);
   if (parsed.kind === "invalid") return undefined;
   const { spec } = parsed.checkpoint;
-  const destination = spec.destination ?? swarm.checkpoints?.destination;
+  const destination = spec.destination ?? checkpointDestination(swarm);
   const { metadata } = object;
   const { name, uid, generation = 0, labels } = metadata;
   const seen: ObservedCheckpoint = {

@@ -4,6 +4,8 @@
  */
 import { parseGenesis, type RestorePoint } from "../../protocol/ledger/state/genesis.ts";
 import { failed, inProgress, type Progress, patienceMs, progressIn, worstOf } from "../api/progress.ts";
+import { bucketNamed } from "../api/spec/object-stores.ts";
+import { checkpointDestination, type Destination } from "../api/spec/storage.ts";
 import type { ValidatorSwarmStatus } from "../api/status.ts";
 import { checkSwarmCheckpoint, readCheckpointStatus } from "../api/swarm-checkpoint.ts";
 import { checkValidatorSwarm, type ValidatorSwarmSpec } from "../api/validator-swarm.ts";
@@ -14,7 +16,7 @@ import { replaceProgress } from "../apply/replace-progress.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import { configMaps, persistentVolumeClaims, pods, swarmCheckpoints, validatorSwarms } from "../kube/kinds.ts";
 import { keyOf, objectKey, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
-import { type Destination, isAbandoned, readTermination, runName, runObjects } from "../objects/checkpoint-job-pod.ts";
+import { isAbandoned, readTermination, runName, runObjects } from "../objects/checkpoint-job-pod.ts";
 import { checkpointVolume, restoreLabel } from "../objects/names.ts";
 import { historyOf } from "../objects/pod.ts";
 import { podProgress, type Surroundings } from "../objects/workload-progress.ts";
@@ -158,10 +160,11 @@ interface RestoreSource {
 /** Finds the checkpoint's location, or says in a sentence what is missing. */
 function sourceOf(
   { swarm, spec, objects }: RestoreInput,
-  { checkpoint: name, s3 }: NonNullable<ValidatorSwarmSpec["restoreFrom"]>,
+  { checkpoint: name, objectStore, manifest }: NonNullable<ValidatorSwarmSpec["restoreFrom"]>,
 ): RestoreSource | string {
-  if (s3) {
-    const { manifest, ...bucket } = s3;
+  if (objectStore !== undefined && manifest !== undefined) {
+    // A restore only reads, so it needs no lock even if the swarm's own checkpoints go to the same store.
+    const { objectLock: _, ...bucket } = bucketNamed(spec, objectStore);
     return { manifest, manifestDigest: undefined, destination: { s3: bucket }, claim: "" };
   }
   const { namespace } = swarm.metadata;
@@ -172,9 +175,8 @@ function sourceOf(
   const status = readCheckpointStatus(object?.["status"]);
   if (status?.manifest === undefined) return `spec.restoreFrom.checkpoint: ${name} was never written.`;
   const { swarm: of, destination: own } = parsed.checkpoint.spec;
-  const destination =
-    own ??
-    (of === swarm.metadata.name ? spec : specOf(objects.get(validatorSwarms, keyed(of))))?.checkpoints?.destination;
+  const author = of === swarm.metadata.name ? spec : specOf(objects.get(validatorSwarms, keyed(of)));
+  const destination = own ?? (author && checkpointDestination(author));
   if (!destination) return `spec.restoreFrom.checkpoint: neither ${name} nor a swarm ${of} says where it was written.`;
   return { manifest: status.manifest, manifestDigest: status.manifestDigest, destination, claim: checkpointVolume(of) };
 }

@@ -50,6 +50,13 @@ const chosen = (edits: Edits, before?: Edits, lists = {}) => {
 
 const s3 = { bucket: "theirs", credentialsSecret: "any", endpoint: "https://theirs.example/x" };
 const aws = { bucket: "ours", credentialsSecret: "any", region: "eu-central-1" };
+const stores = {
+  "spec.objectStores": [
+    { name: "theirs", ...s3 },
+    { name: "aws", ...aws },
+  ],
+};
+const theirs = { objectStore: "theirs" };
 const tracing = { endpoint: "http://otel-collector.monitoring.svc:4318", headersSecretName: "any" };
 /** Paths of the pod templates of all kinds. */
 const templates = kinds
@@ -65,18 +72,19 @@ const foreign: readonly (readonly [what: string, edits: Edits])[] = [
   ["an image of a registry named like the repository", { "spec.image": "validator-swarm:5000/evil/x:1" }],
   ["an image of a repository with the same prefix", { "spec.image": "validator-swarm-other:1" }],
   ["a canary's image", { "spec.canary": { seats: 1, overrides: { image: "evil/x" } } }],
-  ["a store for checkpoints", { "spec.checkpoints": { everyBlocks: 100, destination: { s3 } } }],
+  ["a store for checkpoints", { ...stores, "spec.checkpoints": { everyBlocks: 100, destination: theirs } }],
   ["a store for one checkpoint", { "spec.destination": { s3 } }],
   ["a webhook for requests", { "spec.gateway.institutions": [{ bic: "B", webhook: { requestsUrl: s3.endpoint } }] }],
   ["a screening service", { "spec.gateway.institutions": [{ bic: "B", screening: { url: s3.endpoint } }] }],
   ["a webhook", { "spec.gateway.institutions": [{ bic: "A" }, { bic: "B", webhook: { url: s3.endpoint } }] }],
   ["a Kafka broker", { "spec.kafka": { brokers: ["evil.example:9093"] } }],
   ["a Fabric peer", { "spec.fabric": { peer: "evil.example:7051" } }],
-  ["a zone's archive", { "spec.archive.zones": [{ name: "EU", destination: { s3 } }] }],
-  ["a bucket at AWS", { "spec.archive.destination": { s3: aws } }],
-  ["a bucket for keys", { "spec.archive.keys": aws }],
-  ["a second destination", { "spec.archive.second": { s3: aws } }],
-  ["a store to restore from", { "spec.restoreFrom": { s3 } }],
+  ["a zone's archive", { ...stores, "spec.archive.zones": [{ name: "EU", destination: theirs }] }],
+  ["a bucket at AWS", { ...stores, "spec.archive.destination": { objectStore: "aws" } }],
+  ["a bucket for keys", { ...stores, "spec.archive.keyStore": "aws" }],
+  ["a second destination", { ...stores, "spec.archive.second": { objectStore: "aws" } }],
+  ["the keys of a second destination", { ...stores, "spec.archive.second": { keyStore: "aws" } }],
+  ["a store to restore from", { ...stores, "spec.restoreFrom": theirs }],
   ["a Prometheus server", { "spec.monitoring.prometheus": { url: s3.endpoint } }],
   ["a receiver of traces", { "spec.monitoring.tracing": { endpoint: s3.endpoint } }],
   ["a port with the same prefix", { "spec.monitoring.tracing": { endpoint: `${tracing.endpoint}0` } }],
@@ -108,8 +116,21 @@ test("a receiver that a swarm has gets no Secret's headers later", () => {
 });
 
 test("a URL that a swarm has in one field is not allowed in another", () => {
-  const before = { "spec.restoreFrom": { s3 } };
-  expect(chosen({ ...before, "spec.checkpoints": { destination: { s3 } } }, before)).toHaveLength(1);
+  const before = { ...stores, "spec.restoreFrom": theirs };
+  expect(chosen({ ...before, "spec.checkpoints": { destination: theirs } }, before)).toHaveLength(1);
+});
+
+test("a store that a swarm uses may get another name, but no other bucket or endpoint", () => {
+  const before = { ...stores, "spec.archive.keyStore": "aws" };
+  const renamed = { ...stores, "spec.objectStores.1.name": "keys", "spec.archive.keyStore": "keys" };
+  expect(chosen(renamed, before)).toEqual([]);
+  expect(chosen({ ...before, "spec.objectStores.1.bucket": "other" }, before)).toHaveLength(1);
+  expect(chosen({ ...before, "spec.objectStores.1.endpoint": s3.endpoint }, before)).toHaveLength(1);
+});
+
+test("a store that was admitted while nothing used it is checked when a field refers to it", () => {
+  expect(chosen(stores, {})).toEqual([]);
+  expect(chosen({ ...stores, "spec.archive.keyStore": "aws" }, stores)).toHaveLength(1);
 });
 
 test("an image that one component has is not allowed in another", () => {
@@ -121,9 +142,13 @@ test("an image that one component has is not allowed in another", () => {
 
 test("a listed or exempt bucket is allowed only at its store, and for its zone", () => {
   const lists = { buckets: ["ours", "EU:in-europe", `${s3.endpoint}/theirs`] };
-  const main = (keys: object) => ({ "spec.archive.keys": keys });
+  const main = (keys: object) => ({
+    "spec.objectStores": [{ name: "keys", ...keys }],
+    "spec.archive.keyStore": "keys",
+  });
   const zone = (name: string, bucket: string) => ({
-    "spec.archive.zones": [{ name, second: { s3: { ...aws, bucket } } }],
+    "spec.objectStores": [{ name: "zone", ...aws, bucket }],
+    "spec.archive.zones": [{ name, second: { objectStore: "zone" } }],
   });
   for (const edits of [main(aws), main(s3), zone("EU", "in-europe")]) expect(chosen(edits, {}, lists)).toEqual([]);
   const others = [
@@ -133,7 +158,14 @@ test("a listed or exempt bucket is allowed only at its store, and for its zone",
     zone("EU", "ours"),
     zone("US", "in-europe"),
   ];
-  for (const edits of others) expect(chosen(edits, { ...main(s3), ...zone("EU", "in-europe") }, lists)).toHaveLength(1);
+  const before = {
+    ...zone("EU", "in-europe"),
+    "spec.objectStores.1": { name: "keys", ...s3 },
+    "spec.archive.keyStore": "keys",
+  };
+  for (const edits of others) expect(chosen(edits, before, lists)).toHaveLength(1);
+  // Nor does the main archiver get a zone's bucket by referring to the zone's store.
+  expect(chosen({ ...before, "spec.archive.keyStore": "zone" }, before, lists)).toHaveLength(1);
 });
 
 test.each(["webhook.url", "webhook.requestsUrl", "screening.url"])("one bank's %s serves no other bank", (path) => {

@@ -44,12 +44,12 @@ interface AllowlistRule {
 }
 
 /** Returns the paths of the fields that match, such as `.a.b[].url`. They come from the schema, so none is forgotten. */
-function findFields(matches: (field: StructuralSchema) => boolean): readonly string[] {
-  function search(schema: StructuralSchema): readonly string[] {
-    if (matches(schema)) return [""];
+function findFields(matches: (field: StructuralSchema, name: string) => boolean): readonly string[] {
+  function search(schema: StructuralSchema, ownName = ""): readonly string[] {
+    if (matches(schema, ownName)) return [""];
     if (schema.items) return search(schema.items).map((rest) => `[]${rest}`);
     return Object.entries(schema.properties ?? {}).flatMap(([name, field]) =>
-      search(field).map((rest) => `.${name}${rest}`),
+      search(field, name).map((rest) => `.${name}${rest}`),
     );
   }
   // Kinds that share a path share its rule.
@@ -61,6 +61,7 @@ const isUrl = ({ type, "x-kubernetes-validations": rules = [] }: StructuralSchem
 const isPodTemplate = ({ properties = {} }: StructuralSchema) => "sidecars" in properties;
 const isMetadata = ({ properties = {} }: StructuralSchema) => "labels" in properties && "annotations" in properties;
 const isBucket = ({ properties = {} }: StructuralSchema) => "bucket" in properties;
+const isStoreReference = (_: StructuralSchema, name: string) => name.endsWith("Store");
 
 const optional = (path: string) => path.replaceAll(".", ".?");
 
@@ -96,19 +97,25 @@ const bankUrlRule = (path: string): AllowlistRule => ({
   why: `spec${path} receives the payments of that bank`,
 });
 
-/** A choice is `[ZONE:][ENDPOINT/]BUCKET`: anybody can own the same name at another store. */
-function bucketRule(path: string): AllowlistRule {
+/** CEL for the choice `[ENDPOINT/]BUCKET`, because anybody can own the same name at another store. */
+const bucketChoice = (s3: string) =>
+  `(${s3}.?endpoint.hasValue() ? ${s3}.?endpoint.orValue('') + '/' : '') + ${s3}.?bucket.orValue('')`;
+
+/**
+ * The choice of a reference is the bucket that it names, after `ZONE:` for a zone's archiver. So neither editing a
+ * store nor referring to it from another field gets around the list. A store that nothing refers to receives nothing.
+ */
+function referencedBucket(path: string, reference: string): string {
   const zone = path.startsWith(".archive.zones[]") ? "it.name + ':' + " : "";
-  function choiceIn(s3: string): string {
-    const store = `(${s3}.?endpoint.hasValue() ? ${s3}.?endpoint.orValue('') + '/' : '')`;
-    return `${s3}.hasValue() ? ${zone}${store} + ${s3}.?bucket.orValue('') : ''`;
-  }
-  return {
-    ...fieldRule(path, "buckets", choiceIn),
-    allows: "it == one",
-    why: `spec${path} entrusts the records of the swarm to that bucket`,
-  };
+  const named = `spec.?objectStores.orValue([]).filter(store, store.name == ${reference}.orValue(''))`;
+  return `${named}.map(store, ${zone}${bucketChoice("store")}).join('')`;
 }
+
+const bucketRule = (path: string, choiceIn: (field: string) => string): AllowlistRule => ({
+  ...fieldRule(path, "buckets", choiceIn),
+  allows: "it == one",
+  why: `spec${path} entrusts the records of the swarm to that bucket`,
+});
 
 /** In `name:5000/other`, the name is a registry's host. */
 const allowsImage =
@@ -150,7 +157,8 @@ const allowlistRules: readonly AllowlistRule[] = [
     why: "an image runs with the keys of the swarm",
   },
   ...findFields(isPodTemplate).map(sidecarRule),
-  ...bucketFields.map(bucketRule),
+  ...findFields(isStoreReference).map((path) => bucketRule(path, (reference) => referencedBucket(path, reference))),
+  ...bucketFields.filter((path) => path !== ".objectStores[]").map((path) => bucketRule(path, bucketChoice)),
   ...urlFields.map((path) => (path.startsWith(".gateway.institutions[]") ? bankUrlRule(path) : urlRule(path))),
   {
     ...urlRule(".monitoring.tracing.endpoint"),

@@ -3,6 +3,7 @@ import { parse } from "yaml";
 import { archiverSchema } from "../../archive/archiver/config.ts";
 import { archiverZoneOf } from "../../validator/rpc/access/authorization.ts";
 import { spec as specSchema } from "../api/spec/spec.ts";
+import { checkpointDestination } from "../api/spec/storage.ts";
 import { storedSwarm } from "../api/testing/quickstart.ts";
 import { readSample } from "../api/testing/samples.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
@@ -20,8 +21,25 @@ const spec = specSchema.parse(parse(readSample("production")).spec);
 const swarm = storedSwarm("production", "bank");
 const platform = clusterPlatform("image", "operators");
 
+const spare = ["spare", "spare-keys"].map((name) => ({
+  name,
+  bucket: name,
+  prefix: "",
+  region: "us-west-2",
+  credentialsSecret: name,
+}));
+
+/** The spec lists the spare stores too, which no archiver gets unless `archive` refers to them. */
 function objectOf(kind: string, host: string, archive = spec.archive!): KubeObject {
-  const input = { swarm, spec: { ...spec, archive }, archive, genesis: "{}", anchor: "", identities: ["one"] };
+  const objectStores = [...spec.objectStores, ...spare];
+  const input = {
+    swarm,
+    spec: { ...spec, objectStores, archive },
+    archive,
+    genesis: "{}",
+    anchor: "",
+    identities: ["one"],
+  };
   return archiverObjects(input, platform).find(
     ({ object }) => object.kind === kind && object.metadata.name === `production-archive-${host}`,
   )!.object;
@@ -53,7 +71,7 @@ test.each([
   expect(main?.object).toMatchObject({ spec: { template: placed } });
   const inZone = isInZone ? placed : { spec: { nodeSelector: expect.not.objectContaining(audit.nodeSelector) } };
   expect(zone?.object).toMatchObject({ spec: { template: inZone } });
-  const { destination } = spec.checkpoints!;
+  const destination = checkpointDestination(spec)!;
   const run = { swarm, owner: swarm, name: "run", labels: {}, destination, claim: "", settings: {}, validators: [] };
   expect(runObjects({ ...run, spec: audited, command: "take" }, platform).at(-1)?.object).toMatchObject(placed);
 });
@@ -70,8 +88,7 @@ test("the archiver accepts the configurations", () => {
 });
 
 test("a second destination reaches only the archiver that names it, so a zone's data stays in the zone", () => {
-  const bucket = (name: string) => ({ bucket: name, prefix: "", region: "us-west-2", credentialsSecret: name });
-  const archive = { ...spec.archive!, second: { s3: bucket("spare"), keys: bucket("spare-keys") } };
+  const archive = { ...spec.archive!, second: { objectStore: "spare", keyStore: "spare-keys" } };
   const config = JSON.parse(textAt(objectOf("ConfigMap", "main", archive)["data"], "config.json"));
   const { destination, keys } = archiverSchema.parse(config).second!;
   const deployment = JSON.stringify(objectOf("Deployment", "main", archive));
@@ -85,7 +102,7 @@ test("a second destination reaches only the archiver that names it, so a zone's 
 
 test("only an archiver with keys on its volume gets the wrapping key", () => {
   const { destination } = specSchema.parse(parse(readSample("quickstart")).spec).archive!;
-  const archive = { ...spec.archive!, destination, keys: undefined };
+  const archive = { ...spec.archive!, destination, keyStore: undefined };
   for (const kind of ["ConfigMap", "Deployment"]) {
     expect(JSON.stringify(objectOf(kind, "main", archive))).toContain("wrapping-key");
     expect(JSON.stringify(objectOf(kind, "eu-zone", archive))).not.toContain("wrapping-key");

@@ -2,6 +2,8 @@
 
 import { createHash } from "node:crypto";
 import { defaultRequests } from "../api/capacity.ts";
+import { type Bucket, bucketNamed } from "../api/spec/object-stores.ts";
+import { checkpointDestination, type Destination, resolveDestination } from "../api/spec/storage.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps, deployments, networkPolicies, persistentVolumeClaims, services } from "../kube/kinds.ts";
 import type { Kind, KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
@@ -38,8 +40,14 @@ import { buildDeployment, type Workload } from "./workload.ts";
 
 type ArchiveSpec = NonNullable<ValidatorSwarmSpec["archive"]>;
 
-/** An archiver with its stores. `name`: its residency zone; "" for the main one. */
-type Instance = ArchiveSpec["zones"][number];
+/** An archiver with the buckets that its settings name. */
+interface Instance {
+  /** Its residency zone; "" for the main one. */
+  readonly name: string;
+  readonly destination: Destination;
+  readonly keys: Bucket | undefined;
+  readonly second: { readonly s3: Bucket; readonly keys: Bucket } | undefined;
+}
 
 /** What archivers and exporters need to follow the chain. */
 export interface FollowerInput {
@@ -70,11 +78,21 @@ const regionsOf = ({ regions }: ValidatorSwarmSpec, zone: string) =>
 
 function instancesOf(spec: ValidatorSwarmSpec): readonly Instance[] {
   if (!spec.archive) return [];
-  const { destination, keys, second, zones } = spec.archive;
+  const { destination, keyStore, second, zones } = spec.archive;
   const inZones = zonesToArchive(spec)
     .filter((name) => regionsOf(spec, name).length > 0)
     .flatMap((name) => zones.find((zone) => zone.name === name) ?? (destination.pvc ? { name, destination } : []));
-  return [{ name: "", destination, keys, second }, ...inZones];
+  return [{ name: "", destination, keyStore, second }, ...inZones].map((each) => resolveInstance(spec, each));
+}
+
+function resolveInstance(spec: ValidatorSwarmSpec, settings: ArchiveSpec["zones"][number]): Instance {
+  const { name, destination, keyStore, second } = settings;
+  return {
+    name,
+    destination: resolveDestination(spec, destination),
+    keys: keyStore === undefined ? undefined : bucketNamed(spec, keyStore),
+    second: second && { s3: bucketNamed(spec, second.objectStore), keys: bucketNamed(spec, second.keyStore) },
+  };
 }
 
 /** Returns the zones of this swarm's regions that lack a store. Validators keep all blocks until they have one. */
@@ -151,8 +169,8 @@ export function archiverObjects(
 }
 
 /** Auditors read the trails beside the checkpoints, so they go to that bucket if there is one. */
-const trailBucketOf = ({ checkpoints }: ValidatorSwarmSpec, { name }: Instance) =>
-  name === "" ? checkpoints?.destination.s3 : undefined;
+const trailBucketOf = (spec: ValidatorSwarmSpec, { name }: Instance) =>
+  name === "" ? checkpointDestination(spec)?.s3 : undefined;
 
 /** The settings that an archiver reads only at its start. */
 function startupConfig({ swarm, spec }: ArchiverInput, instance: Instance, platform: Platform) {

@@ -6,6 +6,7 @@
 import { createHash } from "node:crypto";
 import { defaultRequests } from "../api/capacity.ts";
 import type { PodTemplate } from "../api/spec/pod-template.ts";
+import type { Destination } from "../api/spec/storage.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps, persistentVolumeClaims, pods } from "../kube/kinds.ts";
 import {
@@ -36,9 +37,6 @@ import { type Component, checkpointTlsSecret, swarmLabels } from "./names.ts";
 import type { Platform } from "./platform-interface.ts";
 import { isOnLostNode, keyExchangeEnv } from "./pod.ts";
 import { buildPod } from "./workload.ts";
-
-/** Exactly one of the two. */
-export type Destination = NonNullable<NonNullable<ValidatorSwarmSpec["checkpoints"]>["destination"]>;
 
 export interface RunInput {
   readonly swarm: StoredObject;

@@ -1,6 +1,7 @@
 /** What pods get to see of a cluster's Secrets, whatever names an editor of their swarm puts into its spec. */
 import { expect, test } from "vitest";
 import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
+import { checkpointDestination } from "../api/spec/storage.ts";
 import { fullSpec } from "../api/testing/full-swarm.ts";
 import { storedSwarm } from "../api/testing/quickstart.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
@@ -20,7 +21,7 @@ function podsOf(spec: ValidatorSwarmSpec): Readonly<Record<string, JsonRecord>> 
   const place = { region: "eu-west", zone: "a", node: undefined };
   const run = {
     ...{ swarm, spec, name: "run", owner: swarm, labels: {}, claim: "claim", settings: {}, validators: [] },
-    ...{ command: "take" as const, destination: spec.checkpoints?.destination ?? {} },
+    ...{ command: "take" as const, destination: checkpointDestination(spec) ?? {} },
   };
   const serving = { revision: "", spec };
   const input = { swarm, spec, validators: [], serving, green: serving };

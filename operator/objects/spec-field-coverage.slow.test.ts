@@ -8,6 +8,7 @@ import { kinds } from "../api/crd/definitions.ts";
 import { fieldsOf } from "../api/crd/reference-docs.ts";
 import type { StructuralSchema } from "../api/crd/structural-schema.ts";
 import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
+import { checkpointDestination } from "../api/spec/storage.ts";
 import { fullSpec } from "../api/testing/full-swarm.ts";
 import { withEdits } from "../api/testing/invalid-specs.ts";
 import { storedSwarm } from "../api/testing/quickstart.ts";
@@ -37,6 +38,7 @@ const elsewhere: Readonly<Record<string, string>> = {
   inheritedMetadata: "operator/workloads.test.ts",
   restoreFrom: "e2e/faults/restore.e2e.ts",
   "links[].name": "e2e/extensions/links/operator.e2e.ts",
+  "objectStores[].name": "operator/api/testing/invalid-object-stores.ts: other fields refer to it.",
   "archive.zones[]": "operator/objects/archiver.test.ts",
   "monitoring.prometheus": "e2e/faults/rollouts/canary.e2e.ts",
   "tls.issuerRef": "operator/certificates/cert-manager.test.ts",
@@ -82,7 +84,7 @@ function effects(of: ValidatorSwarmSpec): string {
   });
   const run = {
     ...{ swarm, spec: of, name: "run", owner: swarm, labels: {}, claim: "claim", settings: {}, validators: [] },
-    ...{ command: "take" as const, destination: of.checkpoints?.destination ?? {} },
+    ...{ command: "take" as const, destination: checkpointDestination(of) ?? {} },
   };
   return JSON.stringify([
     desired,
@@ -146,7 +148,8 @@ test("every field has an effect", () => {
     .filter(({ path, schema: leaf }) => {
       const at = path.replaceAll("[]", ".0");
       const value = at.split(".").reduce<unknown>((each, name) => Object(each)[name], spec);
-      return effects(withEdits(spec, { [at]: another(leaf, value) }) as ValidatorSwarmSpec) === before;
+      const other = path.endsWith("Store") ? "spare" : another(leaf, value);
+      return effects(withEdits(spec, { [at]: other }) as ValidatorSwarmSpec) === before;
     });
   expect(ineffective.map(({ path }) => path)).toEqual([]);
 });

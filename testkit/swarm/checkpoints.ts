@@ -43,10 +43,15 @@ export async function takeCheckpoint(swarm: Swarm, name: string, destination: ob
 }
 
 /** Restores a patched quickstart with the three documented commands. `oneGovernor` signs, or else the operator. */
-export function restoreSwarm(spec: object, backup: Backup, options: SwarmOptions): Promise<Swarm> {
+export function restoreSwarm(
+  spec: Readonly<Record<string, unknown>> & { readonly objectStores?: readonly object[] },
+  backup: Backup,
+  options: SwarmOptions,
+): Promise<Swarm> {
   const { checkpoint, s3, seeds, settledHeight, corrections = [] } = backup;
-  const restoreFrom = { s3: { ...s3, manifest: checkpoint.manifest } };
-  const manifest = deriveManifest("quickstart", { ...spec, restoreFrom });
+  const objectStores = [...(spec.objectStores ?? []), { name: "backup", ...s3 }];
+  const restoreFrom = { objectStore: "backup", manifest: checkpoint.manifest };
+  const manifest = deriveManifest("quickstart", { ...spec, objectStores, restoreFrom });
   async function prepare(cluster: EmbeddedCluster): Promise<void> {
     await options.prepare?.(cluster);
     const { createSecret } = objectsOf(cluster);

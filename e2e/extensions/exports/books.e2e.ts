@@ -51,9 +51,10 @@ let otherBookings = banks.length;
 const spec = () => ({
   genesis: { ...threeBanks({ [newYork]: { confirmInstant: true } }).genesis, governance: oneGovernor },
   gateway: { replicas: 0 },
+  objectStores: ["archive", "keys"].map((name) => ({ name, ...bucketOf(store, name) })),
   archive: {
-    destination: { pvc: null, s3: bucketOf(store, "archive") },
-    keys: bucketOf(store, "keys"),
+    destination: { pvc: null, objectStore: "archive" },
+    keyStore: "keys",
     intervalSeconds: 1,
   },
 });

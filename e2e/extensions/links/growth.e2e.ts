@@ -71,8 +71,9 @@ const started = lazy(async () => {
   for (const bucket of ["archive", "keys"]) await store.createBucket(bucket, false);
   /** In a bucket, so that a restored chain continues it. */
   function archiveOf(chain: string) {
-    const [s3, keys] = ["archive", "keys"].map((bucket) => ({ ...bucketOf(store, bucket), prefix: `${chain}/` }));
-    return { archive: { destination: { pvc: null, s3 }, keys, intervalSeconds: 2 } };
+    const objectStores = ["archive", "keys"].map((name) => ({ name, ...bucketOf(store, name), prefix: `${chain}/` }));
+    const destination = { pvc: null, objectStore: "archive" };
+    return { objectStores, archive: { destination, keyStore: "keys", intervalSeconds: 2 } };
   }
   const swarms = await startShards(0, {
     hub: { ...small, ...archiveOf("hub"), genesis, replicas: 1, gateway: { replicas: gateways.length } },

@@ -13,7 +13,10 @@ const s3 = { bucket: "theirs", credentialsSecret: "any", endpoint: "https://thei
 /** Disallowed specs, keyed by the allowlist that could permit them. */
 const disallowed = {
   repositories: { podTemplate: { sidecars: [{ name: "agent", image }] } },
-  buckets: { checkpoints: { everyBlocks: 1_000, destination: { s3 } } },
+  buckets: {
+    objectStores: [{ name: "theirs", ...s3 }],
+    checkpoints: { everyBlocks: 1_000, destination: { objectStore: "theirs" } },
+  },
   bankEndpoints: { gateway: { institutions: [{ bic: "QSWADEFFXXX", webhook: { url: s3.endpoint } }] } },
   clusterIssuers: { tls: { issuerRef: { name: "shared", kind: "ClusterIssuer" } } },
   podAnnotations: { podTemplate: { annotations: { "sidecar.istio.io/userVolume": "[]" } } },

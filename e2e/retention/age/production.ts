@@ -35,6 +35,7 @@ function readManifest(auditorKey: string) {
   spec.archive.intervalSeconds = 5;
   // The checks name the objects that they damage and search. `object-store` has second destinations.
   for (const archiver of [spec.archive, ...spec.archive.zones]) archiver.second = undefined;
+  spec.objectStores = spec.objectStores.filter(({ name }: { name: string }) => !name.endsWith("-2"));
   // Otherwise one would be due at each jump of the date.
   spec.checkpoints.schedule = "0 0 1 */3 *";
   spec.audit = { auditorKey };
@@ -54,11 +55,10 @@ export async function startProduction(directory: string, time: number, defer: (c
   const { run, save } = commandLine({ directory, kubeconfig: join(directory, "kubeconfig") });
   await run("swarm audit keys auditor");
   const manifest = readManifest(readFileSync(join(directory, "auditor/trail.pub"), "utf8"));
-  const { archive, checkpoints, genesis } = manifest.spec;
-  const [zone] = archive.zones;
-  const buckets = [checkpoints.destination.s3, archive.destination.s3, archive.keys, zone.destination.s3, zone.keys];
-  for (const s3 of buckets) {
-    s3.endpoint = proxy.endpoint;
+  const { objectStores, genesis } = manifest.spec;
+  for (const entry of objectStores) {
+    entry.endpoint = proxy.endpoint;
+    const { name: _, ...s3 } = entry;
     // With versions, which an erasure must delete too.
     await store.createBucket(s3.bucket);
     save(`${s3.bucket}.json`, { destination: { s3: { ...s3, credentialsSecret: undefined, credentials: directory } } });
@@ -70,7 +70,7 @@ export async function startProduction(directory: string, time: number, defer: (c
   const authority = await createAuthority({ subject: "CN=banks", validMs, now: Date.now });
   async function prepare(cluster: EmbeddedCluster): Promise<void> {
     const { createSecret } = objectsOf(cluster);
-    for (const { credentialsSecret } of buckets) await createSecret(credentialsSecret, store.credentials);
+    for (const { credentialsSecret } of objectStores) await createSecret(credentialsSecret, store.credentials);
     const server = await authority.issue({ subject: "CN=gateway", names: ["localhost"], validMs });
     await createSecret("gateway-server", { "tls.crt": server.certificate, "tls.key": server.key });
     await createSecret("production-institutions", { "clients-ca.crt": authority.certificate });

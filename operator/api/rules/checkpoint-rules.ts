@@ -8,11 +8,6 @@ export const checkpointRules: readonly Rule[] = [
     cel: "!has(self.destination) || has(self.destination.pvc) != has(self.destination.s3)",
     sentence: "Set exactly one of pvc and s3, or remove destination to use the swarm's.",
   },
-  {
-    field: "destination.s3",
-    cel: "!has(self.destination) || !has(self.destination.s3) || has(self.destination.s3.endpoint) || self.destination.s3.region != ''",
-    sentence: "The store has no address. Set region for AWS, or endpoint for another store.",
-  },
 ];
 
 const immutableMessage =

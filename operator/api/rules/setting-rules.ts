@@ -1,15 +1,6 @@
-/** Rules about parameters, storage, pods and certificates. */
+/** Rules about parameters, checkpoints, pods and certificates. */
 import { podTemplateRules, tolerationRules } from "./pod-template-rules.ts";
 import type { Rule } from "./rule.ts";
-
-function bucketAddressRule(field: string, optional: readonly string[]): Rule {
-  const absent = optional.map((path) => `!has(self.${path}) || `).join("");
-  return {
-    field,
-    cel: `${absent}has(self.${field}.endpoint) || self.${field}.region != ''`,
-    sentence: "The store has no address. Set region for AWS, or endpoint for another store.",
-  };
-}
 
 /**
  * Maximum comparisons (accounts times institutions) within the API server's cost limit for a rule. In a larger genesis
@@ -87,29 +78,6 @@ export const settingRules: readonly Rule[] = [
     },
   },
   {
-    field: "checkpoints.destination",
-    cel: "!has(self.checkpoints) || has(self.checkpoints.destination.pvc) != has(self.checkpoints.destination.s3)",
-    sentence: "Set exactly one of pvc and s3.",
-  },
-  bucketAddressRule("checkpoints.destination.s3", ["checkpoints", "checkpoints.destination.s3"]),
-  {
-    field: "archive",
-    cel: `!has(self.archive) || (${celUsableStores("self.archive")} && self.archive.zones.all(z, ${celUsableStores("z")}))`,
-    sentence: "Set either pvc, or s3 together with keys. Each bucket needs a region or an endpoint.",
-  },
-  {
-    field: "archive",
-    cel: `!has(self.archive) || (${celUsableSecond("self.archive")} && self.archive.zones.all(z, ${celUsableSecond("z")}))`,
-    sentence:
-      "Give second a bucket with another name than that of destination, and each of its buckets a region or an endpoint.",
-  },
-  {
-    field: "restoreFrom",
-    cel: "!has(self.restoreFrom) || has(self.restoreFrom.checkpoint) != has(self.restoreFrom.s3)",
-    sentence: "Set exactly one of checkpoint and s3.",
-  },
-  bucketAddressRule("restoreFrom.s3", ["restoreFrom", "restoreFrom.s3"]),
-  {
     field: "exposure.port",
     cel: "!(self.exposure.port in [7101, 7102])",
     sentence: "Validators use the ports 7101 and 7102 for requests and metrics. Use another port.",
@@ -148,20 +116,3 @@ export const settingRules: readonly Rule[] = [
     sentence: "issuerRef and selfManaged exclude each other. Remove one of them.",
   },
 ];
-
-function celUsableStores(of: string): string {
-  const s3 = `${of}.destination.s3`;
-  const keys = `${of}.keys`;
-  const addressed = [s3, keys].map(
-    (bucket) => `(!has(${bucket}) || has(${bucket}.endpoint) || ${bucket}.region != '')`,
-  );
-  return `(has(${of}.destination.pvc) ? !has(${s3}) : has(${s3}) && has(${keys})) && ${addressed.join(" && ")}`;
-}
-
-function celUsableSecond(of: string): string {
-  const isApart = `(!has(${of}.destination.s3) || ${of}.destination.s3.bucket != ${of}.second.s3.bucket)`;
-  const addressed = ["s3", "keys"].map(
-    (name) => `(has(${of}.second.${name}.endpoint) || ${of}.second.${name}.region != '')`,
-  );
-  return `(!has(${of}.second) || (${[isApart, ...addressed].join(" && ")}))`;
-}

@@ -5,6 +5,7 @@ import { accountKey } from "../spec/genesis.ts";
 import type { ValidatorSwarmSpec } from "../spec/spec.ts";
 import type { Problem } from "../validation-errors.ts";
 import { linkRules } from "./link-rules.ts";
+import { objectStoreRules } from "./object-store-rules.ts";
 import { placementRules } from "./placement-rules.ts";
 import { roleRules } from "./role-rules.ts";
 import type { ChangeRule, Rule } from "./rule.ts";
@@ -14,7 +15,13 @@ import { settingRules, unknownInstitutionMessage } from "./setting-rules.ts";
 type Spec = ValidatorSwarmSpec;
 
 /** Rules about the spec, checked at admission. */
-export const specRules: readonly Rule[] = [...placementRules, ...roleRules, ...settingRules, ...linkRules];
+export const specRules: readonly Rule[] = [
+  ...placementRules,
+  ...roleRules,
+  ...settingRules,
+  ...objectStoreRules,
+  ...linkRules,
+];
 
 interface NamedSwarm {
   readonly metadata: { readonly name: string };

@@ -2,19 +2,21 @@
 
 import { z } from "zod";
 import { podTemplate } from "./pod-template.ts";
-import { bic, integer, listMap, residencyZone, text } from "./schema-field-builders.ts";
-import { bucketDestination, destination } from "./storage.ts";
+import { bic, integer, listMap, residencyZone, shortName, text } from "./schema-field-builders.ts";
+import { namedDestination } from "./storage.ts";
 
 const stores = () => ({
-  destination: destination().meta({ description: "Where the archive is written: exactly one of pvc and s3." }),
-  keys: bucketDestination.omit({ objectLock: true }).optional().meta({
+  destination: namedDestination().meta({
+    description: "Where the archive is written: exactly one of pvc and objectStore.",
+  }),
+  keyStore: shortName().optional().meta({
     description:
-      "Bucket for the keys of personal data and the signing key, required with s3. Give it credentials of its own. Erasure deletes from it, so it must have no default retention. With pvc the keys are on the volume by default.",
+      "Entry of `objectStores` for the keys of personal data and the signing key, required with an object store. Give it credentials of its own. Erasure deletes from it, so it must have no `objectLock` and no default retention. With pvc the keys are on the volume by default.",
   }),
   second: z
     .strictObject({
-      s3: bucketDestination.meta({ description: "Bucket for a second complete archive." }),
-      keys: bucketDestination.omit({ objectLock: true }).meta({ description: "Bucket for its keys." }),
+      objectStore: shortName().meta({ description: "Entry of `objectStores` for a second complete archive." }),
+      keyStore: shortName().meta({ description: "Entry of `objectStores` for its keys." }),
     })
     .optional()
     .meta({
@@ -39,7 +41,7 @@ export const archive = z.strictObject({
   ...stores(),
   zones: listMap(zone, ["name"], 8).default([]).meta({
     description:
-      "Stores inside residency zones, for their private payloads. Each gets an archiver in the zone's regions. With s3, every zone of an institution needs an entry; with pvc, it gets a volume by default.",
+      "Stores inside residency zones, for their private payloads. Each gets an archiver in the zone's regions. With an object store, every zone of an institution needs an entry; with pvc, it gets a volume by default.",
   }),
   intervalSeconds: integer(1, 300).default(60).meta({ description: "Time between two writes of new blocks, seconds." }),
   retentionDays: integer(1, 36_500)

@@ -54,7 +54,10 @@ export function anyText(maxLength: number) {
   return z.string().refine(fits, `must have at most ${maxLength} characters`).meta({ maxLength });
 }
 
-/** Adds rules to an object, for zod and for the CRD. Each is CEL over `self`, and is reported at its `field`. */
+/**
+ * Adds rules to an object, for zod and for the CRD. Each is CEL over `self`, and is reported at its `field`, or
+ * at the object if that is "".
+ */
 export function withFieldRules<Schema extends z.ZodObject>(
   schema: Schema,
   rules: readonly { readonly field: string; readonly cel: string; readonly message: string }[],
@@ -63,13 +66,13 @@ export function withFieldRules<Schema extends z.ZodObject>(
     "x-kubernetes-validations": rules.map(({ field, cel, message }) => ({
       rule: cel,
       message,
-      fieldPath: `.${field}`,
+      ...(field && { fieldPath: `.${field}` }),
     })),
   };
   return schema
     .superRefine((value, context) => {
       for (const { field, cel, message } of rules)
-        if (!satisfies(value, cel)) context.addIssue({ code: "custom", path: [field], message });
+        if (!satisfies(value, cel)) context.addIssue({ code: "custom", path: field ? [field] : [], message });
     })
     .meta({ ...meta });
 }

@@ -8,6 +8,7 @@ import { consensus } from "./consensus.ts";
 import { audit, exposure, gateway, monitoring, tls } from "./exposure-gateway-monitoring.ts";
 import { genesis } from "./genesis.ts";
 import { links } from "./links.ts";
+import { objectStores } from "./object-stores.ts";
 import { authority } from "./operator-chain-authority.ts";
 import { inheritedMetadata, validatorPodTemplate } from "./pod-template.ts";
 import { image, imagePullSecrets, security } from "./pods.ts";
@@ -54,6 +55,10 @@ export const spec = z.strictObject({
   consensus: consensus.meta({ description: "Parameters of the protocol (docs/reference/parameters.md)." }),
   rollout: rollout.meta({ description: "How a new image or configuration reaches the seats." }),
   canary: canary.optional().meta({ description: "Trial of settings or an image on a few seats. Default: none." }),
+  objectStores: objectStores.meta({
+    description:
+      "Buckets, to which `checkpoints`, `archive` and `restoreFrom` refer by name. A pod gets the credentials of only those that it uses.",
+  }),
   checkpoints: checkpoints.optional().meta({
     description: "Checkpoints kept outside the validators' volumes. Default: none.",
   }),

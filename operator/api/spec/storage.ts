@@ -2,8 +2,9 @@
 
 import { z } from "zod";
 import { defaultPaymentsPerDay, maxPaymentsPerDay } from "../../../protocol/ledger/state/remembered-ids/capacity.ts";
+import { bucket, bucketNamed, type WithObjectStores } from "./object-stores.ts";
 import { podTemplate } from "./pod-template.ts";
-import { anyText, integer, objectName, text, volumeSize } from "./schema-field-builders.ts";
+import { anyText, integer, objectName, shortName, text, volumeSize } from "./schema-field-builders.ts";
 
 /** `spec.capacity`. */
 export const capacity = z
@@ -48,40 +49,34 @@ const volumeDestination = z.strictObject({
     .meta({ description: "StorageClass of that volume. Default: the cluster's default class." }),
 });
 
-export const bucketDestination = z.strictObject({
-  bucket: text(/^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/, 63, "must be the name of a bucket").meta({
-    description: "Name of the bucket.",
-  }),
-  prefix: anyText(512).default("").meta({ description: "Prefix of every object's key." }),
-  // Unencrypted HTTP is allowed only on the loopback address.
-  endpoint: text(
-    /^(https:\/\/[!-~]+|http:\/\/(127\.0\.0\.1|localhost)(:[0-9]{1,5})?\/?)$/,
-    512,
-    "must be an https URL, or http on the loopback address",
-  )
-    .optional()
-    .meta({
-      description: "URL of a store other than AWS that is compatible with S3. Default: the AWS endpoint of `region`.",
-    }),
-  region: anyText(63).default("").meta({ description: "Region of the store." }),
-  credentialsSecret: objectName().meta({
-    description: "Secret in the swarm's namespace, with `accessKeyId` and `secretAccessKey`.",
-  }),
-  objectLock: z
-    .strictObject({
-      mode: z.enum(["Governance", "Compliance"]).default("Compliance").meta({ description: "Object Lock mode." }),
-      days: integer(1, 36_500).meta({ description: "How long a written object is protected from deletion, days." }),
-    })
-    .optional()
-    .meta({ description: "Object Lock of the written objects. Default: none." }),
-});
+const pvc = () => volumeDestination.optional().meta({ description: "Volume in the cluster." });
 
-/** Destination of checkpoints: exactly one of the two. */
-export const destination = () =>
+/** Where a swarm writes checkpoints or an archive: exactly one of the two. */
+export const namedDestination = () =>
   z.strictObject({
-    pvc: volumeDestination.optional().meta({ description: "Volume in the cluster." }),
-    s3: bucketDestination.optional().meta({ description: "Bucket of an object store." }),
+    pvc: pvc(),
+    objectStore: shortName().optional().meta({ description: "Name of an entry of `objectStores`." }),
   });
+
+/** A destination that spells out its bucket: exactly one of the two. */
+export const destination = z.strictObject({
+  pvc: pvc(),
+  s3: bucket.optional().meta({ description: "Bucket of an object store." }),
+});
+export type Destination = z.infer<typeof destination>;
+
+/** Replaces the name of a store by its bucket. `spec` must be that of the swarm in which `named` stands. */
+export function resolveDestination(
+  spec: WithObjectStores,
+  { pvc, objectStore }: z.infer<ReturnType<typeof namedDestination>>,
+): Destination {
+  return { pvc, s3: objectStore === undefined ? undefined : bucketNamed(spec, objectStore) };
+}
+
+/** Returns where a swarm writes its checkpoints; undefined if it has no `checkpoints`. */
+export const checkpointDestination = (
+  spec: WithObjectStores & { readonly checkpoints?: z.infer<typeof checkpoints> | undefined },
+): Destination | undefined => spec.checkpoints && resolveDestination(spec, spec.checkpoints.destination);
 
 /** A regular expression for one cron field: numbers, ranges and steps, separated by commas. */
 const cron = ([number, step]: readonly [string, string]) => {
@@ -117,7 +112,9 @@ export const checkpoints = z.strictObject({
     description:
       "Number of blocks after which a checkpoint is made, or of seconds if blocks are rarer. Default: not by number of blocks.",
   }),
-  destination: destination().meta({ description: "Where checkpoints are written: exactly one of pvc and s3." }),
+  destination: namedDestination().meta({
+    description: "Where checkpoints are written: exactly one of pvc and objectStore.",
+  }),
   retention: integer(1, 10_000).default(14).meta({
     description: "How many checkpoints made by `schedule` or `everyBlocks` are kept. Older ones are deleted.",
   }),
@@ -138,9 +135,6 @@ export const checkpoints = z.strictObject({
 /** `spec.restoreFrom`. */
 export const restoreFrom = z.strictObject({
   checkpoint: objectName().optional().meta({ description: "SwarmCheckpoint in the same namespace." }),
-  s3: bucketDestination
-    .omit({ objectLock: true })
-    .extend({ manifest: anyText(1_024).meta({ description: "Key of the checkpoint's manifest in the bucket." }) })
-    .optional()
-    .meta({ description: "Checkpoint in an object store." }),
+  objectStore: shortName().optional().meta({ description: "Entry of `objectStores` that holds the checkpoint." }),
+  manifest: anyText(1_024).optional().meta({ description: "Key of the checkpoint's manifest in that store." }),
 });

@@ -5,7 +5,13 @@ import { readQuickstartDocument } from "./quickstart.ts";
 
 const quickstart: unknown = readQuickstartDocument();
 const s3 = { bucket: "swarm", region: "eu-central-1", credentialsSecret: "bucket", endpoint: "https://s3.example.org" };
-const second = { s3: { ...s3, bucket: "second", objectLock: { days: 1 } }, keys: s3 };
+const objectStores = [
+  { name: "locked", ...s3, objectLock: { days: 1 } },
+  { name: "second", ...s3, bucket: "second", objectLock: { days: 1 } },
+  { name: "keys", ...s3 },
+  { name: "spare", ...s3, bucket: "spare" },
+];
+const second = { objectStore: "second", keyStore: "keys" };
 const auditorKey = Buffer.alloc(1_216, 1).toString("base64");
 const podTemplate = {
   labels: { team: "a" },
@@ -42,20 +48,21 @@ const written = withEdits(quickstart, {
     overrides: { image: "v:2", timeoutPolicy: "ema", minTimeout: 100 },
     analysis: [{ metric: "MissedVotes" }],
   },
+  "spec.objectStores": objectStores,
   "spec.checkpoints": {
     schedule: "0 0 * * *",
     everyBlocks: 200,
     podTemplate,
-    destination: { s3: { ...s3, objectLock: { days: 1 } } },
+    destination: { objectStore: "locked" },
   },
   "spec.archive.personalData": { erasures: [{ bic: "QSWADEFFXXX", day: "2027-01-31" }] },
   "spec.security": { readers: ["CN=books"] },
   "spec.archive.auditGigabytes": 15,
   "spec.archive.podTemplate": podTemplate,
-  "spec.archive.keys": s3,
-  "spec.archive.zones": [{ name: "EU", destination: { s3 }, keys: s3, second }],
+  "spec.archive.keyStore": "keys",
+  "spec.archive.zones": [{ name: "EU", destination: { objectStore: "locked" }, keyStore: "keys", second }],
   "spec.archive.second": second,
-  "spec.restoreFrom": { s3: { ...s3, manifest: "m.json" } },
+  "spec.restoreFrom": { objectStore: "locked", manifest: "m.json" },
   "spec.capacity": { paymentsPerDay: 1_000_000, duplicateWindowDays: 7 },
   "spec.storage.size": "30Gi",
   "spec.gateway.storage.size": "30Gi",

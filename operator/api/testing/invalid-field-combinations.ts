@@ -4,13 +4,11 @@ import { site } from "./invalid-fields.ts";
 import type { InvalidSpec } from "./invalid-spec-types.ts";
 
 const reachable = { "spec.exposure.type": "LoadBalancer" };
-const bucket = { bucket: "checkpoints", credentialsSecret: "bucket" };
 const shard = {
   "spec.links": [{ name: "p1", hub: { swarm: "hub" } }],
   "spec.genesis": {},
   "spec.gateway": { replicas: 0 },
 };
-const everyHour = "0 * * * *";
 const invalidAmountMessage =
   "The amount has more decimals than its currency (ISO 4217), or is above 9000000000000000 of the currency's smallest unit. Round or lower it.";
 const rich = { currency: "EUR", balance: "50000000000000" };
@@ -237,45 +235,6 @@ export const invalidRules: readonly InvalidSpec[] = [
     field: "spec.checkpoints.everyBlocks",
     message:
       "The chain certifies a checkpoint every 200 blocks. Set it to at least that, or lower consensus.checkpointInterval.",
-  },
-  {
-    name: "checkpoints in two places",
-    set: {
-      "spec.checkpoints": { schedule: everyHour, destination: { pvc: {}, s3: { ...bucket, region: "eu-central-1" } } },
-    },
-    field: "spec.checkpoints.destination",
-    message: "Set exactly one of pvc and s3.",
-  },
-  {
-    name: "a store without an address",
-    set: { "spec.checkpoints": { schedule: everyHour, destination: { s3: bucket } } },
-    field: "spec.checkpoints.destination.s3",
-    message: "The store has no address. Set region for AWS, or endpoint for another store.",
-  },
-  {
-    name: "a zone's archive without a bucket for keys",
-    set: { "spec.archive.zones": [{ name: "EU", destination: { s3: { ...bucket, region: "eu-central-1" } } }] },
-    field: "spec.archive",
-    message: "Set either pvc, or s3 together with keys. Each bucket needs a region or an endpoint.",
-  },
-  {
-    name: "a second destination without an address",
-    set: { "spec.archive.second": { s3: bucket, keys: bucket } },
-    field: "spec.archive",
-    message:
-      "Give second a bucket with another name than that of destination, and each of its buckets a region or an endpoint.",
-  },
-  {
-    name: "a restore from nowhere",
-    set: { "spec.restoreFrom": {} },
-    field: "spec.restoreFrom",
-    message: "Set exactly one of checkpoint and s3.",
-  },
-  {
-    name: "a restore from a store without an address",
-    set: { "spec.restoreFrom": { s3: { ...bucket, manifest: "m.json" } } },
-    field: "spec.restoreFrom.s3",
-    message: "The store has no address. Set region for AWS, or endpoint for another store.",
   },
   {
     name: "a variable that is the operator's",

@@ -5,12 +5,14 @@
 import { invalidChanges } from "./invalid-changes.ts";
 import { invalidRules } from "./invalid-field-combinations.ts";
 import { invalidFields } from "./invalid-fields.ts";
+import { invalidObjectStores } from "./invalid-object-stores.ts";
 import { invalidPodTemplates } from "./invalid-pod-templates.ts";
 import type { Edits, InvalidSpec } from "./invalid-spec-types.ts";
 
 export const invalidSpecs: readonly InvalidSpec[] = [
   ...invalidFields,
   ...invalidRules,
+  ...invalidObjectStores,
   ...invalidPodTemplates,
   ...invalidChanges,
 ].map((each) => ({ layer: "schema", ...each }));

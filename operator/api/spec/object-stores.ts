@@ -1,0 +1,71 @@
+/**
+ * `spec.objectStores`: each bucket is described once, and checkpoints, archivers and a restore refer to it by name.
+ * `rules/object-store-rules.ts` checks those references.
+ */
+import { z } from "zod";
+import { anyText, integer, listMap, objectName, shortName, text, withFieldRules } from "./schema-field-builders.ts";
+
+const bucketFields = {
+  bucket: text(/^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/, 63, "must be the name of a bucket").meta({
+    description: "Name of the bucket.",
+  }),
+  prefix: anyText(512).default("").meta({ description: "Prefix of every object's key." }),
+  // Unencrypted HTTP is allowed only on the loopback address.
+  endpoint: text(
+    /^(https:\/\/[!-~]+|http:\/\/(127\.0\.0\.1|localhost)(:[0-9]{1,5})?\/?)$/,
+    512,
+    "must be an https URL, or http on the loopback address",
+  )
+    .optional()
+    .meta({
+      description: "URL of a store other than AWS that is compatible with S3. Default: the AWS endpoint of `region`.",
+    }),
+  region: anyText(63).default("").meta({ description: "Region of the store. Required without `endpoint`." }),
+  credentialsSecret: objectName().meta({
+    description: "Secret in the swarm's namespace, with `accessKeyId` and `secretAccessKey`.",
+  }),
+  objectLock: z
+    .strictObject({
+      mode: z.enum(["Governance", "Compliance"]).default("Compliance").meta({ description: "Object Lock mode." }),
+      days: integer(1, 36_500).meta({ description: "How long a written object is protected from deletion, days." }),
+    })
+    .optional()
+    .meta({ description: "Object Lock of the written objects. Default: none." }),
+};
+
+const hasAddress = {
+  field: "",
+  cel: "has(self.endpoint) || (has(self.region) && self.region != '')",
+  message: "The store has no address. Set region for AWS, or endpoint for another store.",
+};
+
+/** A bucket without a name, for a SwarmCheckpoint, which must not depend on its swarm's list. */
+export const bucket = withFieldRules(z.strictObject(bucketFields), [hasAddress]);
+export type Bucket = z.infer<typeof bucket>;
+
+const objectStore = withFieldRules(
+  z.strictObject({
+    name: shortName().meta({ description: "Name by which other fields refer to the store." }),
+    ...bucketFields,
+  }),
+  [hasAddress],
+);
+
+/** The largest spec refers to 38: one each for checkpoints and a restore, and four for each of nine archivers. */
+const maxObjectStores = 40;
+
+/** `spec.objectStores`. */
+export const objectStores = listMap(objectStore, ["name"], maxObjectStores).default([]);
+
+/** The part of a swarm's spec against which references are resolved. */
+export interface WithObjectStores {
+  readonly objectStores: readonly z.infer<typeof objectStore>[];
+}
+
+/** Returns the bucket that a reference names. Throws if there is none, because admission refuses such a spec. */
+export function bucketNamed({ objectStores }: WithObjectStores, reference: string): Bucket {
+  const found = objectStores.find(({ name }) => name === reference);
+  if (found === undefined) throw new Error(`no object store ${reference}`);
+  const { name: _, ...named } = found;
+  return named;
+}

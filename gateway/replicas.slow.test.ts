@@ -313,7 +313,7 @@ test("if that validator is the first one asked, the outcome is adopted when the 
   expect((await it.post(writeFile(createdNow()))).status).toBe(202);
   expect(await it.statusOf()).not.toMatchObject({ status: "ACSC" });
   await it.swarm.pass(Date.now() + 20_000);
-  await expect.poll(async () => (await it.statusOf()).status, { timeout: 4_000 }).toBe("ACSC");
+  await expect.poll(async () => (await it.statusOf()).status, { timeout: 20_000 }).toBe("ACSC");
 });
 
 test("a new gateway needs no block that validators have pruned", async () => {

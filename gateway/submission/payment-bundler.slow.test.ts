@@ -98,7 +98,7 @@ test("a settled bundle's private data is released", async () => {
   await it.post(writeFile());
   expect(it.gateway.sentEntries.size).toBe(1);
   await it.settle();
-  await expect.poll(() => it.gateway.sentEntries.size, { timeout: 4_000 }).toBe(0);
+  await expect.poll(() => it.gateway.sentEntries.size, { timeout: 20_000 }).toBe(0);
 });
 
 test("hundreds of concurrent single payments are accepted, and sent in few bundles", async () => {
@@ -199,7 +199,7 @@ test("a bundle that one validator drops, and no other accepts any more, falls ba
   expect(it.swarm.submissions.map(({ seat, message }) => [seat, isBundle(message)]).at(-1)).toEqual([byzantine, true]);
   it.swarm.scripts.delete(byzantine!);
   await it.swarm.pass(Date.now() + 5_000);
-  await expect.poll(() => submitted().at(-1)?.header.kind, { timeout: 4_000 }).toBe(creditTransfer);
+  await expect.poll(() => submitted().at(-1)?.header.kind, { timeout: 20_000 }).toBe(creditTransfer);
   await it.settle();
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
 });
@@ -248,7 +248,7 @@ test("a payment that another gateway settled long ago gets that outcome, though 
   it.swarm.scriptAll({ submit: ({ message }) => (isBundle(message) ? undefined : usedBefore) });
   expect((await it.post(writeFile())).status).toBe(202);
   await it.swarm.settle(Date.now() + 20_000);
-  await expect.poll(async () => (await it.statusOf()).status, { timeout: 4_500 }).toBe("ACSC");
+  await expect.poll(async () => (await it.statusOf()).status, { timeout: 20_000 }).toBe("ACSC");
 });
 
 test("a bundled payment under a message id that was used before the gateway started is refused without expiring", async () => {

@@ -77,7 +77,7 @@ test("a slow member that alone retains old blocks does not delay a validator tha
   await swarm.start(away);
   await swarm.until(() => swarm.status(0).finalizedHeight > finalizedHeight + 3, 20_000);
   expect(delayed).toBeGreaterThan(0);
-}, 20_000);
+});
 
 test("a checkpoint is available for rejoining when an epoch ended before its last one was proven", async () => {
   const { checkpointInterval } = parameters;
@@ -109,4 +109,4 @@ test("a checkpoint is available for rejoining when an epoch ended before its las
   expect(finalizedHeight % checkpointInterval).toBe(1);
   await swarm.start(away);
   await swarm.until(() => swarm.status(0).finalizedHeight > finalizedHeight + 3, 20_000);
-}, 20_000);
+});

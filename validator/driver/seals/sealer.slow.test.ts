@@ -48,7 +48,7 @@ const sealsAt = (node: number) => real.swarm.driver(node).services.seals!;
 
 beforeAll(async () => {
   real = await startRealHistory(withSeals((node, protocol) => node === 7 && damaged.includes(protocol)));
-}, 60_000);
+});
 
 test("seals lead from genesis to a set with none of its keys, and no part of a sealed proof can change", async () => {
   const proof = (await sealedProofOf(real, 4))!;

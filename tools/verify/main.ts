@@ -1,91 +1,154 @@
-/** `npm run verify`: runs suites one after the other. Ends with a table and `N passed, N failed`, which counts tests. */
-import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+/** `npm run verify`: runs the test files that have no passing result. Ends with `N passed, N failed`, which counts tests. */
+import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
+import { exitWithUsage } from "../../lib/script-arguments.ts";
 import { hostSpeed } from "../../lib/testing/cpu-speed.ts";
-import { addCounts, formatCounts, noTests } from "./counts.ts";
-import { parseOptions } from "./options.ts";
-import { formatRow, identifySources, type Result, readResults, tableHeader, writeResults } from "./results.ts";
-import { runSuite } from "./run.ts";
-import type { Suite } from "./suites.ts";
+import { explain, forgetPass, type Result, standingRun } from "./history.ts";
+import { parseOptions, selectFiles } from "./options.ts";
+import { groupJobs, type Job, planJobs } from "./plan.ts";
+import { startRecorder, watchSources } from "./recorder.ts";
+import { countTests, formatResult, formatSummary, type Row } from "./report.ts";
+import { runCommand } from "./run-command.ts";
+import { runFiles } from "./run-files.ts";
+import { memoize } from "./sources.ts";
+import { createRunFolder, openStore, readDigests } from "./store.ts";
+import { isEndToEnd, suiteOf } from "./suites.ts";
 
-/** npm runs scripts in the repository's root. */
-const cwd = process.cwd();
-const directory = ".cache/verify";
-/** Lines printed of a failed suite's log. */
+/** Lines printed of a log with failures. */
 const tailLines = 80;
 
-const options = parseOptions();
-const sources = identifySources(cwd);
-const resultsFile = join(directory, `${sources}${options.isLong ? "-long" : ""}.json`);
 const began = performance.now();
+const options = parseOptions();
+const isFiltered = options.pattern !== "";
+const sizes = { VERIFY_LONG: options.isLong ? "1" : "0" };
+// Paths are relative, because npm runs scripts in the repository's root.
+const currentSources = watchSources({ env: { ...process.env, ...sizes }, limitMinutes: options.limitMinutes });
+const store = openStore(options.isLong);
+const selected = select();
+/** The results of this run, whether or not they could be saved. */
+const results = new Map<string, NonNullable<Row["run"]>>();
 const stopping = new AbortController();
-for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => stopping.abort());
 
-mkdirSync(directory, { recursive: true });
-const results = options.resumes ? readResults(resultsFile) : new Map<string, Result>();
-for (const suite of options.suites) {
-  if (results.get(suite.name)?.failed === 0) {
-    logProgress(`${suite.name}: has passed on ${sources}; --again repeats it`);
-    continue;
-  }
-  const result = await run(suite);
-  if (stopping.signal.aborted) break;
-  results.set(suite.name, result);
-  record(suite, result);
+if (selected.size === 0) exitWithUsage("No test file matches.");
+if (options.cause !== undefined) recordCause(options.cause);
+else if (options.isDryRun) printPlan(plan());
+else await runAll(plan());
+
+function select(): ReadonlyMap<string, string> {
+  return selectFiles([...currentSources().tree.keys()], options);
 }
-printSummary();
 
-async function run(suite: Suite): Promise<Result> {
-  logProgress(`${suite.name}: ${suite.about}`);
-  const log = logOf(suite);
+function plan(): readonly Job[] {
+  const jobs = planJobs([...selected.keys()], {
+    sources: currentSources(),
+    historyOf: store.read,
+    readDigests: memoize(readDigests),
+    isAfresh: options.isAgain || options.isGate || isFiltered,
+    seed: options.seed,
+    defaultSeed: new Date().toISOString().slice(0, 10).replaceAll("-", ""),
+  });
+  if (!options.isGate) return jobs;
+  // The gate's parts keep their order, from the cheapest to the costliest.
+  const order = [...selected.keys()];
+  return jobs
+    .map((job) => ({ ...job, hasFailed: false }))
+    .toSorted((a, b) => order.indexOf(a.name) - order.indexOf(b.name));
+}
+
+function printPlan(jobs: readonly Job[]): void {
+  for (const { name, reason } of jobs) console.log(`${name}: ${reason}`);
+  for (const name of selected.keys()) if (store.read(name).flaky) console.log(`${name}: flaky, and awaits --cause`);
+  console.log(`${jobs.length} of ${selected.size} would run`);
+}
+
+function recordCause(cause: string): void {
+  const flaky = [...selected.keys()].filter((name) => store.read(name).flaky);
+  const [name] = flaky;
+  if (name === undefined) exitWithUsage("No selected file is flaky.");
+  if (flaky.length > 1) exitWithUsage(`A cause is that of one file. Choose it with --file: ${flaky.join(", ")}`);
+  store.update(name, (history) => explain(history, cause));
+  console.log(`${name} no longer counts as flaky. Put the cause into the commit that mends it.`);
+}
+
+async function runAll(jobs: readonly Job[]): Promise<void> {
+  const host = `${availableParallelism()} cores with ${hostSpeed()} of the reference machine's speed`;
+  logProgress(`${jobs.length} of ${selected.size} to run, on ${host}`);
+  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.once(signal, () => stopping.abort());
+  // If this run is interrupted, the next one must not take the older passes for its results.
+  if (options.isAgain && !isFiltered) {
+    const { fingerprintOf } = currentSources();
+    for (const { name } of jobs) store.update(name, (history) => forgetPass(history, fingerprintOf(name)));
+  }
+  const folder = createRunFolder();
+  for (const [index, group] of groupJobs(jobs).entries()) {
+    if (stopping.signal.aborted) break;
+    const hasPassed = await runGroupOfJobs(group, folder, index + 1);
+    if (options.isGate && !hasPassed) break;
+  }
+  printSummary();
+}
+
+/** Returns whether all of them passed. */
+async function runGroupOfJobs(jobs: readonly Job[], folder: string, number: number): Promise<boolean> {
+  const { name: first, seed, reason } = jobs[0]!;
+  const title = jobs.length === 1 ? first : selected.get(first)!;
+  logProgress(jobs.length === 1 ? `${first}: ${reason}` : `${title}: ${jobs.length} files`);
+  const log = join(folder, `${number}-${basename(title).replace(/[^\w.]+/g, "-")}.log`);
   writeFileSync(log, "");
-  const onLine = (line: string) => {
-    appendFileSync(log, `${line}\n`);
-    // A test that skips itself gives its reason in brackets.
-    if (/^(passed|FAILED| ?[✓×]) |^ ?↓ .*ms \[.+\]$/.test(line)) logProgress(`  ${line.trim()}`);
-  };
-  const slowdown = 1 / hostSpeed();
-  // The limit only ends a suite that hangs. It allows for slow hosts, and for a first build of third-party programs.
-  const maxMinutes = suite.minutes * (options.isLong ? 30 : 5) + 30;
-  const timeout = AbortSignal.timeout(maxMinutes * 60_000);
-  const signal = AbortSignal.any([stopping.signal, timeout]);
-  const env = { SEED: options.seed, VERIFY_LONG: options.isLong ? "1" : "0" };
-  const started = performance.now();
-  const counts = await runSuite(suite, options.filters, { cwd, env, onLine, signal });
-  if (timeout.aborted) onLine(`Ended after ${maxMinutes} minutes.`);
-  if (counts.failed > 0) console.log(readFileSync(log, "utf8").split("\n").slice(-tailLines).join("\n"));
-  logProgress(`${suite.name}: ${formatCounts(counts)}`);
-  return { ...counts, seconds: (performance.now() - started) / 1_000, slowdown, seed: options.seed };
-}
+  const onDiscarded = (name: string, path: string) => logProgress(`  not saved, because ${path} was written: ${name}`);
+  const recorder = startRecorder({ store, currentSources, folder, log, onDiscarded });
 
-/** Keeps the result for a later run, if it is that of a whole suite on unchanged sources. */
-function record({ name }: Suite, result: Result): void {
-  if (options.isGate || options.filters.length > 0) return;
-  if (identifySources(cwd) === sources) writeResults(resultsFile, readResults(resultsFile).set(name, result));
-  else logProgress(`${name}: not recorded, because the sources may have changed during the run`);
-}
-
-function printSummary(): void {
-  console.log(`\n${tableHeader}`);
-  for (const suite of options.suites) console.log(formatRow(suite, results.get(suite.name)));
-  const seconds = [...results.values()].reduce((sum, result) => sum + result.seconds, 0);
-  console.log(`${(seconds / 60).toFixed(1)} minutes on ${availableParallelism()} cores, sources ${sources}\n`);
-
-  const flags = `${options.isGate ? " --gate" : ""}${options.isLong ? " --long" : ""}`;
-  for (const suite of options.suites) {
-    const result = results.get(suite.name);
-    if (result?.failed)
-      console.log(`See ${logOf(suite)}. Repeat with: SEED=${result.seed} npm run verify -- ${suite.name}${flags}`);
+  function onResult(name: string, result: Result): void {
+    const job = jobs.find((each) => each.name === name);
+    if (job === undefined) return;
+    results.set(name, { ...result, seed, log });
+    // Some of a file's tests can show that it fails, but not that it passes.
+    if (!isFiltered || result.outcome === "failed") recorder.add(job, result);
+    logProgress(`  ${formatResult(name, result)}`);
   }
-  const notRun = { ...noTests, failed: 1 };
-  const total = options.suites.map(({ name }) => results.get(name) ?? notRun).reduce(addCounts, noTests);
-  console.log(formatCounts(total));
-  process.exitCode = total.failed === 0 ? 0 : 1;
+  function onLine(line: string): void {
+    appendFileSync(log, `${line}\n`);
+    if (isEndToEnd(first) && /^ ?[✓×] |^installing /.test(line)) logProgress(`  ${line.trim()}`);
+  }
+
+  const running = {
+    env: { ...sizes, SEED: seed },
+    limitMinutes: options.limitMinutes,
+    onLine,
+    signal: stopping.signal,
+  };
+  const names = jobs.map(({ name }) => name);
+  if (suiteOf(first) !== undefined) await runFiles(names, { ...running, pattern: options.pattern, onResult });
+  else {
+    const result = await runCommand(first, running);
+    if (result) onResult(first, result);
+  }
+  recorder.flush();
+  const hasPassed = names.every((name) => results.get(name)?.outcome === "passed");
+  if (!hasPassed && !stopping.signal.aborted)
+    console.log(readFileSync(log, "utf8").split("\n").slice(-tailLines).join("\n"));
+  return hasPassed;
 }
 
-function logOf({ name }: Suite): string {
-  return join(directory, `${name}.log`);
+/** The gate and a filtered run are judged by what they ran. Any other run needs a pass of each file on the tree as it is now. */
+function printSummary(): void {
+  const { fingerprintOf } = currentSources();
+  const rows = [...select()].flatMap(([name, group]): Row[] => {
+    const run = results.get(name);
+    const history = store.read(name);
+    if (options.isGate || isFiltered) return [{ name, group, run, flaky: undefined }];
+    const standing = run && run.outcome !== "passed" ? run : standingRun(history, fingerprintOf(name));
+    return [{ name, group, run: standing, flaky: history.flaky }];
+  });
+  // Parts of the gate that were never begun are no failures of their own.
+  const hasFailure = rows.some(({ run }) => run && run.outcome !== "passed");
+  const shown = options.isGate && hasFailure ? rows.filter(({ run }) => run) : rows;
+  const { passed, failed } = countTests(shown);
+  logProgress(stopping.signal.aborted ? "interrupted" : shown.length < rows.length ? "stopped at a failure" : "done");
+  if (isFiltered && passed + failed === 0) exitWithUsage(`No test that matches "${options.pattern}" has run.`);
+  console.log(`\n${formatSummary(shown, `npm run verify --${options.isLong ? " --long" : ""}`)}`);
+  process.exitCode = failed === 0 ? 0 : 1;
 }
 
 function logProgress(line: string): void {

@@ -1,62 +1,115 @@
-/** The command line of `npm run verify`. */
-import { Command } from "commander";
-import { gate, type Suite, suites } from "./suites.ts";
+/** The command line of `npm run verify`, and the files that it selects. */
+import { Command, InvalidArgumentError, Option } from "commander";
+import { gateCommands, gateFiles } from "./gate.ts";
+import { checkCommand, suiteOf, suites } from "./suites.ts";
 
 export interface VerifyOptions {
-  readonly suites: readonly Suite[];
-  /** vitest's arguments that select files and scenarios; empty for whole suites. */
-  readonly filters: readonly string[];
+  /** Empty for all. */
+  readonly suites: readonly string[];
+  /** Text that a file's path must contain. Empty for all. */
+  readonly file: string;
+  /** Selects tests by name. Empty for all. */
+  readonly pattern: string;
   readonly isGate: boolean;
   readonly isLong: boolean;
-  /** Suites that have passed on these sources are not run again. */
-  readonly resumes: boolean;
-  readonly seed: string;
+  readonly isAgain: boolean;
+  readonly isDryRun: boolean;
+  /** Why the selected flaky file failed. */
+  readonly cause: string | undefined;
+  readonly limitMinutes: number;
+  /** The seed for every file, if there is one. */
+  readonly seed: string | undefined;
 }
 
+const usualLimitMinutes = 10;
+/** The long sizes have no budget, so this only ends a file that hangs. */
+const longLimitMinutes = 360;
+
 const epilogue = `
-Suites, with their minutes on two fast cores:
-${suites.map(({ name, minutes, about }) => `  ${name.padEnd(12)}${String(minutes).padStart(3)}  ${about}`).join("\n")}
+Suites:
+${Object.entries(suites)
+  .map(([name, about]) => `  ${name.padEnd(13)}${about}`)
+  .join("\n")}
 
 Example: npm run verify -- payments -t resend
 
 Suites install the third-party programs of testkit/programs.ts on first use.
-SEED selects random inputs: today's date by default, 1 in the gate.
-Logs are in .cache/verify.`;
+SEED selects random inputs. By default it is that of a file's last failure, or else today's date; in the gate it is 1.
+Results and logs are in .cache/verify.`;
+
+interface Flags {
+  readonly test?: string;
+  readonly file?: string;
+  readonly long?: true;
+  readonly gate?: true;
+  readonly again?: true;
+  readonly dryRun?: true;
+  readonly cause?: string;
+  readonly maxMinutes?: number;
+}
 
 /** Exits with 0 after `--help`, and with 2 for wrong arguments. */
 export function parseOptions(): VerifyOptions {
+  const gate = new Option("--gate", "what every change must pass, afresh; stops at the first part that fails");
+  const cause = new Option("--cause <text>", "record why the flaky file of --file failed, so that it can pass again");
   const command = new Command("npm run verify --")
-    .description("Runs the named suites or, without a name, those that have not yet passed on these sources.")
+    .description("Runs the test files that have no passing result for their present inputs, earlier failures first.")
     .argument("[suite...]")
-    .option("-t, --test <pattern>", "only the scenarios whose name matches")
     .option("-f, --file <text>", "only the files whose path contains this")
+    .option("-t, --test <pattern>", "only the tests whose name matches; this never counts as a file's pass")
+    .option("--again", "also run the files that have passed, as a release must")
+    .option("--dry-run", "list the files that would run, and why")
     .option("--long", "the nightly sizes: more payments, rounds, seeds and versions")
-    .option("--gate", "what every change must pass: unit, integration and 20 seeds")
-    .option("--again", "also run the suites that have passed")
+    .addOption(gate.conflicts(["file", "test", "long"]))
+    .addOption(cause.conflicts(["test", "gate", "again", "dryRun"]))
+    .option("--max-minutes <n>", `end a file after this time instead of ${usualLimitMinutes} minutes`, parseMinutes)
     .addHelpText("after", epilogue)
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2))
     .parse();
-  const flags = command.opts<{ test?: string; file?: string; long?: true; gate?: true; again?: true }>();
-  const names = command.args;
-  const all = flags.gate ? gate : suites;
-  const known = all.map(({ name }) => name);
-  const unknown = names.find((name) => !known.includes(name));
+  const flags = command.opts<Flags>();
+  const known = Object.keys(suites);
+  const unknown = command.args.find((name) => !known.includes(name));
   if (unknown !== undefined) command.error(`There is no suite ${unknown}. Choose from: ${known.join(", ")}.`);
+  if (flags.gate && command.args.length > 0) command.error("--gate takes no suites.");
+  if (flags.test && !flags.file && command.args.length === 0) command.error("--test needs a suite or --file.");
+  if (flags.cause?.trim() === "") command.error("--cause needs a sentence that says what you found.");
 
-  const filters: string[] = [];
-  if (flags.file !== undefined) filters.push(flags.file);
-  if (flags.test !== undefined) filters.push(`--testNamePattern=${flags.test}`);
-  if (filters.length > 0 && names.length !== 1) command.error("--test and --file need the name of one suite.");
-
-  const today = new Date().toISOString().slice(0, 10).replaceAll("-", "");
-  // With a fixed seed, only the change under test can fail the gate.
-  const seed = process.env["SEED"] ?? (flags.gate ? "1" : today);
   return {
-    suites: names.length === 0 ? all : all.filter(({ name }) => names.includes(name)),
-    filters,
+    suites: command.args,
+    file: flags.file ?? "",
+    pattern: flags.test ?? "",
     isGate: flags.gate === true,
     isLong: flags.long === true,
-    resumes: names.length === 0 && !flags.again && !flags.gate,
-    seed,
+    isAgain: flags.again === true,
+    isDryRun: flags.dryRun === true,
+    cause: flags.cause,
+    limitMinutes: flags.maxMinutes ?? (flags.long ? longLimitMinutes : usualLimitMinutes),
+    // With a fixed seed, only the change under test can fail the gate.
+    seed: process.env["SEED"] || (flags.gate ? "1" : undefined),
   };
+}
+
+function parseMinutes(text: string): number {
+  const minutes = Number(text);
+  if (!(minutes > 0 && minutes <= 10_000)) throw new InvalidArgumentError("It must be above 0 and at most 10000.");
+  return minutes;
+}
+
+/** Returns the selected test files and commands in the order in which they run, each with its suite or part. */
+export function selectFiles(paths: readonly string[], options: VerifyOptions): ReadonlyMap<string, string> {
+  const tests = paths.filter((path) => suiteOf(path) !== undefined);
+  if (options.isGate) {
+    // A listed file that is missing stays selected, so that it fails the gate.
+    const slow = gateFiles.flatMap((entry) =>
+      entry.endsWith("/") ? tests.filter((test) => test.startsWith(entry)) : [entry],
+    );
+    const commands = Object.entries(gateCommands).map(([part, command]) => [command, part] as const);
+    return new Map([...commands, ...slow.map((test) => [test, "slow tests"] as const)]);
+  }
+  const order = Object.keys(suites);
+  const selected = [...(options.pattern === "" ? [checkCommand] : []), ...tests]
+    .map((name) => [name, suiteOf(name) ?? "unit"] as const)
+    .filter(([, suite]) => options.suites.length === 0 || options.suites.includes(suite))
+    .filter(([name]) => name.includes(options.file));
+  return new Map(selected.toSorted(([, a], [, b]) => order.indexOf(a) - order.indexOf(b)));
 }

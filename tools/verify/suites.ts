@@ -1,58 +1,31 @@
-/** The suites, in the order in which they run, and the gate. */
+/** The suites. A test file's name and folder say which one it belongs to. */
 
-/** A program with its arguments, run in the repository's root. */
-export type Command = readonly [program: string, ...args: string[]];
+/** What each covers, in the order in which they run. */
+export const suites: Readonly<Record<string, string>> = {
+  unit: "npm run check, and every *.test.ts beside the code",
+  integration: "every *.slow.test.ts: real processes, fuzzing, npm start",
+  models: "simulator, planner's model checker, mutants, TLA+ and Coq",
+  payments: "schemes, resends, webhooks, schemas, other banks' clients",
+  clients: "generated clients, the sample banks, a bank's proxy",
+  faults: "crashes, lost volumes, chaos, rollouts, attacks",
+  sites: "several banks, each with its own cluster",
+  retention: "an old chain, the audit trail, object stores",
+  extensions: "exports, netting, post-quantum, hardware keys, large swarms",
+  kubernetes: "a real control plane and nodes, the chart, monitoring",
+  docs: "documented commands, the console, the hosted workflows",
+};
 
-export interface Suite {
-  readonly name: string;
-  readonly about: string;
-  /** Time budget on the idle reference machine (lib/testing/cpu-speed.ts), without `--long` and first installations. */
-  readonly minutes: number;
-  /** Runs before the tests, unless only some of them are selected. */
-  readonly checks?: Command;
-  /** Ends with a count of its tests. */
-  readonly tests: Command;
+export const isEndToEnd = (path: string): boolean => path.endsWith(".e2e.ts");
+
+/** Takes a path from the root. Undefined if that is no test file. */
+export function suiteOf(path: string): string | undefined {
+  if (isEndToEnd(path)) return path.split("/")[1];
+  if (path.endsWith(".slow.test.ts")) return "integration";
+  return path.endsWith(".test.ts") ? "unit" : undefined;
 }
 
-const unit: Suite = {
-  name: "unit",
-  about: "types, lint, generated files and unit tests",
-  minutes: 4,
-  checks: ["npm", "run", "check"],
-  tests: ["npm", "test", "--"],
-};
+/** The configuration with which vitest runs a test file. */
+export const configOf = (test: string): string => (isEndToEnd(test) ? "vitest.e2e.config.ts" : "vitest.config.ts");
 
-const integration: Suite = {
-  name: "integration",
-  about: "every *.slow.test.ts: real processes, fuzzing, npm start",
-  minutes: 10,
-  tests: ["vitest", "run", "--project=integration"],
-};
-
-const endToEnd = (name: string, minutes: number, about: string): Suite => ({
-  name,
-  about,
-  minutes,
-  tests: ["vitest", "run", "--config=vitest.e2e.config.ts", `--project=${name}`],
-});
-
-export const suites: readonly Suite[] = [
-  unit,
-  integration,
-  endToEnd("models", 10, "simulator, planner's model checker, mutants, TLA+ and Coq"),
-  endToEnd("payments", 14, "schemes, resends, webhooks, schemas, other banks' clients"),
-  endToEnd("clients", 8, "generated clients, the sample banks, a bank's proxy"),
-  endToEnd("faults", 18, "crashes, lost volumes, chaos, rollouts, attacks"),
-  endToEnd("sites", 10, "several banks, each with its own cluster"),
-  endToEnd("retention", 12, "an old chain, the audit trail, object stores"),
-  endToEnd("extensions", 15, "exports, netting, post-quantum, hardware keys, large swarms"),
-  endToEnd("kubernetes", 24, "a real control plane and nodes, the chart, monitoring"),
-  endToEnd("docs", 3, "documented commands, the console, the hosted workflows"),
-];
-
-/** What every change must pass. It needs nothing but npm. */
-export const gate: readonly Suite[] = [
-  unit,
-  integration,
-  { name: "seeds", about: "20 simulated worlds", minutes: 1, tests: ["npm", "run", "simulate", "--", "--seeds", "20"] },
-];
+/** It belongs to `unit`, and has a result as if it were a test file. */
+export const checkCommand = "npm run check";

@@ -23,7 +23,7 @@ export default defineConfig({
     maxConcurrency: availableParallelism(),
     // Node loads the sources as in production. Vite would also rewrite the functions that Playwright sends to a page.
     experimental: { viteModuleRunner: false, nodeLoader: false },
-    // Scenarios have deadlines that scale with the host's speed, and `npm run verify` ends a suite that hangs.
+    // Scenarios have deadlines that scale with the host's speed, and `npm run verify` ends a file that hangs.
     testTimeout: 0,
     hookTimeout: 0,
     reporters: ["verbose"],

@@ -35,9 +35,9 @@ jobs:
           npm ci
           trap 'sudo chown --recursive "$USER" . ~/.cache /tmp/swarm-* || true' EXIT
           sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" "E2E_KUBECONFIG=$RUNNER_TEMP/kubeconfig" \
-            npm run verify -- kubernetes ${{ inputs.long && '--long' || '' }}
+            npm run verify -- kubernetes --again ${{ inputs.long && '--long' || '' }}
       - if: matrix.suite != 'kubernetes'
-        run: npm run verify -- ${{ matrix.suite }} ${{ inputs.long && '--long' || '' }}
+        run: npm run verify -- ${{ matrix.suite }} --again ${{ inputs.long && '--long' || '' }}
       - name: Upload logs
         if: failure()
         uses: actions/upload-artifact@v6

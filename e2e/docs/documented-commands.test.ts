@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { findCommand, nameOf } from "../../cli/parsing/command-tree.ts";
 import { createProgram } from "../../cli/program.ts";
 import { docsDirectory, matchesOutput, readSections } from "../../testkit/docs/command-runner.ts";
-import { gate } from "../../tools/verify/suites.ts";
+import { gateCommands } from "../../tools/verify/gate.ts";
 import { coveredElsewhere, quickstartCommands, smokeCommands } from "./commands/smoke-commands.ts";
 
 const pages = [
@@ -68,7 +68,7 @@ const run = new Map<string, Set<string>>();
 const tried = sections.flatMap(({ blocks }) =>
   blocks.flatMap(({ commands, skipReason }) => (skipReason ? [] : [commands])),
 );
-const suites = gate.flatMap(({ checks = [], tests }) => [checks.join(" "), tests.join(" ")]);
+const suites = Object.values(gateCommands);
 for (const { program, options } of [...suites, ...tried, ...Object.values(smokeCommands), quickstartCommands].flatMap(
   parseCommands,
 ))

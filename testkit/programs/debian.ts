@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, globSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { cacheDirectory, cached, runTool, type Source } from "./source.ts";
+import { announceInstallation, cacheDirectory, cached, runTool, type Source } from "./source.ts";
 
 const version = "the distribution's";
 
@@ -10,7 +10,7 @@ const version = "the distribution's";
 export function debian(path: string, ...packages: readonly string[]): Source {
   function install(): string {
     if (existsSync(path) && !lacksAny(packages)) return path;
-    console.error(`installing ${packages.join(", ")} with apt-get`);
+    using _ = announceInstallation(`${packages.join(", ")} with apt-get`);
     aptGet("update");
     aptGet("install", "--yes", "--no-install-recommends", ...packages);
     return path;

@@ -24,6 +24,12 @@ export const repository = join(import.meta.dirname, "../..");
 export const cacheDirectory = (): string =>
   join(process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"), "validator-swarm/programs");
 
+/** Prints a line now, and one when the result is disposed. `npm run verify` does not charge that time to the test. */
+export function announceInstallation(what: string): Disposable {
+  console.error(`installing ${what}`);
+  return { [Symbol.dispose]: () => console.error(`finished installing ${what}`) };
+}
+
 /**
  * Returns the folder that `fill` made for these inputs. It appears whole or not at all: `fill` works in another folder,
  * so what it writes must not depend on its path.
@@ -32,7 +38,7 @@ export function cached(name: string, inputs: unknown, fill: (folder: string) => 
   const key = hash("sha256", JSON.stringify([process.platform, process.arch, inputs]));
   const folder = join(cacheDirectory(), `${name}-${key.slice(0, 12)}`);
   if (existsSync(folder)) return folder;
-  console.error(`installing ${name} in ${folder}`);
+  using _ = announceInstallation(`${name} in ${folder}`);
   mkdirSync(cacheDirectory(), { recursive: true });
   const staging = mkdtempSync(`${folder}.unfinished-`);
   try {

@@ -10,7 +10,7 @@ export const gateFiles: readonly string[] = [
   "e2e/integration/",
 
   // Money is conserved, a payment is made once, and no answer or proof says anything else.
-  "protocol/ledger/pending/execution.slow.test.ts",
+  "protocol/ledger/payments/pending/execution.slow.test.ts",
   "protocol/ledger/proofs/settlement-proof.slow.test.ts",
   "gateway/submission/idempotency.slow.test.ts",
   "gateway/submission/final-answers.slow.test.ts",
@@ -28,7 +28,7 @@ export const gateFiles: readonly string[] = [
   "validator/storage/crash-recovery.slow.test.ts",
   "validator/storage/file-system-disk.slow.test.ts",
   "validator/driver/rejoin.slow.test.ts",
-  "validator/checkpoint/write.slow.test.ts",
+  "archive/checkpoint/write.slow.test.ts",
   "gateway/store/idempotency-store.slow.test.ts",
   "gateway/chain-restore.slow.test.ts",
 ];

@@ -13,7 +13,7 @@ import { runCommand } from "./run-command.ts";
 import { runFiles } from "./run-files.ts";
 import { memoize } from "./sources.ts";
 import { createRunFolder, openStore, readDigests } from "./store.ts";
-import { isEndToEnd, suiteOf } from "./suites.ts";
+import { checkCommand, isEndToEnd, suiteOf } from "./suites.ts";
 
 /** Lines printed of a log with failures. */
 const tailLines = 80;
@@ -104,7 +104,9 @@ async function runGroupOfJobs(jobs: readonly Job[], folder: string, number: numb
     if (job === undefined) return;
     results.set(name, { ...result, seed, log });
     // Some of a file's tests can show that it fails, but not that it passes.
-    if (!isFiltered || result.outcome === "failed") recorder.add(job, result);
+    const speaksForFile = !isFiltered || result.outcome === "failed";
+    // Only the gate runs its other commands, and it never reads a result.
+    if (speaksForFile && (suiteOf(name) !== undefined || name === checkCommand)) recorder.add(job, result);
     logProgress(`  ${formatResult(name, result)}`);
   }
   function onLine(line: string): void {
@@ -137,6 +139,7 @@ function printSummary(): void {
   const rows = [...select()].flatMap(([name, group]): Row[] => {
     const run = results.get(name);
     const history = store.read(name);
+    if (options.isGate && history.flaky) logProgress(`${name} has been flaky, which fails npm run verify`);
     if (options.isGate || isFiltered) return [{ name, group, run, flaky: undefined }];
     const standing = run && run.outcome !== "passed" ? run : standingRun(history, fingerprintOf(name));
     return [{ name, group, run: standing, flaky: history.flaky }];

@@ -25,7 +25,10 @@ const commentLine = /^\s*(\/\/|\/\*|\*( |\/|$)).*$/gm;
  * `*` and `${…}` stand for anything.
  */
 const pagePath = /(?<=["'`]|--[\w-]+ )(?:[\w./*-]|\$\{[^{}]*\})*\.md(?=["'`#]|$)/gm;
-const codePath = /[\w./-]*\w\.[cm]?[jt]s\b/g;
+const codePath = /(?<![\w./-])(?!\.\w)[\w./-]*\w\.[cm]?[jt]s\b/g;
+const scriptInShell = /\bnpm (?:run )?(?:-\S+ )*(\w+)/g;
+const startedScript = /"npm",\s*\[\s*(?:"(?:run|-[^"]*)",\s*)*"(\w+)"/g;
+const computedScript = /"npm",\s*(?:\[\s*(?:"(?:run|-[^"]*)",\s*)*)?[\w.]/;
 const variable = /\bprocess\.env\["(\w+)"\]/g;
 const opensFiles = [
   /"(node:)?(fs|child_process|cluster|module|sqlite|worker_threads)(\/promises)?"/,
@@ -74,10 +77,11 @@ export function createReferenceFinder(tree: Tree): (path: string) => References 
   }
 
   function findScripts(code: string, from: string): readonly string[] {
-    // Programs mention npm's scripts in their messages. To run one, they must name npm as a program.
-    if (!code.includes(isShared(from) ? '"npm"' : "npm")) return [];
+    // Programs mention npm's scripts in their messages. To run one, they must start npm themselves.
+    const names = [...matches(code, startedScript), ...(isShared(from) ? [] : matches(code, scriptInShell))];
+    const isNamed = (name: string) => names.includes(name) || (computedScript.test(code) && code.includes(`"${name}"`));
     return Object.entries(scripts)
-      .filter(([name]) => new RegExp(`(npm |run |")${RegExp.escape(name)}(?![\\w-])`).test(code))
+      .filter(([name]) => isNamed(name))
       .flatMap(([, command]) => existing(...matches(command, codePath).map((path) => join(path))));
   }
 

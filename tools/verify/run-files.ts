@@ -20,6 +20,10 @@ export interface FileOptions extends RunOptions {
   readonly onResult: (file: string, result: Result) => void;
 }
 
+const installation = /^installing .+ (in \/.*|with apt-get)$/;
+/** Compiling Kubernetes takes long, but an installation that hangs must not stop the clock for ever. */
+const maxInstallationMs = 2 * 3_600_000;
+
 const noTests = { passed: 0, failed: 0, notRun: [], errors: [], wallSeconds: 0 };
 
 /** Adds errors to a result. */
@@ -144,14 +148,15 @@ function trackFiles(now: () => number, onResult: FileOptions["onResult"]) {
 /** A clock that stands still while testkit/programs/ installs something, which it announces in the output. */
 function createClock() {
   let excludedMs = 0;
-  let stoppedAt: number | undefined;
+  let pause: { readonly since: number; readonly until: string } | undefined;
+  const pausedMs = () => (pause ? Math.min(performance.now() - pause.since, maxInstallationMs) : 0);
   return {
-    seconds: () => ((stoppedAt ?? performance.now()) - excludedMs) / 1_000,
+    seconds: () => (performance.now() - excludedMs - pausedMs()) / 1_000,
     observe(line: string): void {
-      if (line.startsWith("installing ")) stoppedAt ??= performance.now();
-      if (!line.startsWith("finished installing ") || stoppedAt === undefined) return;
-      excludedMs += performance.now() - stoppedAt;
-      stoppedAt = undefined;
+      if (installation.test(line)) pause ??= { since: performance.now(), until: `finished ${line}` };
+      if (line !== pause?.until) return;
+      excludedMs += pausedMs();
+      pause = undefined;
     },
   };
 }

@@ -74,7 +74,7 @@ export function createInputFinder(tree: Tree): (test: string) => Inputs {
     if (suiteOf(test) === "unit") return paths;
     if (suiteOf(test) === "integration" && referencesOf(test).walksTree) return paths;
     const used = new Set([...setup, ...reach([test, ...unclaimedFor(test)], usesOf)]);
-    return [...shared, ...[...used].filter((path) => !isShared(path))];
+    return [...shared, ...[...used].filter((input) => !isShared(pathOfInput(input)))];
   }
 
   return (test) => {

@@ -86,7 +86,8 @@ export function createReferenceFinder(tree: Tree): (path: string) => References 
   }
 
   function find(path: string): References {
-    const whole = tree.get(path)?.text ?? "";
+    // Data starts nothing. Many files import package.json for its version, and not to run each of its scripts.
+    const whole = path.endsWith(".json") ? "" : (tree.get(path)?.text ?? "");
     const text = isPage(path) ? commandsOf(whole) : whole;
     const code = text.replace(commentLine, "").replace(imported, "");
     // The ending alone stands for every page only where a folder is listed.

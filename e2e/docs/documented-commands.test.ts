@@ -5,7 +5,8 @@ import { findCommand, nameOf } from "../../cli/parsing/command-tree.ts";
 import { createProgram } from "../../cli/program.ts";
 import { docsDirectory, matchesOutput, readSections } from "../../testkit/docs/command-runner.ts";
 import { gateCommands } from "../../tools/verify/gate.ts";
-import { coveredElsewhere, quickstartCommands, smokeCommands } from "./commands/smoke-commands.ts";
+import { coveredElsewhere } from "./commands/covered-elsewhere.ts";
+import { quickstartCommands, smokeCommands } from "./commands/smoke-commands.ts";
 
 const pages = [
   "../README.md",

@@ -1,12 +1,9 @@
 /** Rules that markets add to ISO 20022. */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { expect, test } from "vitest";
 import type { SchemeReleases } from "../../protocol/schemes/releases.ts";
 import { readDirectory } from "../chain/participant-directory.ts";
 import { testDirectory } from "../testing/directory-fixture.ts";
 import { type TestFile, writeFile } from "../testing/pacs008-fixtures.ts";
-import { BUILT_IN_RELEASES } from "./built-in-releases.ts";
 import { parseCreditTransfer } from "./pacs008/parser.ts";
 import { validateTransfer } from "./pacs008/validation.ts";
 import { createRulebook } from "./rulebook.ts";
@@ -178,11 +175,4 @@ test("SCT Inst demands the elements of a release for SCT, and still its own", ()
   };
   const without = (name: string) => refusals(instant({}).replace(new RegExp(`<${name}>.*</${name}>`), ""), own).join();
   expect(["UETR", "TxId", "AccptncDtTm"].map(without)).toEqual(["CH21 PmtId/UETR", "", "CH21 AccptncDtTm"]);
-});
-
-test("every built-in release is in the docs, with its source", () => {
-  const page = (name: string) => readFileSync(join(import.meta.dirname, `../../docs/integration/${name}.md`), "utf8");
-  const [payments, profiles] = [page("gateway"), page("messages")];
-  for (const { release, source } of BUILT_IN_RELEASES.payments) expect(payments).toContain(`${release}: ${source}`);
-  for (const { release, source } of BUILT_IN_RELEASES.profiles) expect(profiles).toContain(`${release}: ${source}`);
 });

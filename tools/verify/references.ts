@@ -25,6 +25,8 @@ const commentLine = /^\s*(\/\/|\/\*|\*( |\/|$)).*$/gm;
  * `*` and `${…}` stand for anything.
  */
 const pagePath = /(?<=["'`]|--[\w-]+ )(?:[\w./*-]|\$\{[^{}]*\})*\.md(?=["'`#]|$)/gm;
+/** This tests the name of a file that was found in some other way. */
+const comparedName = /\.endsWith\("\w+\.md"\)/g;
 const codePath = /(?<![\w./-])(?!\.\w)[\w./-]*\w\.[cm]?[jt]s\b/g;
 const scriptInShell = /\bnpm (?:run )?(?:-\S+ )*(\w+)/g;
 const startedScript = /"npm",\s*\[\s*(?:"(?:run|-[^"]*)",\s*)*"(\w+)"/g;
@@ -89,7 +91,7 @@ export function createReferenceFinder(tree: Tree): (path: string) => References 
     // Data starts nothing. Many files import package.json for its version, and not to run each of its scripts.
     const whole = path.endsWith(".json") ? "" : (tree.get(path)?.text ?? "");
     const text = isPage(path) ? commandsOf(whole) : whole;
-    const code = text.replace(commentLine, "").replace(imported, "");
+    const code = text.replace(commentLine, "").replace(imported, "").replace(comparedName, "");
     // The ending alone stands for every page only where a folder is listed.
     const pages = matches(code, pagePath).filter((name) => name !== ".md" || /readdir|ls-files|listSources/.test(code));
     const isExecuted = (name: string) => tree.has(join("docs", name)) && !tree.has(join(name));

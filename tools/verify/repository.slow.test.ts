@@ -38,12 +38,13 @@ test("a mutant of a ledger rule runs every scenario that can start a process, an
   expect(findReruns(mutant.files, starting)).toEqual(starting);
 });
 
-test("rewording every guide runs only the scenario that generates files from pages", () => {
-  const guides = [...tree.keys()].filter((path) =>
-    /^docs\/(tutorial|concepts|integration|operations)\/.*\.md$/.test(path),
-  );
+test("rewording the README and every guide runs only the few scenarios that read their prose", () => {
+  const guide = /^README\.md$|^docs\/(tutorial|concepts|integration|operations)\/.*\.md$/;
+  const guides = [...tree.keys()].filter((path) => guide.test(path));
   const reworded = new Map(guides.map((path) => [path, read(path).replace("\n", "\n\nOne more sentence.\n")]));
-  expect(findReruns(reworded, scenarios).filter((path) => !path.startsWith("e2e/docs/commands/"))).toEqual([]);
+  // These generate files from pages, show the runbooks in Grafana, and run a command from a sentence of the README.
+  const readers = /^e2e\/(docs\/commands\/|kubernetes\/monitoring\/|kubernetes\/kubernetes)/;
+  expect(findReruns(reworded, scenarios).filter((path) => !readers.test(path))).toEqual([]);
 });
 
 test("a changed command in a guide runs the scenarios that execute that guide", () => {

@@ -20,7 +20,7 @@ jobs:
       matrix:
         suite: [unit, integration, models, payments, clients, faults, sites, retention, extensions, kubernetes, docs]
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ inputs.long && 360 || 120 }}
+    timeout-minutes: ${{ inputs.long && 360 || 180 }}
     steps:
       - uses: actions/checkout@v5
         with:

@@ -6,6 +6,7 @@ import { createProgram } from "../../cli/program.ts";
 import { docsDirectory, matchesOutput, readSections } from "../../testkit/docs/command-runner.ts";
 import { gateCommands } from "../../tools/verify/gate.ts";
 import { coveredElsewhere } from "./commands/covered-elsewhere.ts";
+import { smokeBenchmarks } from "./commands/smoke-benchmarks.ts";
 import { quickstartCommands, smokeCommands } from "./commands/smoke-commands.ts";
 
 const pages = [
@@ -69,10 +70,9 @@ const run = new Map<string, Set<string>>();
 const tried = sections.flatMap(({ blocks }) =>
   blocks.flatMap(({ commands, skipReason }) => (skipReason ? [] : [commands])),
 );
+const smokeRuns = [...Object.values(smokeCommands), ...Object.values(smokeBenchmarks)];
 const suites = Object.values(gateCommands);
-for (const { program, options } of [...suites, ...tried, ...Object.values(smokeCommands), quickstartCommands].flatMap(
-  parseCommands,
-))
+for (const { program, options } of [...suites, ...tried, ...smokeRuns, quickstartCommands].flatMap(parseCommands))
   run.set(program, new Set([...(run.get(program) ?? []), ...options]));
 
 /** Returns the program and options that no suite runs; undefined if all are covered. */

@@ -1,4 +1,5 @@
 /** The cluster of the suite: one on this machine, or an existing one. */
+import { execSync } from "node:child_process";
 import { cpSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { useCleanup, useFailureCheck } from "../../testkit/scenario.ts";
@@ -15,6 +16,8 @@ import { loadReleases } from "./upgrade.ts";
 export const existingKubeconfig = process.env["E2E_KUBECONFIG"];
 /** Loads an OCI archive, passed as its last argument, into every node of the existing cluster. */
 const load = process.env["E2E_LOAD_COMMAND"] ?? "kind load image-archive";
+/** Replaces the existing cluster by an empty one, because each file installs the product anew. */
+const reset = process.env["E2E_RESET_COMMAND"];
 /** The last node is in the first one's region, so that one of them can be drained. */
 const sevenNodes = ["eu-west-1", "eu-north-1", "us-east-1", "ap-south-1", "eu-central-1", "eu-south-1", "eu-west-1"];
 const labels = { "bank.example/pool": "settlement" };
@@ -50,6 +53,7 @@ export function useCluster(regions = sevenNodes): () => Promise<OpenCluster> {
 async function openCluster(regions: readonly string[]): Promise<Omit<OpenCluster, "suite">> {
   const kubeconfig = existingKubeconfig;
   if (kubeconfig !== undefined) {
+    if (reset !== undefined) execSync(reset, { stdio: "inherit" });
     return { cluster: await openExistingCluster({ kubeconfig, load, regions, labels }), own: undefined };
   }
   const own = await startCluster({ regions, labels });

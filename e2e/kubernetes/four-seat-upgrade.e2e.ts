@@ -1,5 +1,5 @@
 /**
- * The upgrade of `kubernetes.e2e.ts`, in a size that two cores can run. A blue-green rollout runs two validators for
+ * The upgrade of `upgrade.e2e.ts`, in a size that two cores can run. A blue-green rollout runs two validators for
  * each seat, so this one has eight on four nodes, where that one has sixteen on seven.
  */
 import { recordBound } from "../../testkit/bounds.ts";
@@ -14,7 +14,7 @@ const openCluster = useCluster(["eu-west-1", "eu-north-1", "us-east-1", "ap-sout
 const defer = useCleanup();
 
 scenario("upgrade with four seats: a new release, blue-green, and back", async ({ skip }) => {
-  // Nothing is uninstalled from an existing cluster, so it has room for one production swarm only.
+  // An existing cluster has the seven nodes of kind.yaml.
   if (existingKubeconfig !== undefined) skip("needs a cluster of its own");
   // Compiling it later would stall the swarm.
   install("prometheus");

@@ -1,6 +1,7 @@
 /** `npm run simulate`: runs seeds of hostile worlds. Ends with `N passed, N failed`. */
 import { availableParallelism } from "node:os";
 import { exitWithUsage, parseScriptArguments } from "../../lib/script-arguments.ts";
+import { parseSlice } from "../../lib/testing/slice.ts";
 import { createAttackTally } from "./attack-tally.ts";
 import { featureNames, features } from "./features/all.ts";
 import { runMutants, selectMutants } from "./mutants/run.ts";
@@ -13,7 +14,7 @@ import { runInWorkers, serveSeeds } from "./workers.ts";
 const help = `npm run simulate -- [--seeds N] [--from K] [--workers N] [--strategy NAME]…
 npm run simulate -- --minutes M [--from K] [--workers N] [--strategy NAME]…
 npm run simulate -- --seed S [--everything] [--strategy NAME]…
-npm run simulate -- --mutants [--only TEXT]… [--workers N]
+npm run simulate -- --mutants [--only TEXT]… [--slice K/N] [--workers N]
 
   --seeds N        how many seeds (default 100)
   --minutes M      start seeds for M minutes; the last lines name the seed to continue from
@@ -30,6 +31,7 @@ npm run simulate -- --mutants [--only TEXT]… [--workers N]
   --large          with 17 to 50 members, among them lying and silent aggregators
   --mutants        break the protocol on purpose in copies of the source: each mutant has to be caught
   --only TEXT      with --mutants: those whose name, scenario or test file contains TEXT
+  --slice K/N      with --mutants: the Kth of N slices, which together hold all of them
 
 A search of ${minSeeds} seeds or more fails if two features took effect together in fewer than ${minMeetings}.
 A failing seed prints the command that replays it. Exit code: 0 all passed, 1 some failed, 2 wrong arguments.
@@ -49,6 +51,7 @@ const { values } = parseScriptArguments(help, {
     large: { type: "boolean", default: false },
     mutants: { type: "boolean", default: false },
     only: { type: "string", multiple: true, default: [] },
+    slice: { type: "string", default: "1/1" },
     everything: { type: "boolean", default: false },
     worker: { type: "boolean", default: false },
   },
@@ -162,7 +165,9 @@ if (values.worker) {
   serveSeeds((seed) => runSeed(seed, options));
 } else if (values.mutants) {
   for (const text of values.only) if (selectMutants([text]).length === 0) exitWithUsage(`no mutant matches ${text}`);
-  process.exit((await runMutants(selectMutants(values.only), parseInteger("workers", values.workers, 1))) ? 0 : 1);
+  const selected = selectMutants(values.only, parseSlice(values.slice));
+  if (selected.length === 0) exitWithUsage(`the slice ${values.slice} has no mutant`);
+  process.exit((await runMutants(selected, parseInteger("workers", values.workers, 1))) ? 0 : 1);
 } else if (values.seed !== undefined) {
   await runOne(parseInteger("seed", values.seed, 0));
 } else {

@@ -1,5 +1,5 @@
 name: Prepare a suite
-description: Installs what a suite's scenarios need. For `kubernetes` it leaves a cluster in $RUNNER_TEMP/kubeconfig.
+description: Installs what a suite's scenarios need. For `kubernetes` it sets E2E_RESET_COMMAND.
 
 inputs:
   suite:
@@ -35,13 +35,9 @@ runs:
       shell: bash
       run: sudo apt-get update && sudo apt-get install --yes softhsm2 opensc
     # The suite's own cluster needs cgroup v1, which hosted runners lack.
-    - name: Create a cluster with kind
+    - name: Let kind create a cluster for each file
       if: inputs.suite == 'kubernetes'
       shell: bash
       run: |
         sudo sysctl fs.inotify.max_user_instances=1024 fs.inotify.max_user_watches=1048576
-        kind create cluster --config e2e/kubernetes/kind.yaml --kubeconfig "$RUNNER_TEMP/kubeconfig" --wait 5m
-        # The suite dials pods.
-        kubectl --kubeconfig "$RUNNER_TEMP/kubeconfig" get nodes --output json |
-          jq --raw-output '.items[] | "route add \(.spec.podCIDR) via \(.status.addresses[0].address)"' |
-          sudo ip -batch -
+        echo "E2E_RESET_COMMAND=e2e/kubernetes/reset-kind.sh" >> "$GITHUB_ENV"

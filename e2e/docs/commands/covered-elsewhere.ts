@@ -18,7 +18,7 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "npm start --file": "testkit/docs/devnet-process.ts",
   "npm start --port-base": "testkit/docs/devnet-process.ts",
   "npx node archive/checkpoint/main.ts --config": "archive/checkpoint/main.slow.test.ts",
-  "npx node e2e/kubernetes/cluster/main.ts": "e2e/kubernetes/kubernetes.e2e.ts starts the same cluster",
+  "npx node e2e/kubernetes/cluster/main.ts": "e2e/kubernetes/disruptions.e2e.ts starts the same cluster",
   "npx node validator/main.ts --config": "every devnet",
   "swarm audit incident": "cli/audit/verify-trail-anchors.slow.test.ts",
   "swarm audit incident --html": "cli/audit/verify-trail-anchors.slow.test.ts",

@@ -1,13 +1,14 @@
 /** `npm run explore` runs the shipped planner through the reachable states of small swarms. */
 import { join } from "node:path";
 import { exitWithUsage, parseScriptArguments } from "../../../lib/script-arguments.ts";
+import { parseSlice } from "../../../lib/testing/slice.ts";
 import { runChild, runOnAllCores } from "./child-process.ts";
 import { intersectUncovered, startCoverage, toSourceLocations } from "./coverage.ts";
 import type { Part, PartResult } from "./explore-one-scenario.ts";
 
 const help = `npm run explore -- [--percent N] [--seed N]
 npm run explore -- --scenario NAME [--seats N] [--faults N] [--changes N] [--start STAGE] [--walks N] [--safety]
-npm run explore -- --mutants | --mutant NAME
+npm run explore -- --mutants [--slice K/N] | --mutant NAME
 
 Without arguments: every part of operator/plan/model-checker/default-suite.ts, about 40 minutes on two cores.
 
@@ -23,6 +24,7 @@ Without arguments: every part of operator/plan/model-checker/default-suite.ts, a
   --seed N         the first walk's seed (default 1)
   --safety         leave convergence out: only what must never happen
   --mutants        break the planner on purpose in copies of the source: each mutant has to be caught
+  --slice K/N      with --mutants: the Kth of N slices, which together hold all of them
   --mutant NAME    only this one
 
 Prints the states explored, and the places of the planner that nothing reached. Exit code: 0 every rule held in every
@@ -43,6 +45,7 @@ const { values } = parseScriptArguments(help, {
     seed: { type: "string", default: "1" },
     safety: { type: "boolean", default: false },
     mutants: { type: "boolean", default: false },
+    slice: { type: "string", default: "1/1" },
     mutant: { type: "string" },
     /** A part as JSON, for a child process that prints its outcome as JSON. */
     part: { type: "string" },
@@ -67,7 +70,8 @@ const seconds = () => `${((performance.now() - started) / 1_000).toFixed(0)} s`;
 if (values.part !== undefined) console.log(JSON.stringify(await runInProcess(JSON.parse(values.part) as Part, false)));
 else if (values.mutants || values.mutant !== undefined) {
   const { runMutants } = await import("./mutants/run.ts");
-  process.exitCode = (await runMutants(values.mutant, integerOption("percent", 1, 100))) ? 0 : 1;
+  const areCaught = await runMutants(values.mutant, parseSlice(values.slice), integerOption("percent", 1, 100));
+  process.exitCode = areCaught ? 0 : 1;
 } else if (values.scenario === undefined) await runProgram();
 else await runScenario(values.scenario);
 

@@ -6,6 +6,7 @@ import { spawn } from "node:child_process";
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { type Slice, takeSlice } from "../../../lib/testing/slice.ts";
 import { patch } from "../../../lib/testing/source-text-patch.ts";
 import { mutants } from "./mutants.ts";
 import type { ScenarioVerdict } from "./run-one-scenario.ts";
@@ -24,11 +25,18 @@ interface Job {
   run(folder: string): Promise<Row>;
 }
 
-/** Returns the mutants whose name, scenario or test file contains one of `filters`, or all if there is no filter. */
-export function selectMutants(filters: readonly string[]): readonly Mutant[] {
+/**
+ * Returns a slice of the mutants whose name, scenario or test file contains one of `filters`, or of all if there is no
+ * filter. Those with one scenario or test file are in the same slice, so that their control runs once.
+ */
+export function selectMutants(filters: readonly string[], slice: Slice = { number: 1, count: 1 }): readonly Mutant[] {
+  const catcherOf = (mutant: Mutant) => ("test" in mutant ? mutant.test.file : mutant.scenario);
   const matches = (mutant: Mutant, filter: string) =>
-    mutant.name.includes(filter) || ("test" in mutant ? mutant.test.file : mutant.scenario).includes(filter);
-  return mutants.filter((mutant) => filters.length === 0 || filters.some((filter) => matches(mutant, filter)));
+    mutant.name.includes(filter) || catcherOf(mutant).includes(filter);
+  const selected = mutants.filter(
+    (mutant) => filters.length === 0 || filters.some((filter) => matches(mutant, filter)),
+  );
+  return takeSlice(selected, slice, catcherOf);
 }
 
 /** Runs the mutants and their controls, and prints the table. Returns true if all were caught and all controls passed. */

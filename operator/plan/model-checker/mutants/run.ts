@@ -5,6 +5,7 @@
 import { cpSync, mkdtempDisposableSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { type Slice, takeSlice } from "../../../../lib/testing/slice.ts";
 import { patch } from "../../../../lib/testing/source-text-patch.ts";
 import { type ChildResult, runChild, runOnAllCores } from "../child-process.ts";
 import { shrink } from "../default-suite.ts";
@@ -26,10 +27,12 @@ interface Job extends Case {
 }
 
 /**
- * Runs all mutants, or the named one, and prints a table. True when every mutant was caught and every control passed.
- * `controlPercent` shortens the search of the controls only.
+ * Runs a slice of the mutants, or the named one, and prints a table. True when every mutant was caught and every control
+ * passed. `controlPercent` shortens the search of the controls only.
  */
-export async function runMutants(only: string | undefined, controlPercent: number): Promise<boolean> {
+export async function runMutants(only: string | undefined, slice: Slice, controlPercent: number): Promise<boolean> {
+  const selected =
+    only === undefined ? takeSlice(mutants, slice, titleOf) : mutants.filter(({ name }) => name === only);
   using temporary = mkdtempDisposableSync(join(tmpdir(), "swarm-planner-mutants-"));
   const failures: string[] = [];
   let count = 0;
@@ -39,13 +42,13 @@ export async function runMutants(only: string | undefined, controlPercent: numbe
     if (!passed) failures.push(name);
   };
   const control = copySource(temporary.path, "control");
-  const jobs: Job[] = (only === undefined ? controls() : []).map((each) => ({
+  const jobs: Job[] = (only === undefined ? controls(selected) : []).map((each) => ({
     ...each,
-    title: `control ${each.scenario} ${each.faults} ${each.changes}`,
+    title: `control ${titleOf(each)}`,
     folder: control,
     mutant: undefined,
   }));
-  for (const mutant of mutants.filter(({ name }) => only === undefined || name === only)) {
+  for (const mutant of selected) {
     const patched = patch(mutant.edits, (file) => readFileSync(join(control, file), "utf8"));
     if (patched.kind === "stale") {
       row(false, mutant.name, `no longer applies: ${patched.reason}`);
@@ -73,11 +76,14 @@ function describeResult(result: ChildResult): string {
   return finding ? `"${finding.rule}" broken: ${finding.detail.slice(0, 120)}` : `held in ${states} states`;
 }
 
-/** Every distinct case of the mutants. */
-function controls(): readonly Case[] {
-  return [...new Map(mutants.map((each) => [`${each.scenario} ${each.faults} ${each.changes}`, each])).values()].map(
-    (each) => ({ ...each, safety: false }),
-  );
+const titleOf = ({ scenario, faults, changes }: Case) => `${scenario} ${faults} ${changes}`;
+
+/** Every distinct case of these mutants. */
+function controls(selected: readonly PlannerMutant[]): readonly Case[] {
+  return [...new Map(selected.map((each) => [titleOf(each), each])).values()].map((each) => ({
+    ...each,
+    safety: false,
+  }));
 }
 
 function copySource(folder: string, name: string): string {

@@ -97,22 +97,33 @@ const accounts = Object.values(banks).map((institution) => ({
   balance: "10000000000.00",
 }));
 const spec = { archive: null, consensus: null, genesis: { delegate: null, accounts } };
-const shared = useSwarm("quickstart", spec, { ownCertificates: true });
 
-const measureQuiet = lazy(async () => {
-  const target = await targetOf(await shared());
-  // A one-second disk stall would loosen every bound, so the baseline is the median of three runs.
-  const baselines = [await measureLatency(target), await measureLatency(target), await measureLatency(target)];
-  return { target, baseline: baselines.sort((a, b) => a.p99 - b.p99)[1]! };
-});
+type Group = "connections" | "requests" | "gRPC";
 
-for (const name of Object.keys(attacks))
-  scenario(name, async () => {
-    const { target, baseline } = await measureQuiet();
-    const percentile = name === LARGEST_FILES ? "p50" : "p99";
-    const boundMs = limitOf("faults/attack-latency") * baseline[percentile];
-    const underAttack = await measureLatency(target, boundMs, name);
-    const figures = `${formatPercentiles(underAttack)}; quiet: ${formatPercentiles(baseline)}`;
-    recordBound("faults/attack-latency", underAttack[percentile] / baseline[percentile]);
-    return figures;
+function groupOf(attack: string): Group {
+  if (attack.startsWith("gRPC")) return "gRPC";
+  return attack.includes("connections") ? "connections" : "requests";
+}
+
+/** Defines a scenario for each attack of the group. They share one swarm, and one measurement of it while it is quiet. */
+export function defineAttacks(group: Group): void {
+  const shared = useSwarm("quickstart", spec, { ownCertificates: true });
+
+  const measureQuiet = lazy(async () => {
+    const target = await targetOf(await shared());
+    // A one-second disk stall would loosen every bound, so the baseline is the median of three runs.
+    const baselines = [await measureLatency(target), await measureLatency(target), await measureLatency(target)];
+    return { target, baseline: baselines.sort((a, b) => a.p99 - b.p99)[1]! };
   });
+
+  for (const name of Object.keys(attacks).filter((each) => groupOf(each) === group))
+    scenario(name, async () => {
+      const { target, baseline } = await measureQuiet();
+      const percentile = name === LARGEST_FILES ? "p50" : "p99";
+      const boundMs = limitOf("faults/attack-latency") * baseline[percentile];
+      const underAttack = await measureLatency(target, boundMs, name);
+      const figures = `${formatPercentiles(underAttack)}; quiet: ${formatPercentiles(baseline)}`;
+      recordBound("faults/attack-latency", underAttack[percentile] / baseline[percentile]);
+      return figures;
+    });
+}

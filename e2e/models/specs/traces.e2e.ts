@@ -1,47 +1,13 @@
-/**
- * Checks the protocol's models with TLC and its theorems with Coq, and replays in the model what the shipped validators
- * sign in simulated worlds.
- */
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+/** Replays in the model what the shipped validators sign in simulated worlds. */
 import { join } from "node:path";
-import { describe } from "vitest";
 import { seed as firstSeed } from "../../../lib/testing/property-seed.ts";
 import { runProcess } from "../../../lib/testing/run-process.ts";
 import { runOnAllCores } from "../../../operator/plan/model-checker/child-process.ts";
-import { install } from "../../../testkit/programs.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { sized } from "../../../testkit/size.ts";
-import { type Check, checks } from "./tla-model-check-cases.ts";
 import { type ModelInstance, renderMemberConstants, renderWorldModule } from "./tla-model-instances.ts";
 import { runTlc } from "./tlc.ts";
 import { renderTraceModule, type Step } from "./votes-to-tla-trace.ts";
-
-const configurations = {
-  Simplex: "SYMMETRY Symmetry\nINIT Init\nNEXT Next\nINVARIANT Safety\n",
-  BlockTime: "INIT Init\nNEXT Next\nINVARIANTS TimeIsBounded SomeCorrectLeaderIsAccepted\n",
-  TimeGap: "INIT Init\nNEXT Next\nINVARIANTS OnlyAQuorumMovesTime ConfirmersVote\n",
-  Progress: "SPECIFICATION Spec\nPROPERTY PaymentBecomesFinal\n",
-  Zones: "INIT Init\nNEXT Next\nINVARIANTS HeldByItsZone OthersNeverWait\n",
-  FinalAnswers: "INIT Init\nNEXT Next\nINVARIANTS RejectionIsFinal UsedIdHasAnAnswer\n",
-  Sweeps: "INIT Init\nNEXT Next\nINVARIANTS Backed Arrives\n",
-  Moves: "INIT Init\nNEXT Next\nINVARIANTS PaidOnce RejectionIsFinal OldHomeKeepsItsVerdicts\n",
-  Proposals:
-    "INIT Init\nNEXT Next\nINVARIANTS AnEndIsFinal AWithdrawalIsFinal AReferenceFundsOnce DueProposalsCanExecute\n",
-  Convictions:
-    "INIT Init\nNEXT Next\nINVARIANTS ConvictedLeadNoView SetBearsTheChange PowerIsKeptOnlyIfNeeded OneEpochPerOffender\n",
-  Coverage:
-    "INIT Init\nNEXT Next\nINVARIANTS NoDegradationByByzantineVotes NothingWaitsForLong RecoveredRegionIsRequired\n",
-};
-
-async function checkModel({ model, mutant = "none", world, constants: more = "" }: Check): Promise<string> {
-  const constants = world ? renderMemberConstants(world) : `CONSTANTS Mutant = "${mutant}" ${more}\n`;
-  const modules = world ? { World: renderWorldModule(world, mutant) } : {};
-  const { verdict, states, depth, output } = await runTlc(model, constants + configurations[model], modules);
-  const wanted = mutant === "none" ? "holds" : model === "Progress" ? "property" : "invariant";
-  if (verdict !== wanted) throw new Error(`${verdict} instead of ${wanted}\n${output}`);
-  return mutant === "none" ? `${states} states, ${depth} steps deep` : `found out after ${states} states`;
-}
 
 /** Returns the first step that the model does not allow; undefined if there is none. */
 async function findRefusedStep(world: ModelInstance, steps: readonly Step[]): Promise<Step | undefined> {
@@ -84,29 +50,6 @@ async function refusesWrongVotes(seed: number): Promise<string> {
   if ((await findRefusedStep(world, [...steps, wrong])) !== wrong) throw new Error("the model allows it");
   return "refused";
 }
-
-async function checkTheorems(): Promise<string> {
-  install("coq");
-  const folder = mkdtempSync(join(tmpdir(), "specs-"));
-  try {
-    const theorems = join(import.meta.dirname, "Quorums.v");
-    const { code, stdout, stderr } = await runProcess("coqc", ["-o", join(folder, "Quorums.vo"), theorems], {
-      cwd: folder,
-    });
-    const closed = stdout.match(/^Closed under the global context$/gm)?.length ?? 0;
-    if (code !== 0 || closed !== 2) throw new Error(`${stdout}\n${stderr}`);
-    return "proven, with the assumptions that they name and no other";
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
-}
-
-scenario("Coq: theorems on quorums and certificates", checkTheorems);
-
-describe.concurrent("TLC", () => {
-  for (const check of checks)
-    scenario(`${check.model}: ${check.mutant ? "without a rule, " : ""}${check.what}`, () => checkModel(check));
-});
 
 scenario("the model refuses a wrong vote in a trace", () => refusesWrongVotes(1));
 scenario("the model allows the simulator's traces", () => replayAll(firstSeed, sized({ usual: 10, long: 200 })));

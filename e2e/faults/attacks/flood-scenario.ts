@@ -1,5 +1,5 @@
 /**
- * One bank, and then one delegate, floods the validators with each kind of record for two minutes. The payments of all
+ * A bank or a delegate floods the validators with each kind of record for two minutes. The payments of all
  * banks that it does not sign for settle, and a suspension executes.
  */
 import { setTimeout } from "node:timers/promises";
@@ -12,10 +12,9 @@ import { type Digest, digest } from "../../../protocol/consensus/types.ts";
 import type { ActionDocument } from "../../../protocol/ledger/state/governance/action.ts";
 import { decisionOf } from "../../../protocol/ledger/testing/chain.ts";
 import { recordBound, timeBound } from "../../../testkit/bounds.ts";
-import { scenario } from "../../../testkit/scenario.ts";
 import { govern, governorSeed, oneGovernor, publicKeyOf } from "../../../testkit/swarm/governance.ts";
 import { frankfurt, newYork, singapore, stockholm } from "../../../testkit/swarm/manifests.ts";
-import { type Swarm, startSwarm } from "../../../testkit/swarm.ts";
+import type { Swarm } from "../../../testkit/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { startFlood } from "./record-flood.ts";
 
@@ -24,7 +23,6 @@ const floodMs = 120_000;
 const intervalMs = 200;
 /** A flooded bank's share, enough to fill its slots first. Two cores do not reach the default in two minutes. */
 const ids = 1_000_000;
-const delegateSeed = "0d".repeat(32);
 
 const senders = [frankfurt, newYork, singapore, stockholm];
 /** Is paid by Stockholm, which the others pay. The other banks' feeds are filled by the flood's own records. */
@@ -34,7 +32,7 @@ const bystander = "QSWFNOKKXXX";
 /** In the order of their indexes. */
 const bics = [...senders, payee, bystander];
 const account = { currency: "EUR", balance: "1000000.00", confirmInstant: true, queue: true };
-const spec = {
+export const spec = {
   genesis: {
     governance: oneGovernor,
     institutions: bics.map((bic) => ({ bic, name: bic })),
@@ -65,7 +63,7 @@ async function suspend(swarm: Swarm, chainId: Digest, bic: string): Promise<numb
 }
 
 /** Floods in the name of `flooded`, of which Frankfurt is one, with the key of this seed. Returns the figures. */
-async function expectOthersUnharmed(swarm: Swarm, seed: string, flooded: readonly string[]): Promise<string> {
+export async function expectOthersUnharmed(swarm: Swarm, seed: string, flooded: readonly string[]): Promise<string> {
   for (const bic of flooded) await govern(swarm, { kind: "set-share", bic, share: { ids } });
   const chainId = digest(toHex((await swarm.validator(0).settlement.getDirectory({})).chainId));
   const banks = flooded.map((bic) => bics.indexOf(bic));
@@ -102,16 +100,3 @@ async function expectOthersUnharmed(swarm: Swarm, seed: string, flooded: readonl
   recordBound("faults/flood-rate", Math.min(...paid) / (floodMs / intervalMs));
   return figures;
 }
-
-scenario("a bank floods with each kind of record", async () => {
-  await using swarm = await startSwarm("quickstart", spec);
-  return await expectOthersUnharmed(swarm, (await swarm.seeds()).get(frankfurt)!, [frankfurt]);
-});
-
-scenario("a delegate floods with each kind of record", async () => {
-  await using swarm = await startSwarm("quickstart", spec);
-  const limits = [{ currency: "EUR", perPaymentLimit: "100000000.00" }];
-  const delegate = { key: publicKeyOf(delegateSeed), limits, decides: true };
-  for (const bic of [frankfurt, newYork]) await govern(swarm, { kind: "delegate-institution", bic, delegate });
-  return await expectOthersUnharmed(swarm, delegateSeed, [frankfurt, newYork]);
-});

@@ -1,0 +1,4 @@
+/** Attacks on the gateway's gRPC server. */
+import { defineAttacks } from "./attack-scenarios.ts";
+
+defineAttacks("gRPC");

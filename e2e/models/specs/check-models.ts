@@ -1,0 +1,40 @@
+/** Checks the protocol's models with TLC. */
+import { describe } from "vitest";
+import { scenario } from "../../../testkit/scenario.ts";
+import { type Check, checks } from "./tla-model-check-cases.ts";
+import { renderMemberConstants, renderWorldModule } from "./tla-model-instances.ts";
+import { runTlc } from "./tlc.ts";
+
+const configurations = {
+  Simplex: "SYMMETRY Symmetry\nINIT Init\nNEXT Next\nINVARIANT Safety\n",
+  BlockTime: "INIT Init\nNEXT Next\nINVARIANTS TimeIsBounded SomeCorrectLeaderIsAccepted\n",
+  TimeGap: "INIT Init\nNEXT Next\nINVARIANTS OnlyAQuorumMovesTime ConfirmersVote\n",
+  Progress: "SPECIFICATION Spec\nPROPERTY PaymentBecomesFinal\n",
+  Zones: "INIT Init\nNEXT Next\nINVARIANTS HeldByItsZone OthersNeverWait\n",
+  FinalAnswers: "INIT Init\nNEXT Next\nINVARIANTS RejectionIsFinal UsedIdHasAnAnswer\n",
+  Sweeps: "INIT Init\nNEXT Next\nINVARIANTS Backed Arrives\n",
+  Moves: "INIT Init\nNEXT Next\nINVARIANTS PaidOnce RejectionIsFinal OldHomeKeepsItsVerdicts\n",
+  Proposals:
+    "INIT Init\nNEXT Next\nINVARIANTS AnEndIsFinal AWithdrawalIsFinal AReferenceFundsOnce DueProposalsCanExecute\n",
+  Convictions:
+    "INIT Init\nNEXT Next\nINVARIANTS ConvictedLeadNoView SetBearsTheChange PowerIsKeptOnlyIfNeeded OneEpochPerOffender\n",
+  Coverage:
+    "INIT Init\nNEXT Next\nINVARIANTS NoDegradationByByzantineVotes NothingWaitsForLong RecoveredRegionIsRequired\n",
+};
+
+async function checkModel({ model, mutant = "none", world, constants: more = "" }: Check): Promise<string> {
+  const constants = world ? renderMemberConstants(world) : `CONSTANTS Mutant = "${mutant}" ${more}\n`;
+  const modules = world ? { World: renderWorldModule(world, mutant) } : {};
+  const { verdict, states, depth, output } = await runTlc(model, constants + configurations[model], modules);
+  const wanted = mutant === "none" ? "holds" : model === "Progress" ? "property" : "invariant";
+  if (verdict !== wanted) throw new Error(`${verdict} instead of ${wanted}\n${output}`);
+  return mutant === "none" ? `${states} states, ${depth} steps deep` : `found out after ${states} states`;
+}
+
+/** Defines a scenario for each check of the models that `isSelected` accepts. */
+export function defineModelChecks(isSelected: (model: Check["model"]) => boolean): void {
+  describe.concurrent("TLC", () => {
+    for (const check of checks.filter(({ model }) => isSelected(model)))
+      scenario(`${check.model}: ${check.mutant ? "without a rule, " : ""}${check.what}`, () => checkModel(check));
+  });
+}

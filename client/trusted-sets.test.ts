@@ -1,7 +1,7 @@
 /** The operator's light client against a pod that holds three retired keys. */
 import { create } from "@bufbuild/protobuf";
 import { beforeAll, expect, test } from "vitest";
-import { supersedes } from "../operator/reconcile/publish-anchor.ts";
+import { supersedes } from "../operator/sites/anchor.ts";
 import { encodeAnchor } from "../protocol/ledger/proofs/trust-anchor.ts";
 import { GetChainReportResponseSchema } from "../protocol/proto/validator/v1/validator_pb.js";
 import {

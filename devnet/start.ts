@@ -10,11 +10,11 @@ import { stopSignal } from "../cli/client/stop-signal.ts";
 import { bold, dim } from "../cli/output/terminal-formatting.ts";
 import { waitForAbort } from "../operator/kube/clock.ts";
 import { bundledPrograms, type Programs, programCache } from "./bundled-programs.ts";
-import { systemErrorMessage } from "./kubelet/system-errors.ts";
 import type { StartOptions } from "./main.ts";
 import { compileCacheOf } from "./program-cache/compiled-code.ts";
 import { banks as sampleBanks } from "./sites/manifests.ts";
 import { exit, progress, reportFailure, usageError } from "./start-output.ts";
+import { systemErrorMessage } from "./system-errors.ts";
 
 const quickstart = join(import.meta.dirname, "../manifests/quickstart.yaml");
 const hub = join(import.meta.dirname, "../manifests/shards/hub.yaml");

@@ -1,6 +1,6 @@
 /** Who may send a payment, who is paid, and which agents the delivery names. */
 import { expect, test } from "vitest";
-import { parseCreditTransfer } from "./iso20022/pacs008/parser.ts";
+import { parseCreditTransfer } from "./iso20022/reader/parser.ts";
 import { BANKS } from "./testing/directory-fixture.ts";
 import { harness } from "./testing/harness.ts";
 import { writeFile, writeHeader } from "./testing/pacs008-fixtures.ts";

@@ -13,7 +13,7 @@ import { SubmitResponse_Outcome as Outcome } from "../protocol/proto/validator/v
 import { failLookups, failWith } from "../testkit/virtual-time/lying-proxy.ts";
 import { unfunded } from "../testkit/virtual-time/stepped-swarm.ts";
 import { deriveSalts } from "./chain/institution-keys.ts";
-import { parseCreditTransfer } from "./iso20022/pacs008/parser.ts";
+import { parseCreditTransfer } from "./iso20022/reader/parser.ts";
 import { bankSeed } from "./testing/directory-fixture.ts";
 import { asSender, harness, until } from "./testing/harness.ts";
 import { fetchChecked, loadContract, readCheckedStatus, readWholeFeed } from "./testing/openapi-client.ts";

@@ -2,8 +2,8 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { readDirectory } from "./chain/participant-directory.ts";
-import { parseCreditTransfer } from "./iso20022/pacs008/parser.ts";
-import { validateTransfer } from "./iso20022/pacs008/validation.ts";
+import { validateTransfer } from "./iso20022/file-validation.ts";
+import { parseCreditTransfer } from "./iso20022/reader/parser.ts";
 import { testDirectory } from "./testing/directory-fixture.ts";
 
 const folder = join(import.meta.dirname, "../manifests/samples");

@@ -9,8 +9,8 @@ import { type Controller, type ControllerOptions, runController } from "./kube/c
 import type { WatchedKind } from "./kube/informers.ts";
 import { childKinds, extensionKinds, nodes, swarmCheckpoints, validatorSwarms } from "./kube/kinds.ts";
 import { keyOf, type ObjectKey, objectKey, type StoredObject } from "./kube/object-types-and-accessors.ts";
-import { hubKeyOf } from "./links/family.ts";
 import { collidingNames, managedSelector, namedSwarmOf, operatorName, swarmOf } from "./objects/names.ts";
+import { hubKeyOf } from "./observe/hub-and-shards.ts";
 import { createWarningLookup } from "./observe/warning-events.ts";
 import type { ReconcileOptions } from "./reconcile/context.ts";
 import { createReconciler } from "./reconciler.ts";

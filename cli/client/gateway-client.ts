@@ -4,10 +4,9 @@ import { setTimeout as delay } from "node:timers/promises";
 import { z } from "zod";
 import { firstNamedReceiver } from "../../gateway/iso20022/agent-routing.ts";
 import { agentName } from "../../gateway/iso20022/field-validation.ts";
-import type { OrderType } from "../../gateway/iso20022/message-type.ts";
-import { idsAt } from "../../gateway/iso20022/message-type.ts";
-import { parseCreditTransfer } from "../../gateway/iso20022/pacs008/parser.ts";
+import { idsAt, type OrderType } from "../../gateway/iso20022/message-type.ts";
 import { UNROUTABLE } from "../../gateway/iso20022/private-fields.ts";
+import { parseCreditTransfer } from "../../gateway/iso20022/reader/parser.ts";
 import { utcDayOf } from "../../lib/utc-day.ts";
 import { type GatewayAddress, type GatewayResponse, requestGateway } from "./gateway-http.ts";
 

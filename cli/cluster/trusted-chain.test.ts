@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { genesisDocument } from "../../operator/fork/testing/branches.ts";
+import { genesisDocument } from "../../operator/observe/fork/testing/branches.ts";
 import { createHome } from "../testing/run-cli-process.ts";
 import { loadGenesisFile } from "./trusted-chain.ts";
 

@@ -1,6 +1,6 @@
 /** The page's data as plain values, sent as JSON. A program that runs a swarm provides a `ConsoleSource`. */
 import type { Finding } from "../../operator/analysis/promote-or-abort-verdict.ts";
-import type { RolloutStage } from "../../operator/plan/blue-green/rollout-state.ts";
+import type { RolloutStage } from "../../operator/plan/rollout-state.ts";
 import type { SiteStatus } from "../../operator/plan/sites.ts";
 import type { LinkAge } from "../live/link-ages.ts";
 

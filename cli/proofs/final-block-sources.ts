@@ -6,10 +6,10 @@ import { destinationSchema, openDestination } from "../../archive/stores/destina
 import { openDirectoryStore } from "../../archive/stores/directory-store.ts";
 import type { ObjectStore } from "../../archive/stores/object-store.ts";
 import { tryParseJson } from "../../lib/json.ts";
-import { blocksOf, type Holder } from "../../operator/fork/bisect.ts";
-import { type Comparison, createHttpMember, type Member } from "../../operator/fork/compare-chains.ts";
 import { pods } from "../../operator/kube/kinds.ts";
 import { pathOf } from "../../operator/kube/object-types-and-accessors.ts";
+import { blocksOf, type Holder } from "../../operator/observe/fork/bisect.ts";
+import { type Comparison, createHttpMember, type Member } from "../../operator/observe/fork/compare-chains.ts";
 import { chainManifestPrefix } from "../../protocol/checkpoint/manifest.ts";
 import { verifyFinality } from "../../protocol/ledger/proofs/finality-proof.ts";
 import type { TrustAnchor } from "../../protocol/ledger/proofs/settlement-proof.ts";

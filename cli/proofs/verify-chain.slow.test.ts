@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { branch, forged, genesisDocument, proofOf, serveBlocks } from "../../operator/fork/testing/branches.ts";
+import { branch, forged, genesisDocument, proofOf, serveBlocks } from "../../operator/observe/fork/testing/branches.ts";
 import { encodeManifest, manifestKey } from "../../protocol/checkpoint/manifest.ts";
 import { outputSchemas } from "../json-outputs.ts";
 import {

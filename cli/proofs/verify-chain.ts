@@ -1,7 +1,12 @@
 /** `swarm chain verify [SWARM]`: has the chain forked? */
 
-import { type DoubleSigners, findDoubleSigners, type Side } from "../../operator/fork/bisect.ts";
-import { type Comparison, compareChains, createHttpMember, type Member } from "../../operator/fork/compare-chains.ts";
+import { type DoubleSigners, findDoubleSigners, type Side } from "../../operator/observe/fork/bisect.ts";
+import {
+  type Comparison,
+  compareChains,
+  createHttpMember,
+  type Member,
+} from "../../operator/observe/fork/compare-chains.ts";
 import { finalityDocument } from "../../protocol/ledger/proofs/finality-proof.ts";
 import { noSignal } from "../cluster/api-reads.ts";
 import { inCluster, type OpenAccess } from "../cluster/find-swarm-endpoints.ts";

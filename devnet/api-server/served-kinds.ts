@@ -1,7 +1,7 @@
 /** The kinds that the API server serves, with their peculiarities. */
 import { kinds as definitions } from "../../operator/api/crd/definitions.ts";
 import type { StructuralSchema } from "../../operator/api/crd/structural-schema.ts";
-import { nettingAgentApi } from "../../operator/api/netting/agent.ts";
+import { nettingAgentApi } from "../../operator/api/netting-agent.ts";
 import { swarmExportApi } from "../../operator/api/swarm-export.ts";
 import {
   configMaps,

@@ -24,19 +24,19 @@ import type { Addresses } from "../addresses.ts";
 import { linkRulesSuffix } from "../links/link-rules.ts";
 import type { Links } from "../links/links.ts";
 import { createProcessRuntime } from "../process-runtime.ts";
+import { systemErrorMessage } from "../system-errors.ts";
 import { createKubeletWriter } from "./api-writer.ts";
-import { hostEnvironment } from "./container-env-and-args.ts";
 import { type Controllers, createControllers } from "./controllers.ts";
 import { kubeletLayout } from "./directory-layout.ts";
 import { createEvictions, type Evict } from "./evictions.ts";
 import { createImageStore } from "./images.ts";
 import { swarmOf } from "./labels.ts";
 import { type LogOptions, readLog } from "./logs.ts";
-import { sweepPods } from "./mounts.ts";
+import { hostEnvironment } from "./pod/container-env-and-args.ts";
+import { sweepPods } from "./pod/mounts.ts";
 import { createPods } from "./pod/reconciler.ts";
 import type { PodsOptions } from "./pod/reconciler-dependencies.ts";
 import { referencesOf } from "./pod/spec.ts";
-import { systemErrorMessage } from "./system-errors.ts";
 import { createClaims } from "./volume-claims.ts";
 
 export interface KubeletOptions extends Pick<PodsOptions, "backoff" | "overrides"> {

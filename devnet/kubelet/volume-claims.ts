@@ -11,7 +11,7 @@ import type { Clock } from "../../operator/kube/clock.ts";
 import { keyOf, type ObjectKey, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import type { KubeletLayout } from "./directory-layout.ts";
 import { isSafeName } from "./labels.ts";
-import type { ClaimResult } from "./mounts.ts";
+import type { ClaimResult } from "./pod/mounts.ts";
 
 /** File in a volume's directory that holds the uid of its claim. */
 export const markerFile = ".volume-claim";

@@ -4,8 +4,8 @@
  */
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { systemErrorMessage } from "../kubelet/system-errors.ts";
 import { identifyProcess } from "../process-identity.ts";
+import { systemErrorMessage } from "../system-errors.ts";
 
 /** Entries that stay although no running process uses them, for a return to another branch. */
 export const maxUnusedEntries = 2;

@@ -14,6 +14,7 @@ import { type Decision, type Decisions, NO_DECISION } from "../iso20022/messages
 import type { OriginalPayment } from "../iso20022/original-payment.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
 import type { TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
+import { buildRequestReport, outcomeOfResolution, statusOf } from "../outcomes/status-report-builder.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import {
   type HttpResponse,
@@ -24,7 +25,6 @@ import {
   xmlReport,
 } from "../runtime/http-responses.ts";
 import { parseFrom } from "../submission/parse-from.ts";
-import { buildRequestReport, outcomeOfResolution, statusOf } from "../submission/status-report-builder.ts";
 import type { Caller } from "./authentication.ts";
 import type { GatewayContext } from "./handler-context.ts";
 import { forwardPostingStatus } from "./posting-status-handler.ts";

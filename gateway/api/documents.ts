@@ -7,8 +7,9 @@ import type { Logger } from "pino";
 import { isUnavailable } from "../chain/chains.ts";
 import { recipientOf } from "../chain/participant-directory.ts";
 import { pendingIdIn } from "../chain/pending-lookup.ts";
-import type { ParseResult } from "../iso20022/message-from-xml-events.ts";
-import { hasCancellation, hasResolution, withRecalled } from "../iso20022/writers/recall-resolution.ts";
+import { withRecalled } from "../iso20022/messages/camt056.ts";
+import type { ParseResult } from "../iso20022/reader/message-from-xml-events.ts";
+import { hasCancellation, hasResolution } from "../iso20022/writers/recall-resolution.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import {
   type HttpResponse,

@@ -8,7 +8,13 @@ import type { ReadFeed } from "../delivery/feed.ts";
 import type { FeedSources } from "../delivery/feed-page.ts";
 import type { Webhooks } from "../delivery/webhooks/service.ts";
 import type { GatewayConfig } from "../runtime/config.ts";
-import { type ClientInstitution, linkedScopesOf, otherHomesOf, type SubmissionOptions } from "../submission/attempt.ts";
+import {
+  type ClientInstitution,
+  linkedScopesOf,
+  type NettingAccess,
+  otherHomesOf,
+  type SubmissionOptions,
+} from "../submission/attempt.ts";
 import type { Decider } from "../submission/decisions.ts";
 import type { Pipeline } from "../submission/pipeline.ts";
 import type { Quotas } from "./quotas.ts";
@@ -30,6 +36,9 @@ export interface GatewayContext extends FeedSources {
   /** `hub`, also for a swarm without links, or a shard's name. */
   readonly name: string;
   readonly chains: Chains<GatewayContext>;
+  /** By BIC. */
+  readonly institutions: ReadonlyMap<string, ClientInstitution>;
+  readonly netting: NettingAccess;
   /** Aborted when the gateway stops following this chain. */
   readonly signal: AbortSignal;
   readonly submission: SubmissionOptions;

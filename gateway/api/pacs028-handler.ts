@@ -4,19 +4,19 @@ import { recipientOf } from "../chain/participant-directory.ts";
 import { pendingIdIn } from "../chain/pending-lookup.ts";
 import { isDeliveryId } from "../delivery/delivery-id.ts";
 import { checkHeaderSender } from "../iso20022/agent-routing.ts";
+import { emptyTransaction } from "../iso20022/document.ts";
 import { orderTypeOf } from "../iso20022/message-table.ts";
 import type { OrderType } from "../iso20022/message-type.ts";
 import type { StatusRequest } from "../iso20022/messages/pacs028.ts";
 import type { OriginalPayment } from "../iso20022/original-payment.ts";
-import { emptyTransaction } from "../iso20022/pacs008/types.ts";
 import { idOfStatedUetr, idsOf } from "../iso20022/payment-ids.ts";
 import { normalizeUuid } from "../iso20022/uetr.ts";
+import { wasSettled } from "../outcomes/idempotency.ts";
+import { rebuildFile, toFilePayment } from "../outcomes/rebuild-file-from-chain.ts";
 import { type HttpResponse, problem, rejectResponse } from "../runtime/http-responses.ts";
 import type { KnownPayment } from "../search/known-payment.ts";
 import { SCAN_BUDGET, scanPayments } from "../search/scan.ts";
 import { type FilePayment, matchesQuery, type PaymentQuery } from "../store/file-record.ts";
-import { wasSettled } from "../submission/idempotency.ts";
-import { rebuildFile, toFilePayment } from "../submission/rebuild-file-from-chain.ts";
 import {
   getFileStatus,
   getPaymentStatus,

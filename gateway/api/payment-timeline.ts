@@ -4,7 +4,7 @@ import { receiptAt } from "../chain/message-outcome.ts";
 import type { AgreedPayment } from "../chain/payment-lookup.ts";
 import type { PendingState } from "../chain/pending-lookup.ts";
 import { formatTime } from "../iso20022/field-validation.ts";
-import type { RebuiltFile } from "../submission/rebuild-file-from-chain.ts";
+import type { RebuiltFile } from "../outcomes/rebuild-file-from-chain.ts";
 
 /** The fields are described in `http/schemas.ts`. */
 export interface TimelineStep {

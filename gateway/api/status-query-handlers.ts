@@ -16,6 +16,24 @@ import { deriveMessageId } from "../iso20022/envelope.ts";
 import type { IdProfile } from "../iso20022/payment-ids.ts";
 import { normalizeUuid } from "../iso20022/uetr.ts";
 import type { StatusReport, TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
+import {
+  askOtherHomes,
+  type IdempotencyScope,
+  NO_VERDICT,
+  overridingOutcome,
+  reviewReport,
+  wasSettled,
+} from "../outcomes/idempotency.ts";
+import { type RebuiltFile, rebuildFile, rebuildSettledMessage } from "../outcomes/rebuild-file-from-chain.ts";
+import { reconcileIndeterminate } from "../outcomes/reconciliation.ts";
+import {
+  buildStatusReport,
+  groupStatus,
+  type Outcome,
+  outcomeOfPending,
+  outcomeOfResolution,
+  PENDING_COPY,
+} from "../outcomes/status-report-builder.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import {
   type HttpResponse,
@@ -31,25 +49,7 @@ import { matchesQuery } from "../store/file-record.ts";
 import type { Store } from "../store/idempotency-store.ts";
 import { hasLapsed } from "../store/message-state.ts";
 import type { NettedOutcomes, NettingBooks } from "../submission/attempt.ts";
-import {
-  askOtherHomes,
-  type IdempotencyScope,
-  NO_VERDICT,
-  overridingOutcome,
-  reviewReport,
-  wasSettled,
-} from "../submission/idempotency.ts";
 import { type ResolvedReport, resolveReport } from "../submission/pending-status.ts";
-import { type RebuiltFile, rebuildFile, rebuildSettledMessage } from "../submission/rebuild-file-from-chain.ts";
-import { reconcileIndeterminate } from "../submission/reconciliation.ts";
-import {
-  buildStatusReport,
-  groupStatus,
-  type Outcome,
-  outcomeOfPending,
-  outcomeOfResolution,
-  PENDING_COPY,
-} from "../submission/status-report-builder.ts";
 import type { Exchange } from "./exchange.ts";
 import { type GatewayContext, searchScopeFor } from "./handler-context.ts";
 import { type TimelineStep, timelineInFile, timelineOnLedger } from "./payment-timeline.ts";

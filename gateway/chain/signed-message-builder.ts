@@ -31,11 +31,10 @@ import {
 } from "../../protocol/codec/private-payload.ts";
 import { accountMask } from "../../protocol/codec/record-types.ts";
 import { digestOf, sha256 } from "../../protocol/crypto/hash.ts";
+import type { Transaction } from "../iso20022/document.ts";
 import { endOfDate } from "../iso20022/field-validation.ts";
-import type { CreditTransfer } from "../iso20022/message-type.ts";
-import { idsAt, referencesAt } from "../iso20022/message-type.ts";
-import type { Transaction } from "../iso20022/pacs008/types.ts";
-import type { Payment, RefusedPayment, ValidationResult } from "../iso20022/pacs008/validation.ts";
+import type { Payment, RefusedPayment, ValidationResult } from "../iso20022/file-validation.ts";
+import { type CreditTransfer, idsAt, referencesAt } from "../iso20022/message-type.ts";
 import type { IdProfile, RecordedReferences } from "../iso20022/payment-ids.ts";
 import {
   type FirstItemFields,

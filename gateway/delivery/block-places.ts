@@ -1,8 +1,8 @@
 /** Selects what a block contributes to a feed, and numbers its payments. The block has only the institution's part. */
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { MessageOutcome, Resolution, SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { isDecisionId } from "../chain/decision-ids.ts";
 import { HELD, isRefusal, NO_RECEIPT, receiptAt, recordCount } from "../chain/message-outcome.ts";
-import { isDecisionId } from "../submission/decisions.ts";
 
 export interface ChainPosition {
   readonly height: number;

@@ -18,9 +18,9 @@ import { readReceivedFields, usualVersionOf } from "../iso20022/received-fields.
 import { isUetr, uuidFromBytes } from "../iso20022/uetr.ts";
 import type { SettledPayment } from "../iso20022/writers/delivery.ts";
 import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
+import { EMPTY_RECORD } from "../outcomes/rebuild-file-from-chain.ts";
+import { buildExcerptReport, buildResolutionReport, buildStatusReport } from "../outcomes/status-report-builder.ts";
 import type { FileRecord } from "../store/file-record.ts";
-import { EMPTY_RECORD } from "../submission/rebuild-file-from-chain.ts";
-import { buildExcerptReport, buildResolutionReport, buildStatusReport } from "../submission/status-report-builder.ts";
 import { type EntryTrace, withTrace } from "../tracing/deliveries.ts";
 import type { Booking, ChainPosition } from "./block-places.ts";
 import { deliveryId } from "./delivery-id.ts";

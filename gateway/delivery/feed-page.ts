@@ -15,18 +15,18 @@ import { type Directory, recipientOf } from "../chain/participant-directory.ts";
 import { readFirstHoldHeight } from "../chain/pending-lookup.ts";
 import { type MessageWithPayload, openEntry } from "../chain/private-payload-fetcher.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
+import type { IdProfile } from "../iso20022/payment-ids.ts";
+import { type IdempotencyScope, reviewReport } from "../outcomes/idempotency.ts";
+import { rebuildRecord, sliceRecord } from "../outcomes/rebuild-file-from-chain.ts";
+import { buildStatusReport } from "../outcomes/status-report-builder.ts";
 import { runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import type { FilePart } from "../store/file-record.ts";
 import type { Store } from "../store/idempotency-store.ts";
-import type { ClientInstitution, NettingAccess } from "../submission/attempt.ts";
-import { type IdempotencyScope, reviewReport } from "../submission/idempotency.ts";
-import { rebuildRecord, sliceRecord } from "../submission/rebuild-file-from-chain.ts";
-import type { SentEntry } from "../submission/resubmission.ts";
-import { buildStatusReport } from "../submission/status-report-builder.ts";
+import type { SentEntry } from "../store/outbox.ts";
 import type { Tracing } from "../tracing/tracing.ts";
 import { bookingsOf, type ChainPosition, countRead, type FeedName, type Placed, placeBlock } from "./block-places.ts";
-import { entryRoomOf } from "./entry-size.ts";
+import { type EntryTerms, entryRoomOf } from "./entry-size.ts";
 import { cursorOf, heightAfter, placeOf } from "./feed-cursor.ts";
 import { type Bank, buildDeliveries, buildFinalReports, buildNotice, type FeedEntry } from "./feed-entry-builder.ts";
 import type { PageEvent, PageRequest, ReadPage } from "./lanes.ts";
@@ -40,11 +40,12 @@ export interface FeedSources {
   readonly scopeOf: (institution: number) => LookupScope;
   readonly recent: RecentBlocks;
   readonly store: Store;
-  readonly netting: NettingAccess;
+  /** Gives the books of a bank whose netted payments the ledger does not know. */
+  readonly netting: { booksOf(institution: number): IdempotencyScope["books"] };
   readonly metrics: Metrics;
   readonly tracing?: Tracing | undefined;
   /** By BIC. */
-  readonly institutions: ReadonlyMap<string, ClientInstitution>;
+  readonly institutions: ReadonlyMap<string, IdProfile & EntryTerms>;
   /** Bundle entries that this gateway has just submitted, by name. */
   readonly sentEntries: ReadonlyMap<string, SentEntry>;
   /** Returns where else the payments of a bank that has moved may have settled. */

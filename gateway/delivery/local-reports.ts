@@ -2,9 +2,9 @@
 import { finished, type Work } from "../../lib/async/slices.ts";
 import { deriveMessageId } from "../iso20022/envelope.ts";
 import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
+import { groupStatus } from "../outcomes/status-report-builder.ts";
 import type { FileRecord } from "../store/file-record.ts";
 import type { LocalReport } from "../store/idempotency-store.ts";
-import { groupStatus } from "../submission/status-report-builder.ts";
 import { countRead } from "./block-places.ts";
 import { reportedBytes } from "./entry-size.ts";
 import { CURSORS_PER_BLOCK, placeOf } from "./feed-cursor.ts";

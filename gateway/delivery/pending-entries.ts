@@ -10,8 +10,8 @@ import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import { formatTime } from "../iso20022/field-validation.ts";
 import { writeDelivery } from "../iso20022/output.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
-import { EMPTY_RECORD } from "../submission/rebuild-file-from-chain.ts";
-import { buildRequestReport, outcomeOfResolution } from "../submission/status-report-builder.ts";
+import { EMPTY_RECORD } from "../outcomes/rebuild-file-from-chain.ts";
+import { buildRequestReport, outcomeOfResolution } from "../outcomes/status-report-builder.ts";
 import { withTrace } from "../tracing/deliveries.ts";
 import type { Booking, Placed } from "./block-places.ts";
 import {

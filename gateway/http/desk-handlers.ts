@@ -14,6 +14,7 @@ import { readPendingPage } from "../chain/pending-lookup.ts";
 import { readUntilKnown } from "../chain/read-until-known.ts";
 import { formatTime } from "../iso20022/field-validation.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
+import { forEachConcurrently } from "../outcomes/reconciliation.ts";
 import { type HttpResponse, jsonResponse, problem, refusalResponse, retryLater } from "../runtime/http-responses.ts";
 import { paymentSubject } from "../screening/payment-subject.ts";
 import { DIRECTORY_OVERDUE_MS } from "../screening/watch.ts";
@@ -22,7 +23,6 @@ import { homesOf, ownerOf, type SearchScope } from "../search/known-payment.ts";
 import { findOnAnyChain } from "../search/originals.ts";
 import { withFields, withPayloads } from "../search/scan.ts";
 import type { PaymentQuery } from "../store/file-record.ts";
-import { forEachConcurrently } from "../submission/reconciliation.ts";
 import { type ReviewDecision, readReviewDecision, submitReviewDecision } from "../submission/review-decisions.ts";
 import { describePending } from "./pending-payments-handler.ts";
 

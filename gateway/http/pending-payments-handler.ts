@@ -14,8 +14,8 @@ import { readPendingPage, requestIdOf } from "../chain/pending-lookup.ts";
 import { formatTime } from "../iso20022/field-validation.ts";
 import { formatMinorUnits } from "../iso20022/money.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
+import { outcomeOfPending } from "../outcomes/status-report-builder.ts";
 import { type HttpResponse, jsonResponse, problem, refusalResponse, retryLater } from "../runtime/http-responses.ts";
-import { outcomeOfPending } from "../submission/status-report-builder.ts";
 
 const NO_TOKEN = problem(400, "`after`: not the `next` of a page");
 

@@ -6,13 +6,13 @@ import { TOO_MANY_UNREAD } from "../api/status-query-handlers.ts";
 import { isUnavailable } from "../chain/chains.ts";
 import { joinPlaces, splitPlaces } from "../delivery/linked-cursor.ts";
 import { parseDate } from "../iso20022/field-validation.ts";
+import { lookUpAll } from "../outcomes/reconciliation.ts";
 import { type HttpResponse, jsonResponse, problem, refusalResponse, retryLater } from "../runtime/http-responses.ts";
 import { searchPayments } from "../search/desk-search.ts";
 import { dateOf, describeFollowUps, describePayment } from "../search/history.ts";
 import { isTransfer, mayHavePaid } from "../search/known-payment.ts";
 import { mergePages } from "../search/merge-pages.ts";
 import { findOnAnyRoute } from "../search/originals.ts";
-import { lookUpAll } from "../submission/reconciliation.ts";
 import { SEARCH_PLACE, type SearchQuery } from "./search-schemas.ts";
 
 const NO_SOURCE = retryLater(503, 1_000, "validators, the archive or your netting books do not answer; try again");

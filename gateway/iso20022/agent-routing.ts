@@ -2,7 +2,7 @@
  * Decides between which settlement accounts a payment moves: from the instructing to the instructed agent, or else
  * to the next agent of its chain. The others may be anywhere (docs/decisions/gateway.md#routing).
  */
-import { PRESENT, type Transaction } from "./pacs008/types.ts";
+import { PRESENT, type Transaction } from "./document.ts";
 import type { Finding } from "./reason-codes.ts";
 
 /** The participants and their settlement accounts, from the chain's directory. */

@@ -1,8 +1,7 @@
 /** What camt.056 and camt.029 share: notices about payments, from an assigner to an assignee. */
 import { accountMask } from "../../protocol/codec/record-types.ts";
 import { routePayment } from "./agent-routing.ts";
-import { agentXml } from "./envelope.ts";
-import { xmlText } from "./escape.ts";
+import { assignmentXml } from "./envelope.ts";
 import {
   agent,
   type FieldMapping,
@@ -13,7 +12,6 @@ import {
   reason,
   within,
 } from "./field-mapping.ts";
-import { formatTime } from "./field-validation.ts";
 import type { OrderType } from "./message-type.ts";
 import { checkOriginalIsNamed, withOriginalUetr } from "./original-payment.ts";
 import { idByReference } from "./payment-ids.ts";
@@ -56,9 +54,6 @@ export const UNROUTED = accountMask;
 
 /** Each may take a lookup, and a decision of the ledger. */
 const MAX_NOTICES = 100;
-
-export const assignmentXml = (id: string, time: number, assigner: string, assignee: string): string =>
-  `<Assgnmt><Id>${xmlText(id, 35)}</Id><Assgnr>${agentXml("Agt", assigner)}</Assgnr><Assgne>${agentXml("Agt", assignee)}</Assgne><CreDtTm>${formatTime(time)}</CreDtTm></Assgnmt>`;
 
 /** `names`: the elements from the root down to the transaction's identifier. */
 export function noticeType(

@@ -2,7 +2,7 @@
  * Cross-element rules of the message definition (ISO 20022, pacs.008), which a schema cannot express. Payments must
  * satisfy them so that deliveries do too.
  */
-import { PRESENT, type Transaction } from "./pacs008/types.ts";
+import { PRESENT, type Transaction } from "./document.ts";
 import type { Finding } from "./reason-codes.ts";
 
 /** Pairs of elements: a payment with the first must have the second. */

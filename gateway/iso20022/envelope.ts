@@ -1,9 +1,9 @@
 /** Puts a message's root element into its document and, where the recipient's profile has one, under a header. */
 import { hash } from "node:crypto";
 import type { Recipient } from "./bank-profiles.ts";
+import { namespaceOf, perVersion, type Version } from "./document.ts";
 import { elementXml, escapeXml, optionalXml, xmlText } from "./escape.ts";
 import { formatTime } from "./field-validation.ts";
-import { namespaceOf, perVersion, type Version } from "./pacs008/types.ts";
 
 export interface OutgoingMessage {
   readonly version: Version;
@@ -98,3 +98,6 @@ export function agentXml(name: string, agent: string, bicElement = "BICFI"): str
       : `<ClrSysMmbId>${system}<MmbId>${xmlText(agent.slice(slash + 1), 35)}</MmbId></ClrSysMmbId>`;
   return elementXml(name, `<FinInstnId>${id}</FinInstnId>`);
 }
+
+export const assignmentXml = (id: string, time: number, assigner: string, assignee: string): string =>
+  `<Assgnmt><Id>${xmlText(id, 35)}</Id><Assgnr>${agentXml("Agt", assigner)}</Assgnr><Assgne>${agentXml("Agt", assignee)}</Assgne><CreDtTm>${formatTime(time)}</CreDtTm></Assgnmt>`;

@@ -1,5 +1,5 @@
 /** How a message type says which elements are read to which fields, and the mappings that types share. */
-import type { GroupHeader, Header, Transaction } from "./pacs008/types.ts";
+import type { GroupHeader, Header, Transaction } from "./document.ts";
 
 type TextKey<T> = { [K in keyof T]-?: T[K] extends string | undefined ? K : never }[keyof T];
 /** The field of a transaction that keeps the XML of one of its children. */

@@ -3,8 +3,8 @@
  * included, since they may be signed. Namespace declarations of surrounding elements are added where needed.
  */
 import { escapeCharacter } from "./escape.ts";
-import { type Attribute, declaredPrefix, type Tag } from "./tokenizers/tag.ts";
 import type { XmlBuffer } from "./xml-buffer.ts";
+import { type Attribute, declaredPrefix, type Tag } from "./xml-tag.ts";
 
 /** A namespace declaration in scope, with the depth of its element. */
 export interface Binding {

@@ -5,8 +5,8 @@ import { sized } from "../../testkit/size.ts";
 import { readDirectory } from "../chain/participant-directory.ts";
 import { testDirectory } from "../testing/directory-fixture.ts";
 import { writeFile } from "../testing/pacs008-fixtures.ts";
-import { parseCreditTransfer } from "./pacs008/parser.ts";
-import { validateTransfer } from "./pacs008/validation.ts";
+import { validateTransfer } from "./file-validation.ts";
+import { parseCreditTransfer } from "./reader/parser.ts";
 import { REASONS } from "./reason-codes.ts";
 
 const frames = sized({ usual: 5_000, long: 100_000 });

@@ -4,8 +4,8 @@ import type { SchemeReleases } from "../../protocol/schemes/releases.ts";
 import { readDirectory } from "../chain/participant-directory.ts";
 import { testDirectory } from "../testing/directory-fixture.ts";
 import { type TestFile, writeFile } from "../testing/pacs008-fixtures.ts";
-import { parseCreditTransfer } from "./pacs008/parser.ts";
-import { validateTransfer } from "./pacs008/validation.ts";
+import { validateTransfer } from "./file-validation.ts";
+import { parseCreditTransfer } from "./reader/parser.ts";
 import { createRulebook } from "./rulebook.ts";
 
 /** Writes an instant payment of SEPA, with texts replaced. */

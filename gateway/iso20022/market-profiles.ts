@@ -8,8 +8,8 @@ import {
   marketNames,
   type PaymentRules,
 } from "../../protocol/schemes/releases.ts";
+import type { GroupHeader, Transaction } from "./document.ts";
 import { unescapeXml } from "./escape.ts";
-import type { GroupHeader, Transaction } from "./pacs008/types.ts";
 import { mergePaymentType } from "./payment-type.ts";
 import type { Finding } from "./reason-codes.ts";
 

@@ -10,10 +10,10 @@ import { toSettledPayment } from "../delivery/feed-entry-builder.ts";
 import { testDirectory } from "../testing/directory-fixture.ts";
 import { writeHeader } from "../testing/pacs008-fixtures.ts";
 import { SAMPLE_UETR, sample } from "../testing/sample-documents.ts";
+import { validateTransfer } from "./file-validation.ts";
 import { writeDelivery } from "./output.ts";
-import { parseCreditTransfer } from "./pacs008/parser.ts";
-import { validateTransfer } from "./pacs008/validation.ts";
 import { type PrivateFields, writePrivateFields } from "./private-fields.ts";
+import { parseCreditTransfer } from "./reader/parser.ts";
 import { uuidToBytes } from "./uetr.ts";
 
 const [frankfurt, newYork, stockholm] = ["QSWADEFFXXX", "QSWBUS33XXX", "QSWDSESSXXX"];

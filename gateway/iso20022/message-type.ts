@@ -2,8 +2,8 @@
 import type { RecordType } from "../../protocol/codec/record-types.ts";
 import type { routePayment } from "./agent-routing.ts";
 import type { BankProfile } from "./bank-profiles.ts";
+import type { GroupHeader, Header, ReadDocument, Transaction } from "./document.ts";
 import type { Mappings } from "./field-mapping.ts";
-import type { GroupHeader, Header, ReadDocument, Transaction } from "./pacs008/types.ts";
 import type { IdProfile, PaymentIds, RecordedReferences } from "./payment-ids.ts";
 import type { Finding } from "./reason-codes.ts";
 import type { Delivery } from "./writers/delivery.ts";

@@ -1,5 +1,5 @@
 /** The earlier payment that a decision, status request, recall or return refers to. */
-import type { GroupHeader, Transaction } from "./pacs008/types.ts";
+import type { GroupHeader, Transaction } from "./document.ts";
 import { type PaymentReferences, withoutPlaceholder } from "./payment-ids.ts";
 
 /** Placeholders such as `NOTPROVIDED` are undefined. */

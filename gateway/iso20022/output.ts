@@ -1,10 +1,10 @@
 /** Chooses the messages in which a report or a delivery goes out: by the table of types and the recipient's profile. */
 
 import { type Recipient, USUAL_RECEIPT_VERSION } from "./bank-profiles.ts";
+import { perVersion, type Version, versionOf } from "./document.ts";
 import { deriveMessageId, messageIdFor, type OutgoingMessage, writeBatch, writeMessage } from "./envelope.ts";
 import { orderTypeOf } from "./message-table.ts";
 import { pacs008 } from "./messages/pacs008.ts";
-import { perVersion, type Version, versionOf } from "./pacs008/types.ts";
 import { rejectMessage } from "./writers/admi002-reject.ts";
 import type { Delivery, SettledPayment } from "./writers/delivery.ts";
 import { groupReportXml, type StatusReport, transactionReportXml, uetrOf } from "./writers/pacs002-status.ts";

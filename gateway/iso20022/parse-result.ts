@@ -1,9 +1,10 @@
 /** What a parsed document asks for. */
+
+import type { GroupHeader, ReadDocument, Version } from "./document.ts";
 import { MESSAGE_TYPES, type MessageType } from "./message-table.ts";
 import type { CreditTransfer } from "./message-type.ts";
 import type { Decisions } from "./messages/pacs002.ts";
 import type { StatusRequest } from "./messages/pacs028.ts";
-import type { GroupHeader, ReadDocument, Version } from "./pacs008/types.ts";
 import type { Finding } from "./reason-codes.ts";
 
 /** A document that is answered with admi.002, which states no status of any payment. */

@@ -2,7 +2,7 @@
 import { idVersions } from "../../protocol/codec/stated-uetr.ts";
 import type { SecondReference } from "../../protocol/ledger/state/institutions/second-reference.ts";
 import type { ProfileName } from "../../protocol/schemes/releases.ts";
-import type { Transaction } from "./pacs008/types.ts";
+import type { Transaction } from "./document.ts";
 import type { Rulebook } from "./rulebook.ts";
 import { deriveUetr, isUetr, withVersion } from "./uetr.ts";
 

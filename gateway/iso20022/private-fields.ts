@@ -5,7 +5,7 @@
  */
 import { hash } from "node:crypto";
 import { z } from "zod";
-import type { ReadDocument, Transaction } from "./pacs008/types.ts";
+import type { ReadDocument, Transaction } from "./document.ts";
 import { debtorAgentXml, type RecordedReferences, withoutPlaceholder } from "./payment-ids.ts";
 import { mergePaymentType } from "./payment-type.ts";
 

@@ -5,13 +5,13 @@
 import { SaxesParser } from "saxes";
 import type { RecordType } from "../../protocol/codec/record-types.ts";
 import { codeUnitsOf, GREATER_THAN, isAt, LESS_THAN, SLASH } from "./code-units.ts";
+import { namespaceOf, type Version, versionOf } from "./document.ts";
 import { NOT_XML } from "./escape.ts";
 import { isPortableTag } from "./foreign-elements.ts";
 import { ORDER_TYPES, orderTypeOf } from "./message-table.ts";
-import { namespaceOf, type Version, versionOf } from "./pacs008/types.ts";
 import { type PrivateFields, readPrivateFields } from "./private-fields.ts";
 import { childAt, type Element, treeOf } from "./schema-element-tree.ts";
-import { CURRENCY } from "./tokenizers/tag.ts";
+import { CURRENCY } from "./xml-tag.ts";
 
 interface Layout {
   readonly recordType: RecordType;

@@ -9,8 +9,8 @@ import {
 } from "../../protocol/schemes/releases.ts";
 import { type BankProfile, createProfile } from "./bank-profiles.ts";
 import { BUILT_IN_RELEASES } from "./built-in-releases.ts";
+import type { GroupHeader, Transaction } from "./document.ts";
 import { createMarket, findMarketName, type Market } from "./market-profiles.ts";
-import type { GroupHeader, Transaction } from "./pacs008/types.ts";
 
 /** Each period lasts from its date, YYYY-MM-DD, until the next one's. The first has the date "". */
 type Periods<Value> = readonly { readonly from: string; readonly value: Value }[];

@@ -3,9 +3,9 @@
  * tree is built when its version is first seen; parts of which nothing is read are shared between versions.
  */
 import { GREATER_THAN, isAt } from "./code-units.ts";
+import { PRESENT } from "./document.ts";
 import { agent, type ElementUsage, type FieldMapping } from "./field-mapping.ts";
 import { messageTypeOf } from "./message-table.ts";
-import { PRESENT } from "./pacs008/types.ts";
 import type { ReasonCode } from "./reason-codes.ts";
 import type { ValueType } from "./schema/simple-type-validation.ts";
 import { type Particle, rootOf, typeAt } from "./schema/xsd-type-lookup.ts";

@@ -1,10 +1,10 @@
 /** When a transaction may settle: its date, its earliest and latest times, and the time limit of an instant payment. */
 import { type RecordTerms, recordTimeRange } from "../../protocol/codec/record-types.ts";
 import { dateAt } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
+import type { GroupHeader, Transaction } from "./document.ts";
 import { daysOf, endOfDate, formatDate, parseDate, parseDateTime } from "./field-validation.ts";
 import type { TimeLimit } from "./market-profiles.ts";
 import type { CreditTransfer } from "./message-type.ts";
-import type { GroupHeader, Transaction } from "./pacs008/types.ts";
 import type { IdProfile } from "./payment-ids.ts";
 import type { Finding } from "./reason-codes.ts";
 import { marketOf } from "./rulebook.ts";

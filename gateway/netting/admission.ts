@@ -5,9 +5,9 @@ import { commitmentOf } from "../../protocol/netting/content.ts";
 import { maxCycleEntries } from "../../protocol/netting/journal.ts";
 import type { PaymentIds } from "../iso20022/payment-ids.ts";
 import type { StatusReason } from "../iso20022/writers/pacs002-status.ts";
+import { OVERRIDING_REASONS } from "../outcomes/idempotency.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { Statement } from "../store/database.ts";
-import { OVERRIDING_REASONS } from "../submission/idempotency.ts";
 import { refusalOf } from "./controls.ts";
 import type { Journal } from "./journal.ts";
 import {

@@ -5,6 +5,7 @@ import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import { placeOf } from "../delivery/feed-cursor.ts";
 import type { PaymentIds } from "../iso20022/payment-ids.ts";
+import type { Verdict } from "../outcomes/idempotency.ts";
 import { orUnknown } from "../store/database.ts";
 import type {
   FencedMessage,
@@ -14,7 +15,6 @@ import type {
   Sender,
   SubmissionAttempt,
 } from "../submission/attempt.ts";
-import type { Verdict } from "../submission/idempotency.ts";
 import { applyCheck } from "../submission/pre-signing-checks.ts";
 import { refusalExpiryOf, signRecord, useUpId } from "../submission/refusals.ts";
 import { declineFile, declineUsedId, type FileResult } from "../submission/submission-results.ts";

@@ -1,9 +1,9 @@
 import type { Directory } from "../chain/participant-directory.ts";
 import { deriveMessageId } from "../iso20022/envelope.ts";
 import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
+import { EMPTY_RECORD } from "../outcomes/rebuild-file-from-chain.ts";
+import { groupStatus, type Outcome, outcomeOfResolution } from "../outcomes/status-report-builder.ts";
 import type { FileRecord } from "../store/file-record.ts";
-import { EMPTY_RECORD } from "../submission/rebuild-file-from-chain.ts";
-import { groupStatus, type Outcome, outcomeOfResolution } from "../submission/status-report-builder.ts";
 import type { NettedPayment, NettedPayments } from "./writer-api.ts";
 
 export const VOIDED = {

@@ -5,13 +5,13 @@ import { sha256 } from "../../protocol/crypto/hash.ts";
 import { businessDayAt } from "../../protocol/ledger/state/business-days.ts";
 import { encodeContent } from "../../protocol/netting/content.ts";
 import { unavailable } from "../chain/chains.ts";
-import type { Payment } from "../iso20022/pacs008/validation.ts";
+import type { Payment } from "../iso20022/file-validation.ts";
 import { writePrivateFields } from "../iso20022/private-fields.ts";
 import type { Finding } from "../iso20022/reason-codes.ts";
+import { reviewReport, type Verdict, wasSettled } from "../outcomes/idempotency.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type Task, wait } from "../runtime/tasks.ts";
 import { lookupScopeOf, type PreparedFile, type Route, type SubmissionAttempt } from "../submission/attempt.ts";
-import { reviewReport, type Verdict, wasSettled } from "../submission/idempotency.ts";
 import {
   applyCheck,
   buildFileRecord,

@@ -11,7 +11,7 @@ import { agreeOn, archiveScope } from "../chain/message-lookup.ts";
 import { NO_RECEIPT } from "../chain/message-outcome.ts";
 import type { PaymentIds } from "../iso20022/payment-ids.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
-import { withRetries } from "../submission/idempotency.ts";
+import { withRetries } from "../outcomes/idempotency.ts";
 import type { KnownPayment, SearchScope, Side } from "./known-payment.ts";
 
 /** `forgotten`: there may be such a record, but nothing keeps it. Undefined: a source that might know does not answer. */

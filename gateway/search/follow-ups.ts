@@ -10,7 +10,7 @@ import { isRemembered } from "../../protocol/ledger/state/remembered-ids/duplica
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import { chainPrefix } from "../delivery/feed-cursor.ts";
 import type { FollowUpKind } from "../iso20022/message-type.ts";
-import { withRetries } from "../submission/idempotency.ts";
+import { withRetries } from "../outcomes/idempotency.ts";
 import { type AskForRecord, readRecordById } from "./by-id.ts";
 import { foundOn, homesOf, type KnownPayment, ownerOf, type SearchScope } from "./known-payment.ts";
 

@@ -10,7 +10,7 @@ import type { FollowUpKind } from "../iso20022/message-type.ts";
 import { formatMinorUnits } from "../iso20022/money.ts";
 import { usualVersionOf } from "../iso20022/received-fields.ts";
 import { isUetr, uuidFromBytes } from "../iso20022/uetr.ts";
-import { type Outcome, outcomeOfPending, outcomeOfResolution } from "../submission/status-report-builder.ts";
+import { type Outcome, outcomeOfPending, outcomeOfResolution } from "../outcomes/status-report-builder.ts";
 import { readFollowUps } from "./follow-ups.ts";
 import { chainOf, isTransfer, type KnownPayment, movedBy, ownerOf, type SearchScope } from "./known-payment.ts";
 

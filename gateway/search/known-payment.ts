@@ -8,8 +8,8 @@ import type { Delivered } from "../delivery/delivery-id.ts";
 import type { EntryTerms } from "../delivery/entry-size.ts";
 import type { Recipient } from "../iso20022/bank-profiles.ts";
 import type { PrivateFields } from "../iso20022/private-fields.ts";
-import type { IdChecker, IdempotencyScope } from "../submission/idempotency.ts";
-import type { Outcome } from "../submission/status-report-builder.ts";
+import type { IdChecker, IdempotencyScope } from "../outcomes/idempotency.ts";
+import type { Outcome } from "../outcomes/status-report-builder.ts";
 
 export type Side = "sent" | "received";
 

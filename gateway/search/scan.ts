@@ -7,6 +7,7 @@ import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { isPending, isReceived } from "../../protocol/ledger/state/receipt-codes.ts";
 import type { PendingPayment, SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { readHistory, readSettledHeight } from "../chain/block-history.ts";
+import { isDecisionId } from "../chain/decision-ids.ts";
 import { payloadSources } from "../chain/message-lookup.ts";
 import { calendarIn } from "../chain/participant-directory.ts";
 import { readPendingPage, readPendingStates } from "../chain/pending-lookup.ts";
@@ -18,9 +19,8 @@ import { type FetchedMessage, fetchSettled, groupMessages } from "../delivery/me
 import { messageIdFor } from "../iso20022/envelope.ts";
 import { readPrivateFields } from "../iso20022/private-fields.ts";
 import { readReceivedFields } from "../iso20022/received-fields.ts";
+import { forEachConcurrently } from "../outcomes/reconciliation.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import { isDecisionId } from "../submission/decisions.ts";
-import { forEachConcurrently } from "../submission/reconciliation.ts";
 import { chainOf, foundOn, type KnownPayment, ownerOf, type SearchScope } from "./known-payment.ts";
 import type { ScanFilter, Scanned } from "./scan-types.ts";
 

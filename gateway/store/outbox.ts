@@ -4,12 +4,23 @@
  */
 import { randomBytes } from "node:crypto";
 import { createVault, openWithAny } from "../../lib/keys/vault.ts";
+import type { PrivateItem } from "../../protocol/codec/private-payload.ts";
 import type { Store } from "./idempotency-store.ts";
 
 /** A signed message and its private payload, as submitted. */
 export interface SentMessage {
   readonly message: Uint8Array;
   readonly privatePayload: Uint8Array;
+}
+
+/** One payment of a bundle, as views of its bytes. */
+export interface SentEntry {
+  /** The entry's hash, hexadecimal. */
+  readonly name: string;
+  readonly entry: Uint8Array;
+  readonly item: PrivateItem;
+  /** Index of the bundle's zone, as in messages. */
+  readonly zone: number;
 }
 
 /** Methods reject with `StorageError`. */

@@ -6,15 +6,15 @@ import type { SettledBlock } from "../../protocol/proto/validator/v1/validator_p
 import { HELD } from "../chain/message-outcome.ts";
 import { isAway } from "../chain/participant-directory.ts";
 import { hasClosed } from "../chain/settlement-date.ts";
-import type { Metrics } from "../runtime/metrics.ts";
-import { type FilePart, stateOf } from "../store/file-record.ts";
 import {
   type ExpiredMessages,
   type ExpiryOptions,
   forEachConcurrently,
   reconcileExpired,
   reconcileMessage,
-} from "./reconciliation.ts";
+} from "../outcomes/reconciliation.ts";
+import type { Metrics } from "../runtime/metrics.ts";
+import { type FilePart, stateOf } from "../store/file-record.ts";
 
 interface ApplyOptions extends ExpiryOptions {
   readonly metrics: Metrics;

@@ -2,7 +2,6 @@
  * Puts banks' decisions on the chain. They are not stored: a decision is acknowledged only with the payment's outcome,
  * so a bank that got no answer sends it again, to any gateway.
  */
-import { hash } from "node:crypto";
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { type Decision, decisionRecord } from "../../protocol/codec/decision-record.ts";
 import { buildUnsignedBundle, recordToEntry } from "../../protocol/codec/payment-bundle.ts";
@@ -16,6 +15,7 @@ import {
   writeRecord,
 } from "../../protocol/codec/payment-message.ts";
 import { maxHoldMs } from "../../protocol/codec/pending-payment.ts";
+import { decisionIdHash } from "../chain/decision-ids.ts";
 import type { InstitutionKey, Keys } from "../chain/institution-keys.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import { MAX_LOOKED_UP_IDS, type PendingState, readPendingStates } from "../chain/pending-lookup.ts";
@@ -27,17 +27,6 @@ import type { Metrics } from "../runtime/metrics.ts";
 import { type ClientInstitution, signingKeysOf } from "./attempt.ts";
 
 const SPREAD_AFTER_RETRY_MS = 60_000;
-const DECISION_MARK = Buffer.from("decision");
-
-/** Derives the id of a message of decisions. Its mark lets feeds skip the message without fetching it. */
-export function decisionIdHash(seed: string | Uint8Array): Uint8Array {
-  const idHash = hash("sha256", seed, "buffer");
-  idHash.set(DECISION_MARK, 24);
-  return idHash;
-}
-
-export const isDecisionId = (idHash: Uint8Array): boolean =>
-  DECISION_MARK.every((byte, at) => idHash[24 + at] === byte);
 
 /**
  * Time from each submission to the next, ms. A faulty validator may lose a message that it has accepted. A busy swarm

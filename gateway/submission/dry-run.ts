@@ -7,12 +7,12 @@ import { receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
 import { readAccounts } from "../chain/account-lookup.ts";
 import { isMessageKnown } from "../chain/message-lookup.ts";
 import { encodeUnsigned, type UnsignedMessage } from "../chain/signed-message-builder.ts";
+import { type Verdict, wasSettled } from "../outcomes/idempotency.ts";
+import { buildStatusReport } from "../outcomes/status-report-builder.ts";
 import { runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 import type { MessageState } from "../store/message-state.ts";
 import { lookupScopeOf, type PreparedFile, type SubmissionAttempt, signingKeysOf } from "./attempt.ts";
-import { type Verdict, wasSettled } from "./idempotency.ts";
 import { buildFileRecord, buildUnsignedMessages, replayExecuted } from "./pre-signing-checks.ts";
-import { buildStatusReport } from "./status-report-builder.ts";
 import { type FileResult, NO_KEY, rejectAtomicFile, toFileResult, UNDECIDED } from "./submission-results.ts";
 
 export async function predictFile(attempt: SubmissionAttempt, prepared: PreparedFile): Promise<FileResult> {

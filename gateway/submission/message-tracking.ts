@@ -24,15 +24,15 @@ import {
   zoneIndex,
 } from "../chain/signed-message-builder.ts";
 import type { SubmitOptions, SubmitResult } from "../chain/validator-client.ts";
-import type { Payment } from "../iso20022/pacs008/validation.ts";
+import type { Payment } from "../iso20022/file-validation.ts";
+import { adoptedFrom, reconcileMessage } from "../outcomes/reconciliation.ts";
 import type { Task } from "../runtime/tasks.ts";
 import { orUnknown } from "../store/database.ts";
 import { type FileRecord, paymentsOf } from "../store/file-record.ts";
-import type { SentMessage } from "../store/outbox.ts";
+import type { SentEntry, SentMessage } from "../store/outbox.ts";
 import { type ClientInstitution, claimToken, type Sender, type SubmissionOptions, signingKeysOf } from "./attempt.ts";
 import { answerAt, type BundledPayment, type BundlePlace, splitBundle } from "./payment-bundler.ts";
-import { adoptedFrom, reconcileMessage } from "./reconciliation.ts";
-import type { SentEntry, TrackedMessage } from "./resubmission.ts";
+import type { TrackedMessage } from "./resubmission.ts";
 import { NO_KEY } from "./submission-results.ts";
 
 /** True if a block that this gateway has applied contains a message with this id. */

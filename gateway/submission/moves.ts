@@ -1,11 +1,11 @@
 /** A bank's new home knows nothing of its earlier files and payments, so the old one is asked before each signing. */
 import { isUnavailable, unavailable } from "../chain/chains.ts";
-import { pathOf } from "../iso20022/pacs008/validation.ts";
+import { pathOf } from "../iso20022/file-validation.ts";
+import { askOtherHomes, OVERRIDING_REASONS, withRetries } from "../outcomes/idempotency.ts";
+import { readSettlementUpTo } from "../outcomes/reconciliation.ts";
 import { firstIdHashOf } from "../store/file-record.ts";
 import { lookupScopeOf, oldHomeOf, type PreparedFile, type Sender, type SubmissionAttempt } from "./attempt.ts";
-import { askOtherHomes, OVERRIDING_REASONS, withRetries } from "./idempotency.ts";
 import { applyCheck, replayExecuted } from "./pre-signing-checks.ts";
-import { readSettlementUpTo } from "./reconciliation.ts";
 import { declineUsedId, type FileResult, UNDECIDED } from "./submission-results.ts";
 
 const OLD_HOME_SILENT = unavailable("the institution's former shard does not answer: send it again, unchanged");

@@ -5,13 +5,13 @@ import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { fitsPrivateContent } from "../chain/signed-message-builder.ts";
 import type { Participants } from "../iso20022/agent-routing.ts";
 import { normalizeBic } from "../iso20022/field-validation.ts";
+import { validateTransfer } from "../iso20022/file-validation.ts";
 import type { CreditTransfer, OrderType } from "../iso20022/message-type.ts";
-import { parseCreditTransfer } from "../iso20022/pacs008/parser.ts";
-import { validateTransfer } from "../iso20022/pacs008/validation.ts";
+import { parseCreditTransfer } from "../iso20022/reader/parser.ts";
 import { horizonAt } from "../iso20022/settlement-times.ts";
+import { EMPTY_RECORD } from "../outcomes/rebuild-file-from-chain.ts";
+import { buildStatusReport } from "../outcomes/status-report-builder.ts";
 import { buildFileRecord, extractPaymentOrder } from "./pre-signing-checks.ts";
-import { EMPTY_RECORD } from "./rebuild-file-from-chain.ts";
-import { buildStatusReport } from "./status-report-builder.ts";
 import { type FileResult, rejectAllPayments, rejectFile, toFileResult } from "./submission-results.ts";
 
 /** Admits every institution in every currency: only the chain knows participants, routing and calendars. */

@@ -2,11 +2,11 @@
 import { earliestZoneMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { MAX_ARCHIVE_LOOKUPS } from "../chain/pending-lookup.ts";
 import { parseDateTime } from "../iso20022/field-validation.ts";
-import type { Payment } from "../iso20022/pacs008/validation.ts";
+import type { Payment } from "../iso20022/file-validation.ts";
+import { wasSettled } from "../outcomes/idempotency.ts";
 import { findById } from "../search/by-id.ts";
 import { homesOf, type SearchScope } from "../search/known-payment.ts";
 import { type SubmissionAttempt, searchScopeOf } from "./attempt.ts";
-import { wasSettled } from "./idempotency.ts";
 
 /** True if the document was created before the duplicate window, or its header calls it a possible duplicate. */
 export function mayBeOldCopy({ options, directory, transfer }: SubmissionAttempt): boolean {

@@ -1,10 +1,11 @@
 /** The one way in which an institution's bytes become a document, so that no route avoids its signed headers. */
+
+import type { Declined, ParseResult } from "../iso20022/parse-result.ts";
 import {
   type CreditTransferParser,
   createCreditTransferParser,
   parseCreditTransfer,
-} from "../iso20022/pacs008/parser.ts";
-import type { Declined, ParseResult } from "../iso20022/parse-result.ts";
+} from "../iso20022/reader/parser.ts";
 import type { Finding } from "../iso20022/reason-codes.ts";
 import { MAX_SIGNED_BYTES } from "../iso20022/signature/forms.ts";
 import type { GatewayConfig } from "../runtime/config.ts";

@@ -25,15 +25,16 @@ import type { InstitutionKey, Keys } from "../chain/institution-keys.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { type EntryMessage, maxPrivateBytes } from "../chain/signed-message-builder.ts";
 import type { SubmitOptions, SubmitResult } from "../chain/validator-client.ts";
-import type { Payment } from "../iso20022/pacs008/validation.ts";
+import type { Payment } from "../iso20022/file-validation.ts";
 import { type Batcher, createBatcher } from "../runtime/batcher.ts";
 import { runAsInstitution } from "../runtime/fair-cpu-scheduler.ts";
 import { createLinger, createReadPause, type ReadPause } from "../runtime/linger.ts";
 import { type Task, wait } from "../runtime/tasks.ts";
 import type { FileRecord, FileState } from "../store/file-record.ts";
 import type { Store } from "../store/idempotency-store.ts";
+import type { SentEntry } from "../store/outbox.ts";
 import type { Tracing } from "../tracing/tracing.ts";
-import type { Resubmitter, SentEntry, TrackedMessage } from "./resubmission.ts";
+import type { Resubmitter, TrackedMessage } from "./resubmission.ts";
 
 export interface BundledPayment extends TrackedMessage {
   /** Submits the payment under its institution's own key. */

@@ -6,15 +6,15 @@ import { readExecutedHeights } from "../chain/payment-lookup.ts";
 import { type PendingState, readPendingStates } from "../chain/pending-lookup.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
-import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import type { FilePayment, FileRecord } from "../store/file-record.ts";
 import {
   groupStatus,
   INDETERMINATE,
   type Outcome,
   outcomeOfPending,
   outcomeOfResolution,
-} from "./status-report-builder.ts";
+} from "../outcomes/status-report-builder.ts";
+import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
+import type { FilePayment, FileRecord } from "../store/file-record.ts";
 
 export interface ResolvedReport {
   readonly report: StatusReport;

@@ -15,19 +15,22 @@ import {
   type MessageSummary,
   type UnsignedMessage,
 } from "../chain/signed-message-builder.ts";
+import type { GroupHeader } from "../iso20022/document.ts";
 import { DATE_SPAN_MS, endOfDate, formatDate, parseDate, parseDateTime } from "../iso20022/field-validation.ts";
-import type { ParseResult } from "../iso20022/message-from-xml-events.ts";
-import { type CreditTransfer, idsAt, referencesAt } from "../iso20022/message-type.ts";
-import type { GroupHeader } from "../iso20022/pacs008/types.ts";
 import {
   pathOf,
   type RefusedPayment,
   type ValidationResult,
   validateIncrementally,
-} from "../iso20022/pacs008/validation.ts";
+} from "../iso20022/file-validation.ts";
+import { type CreditTransfer, idsAt, referencesAt } from "../iso20022/message-type.ts";
 import type { IdProfile } from "../iso20022/payment-ids.ts";
+import type { ParseResult } from "../iso20022/reader/message-from-xml-events.ts";
 import { type Finding, REASONS, reasonOfFinding } from "../iso20022/reason-codes.ts";
 import { checkHorizon, lastDateOf, statedExpiry } from "../iso20022/settlement-times.ts";
+import { OVERRIDING_REASONS, type Question, reviewReport, type Verdict, wasSettled } from "../outcomes/idempotency.ts";
+import { reconcileIndeterminate } from "../outcomes/reconciliation.ts";
+import { buildStatusReport, type ReportTime } from "../outcomes/status-report-builder.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type Task, wait } from "../runtime/tasks.ts";
 import { type FilePayment, type FileRecord, type FileState, firstIdHashOf } from "../store/file-record.ts";
@@ -42,11 +45,8 @@ import {
   type SubmissionOptions,
   signingKeysOf,
 } from "./attempt.ts";
-import { OVERRIDING_REASONS, type Question, reviewReport, type Verdict, wasSettled } from "./idempotency.ts";
 import { findOldCopies, mayBeOldCopy } from "./old-copies.ts";
-import { reconcileIndeterminate } from "./reconciliation.ts";
 import { type PaymentCheck, refusePayments } from "./refuse-payments.ts";
-import { buildStatusReport, type ReportTime } from "./status-report-builder.ts";
 import {
   answerOtherFile,
   asFinal,

@@ -2,11 +2,11 @@
 import { idsAt, referencesAt } from "../iso20022/message-type.ts";
 import { isReasonCode } from "../iso20022/reason-codes.ts";
 import type { StatusReason, StatusReport } from "../iso20022/writers/pacs002-status.ts";
+import { EMPTY_RECORD } from "../outcomes/rebuild-file-from-chain.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { FilePayment, FileRecord } from "../store/file-record.ts";
 import { claimToken, type PreparedFile, type Sender, type SubmissionAttempt } from "./attempt.ts";
 import { expiryOf, findRecord, hasTooManyDeadlines, refuseAll, reviewedResult } from "./pre-signing-checks.ts";
-import { EMPTY_RECORD } from "./rebuild-file-from-chain.ts";
 import { proposeRefusal } from "./refusals.ts";
 import { answerOtherFile, declineUsedId, type FileResult } from "./submission-results.ts";
 

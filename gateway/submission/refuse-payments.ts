@@ -1,5 +1,5 @@
 /** Adds the refusals of a later check to a validated file. */
-import type { Payment, ValidationResult } from "../iso20022/pacs008/validation.ts";
+import type { Payment, ValidationResult } from "../iso20022/file-validation.ts";
 import type { Finding } from "../iso20022/reason-codes.ts";
 
 export type CheckedFile = ValidationResult & { readonly kind: "checked" };

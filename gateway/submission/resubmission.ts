@@ -9,14 +9,13 @@ import { ALL_INSTITUTIONS } from "../../client/block-follower.ts";
 import type { Validator } from "../../client/validator-pool.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageHash, messageIdOf, parseMessage } from "../../protocol/codec/payment-message.ts";
-import type { PrivateItem } from "../../protocol/codec/private-payload.ts";
 import { receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
 import { avoidMaker } from "../chain/batch-makers.ts";
 import { isMessageKnown, readMessageOutcome } from "../chain/message-lookup.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { type SubmitOptions, type SubmitResult, submitWithFailover } from "../chain/validator-client.ts";
 import type { Metrics } from "../runtime/metrics.ts";
-import type { Outbox, SentMessage } from "../store/outbox.ts";
+import type { Outbox, SentEntry, SentMessage } from "../store/outbox.ts";
 
 /** Backoff between checks for a message's outcome, doubling from the first to the last. */
 const CHECK_BACKOFF_MS = { first: 1_000, last: 60_000 };
@@ -35,16 +34,6 @@ const retryUnbundledReceipts: ReadonlySet<number> = new Set(
     receiptCode,
   ),
 );
-
-/** One payment of a bundle, as views of its bytes. */
-export interface SentEntry {
-  /** The entry's hash, hexadecimal. */
-  readonly name: string;
-  readonly entry: Uint8Array;
-  readonly item: PrivateItem;
-  /** Index of the bundle's zone, as in messages. */
-  readonly zone: number;
-}
 
 /** A message of a bank's file, sent on its own or as a bundle entry. */
 export interface TrackedMessage {

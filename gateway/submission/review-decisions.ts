@@ -12,6 +12,7 @@ import { creditTransfer, readRecord, recordLength, writeRecord } from "../../pro
 import { privateLeaf } from "../../protocol/codec/private-payload.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { PendingPayment } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { decisionIdHash } from "../chain/decision-ids.ts";
 import {
   archiveScope,
   isMessageKnown,
@@ -26,7 +27,6 @@ import { reasonOf } from "../chain/receipt-reason-codes.ts";
 import { signMessage, zoneIndex } from "../chain/signed-message-builder.ts";
 import { submitWithFailover } from "../chain/validator-client.ts";
 import { type ClientInstitution, signingKeysOf } from "./attempt.ts";
-import { decisionIdHash } from "./decisions.ts";
 import { validatorsFor } from "./message-tracking.ts";
 
 export const reviewDecision = z.object({

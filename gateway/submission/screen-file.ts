@@ -2,7 +2,7 @@
 
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { unavailable } from "../chain/chains.ts";
-import type { Payment } from "../iso20022/pacs008/validation.ts";
+import type { Payment } from "../iso20022/file-validation.ts";
 import { REASONS } from "../iso20022/reason-codes.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { paymentSubject } from "../screening/payment-subject.ts";

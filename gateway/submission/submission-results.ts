@@ -3,15 +3,15 @@
 import { mapSliced } from "../../lib/async/slices.ts";
 import { type Unavailable, unavailable } from "../chain/chains.ts";
 import { deriveMessageId } from "../iso20022/envelope.ts";
+import type { RefusedPayment } from "../iso20022/file-validation.ts";
 import type { CreditTransfer } from "../iso20022/message-type.ts";
-import type { RefusedPayment } from "../iso20022/pacs008/validation.ts";
 import { type Finding, reasonOfFinding } from "../iso20022/reason-codes.ts";
 import type { MessageReject } from "../iso20022/writers/admi002-reject.ts";
 import type { StatusReport, TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
+import { NO_VERDICT } from "../outcomes/idempotency.ts";
+import { statusOf } from "../outcomes/status-report-builder.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { Metrics } from "../runtime/metrics.ts";
-import { NO_VERDICT } from "./idempotency.ts";
-import { statusOf } from "./status-report-builder.ts";
 
 export type FileResult =
   /** Every message of the file was accepted, or has an outcome. */

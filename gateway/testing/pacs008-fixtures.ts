@@ -1,5 +1,5 @@
 /** pacs.008 files for tests, in which every part can be replaced. */
-import { versionOf } from "../iso20022/pacs008/types.ts";
+import { versionOf } from "../iso20022/document.ts";
 
 export interface TestPayment {
   readonly uetr?: string | undefined;

@@ -1,6 +1,6 @@
 /** Spells and damages XML at random, and compares what the two tokenizers make of it. */
 import { isDeepStrictEqual } from "node:util";
-import { createCreditTransferParser } from "../iso20022/pacs008/parser.ts";
+import { createCreditTransferParser } from "../iso20022/reader/parser.ts";
 import { writeHeader } from "./pacs008-fixtures.ts";
 
 /** Returns a number below its argument. */

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { kinds } from "./crd/definitions.ts";
 import { withDefaults } from "./crd/structural-schema.ts";
 import { checkExtension, type ExtensionApi } from "./extension.ts";
-import { nettingAgentApi } from "./netting/agent.ts";
+import { nettingAgentApi } from "./netting-agent.ts";
 import { evaluateChangeRules } from "./rules/rule.ts";
 import { swarmExportApi } from "./swarm-export.ts";
 import { findViolations } from "./testing/crd-violations.ts";

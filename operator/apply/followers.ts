@@ -2,9 +2,9 @@
 
 import { configMaps, deployments, persistentVolumeClaims, services } from "../kube/kinds.ts";
 import { type Kind, type KubeObject, keyOf } from "../kube/object-types-and-accessors.ts";
-import { withErasuresOfHub } from "../links/family.ts";
 import { archiverObjects, type FollowerInput, zonesWithoutStore } from "../objects/archiver.ts";
 import { type Component, componentOf } from "../objects/names.ts";
+import { withErasuresOfHub } from "../observe/hub-and-shards.ts";
 import { readDirectory } from "../sites/records.ts";
 import { contains } from "./compare.ts";
 import type { ApplyContext } from "./context.ts";

@@ -1,6 +1,7 @@
 /** Chooses a swarm's genesis: its own, or the one that `swarm site join` has handed over. */
-import { inheritFromHub } from "../links/family.ts";
+
 import { swarmSubject } from "../objects/names.ts";
+import { inheritFromHub } from "../observe/hub-and-shards.ts";
 import type { Validators } from "../observe/validator-client-interface.ts";
 import type { MemberChange } from "../plan/governance-transaction-types.ts";
 import type { Snapshot } from "../plan/observed-state-types.ts";

@@ -5,12 +5,15 @@
  */
 import type { ExtensionSpec, ExtensionStatus } from "../api/extension.ts";
 import { createExpectations } from "../apply/pending-write-expectations.ts";
+import type { Finding } from "../apply/status-writer.ts";
+import type { Clock } from "../kube/clock.ts";
 import type { Run } from "../kube/controller-runtime.ts";
 import { extensionKinds } from "../kube/kinds.ts";
 import type { ObjectKey, StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
 import { namedSwarmOf } from "../objects/names.ts";
-import type { ReconcileOptions } from "../reconcile/context.ts";
+import type { Platform } from "../objects/platform-interface.ts";
+import type { WarningLookup } from "../observe/warning-events.ts";
 import { assignPlaces, incumbentsOf } from "./admission.ts";
 import { pollMs } from "./export-monitor.ts";
 import type { ExtensionType } from "./extension-type.ts";
@@ -33,12 +36,20 @@ export interface ExtensionController {
   readonly reconcile: (run: Run) => Promise<RunResult>;
 }
 
+interface ExtensionControllerOptions {
+  readonly platform: Platform;
+  readonly clock: Clock;
+  readonly warningOf?: WarningLookup;
+  /** Receives an error that ended a reconcile. */
+  readonly onProblem?: (key: ObjectKey, problem: Finding) => void;
+}
+
 export function createExtensionController({
   platform,
   clock,
   warningOf,
   onProblem = () => {},
-}: Pick<ReconcileOptions, "platform" | "clock" | "warningOf" | "onProblem">): ExtensionController {
+}: ExtensionControllerOptions): ExtensionController {
   /** Swarms that an extension names. */
   const extended = new Set<ObjectKey>();
   let writes = createExpectations();

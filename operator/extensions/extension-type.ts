@@ -2,22 +2,10 @@
 import type { ExtensionApi, ExtensionSpec, ExtensionStatus } from "../api/extension.ts";
 import { current, hibernatingReason, type Progress } from "../api/progress.ts";
 import type { Metrics } from "../kube/metrics.ts";
-import type { Kind, KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
+import type { Kind, StoredObject } from "../kube/object-types-and-accessors.ts";
+import type { Extension, WantedObject } from "../objects/extension.ts";
 import type { Platform } from "../objects/platform-interface.ts";
 import type { RunningSwarm } from "./swarm-view.ts";
-
-/** An extension, such as a SwarmExport, as its builder gets it. */
-export interface Extension<Spec> {
-  /** Owns the objects that are built. */
-  readonly object: StoredObject;
-  readonly spec: Spec;
-  readonly image: string;
-}
-
-export interface WantedObject {
-  readonly kind: Kind;
-  readonly object: KubeObject;
-}
 
 /** `details`: the fields of the status that only this kind has. */
 export interface Report<Status> {

@@ -7,11 +7,11 @@ import { configMaps, persistentVolumeClaims, validatorSwarms } from "../kube/kin
 import { type ObjectKey, objectKey } from "../kube/object-types-and-accessors.ts";
 import type { FollowerInput } from "../objects/archiver.ts";
 import { genesisName } from "../objects/names.ts";
-import { readGenesis } from "../objects/state-config-maps.ts";
 import { type ClientInput, identitiesOf, showsNewestEpoch } from "../objects/validator-list.ts";
 import { readVolume } from "../objects/volume.ts";
-import { startingAnchor } from "../reconcile/publish-anchor.ts";
+import { startingAnchor } from "../sites/anchor.ts";
 import { readDirectory } from "../sites/records.ts";
+import { readGenesis } from "../sites/stored-genesis.ts";
 
 export interface RunningSwarm extends FollowerInput, ClientInput {
   readonly kind: "running";

@@ -1,8 +1,8 @@
 /** The table of extensions: optional programs that run beside a swarm, and call its validators as readers. */
 import type { ExtensionSpec, ExtensionStatus } from "../api/extension.ts";
-import { nettingAgentType } from "../netting/agent-type.ts";
 import { exportType } from "./export-type.ts";
 import type { ExtensionType } from "./extension-type.ts";
+import { nettingAgentType } from "./netting-agent-type.ts";
 
 type AnyType = ExtensionType<ExtensionSpec, ExtensionStatus>;
 

@@ -9,8 +9,8 @@ import { configMaps, deployments, persistentVolumeClaims, services } from "../ku
 import { type KubeObject, keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import { controllerOf } from "../kube/owner-reference.ts";
 import type { WriteFailure } from "../kube/writer.ts";
+import type { WantedObject } from "../objects/extension.ts";
 import { componentOf, namedSwarmOf, swarmOf } from "../objects/names.ts";
-import type { WantedObject } from "./extension-type.ts";
 import type { RunningSwarm } from "./swarm-view.ts";
 
 export interface WorkloadContext {

@@ -11,7 +11,7 @@ import { archiveEndpoints } from "../objects/archiver.ts";
 import { gatewayName } from "../objects/names.ts";
 import { relayerObjects } from "../objects/relayer.ts";
 import { type ClientTarget, validatorsOf } from "../objects/validator-list.ts";
-import { findHub, shardsOf } from "./family.ts";
+import { findHub, shardsOf } from "../observe/hub-and-shards.ts";
 
 /** Applies a shard's relayer. While the hub's seats are unknown, it stays as it is. */
 export async function ensureRelayer(

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { readSample } from "../api/testing/samples.ts";
 import { parseValidatorSwarm } from "../api/validator-swarm.ts";
 import type { StoredObject } from "../kube/object-types-and-accessors.ts";
-import { inheritFromHub, withErasuresOfHub } from "./family.ts";
+import { inheritFromHub, withErasuresOfHub } from "../observe/hub-and-shards.ts";
 
 const parsed = parseValidatorSwarm(readSample("production"));
 if (parsed.kind !== "ok") throw new Error("the sample is not valid");

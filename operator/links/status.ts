@@ -11,8 +11,8 @@ import type { ObjectCache } from "../kube/informers.ts";
 import { pods } from "../kube/kinds.ts";
 import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import { componentOf } from "../objects/names.ts";
+import { findHub, shardsOf, statusOf } from "../observe/hub-and-shards.ts";
 import { conditionOf } from "../plan/checkpoints/status.ts";
-import { findHub, shardsOf, statusOf } from "./family.ts";
 
 interface LinkInput {
   readonly objects: ObjectCache;

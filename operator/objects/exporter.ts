@@ -3,11 +3,11 @@
 import { createHash } from "node:crypto";
 import type { SwarmExportSpec } from "../api/swarm-export.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import type { Extension, WantedObject } from "../extensions/extension-type.ts";
 import { configMaps, deployments } from "../kube/kinds.ts";
 import type { KubeObject } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import { archiveEndpoints, type FollowerInput } from "./archiver.ts";
+import type { Extension, WantedObject } from "./extension.ts";
 import { livenessProbe } from "./liveness-probe.ts";
 import { ownedMetadata } from "./metadata.ts";
 import { configMount, mountPath, relativePath, secretMount, tlsFilesOf } from "./mounts.ts";

@@ -10,7 +10,6 @@ import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps, deployments, podDisruptionBudgets, services, statefulSets } from "../kube/kinds.ts";
 import { type Kind, type KubeObject, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
-import { podNameEnv, writerConfig, writerService, writerServiceName } from "../netting/writer.ts";
 import { archiveEndpoints } from "./archiver.ts";
 import { gatewayZones, servedInstitutions, zonePlacement } from "./gateway-placement.ts";
 import { annotated, ownedMetadata, withAnnotationNames } from "./metadata.ts";
@@ -35,6 +34,7 @@ import {
   swarmLabels,
   webhooksName,
 } from "./names.ts";
+import { podNameEnv, writerConfig, writerService, writerServiceName } from "./netting/writer.ts";
 import type { Platform } from "./platform-interface.ts";
 import { keyExchangeEnv, mallocEnv, tracingEnv } from "./pod.ts";
 import { type ClientInput, validatorsOf } from "./validator-list.ts";

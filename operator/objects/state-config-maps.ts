@@ -6,8 +6,7 @@
 
 import { z } from "zod";
 import { tryParseJson } from "../../lib/json.ts";
-import { initialChainState } from "../../protocol/ledger/state/chain-state.ts";
-import { parseGenesis, rolesSchema } from "../../protocol/ledger/state/genesis.ts";
+import { rolesSchema } from "../../protocol/ledger/state/genesis.ts";
 import { maxIdentities, maxMembers } from "../../protocol/ledger/state/membership/seat-limits.ts";
 import { siteProfileSchema } from "../../protocol/ledger/state/membership/site.ts";
 import { parseStored } from "../api/common.ts";
@@ -16,10 +15,8 @@ import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { type KubeObject, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import { controllerReference } from "../kube/owner-reference.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
-import { plannerSetOf } from "../observe/reports/validator-set-for-planner.ts";
-import type { Disruption, DisruptionLock, GenesisRecord } from "../plan/observed-state-types.ts";
+import type { Disruption, DisruptionLock } from "../plan/observed-state-types.ts";
 import { revisionOf, revisionText } from "../plan/rollout/revision.ts";
-import { type Directory, directoryOf } from "../sites/directory.ts";
 import { unownedMetadata } from "./metadata.ts";
 import {
   anchorName,
@@ -93,7 +90,7 @@ export type ReadResult<T> =
   /** A sentence that names the object. */
   | { readonly kind: "damaged"; readonly message: string };
 
-const parseEntry = (object: StoredObject, key: string) => tryParseJson(textAt(object["data"], key));
+export const parseEntry = (object: StoredObject, key: string) => tryParseJson(textAt(object["data"], key));
 
 function buildConfigMap(swarm: StoredObject, name: string, data: Readonly<Record<string, string>>): KubeObject {
   return buildManifest("ConfigMap", {
@@ -118,37 +115,6 @@ export const retainedImage = (genesis: StoredObject | undefined): string | undef
 
 /** Format of a swarm's records and volumes, kept with its genesis. The operator leaves swarms of other formats alone. */
 export const swarmFormat = "1";
-
-interface StoredGenesis {
-  readonly record: GenesisRecord;
-  readonly directory: Directory;
-  readonly document: Uint8Array;
-}
-
-/** A document may have thousands of accounts, and every reconcile reads it. */
-const parsedDocuments = new WeakMap<StoredObject, StoredGenesis>();
-
-/** Reads the genesis of the swarm of this name. */
-export function readGenesis(object: StoredObject | undefined, swarm: string): ReadResult<StoredGenesis> {
-  if (!object) return { kind: "none" };
-  const known = parsedDocuments.get(object);
-  if (known) return { kind: "found", value: known };
-  const parsed = parseGenesis(parseEntry(object, "genesis.json"));
-  if (parsed.kind === "refused")
-    return {
-      kind: "damaged",
-      message: `ConfigMap ${object.metadata.name} no longer contains the chain's genesis document. Restore it from a backup.`,
-    };
-  const { chainName, restored, zones } = parsed.genesis;
-  const state = initialChainState(parsed.genesis, parsed.chainId);
-  const value = {
-    record: { set: plannerSetOf(state, swarm), chainName, zones: restored ? undefined : zones },
-    directory: directoryOf(state),
-    document: Buffer.from(textAt(object["data"], "genesis.json"), "utf8"),
-  };
-  parsedDocuments.set(object, value);
-  return { kind: "found", value };
-}
 
 /**
  * Builds the disruption lock's ConfigMap, held or free. `version` is the resourceVersion that it replaces, "" when it

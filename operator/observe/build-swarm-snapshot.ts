@@ -36,7 +36,7 @@ import {
 } from "../objects/names.ts";
 import { outOfServiceAmong, readNode } from "../objects/node.ts";
 import { portAddress, readPod } from "../objects/pod.ts";
-import { readGenesis, readLock, readRevision, retainedImage, swarmFormat } from "../objects/state-config-maps.ts";
+import { readLock, readRevision, retainedImage, swarmFormat } from "../objects/state-config-maps.ts";
 import { readVolume } from "../objects/volume.ts";
 import { endsLocked, podProgress, type Surroundings, workloadProgress } from "../objects/workload-progress.ts";
 import { desiredOf, memoryOf } from "../plan/api-conversion.ts";
@@ -45,6 +45,7 @@ import type { Pod, Report, Samples, Snapshot } from "../plan/observed-state-type
 import { imagesOfRevisions, revisionAliases } from "../plan/rollout/revision.ts";
 import type { Directory } from "../sites/directory.ts";
 import { readDirectory } from "../sites/records.ts";
+import { readGenesis } from "../sites/stored-genesis.ts";
 import type { ValidatorTarget } from "./validator-client-interface.ts";
 
 /** The inputs of one reconcile. */

@@ -5,11 +5,11 @@
 
 import { hybridSigner } from "../../lib/keys/hybrid.ts";
 import type { Submission } from "../api/governance-status.ts";
-import { createForkWatch, type ForkWatch } from "../fork/periodic-fork-check.ts";
 import { type Clock, systemClock } from "../kube/clock.ts";
 import type { ObjectKey } from "../kube/object-types-and-accessors.ts";
 import { directoryOf } from "../sites/directory.ts";
 import { type CorruptSeats, createCorruptSeats } from "./corrupt-seats.ts";
+import { createForkWatch, type ForkWatch } from "./fork/periodic-fork-check.ts";
 import { createGovernanceClient, type GovernanceClient } from "./governance-client.ts";
 import type { Credentials, ReportTarget } from "./reports/connection.ts";
 import { seatsOfOthers } from "./reports/other-sites.ts";

@@ -2,10 +2,12 @@
  * Takes a swarm from nothing to a chain: services, one volume and one pod per identity, recorded keys, and a genesis
  * made from them.
  */
-import { isRollingBack } from "./blue-green/rollout-state.ts";
+
 import { type Facts, type Identity, keysOf, type Seat } from "./derived-facts.ts";
 import { identityName } from "./desired-state.ts";
 import type { MemberChange } from "./governance-transaction-types.ts";
+import { describeLoss } from "./membership/repair.ts";
+import { isRollingBack } from "./rollout-state.ts";
 import { act, type Decision, wait } from "./sub-planner-decision-types.ts";
 
 export const servicesOf = (swarm: string) => [
@@ -80,31 +82,6 @@ function nextGeneration({ chain, memory: { rollout } }: Facts, seat: Seat): read
       }),
     ];
   return remember(known + 1, false, `${name} cannot be used again; seat ${id} gets generation ${known + 1}.`);
-}
-
-export function describeLoss({ id, holder }: Seat): string {
-  if (!holder) return `The identity that holds seat ${id} no longer exists.`;
-  switch (holder.loss?.reason) {
-    case "volume-gone":
-      return `${holder.name} lost its volume, and with it its key.`;
-    case "keys-differ":
-      return `The volume of ${holder.name} contains another key than the one it was created with.`;
-    case "retired":
-      return `${holder.name} reports that its record is missing or outdated, so it never signs again.`;
-    case "quarantined":
-      return `${holder.name} quarantined itself: its state differs from the certified one.`;
-    case "node-unreachable":
-      return `The node of ${holder.name} does not answer.`;
-    case "unscheduled":
-      return `No node can run ${holder.name} and mount its volume.`;
-    case "corrupt":
-      return `${holder.name} found damage on its volume.`;
-    case "replaced":
-    case "rolled-back":
-      return `${holder.name} is to be replaced.`;
-    case undefined:
-      return `${holder.name} is replaced.`;
-  }
 }
 
 /** Records the keys that a validator has created in its volume, as soon as it reports them. */

@@ -2,7 +2,7 @@
  * Derives facts from the snapshot: identities with their objects, seats with their holders, and losses with their
  * timeouts.
  */
-import { blueName, greenName, isBlue, isGreen, isSuccessor } from "./blue-green/rollout-state.ts";
+
 import { type Chain, convictedIn, freshReports, hasEquivocated, isNodeReachable, readChain } from "./chain-state.ts";
 import type { Desired } from "./desired-state.ts";
 import type { PublicKeys } from "./governance-transaction-types.ts";
@@ -17,6 +17,7 @@ import type {
   Volume,
 } from "./observed-state-types.ts";
 import { type Layout, type SeatPlan, solveLayout } from "./placement.ts";
+import { blueName, greenName, isBlue, isGreen, isSuccessor } from "./rollout-state.ts";
 import { grantedState, isGoverned, type Standing, standingOf } from "./sites.ts";
 import { needsOtherVolume } from "./storage/misplaced-volumes.ts";
 import { judgeWrappingKey, type KeyFinding } from "./wrapping-key.ts";
@@ -334,3 +335,10 @@ function limitToOneReplacement(seats: readonly Seat[]): readonly Seat[] {
     orphans.includes(seat) && seat !== first && !seat.candidate ? { ...seat, needsIdentity: false } : seat,
   );
 }
+
+/**
+ * Whether the kubelet calls the pod unready, the validator does not say that it votes, and no peers show that it does.
+ * Its repair then needs no reports.
+ */
+export const isBroken = ({ pod, report }: Identity, isLive: boolean) =>
+  pod !== undefined && !pod.ready && report?.voting !== true && !isLive;

@@ -17,6 +17,7 @@ import { planDismissals, planParameters } from "./membership/governed-changes.ts
 import { holdUnapproved } from "./membership/key-approval.ts";
 import { planPods, planReplacements, planRetirement } from "./membership/repair.ts";
 import { planScale } from "./membership/scale.ts";
+import { planStorageMove } from "./membership/storage-move.ts";
 import type { Snapshot } from "./observed-state-types.ts";
 import { planCanary, type SamplingRequest, samplingRequestOf } from "./rollout/canary.ts";
 import { planProtocol } from "./rollout/protocol-upgrade.ts";
@@ -25,7 +26,6 @@ import { planRollout } from "./rollout/rolling-update.ts";
 import { planDeletion, planFinalizer, planHibernation, planReleases } from "./shutdown.ts";
 import { planProfile, planStanding, planUngranted } from "./site-profile.ts";
 import { computeStatus, type SwarmStatus } from "./status.ts";
-import { planStorageMove } from "./storage/move.ts";
 import { type Decision, wait } from "./sub-planner-decision-types.ts";
 import { keyObstacle } from "./wrapping-key.ts";
 

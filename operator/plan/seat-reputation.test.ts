@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { testChain } from "../../protocol/ledger/testing/chain.ts";
-import { plannerSetOf } from "../observe/reports/validator-set-for-planner.ts";
 import { planFor } from "./model-checker/operator.ts";
 import { runningWorld, specOf } from "./model-checker/scenarios.ts";
 import { copyWorld } from "./model-checker/world.ts";
+import { plannerSetOf } from "./set-conversion.ts";
 import { scenarioOf } from "./testing/model.ts";
 
 const reputation = { score: 0, reason: "slow", demoted: true } as const;

@@ -12,13 +12,13 @@ import {
   patienceMs,
   worstOf,
 } from "../api/progress.ts";
-import { isRollingBack } from "./blue-green/rollout-state.ts";
 import type { RolloutState } from "./blue-green/stages.ts";
 import { gatewaysObstacle, isRequested, validatorsObstacle } from "./component-progress.ts";
 import type { Facts } from "./derived-facts.ts";
 import { isBeyondRepair } from "./lost-quorum.ts";
 import type { ConditionType } from "./observed-state-types.ts";
-import { trialOf } from "./rollout/canary.ts";
+import { trialOf } from "./revision-for-pod.ts";
+import { isRollingBack } from "./rollout-state.ts";
 import type { Decision, Topic } from "./sub-planner-decision-types.ts";
 import { parseTime } from "./time.ts";
 

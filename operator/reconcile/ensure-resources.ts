@@ -12,9 +12,9 @@ import { reconcileCheckpoints } from "../checkpoints/reconcile.ts";
 import { reconcileRestore } from "../checkpoints/restore.ts";
 import { ensureRelayer, gatewayShards } from "../links/apply.ts";
 import { identitiesOf, showsNewestEpoch } from "../objects/validator-list.ts";
+import { startingAnchor } from "../sites/anchor.ts";
 import { applyContextOf, type ReconcileContext } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
-import { startingAnchor } from "./publish-anchor.ts";
 import type { RefusalCollector, StatusUpdate } from "./update-status.ts";
 
 /** `unrecorded`: the present revision, if its record could not be written. No gateway is made from it. */

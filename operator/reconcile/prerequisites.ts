@@ -10,9 +10,9 @@ import type { ObjectKey, StoredObject } from "../kube/object-types-and-accessors
 import type { RunResult } from "../kube/work-queue.ts";
 import type { SampleWatch } from "../observe/validator-client-interface.ts";
 import type { SamplingRequest } from "../plan/rollout/canary.ts";
+import { startingAnchor } from "../sites/anchor.ts";
 import { applyContextOf, type ReconcileContext, reportBlocked, retryAfter } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
-import { startingAnchor } from "./publish-anchor.ts";
 import { connectivityOf } from "./site.ts";
 
 /** Delay before a missing Secret is read again; Secrets are not watched. */

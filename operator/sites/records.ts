@@ -8,10 +8,10 @@ import { type KubeObject, objectKey, type StoredObject, textAt } from "../kube/o
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import { ownedMetadata } from "../objects/metadata.ts";
 import { genesisName, swarmLabels } from "../objects/names.ts";
-import { readGenesis } from "../objects/state-config-maps.ts";
 import { unsignedCardSchema } from "./card.ts";
 import { type Directory, directorySchema, newestDirectory } from "./directory.ts";
 import { joinRequestSchema } from "./join.ts";
+import { readGenesis } from "./stored-genesis.ts";
 
 /** Defines the ConfigMap `<swarm>-<suffix>`, whose `<suffix>.json` holds one value. */
 function defineRecord<Value>(suffix: string, schema: z.ZodType<Value>) {

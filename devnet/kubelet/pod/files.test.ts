@@ -4,10 +4,10 @@ import fc from "fast-check";
 import { beforeEach, describe, expect, test } from "vitest";
 import { temporaryFolder } from "../../../lib/testing/temporary-folder.ts";
 import type { StoredObject } from "../../../operator/kube/object-types-and-accessors.ts";
-import { resolveCommand } from "../container-env-and-args.ts";
 import { kubeletLayout, podPath } from "../directory-layout.ts";
 import { createImageStore, digestOfBundle, sourcesImage } from "../images.ts";
-import { mountVolumes, preparePod, type VolumeSources } from "../mounts.ts";
+import { resolveCommand } from "./container-env-and-args.ts";
+import { mountVolumes, preparePod, type VolumeSources } from "./mounts.ts";
 import { type PodPlan, readPod } from "./spec.ts";
 
 let directory: string;

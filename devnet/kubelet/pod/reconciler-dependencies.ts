@@ -6,7 +6,7 @@ import type { Backoff } from "../../restart-backoff.ts";
 import type { KubeletWriter } from "../api-writer.ts";
 import type { KubeletLayout } from "../directory-layout.ts";
 import type { ImageStore } from "../images.ts";
-import type { ClaimResult } from "../mounts.ts";
+import type { ClaimResult } from "./mounts.ts";
 import type { PodPlan } from "./spec.ts";
 
 /** Current objects from the API. */

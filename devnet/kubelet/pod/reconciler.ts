@@ -9,9 +9,9 @@ import type { ObjectKey, StoredObject } from "../../../operator/kube/object-type
 import type { RunResult } from "../../../operator/kube/work-queue.ts";
 import { defaultBackoff } from "../../restart-backoff.ts";
 import { isSafeName } from "../labels.ts";
-import { clearPod } from "../mounts.ts";
 import { createVolumeLocks } from "../volume-locks.ts";
 import { createPodLauncher } from "./launcher.ts";
+import { clearPod } from "./mounts.ts";
 import { createProcesses } from "./process-supervisor.ts";
 import type { PodsOptions } from "./reconciler-dependencies.ts";
 import { deletionGraceMs, readPod } from "./spec.ts";

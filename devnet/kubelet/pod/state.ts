@@ -9,8 +9,8 @@ import {
   type StoredObject,
 } from "../../../operator/kube/object-types-and-accessors.ts";
 import { mainContainerStatus } from "../../../operator/objects/containers.ts";
-import type { Probe } from "../http-probe.ts";
 import { readTerminated, type Terminated, unknownTerminatedState } from "../terminated-state.ts";
+import type { Probe } from "./http-probe.ts";
 import { type ContainerState, isTerminal } from "./status.ts";
 
 export interface PodState {

@@ -4,7 +4,7 @@ import { ed25519Signer, verifyEd25519 } from "../../../lib/keys/ed25519.ts";
 import { verifySignature } from "../../../lib/keys/hybrid.ts";
 import type { ObjectKey } from "../../../operator/kube/object-types-and-accessors.ts";
 import { signTransaction } from "../../../operator/observe/governance-client.ts";
-import { plannerSetOf } from "../../../operator/observe/reports/validator-set-for-planner.ts";
+import { plannerSetOf } from "../../../operator/plan/set-conversion.ts";
 import {
   createModelValidators,
   type ModelChain,

@@ -2,8 +2,8 @@
 import { readDirectory } from "../../../gateway/chain/participant-directory.ts";
 import { toSettledPayment } from "../../../gateway/delivery/feed-entry-builder.ts";
 import { writeDelivery } from "../../../gateway/iso20022/output.ts";
-import { parseCreditTransfer } from "../../../gateway/iso20022/pacs008/parser.ts";
 import { writePrivateFields } from "../../../gateway/iso20022/private-fields.ts";
+import { parseCreditTransfer } from "../../../gateway/iso20022/reader/parser.ts";
 import { testDirectory } from "../../../gateway/testing/directory-fixture.ts";
 import { generateDocument } from "./document-generator.ts";
 

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { versionOf } from "../../../gateway/iso20022/document.ts";
 import { MESSAGE_TYPES } from "../../../gateway/iso20022/message-table.ts";
-import { versionOf } from "../../../gateway/iso20022/pacs008/types.ts";
 import { install } from "../../../testkit/programs.ts";
 
 /** A folder with files from iso20022.org, such as `pacs.004.001.12.xsd`. */

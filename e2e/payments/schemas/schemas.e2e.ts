@@ -7,7 +7,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { orderTypeOf } from "../../../gateway/iso20022/message-table.ts";
-import { parseCreditTransfer } from "../../../gateway/iso20022/pacs008/parser.ts";
+import { parseCreditTransfer } from "../../../gateway/iso20022/reader/parser.ts";
 import { expectNoFaults, scenario } from "../../../testkit/scenario.ts";
 import { sized } from "../../../testkit/size.ts";
 import { generateDocument } from "./document-generator.ts";

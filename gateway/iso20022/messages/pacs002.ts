@@ -1,5 +1,6 @@
 /** pacs.002 from a bank: its decisions on payments that are held for it. */
 import { acceptedWithoutPosting } from "../../../protocol/codec/decision-record.ts";
+import type { GroupHeader, Transaction } from "../document.ts";
 import {
   AGENTS,
   GROUP_HEADER,
@@ -12,7 +13,6 @@ import {
 } from "../field-mapping.ts";
 import type { RequestType } from "../message-type.ts";
 import { type OriginalPayment, originalOf } from "../original-payment.ts";
-import type { GroupHeader, Transaction } from "../pacs008/types.ts";
 import type { Finding } from "../reason-codes.ts";
 
 export interface Decision {

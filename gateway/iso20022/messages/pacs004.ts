@@ -1,5 +1,6 @@
 /** pacs.004: returns. Each is a payment of the returning bank, so its debtor agent is the original's creditor agent. */
 import { routePayment } from "../agent-routing.ts";
+import type { Transaction } from "../document.ts";
 import { optionalXml } from "../escape.ts";
 import {
   AGENTS,
@@ -18,7 +19,6 @@ import { agentName, parseDate } from "../field-validation.ts";
 import type { OrderType } from "../message-type.ts";
 import { parseDecimal } from "../money.ts";
 import { checkOriginalIsNamed, withOriginalUetr } from "../original-payment.ts";
-import type { Transaction } from "../pacs008/types.ts";
 import { type IdProfile, subjectOf, typedId, withoutPlaceholder } from "../payment-ids.ts";
 import { deriveUetr, withVersion } from "../uetr.ts";
 import { paymentType, type SettledPayment } from "../writers/delivery.ts";

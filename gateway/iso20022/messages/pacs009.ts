@@ -1,10 +1,10 @@
 /** pacs.009: transfers between banks, on their own account or as the cover of a customer's transfer. */
 import { routePayment } from "../agent-routing.ts";
 import { checkCrossElementRules } from "../cross-element-rules.ts";
+import { PRESENT } from "../document.ts";
 import { agentXml } from "../envelope.ts";
 import { AGENTS, accountId, agent, GROUP_HEADER, PAYMENT_ID, payment, text, within } from "../field-mapping.ts";
 import type { OrderType } from "../message-type.ts";
-import { PRESENT } from "../pacs008/types.ts";
 import {
   type IdProfile,
   idOfStatedUetr,

@@ -1,10 +1,10 @@
 /** What an institution receives, and the layout that pacs.008, pacs.009 and pacs.004 share. */
 import type { BankProfile } from "../bank-profiles.ts";
+import type { Version } from "../document.ts";
 import { agentXml, bodyOf, messageIdXml } from "../envelope.ts";
 import { elementXml, optionalXml } from "../escape.ts";
 import { formatDate, formatTime } from "../field-validation.ts";
 import { formatMinorUnits } from "../money.ts";
-import type { Version } from "../pacs008/types.ts";
 import type { PrivateFields } from "../private-fields.ts";
 import { isUetr } from "../uetr.ts";
 

@@ -2,11 +2,11 @@
 
 import { dateAt } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import type { BankProfile, Recipient } from "../bank-profiles.ts";
+import type { Version } from "../document.ts";
 import { agentXml, bodyOf, messageIdXml } from "../envelope.ts";
 import { escapeXml, optionalXml, xmlText } from "../escape.ts";
 import { formatTime } from "../field-validation.ts";
 import type { OriginalPayment } from "../original-payment.ts";
-import type { Version } from "../pacs008/types.ts";
 import { isUetr } from "../uetr.ts";
 
 /**

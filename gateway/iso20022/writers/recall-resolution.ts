@@ -1,10 +1,7 @@
 /** The report on a recall that the gateway has resolved itself, in whole or in part: camt.029, or its JSON. */
 import type { Recipient } from "../bank-profiles.ts";
-import { assignmentXml } from "../case-messages.ts";
-import { agentXml } from "../envelope.ts";
+import { agentXml, assignmentXml } from "../envelope.ts";
 import { optionalXml, xmlText } from "../escape.ts";
-import type { CreditTransfer } from "../message-type.ts";
-import { originalOf } from "../original-payment.ts";
 import type { ResolutionCode } from "../reason-codes.ts";
 import { type StatusReport, type TransactionStatus, uetrOf } from "./pacs002-status.ts";
 
@@ -42,16 +39,6 @@ export function describeRecall({ status, transactions }: StatusReport) {
   }));
   if (others.length === transactions.length) return { status, payments };
   return { status: others.some((one) => one.status === "RJCT") ? "PART" : (others[0]?.status ?? "CNCL"), payments };
-}
-
-/** Adds what only the document says about each recalled payment. */
-export function withRecalled(report: StatusReport, { group, transactions }: CreditTransfer): StatusReport {
-  const listed = report.transactions.map((one, at): TransactionStatus => {
-    const { caseId = group.caseId, originalCreationTime: creationTime } = transactions[at]!;
-    const assigner = group.instructingAgent;
-    return { ...one, recalled: { ...originalOf(group, transactions[at]), creationTime, caseId, assigner } };
-  });
-  return { ...report, transactions: listed };
 }
 
 const statusOf = (one: TransactionStatus) => (isCancelled(one) ? "ACCR" : one.status === "RJCT" ? "RJCR" : "PDCR");

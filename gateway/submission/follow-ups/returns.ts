@@ -1,18 +1,18 @@
 /** Judges the returns of a file. The ledger cannot: they come long after it has forgotten their payments. */
 import { currencyByNumber } from "../../../protocol/ledger/state/accounts/currencies.ts";
 import { isPending, isRejection } from "../../../protocol/ledger/state/receipt-codes.ts";
+import { type Payment, pathOf } from "../../iso20022/file-validation.ts";
 import { formatMinorUnits } from "../../iso20022/money.ts";
-import { type Payment, pathOf } from "../../iso20022/pacs008/validation.ts";
 import type { Finding } from "../../iso20022/reason-codes.ts";
 import { profileOf } from "../../iso20022/rulebook.ts";
 import { uuidToBytes } from "../../iso20022/uetr.ts";
+import { lookUpAll } from "../../outcomes/reconciliation.ts";
 import { isPaidOrPending } from "../../search/follow-ups.ts";
 import { isTransfer, type KnownPayment } from "../../search/known-payment.ts";
 import { isFromOtherBank, nameOfPayment, type Original, type Quote } from "../../search/originals.ts";
 import { withFields } from "../../search/scan.ts";
 import { type PreparedFile, type SubmissionAttempt, searchScopeOf } from "../attempt.ts";
 import { applyCheck, replayExecuted } from "../pre-signing-checks.ts";
-import { lookUpAll } from "../reconciliation.ts";
 import { declineFile, type FileResult } from "../submission-results.ts";
 import { judgeReturn, type Return, type ReturnVerdict } from "./return-rules.ts";
 import { createNumberCheck, NO_ORIGINAL_YET, type Originals, readAllFollowUps, tieTo } from "./traced-file.ts";

@@ -2,16 +2,16 @@
 
 import { maxFollowUps } from "../../../protocol/codec/record-types.ts";
 import { unavailable } from "../../chain/chains.ts";
+import type { Payment } from "../../iso20022/file-validation.ts";
 import type { FollowUpKind } from "../../iso20022/message-type.ts";
-import type { Payment } from "../../iso20022/pacs008/validation.ts";
 import type { Finding } from "../../iso20022/reason-codes.ts";
+import { lookUpAll } from "../../outcomes/reconciliation.ts";
 import { runCooperatively } from "../../runtime/fair-cpu-scheduler.ts";
 import { readFollowUps, sequenceOf } from "../../search/follow-ups.ts";
 import type { KnownPayment } from "../../search/known-payment.ts";
 import { nameOfPayment, type Original, type Quote } from "../../search/originals.ts";
 import { type PreparedFile, type SubmissionAttempt, searchScopeOf, signingKeysOf } from "../attempt.ts";
 import { buildUnsignedMessages } from "../pre-signing-checks.ts";
-import { lookUpAll } from "../reconciliation.ts";
 
 /** By the position of a valid transaction in its file. */
 export type Originals = ReadonlyMap<number, { readonly quote: Quote; readonly found: Original }>;

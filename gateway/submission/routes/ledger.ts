@@ -7,14 +7,14 @@ import type { Submittable, UnsignedMessage } from "../../chain/signed-message-bu
 import type { SubmitOptions, SubmitResult } from "../../chain/validator-client.ts";
 import { daysOf, parseDateTime } from "../../iso20022/field-validation.ts";
 import { isReasonCode, REASONS } from "../../iso20022/reason-codes.ts";
+import { endedBy } from "../../outcomes/reconciliation.ts";
+import { buildStatusReport } from "../../outcomes/status-report-builder.ts";
 import { type Task, wait } from "../../runtime/tasks.ts";
 import { type FileState, partOf } from "../../store/file-record.ts";
 import { hasLapsed, isDone, isFenced } from "../../store/message-state.ts";
 import { awaitBlocks, lookupScopeOf, type PreparedFile, type SubmissionAttempt, signingKeysOf } from "../attempt.ts";
 import { adoptIfExecuted, hintsAtExecution, validatorsFor } from "../message-tracking.ts";
 import { buildUnsignedMessages, refuseAll, reviewedResult, reviewRefusals } from "../pre-signing-checks.ts";
-import { endedBy } from "../reconciliation.ts";
-import { buildStatusReport } from "../status-report-builder.ts";
 import {
   declineUsedId,
   type FileResult,

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { maxMembers } from "../../../protocol/ledger/state/membership/seat-limits.ts";
 import { profileNames, schemeReleases } from "../../../protocol/schemes/releases.ts";
-import { nettingWriter } from "../netting/writer.ts";
+import { nettingWriter } from "./netting-writer.ts";
 import { podTemplate } from "./pod-template.ts";
 import {
   annotations,

@@ -1,14 +1,8 @@
 /** Converts a proven validator set for the planner. */
 
 import type { TrustedSet } from "../../../protocol/ledger/proofs/validator-set-handover.ts";
-import type { ProvableState } from "../../../protocol/ledger/state/chain-state.ts";
-import { preferredSeats } from "../../../protocol/ledger/state/membership/region-roles.ts";
-import { checkDeclared } from "../../../protocol/ledger/state/protocol-version.ts";
-import type { CertifiedSets, ValidatorSet } from "../../plan/observed-state-types.ts";
-
-interface ProvenState extends Pick<ProvableState, "set" | "coverage"> {
-  readonly governance: ProvableState["governance"] | undefined;
-}
+import type { CertifiedSets } from "../../plan/observed-state-types.ts";
+import { type ProvenState, plannerSetOf } from "../../plan/set-conversion.ts";
 
 interface Prover {
   readonly coverage: () => ProvenState["coverage"];
@@ -34,41 +28,3 @@ const cache = new WeakMap<
   TrustedSet,
   Omit<ProvenState, "set"> & { readonly site: string; readonly sets: CertifiedSets }
 >();
-
-export function plannerSetOf({ set, coverage, governance }: ProvenState, own: string): ValidatorSet {
-  const { epoch, members, parameters, requiredRegions, faultModel } = set;
-  const standings = new Map(set.standings?.map(({ id, ...reputation }) => [id, { reputation }]));
-  const { protocol, sites } = governance ?? {};
-  return {
-    epoch,
-    faultModel,
-    members: members.map(({ id, power, region, zones, blsKey, peerKey }) => {
-      const site = set.siteOf[id];
-      const offender = set.offenders.includes(id);
-      return {
-        id,
-        power,
-        region,
-        zones,
-        blsKey,
-        peerKey,
-        site,
-        managed: site === own,
-        ...(offender && { offender }),
-        ...standings.get(id),
-      };
-    }),
-    learners: set.learners.filter(({ site }) => site === own).map(({ id, peerKey }) => ({ id, peerKey })),
-    sites,
-    parameters: { ...parameters },
-    requiredRegions,
-    ...(set.roles && { roles: set.roles, leadingRegion: preferredSeats(set)[0]?.region }),
-    degradedRegions: coverage.degraded,
-    protocol: protocol && {
-      version: protocol.version,
-      approved: protocol.approved,
-      next: protocol.next,
-      awaitsDeclarations: checkDeclared(protocol, set) !== "",
-    },
-  };
-}

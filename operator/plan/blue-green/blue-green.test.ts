@@ -9,9 +9,9 @@ import { copyWorld, editRegion, now, tick, type World } from "../model-checker/w
 import { observe } from "../model-checker/world-to-snapshot.ts";
 import type { Gateways } from "../observed-state-types.ts";
 import { type Plan, plan } from "../plan.ts";
+import type { GreenRollout } from "../rollout-state.ts";
 import { conditionIn, traceFrom, traceOf, withoutProcess } from "../testing/model.ts";
 import { excludedPerMillion } from "./green-health.ts";
-import type { GreenRollout } from "./rollout-state.ts";
 
 const stageOf = ({ memory }: World) => memory?.rollout?.stage ?? memory?.failedRollout?.reason ?? "-";
 const stages = (worlds: readonly World[]) => worlds.map(stageOf).filter((stage, i, all) => stage !== all[i - 1]);

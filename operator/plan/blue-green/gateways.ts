@@ -3,9 +3,9 @@
  * them are promoted with the seats, and rolled back with them.
  */
 import type { Facts } from "../derived-facts.ts";
+import { revisionFor } from "../revision-for-pod.ts";
+import type { GreenRollout } from "../rollout-state.ts";
 import { type Fault, hasCrashed } from "./green-health.ts";
-import { revisionFor } from "./revision-for-pod.ts";
-import type { GreenRollout } from "./rollout-state.ts";
 
 /** Revisions that gateways are made from. */
 export interface GatewayRevisions {

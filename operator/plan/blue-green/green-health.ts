@@ -11,7 +11,7 @@ import {
   greenName,
   type ShadowEvidence,
   type UnhealthyGreen,
-} from "./rollout-state.ts";
+} from "../rollout-state.ts";
 
 /** A seat of the rollout with its two identities, as far as they exist. */
 export interface GreenSeat {

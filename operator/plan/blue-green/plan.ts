@@ -9,12 +9,12 @@ import { lockedReason } from "../locked-volumes.ts";
 import { seatConvicted } from "../membership/equivocator-key-replacement.ts";
 import { claimAdmission, membershipClaim, waitForCatchUp, waitIfChainBusy } from "../membership/governed-changes.ts";
 import { waitForFleetApproval } from "../membership/key-approval.ts";
+import { type GreenRollout, greenName, isBeforePromotion, prePromotionCheckpointName } from "../rollout-state.ts";
 import { waitForSeal } from "../seals.ts";
 import { act, type Decision, wait } from "../sub-planner-decision-types.ts";
 import { formatTime } from "../time.ts";
 import { describeGatewayWait } from "./gateways.ts";
 import { excludedPerMillion, type GreenSeat, greenSeats, minShadowEvidence } from "./green-health.ts";
-import { type GreenRollout, greenName, isBeforePromotion, prePromotionCheckpointName } from "./rollout-state.ts";
 import { findKeyWait, findRolloutBlocker, isPaused, isRolloutNeeded, promotionWindow, stepPassed } from "./stages.ts";
 import { findStall, waitForSettlement } from "./surge.ts";
 

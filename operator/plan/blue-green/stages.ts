@@ -11,19 +11,7 @@ import { describeLocked } from "../locked-volumes.ts";
 import { waitForCatchUp } from "../membership/governed-changes.ts";
 import { waitForFleetApproval } from "../membership/key-approval.ts";
 import type { PlannerState, SeatMemory } from "../observed-state-types.ts";
-import { keyObstacle } from "../wrapping-key.ts";
-import { areAllSeatsUpdated, describeGatewayWait, gatewayFault } from "./gateways.ts";
-import {
-  type Fault,
-  findQuorumLossFault,
-  findReleaseFault,
-  findUnhealthyGreens,
-  type GreenSeat,
-  greenSeats,
-  hasCrashed,
-  minShadowEvidence,
-} from "./green-health.ts";
-import { revisionInForce } from "./revision-for-pod.ts";
+import { revisionInForce } from "../revision-for-pod.ts";
 import {
   type BlueGreenPair,
   type FailedRollout,
@@ -36,7 +24,19 @@ import {
   prePromotionCheckpointName,
   type RolloutStage,
   type StepTrial,
-} from "./rollout-state.ts";
+} from "../rollout-state.ts";
+import { keyObstacle } from "../wrapping-key.ts";
+import { areAllSeatsUpdated, describeGatewayWait, gatewayFault } from "./gateways.ts";
+import {
+  type Fault,
+  findQuorumLossFault,
+  findReleaseFault,
+  findUnhealthyGreens,
+  type GreenSeat,
+  greenSeats,
+  hasCrashed,
+  minShadowEvidence,
+} from "./green-health.ts";
 import { findStall, stallFault, starvesWithBlues, withdrawIfStalled, withNextStep } from "./surge.ts";
 
 /** How long the analysis of a step may stay inconclusive before the rollout fails, ms. */

@@ -2,13 +2,13 @@
 
 import { evaluateAnalysis } from "../../analysis/promote-or-abort-verdict.ts";
 import type { Facts } from "../derived-facts.ts";
+import { revisionFor, revisionInForce } from "../revision-for-pod.ts";
 import { findRollingWait } from "../rollout/rolling-status.ts";
+import { blueName, greenName, isRollingBack } from "../rollout-state.ts";
 import type { ApiStatus, Planned } from "../status-form.ts";
 import type { Decision } from "../sub-planner-decision-types.ts";
 import { excludedPerMillion, greenSeats } from "./green-health.ts";
 import { describeRollbackWindow, windowEnd } from "./plan.ts";
-import { revisionFor, revisionInForce } from "./revision-for-pod.ts";
-import { blueName, greenName, isRollingBack } from "./rollout-state.ts";
 import { isPaused } from "./stages.ts";
 
 export type RolloutStatus = Planned<ApiStatus["rollout"]>;

@@ -6,8 +6,8 @@ import { now, type World } from "../model-checker/world.ts";
 import { observe } from "../model-checker/world-to-snapshot.ts";
 import type { Snapshot } from "../observed-state-types.ts";
 import { plan } from "../plan.ts";
+import type { GreenRollout } from "../rollout-state.ts";
 import { conditionIn, scenarioOf, traceFrom, traceOf } from "../testing/model.ts";
-import type { GreenRollout } from "./rollout-state.ts";
 
 const scenario = findScenario("blue-green");
 const worlds = traceOf(scenario);

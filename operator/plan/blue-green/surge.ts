@@ -4,10 +4,10 @@
  */
 import type { Facts, Identity, Seat } from "../derived-facts.ts";
 import { powerOf } from "../placement.ts";
+import { type GreenRollout, greenName, isBeforePromotion, isBlue } from "../rollout-state.ts";
 import { type Decision, wait } from "../sub-planner-decision-types.ts";
 import { formatTime } from "../time.ts";
 import { type Fault, type GreenSeat, greenSeats } from "./green-health.ts";
-import { type GreenRollout, greenName, isBeforePromotion, isBlue } from "./rollout-state.ts";
 
 /** Each step ends an epoch, so their number does not grow with the swarm. */
 const maxSteps = 4;

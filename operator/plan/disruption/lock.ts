@@ -5,14 +5,14 @@
  */
 import { coversResidency } from "../../../protocol/consensus/voting-power.ts";
 import type { Action } from "../actions.ts";
-import { isRollingBack } from "../blue-green/rollout-state.ts";
 import { type Chain, convictedIn, freshReports, maxReportAgeMs } from "../chain-state.ts";
-import { type Facts, type Identity, isGivenUp } from "../derived-facts.ts";
+import { type Facts, type Identity, isBroken, isGivenUp } from "../derived-facts.ts";
 import { heightOf } from "../membership/governed-changes.ts";
 import { movedPower } from "../membership/steps.ts";
 import type { Disruption, DisruptionLock, RefusedTransaction, SetMember } from "../observed-state-types.ts";
 import { byZone, faultPower, powerOf, regionPower } from "../placement.ts";
-import { isBroken, isOutdated } from "../rollout/rolling-update.ts";
+import { isOutdated } from "../revision-for-pod.ts";
+import { isRollingBack } from "../rollout-state.ts";
 import type { Decision } from "../sub-planner-decision-types.ts";
 import { turnOf } from "./turns.ts";
 

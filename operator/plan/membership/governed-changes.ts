@@ -4,11 +4,11 @@
  */
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
-import { blueName } from "../blue-green/rollout-state.ts";
 import type { Chain } from "../chain-state.ts";
 import { type Facts, type Identity, isConvicted, isKept } from "../derived-facts.ts";
 import type { TransactionBody } from "../governance-transaction-types.ts";
 import type { RefusedTransaction, SetLearner } from "../observed-state-types.ts";
+import { blueName } from "../rollout-state.ts";
 import { type Decision, type Topic, wait } from "../sub-planner-decision-types.ts";
 import { formatTime } from "../time.ts";
 

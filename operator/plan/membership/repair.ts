@@ -2,15 +2,13 @@
 
 import type { PodLocation } from "../actions.ts";
 import { awaitsArchive } from "../archive.ts";
-import { revisionFor } from "../blue-green/revision-for-pod.ts";
-import { isBeforePromotion, isDeferred, isGreen } from "../blue-green/rollout-state.ts";
-import { describeLoss } from "../bootstrap.ts";
-import type { Chain } from "../chain-state.ts";
-import { isNodeReachable } from "../chain-state.ts";
+import { type Chain, isNodeReachable } from "../chain-state.ts";
 import { type Facts, type Identity, isConvicted, isGivenUp, isKept, type Seat } from "../derived-facts.ts";
 import { adviceWithoutQuorum } from "../lost-quorum.ts";
 import type { Pod, Snapshot } from "../observed-state-types.ts";
 import { powerOf } from "../placement.ts";
+import { revisionFor } from "../revision-for-pod.ts";
+import { isBeforePromotion, isDeferred, isGreen } from "../rollout-state.ts";
 import { waitForSeal } from "../seals.ts";
 import { isGoverned } from "../sites.ts";
 import { act, type Decision, wait } from "../sub-planner-decision-types.ts";
@@ -258,4 +256,29 @@ function retireIdentity(facts: Facts, identity: Identity): readonly Decision[] {
   // No member counts its votes, and without its volume its name is never used again: it does no harm if the pod still
   // runs.
   return dropped.length > 0 ? dropped : [release];
+}
+
+export function describeLoss({ id, holder }: Seat): string {
+  if (!holder) return `The identity that holds seat ${id} no longer exists.`;
+  switch (holder.loss?.reason) {
+    case "volume-gone":
+      return `${holder.name} lost its volume, and with it its key.`;
+    case "keys-differ":
+      return `The volume of ${holder.name} contains another key than the one it was created with.`;
+    case "retired":
+      return `${holder.name} reports that its record is missing or outdated, so it never signs again.`;
+    case "quarantined":
+      return `${holder.name} quarantined itself: its state differs from the certified one.`;
+    case "node-unreachable":
+      return `The node of ${holder.name} does not answer.`;
+    case "unscheduled":
+      return `No node can run ${holder.name} and mount its volume.`;
+    case "corrupt":
+      return `${holder.name} found damage on its volume.`;
+    case "replaced":
+    case "rolled-back":
+      return `${holder.name} is to be replaced.`;
+    case undefined:
+      return `${holder.name} is replaced.`;
+  }
 }

@@ -10,11 +10,11 @@ import type { MemberChange, TransactionBody } from "../governance-transaction-ty
 import type { SetMember } from "../observed-state-types.ts";
 import { regionPower } from "../placement.ts";
 import { sameRoles } from "../roles.ts";
-import { suggestIntermediateSpec } from "../rollout/intermediate-spec.ts";
 import { waitForSeal } from "../seals.ts";
 import { isGoverned, ownSite } from "../sites.ts";
 import { type Decision, wait } from "../sub-planner-decision-types.ts";
 import { ensureAdmitted, membershipClaim, waitForCatchUp, waitIfChainBusy } from "./governed-changes.ts";
+import { suggestIntermediateSpec } from "./intermediate-spec.ts";
 import { type Change, diffPowers, movedPower, stepTowards } from "./steps.ts";
 
 /** New seats in one transaction. Their keys leave half of its 48 KiB for the new powers of all other seats. */

@@ -1,6 +1,7 @@
 /** Events of a world that happen without the operator: progress, faults, and changes of the spec. */
-import type { GreenRollout } from "../blue-green/rollout-state.ts";
+
 import type { CanaryTrial } from "../observed-state-types.ts";
+import type { GreenRollout } from "../rollout-state.ts";
 import { execute, isForbidden, keysAfter } from "./apply-actions-to-model.ts";
 import { mayEvict } from "./disruption-budgets.ts";
 import { describeRefusal, namespaceDeletions, possibleRefusals, withNamespaceDeleted } from "./refusals.ts";

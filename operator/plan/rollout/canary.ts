@@ -10,6 +10,7 @@ import type { DesiredCanary } from "../desired-state.ts";
 import { describeWindowWait } from "../disruption/maintenance-windows.ts";
 import type { CanaryOutcome, CanaryTrial } from "../observed-state-types.ts";
 import { regionPower } from "../placement.ts";
+import { trialOf } from "../revision-for-pod.ts";
 import type { ApiStatus, Planned } from "../status-form.ts";
 import { type Decision, wait } from "../sub-planner-decision-types.ts";
 import { formatTime } from "../time.ts";
@@ -26,22 +27,6 @@ const minWindowMs = 2_000;
 export interface SamplingRequest {
   /** Length of a window, ms. */
   readonly every: number;
-}
-
-/** The trial that the spec asks for now; undefined until its seats are chosen. */
-export function trialOf({ desired, memory }: Pick<Facts, "desired" | "memory">): CanaryTrial | undefined {
-  const trial = memory.canary?.trial === desired.canary?.trial ? memory.canary : undefined;
-  const failed = trial?.outcome !== undefined && trial.outcome.kind !== "Promote";
-  return failed && trial.terms !== desired.canary?.terms ? undefined : trial;
-}
-
-/** Revision that the trial prescribes for a seat's pod; undefined when it runs the same as every other pod. */
-export function canaryRevision(facts: Pick<Facts, "desired" | "memory">, seat: string): string | undefined {
-  const { canary } = facts.desired;
-  const trial = trialOf(facts);
-  if (!canary || !trial) return undefined;
-  if (!trial.outcome) return trial.seats.includes(seat) ? canary.revision : undefined;
-  return trial.outcome.kind === "Promote" ? canary.promotedRevision : undefined;
 }
 
 /** Says why a pod has to run another revision. */

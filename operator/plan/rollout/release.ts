@@ -2,8 +2,9 @@
  * A swarm keeps its release until a rollout changes it. So the image of a spec that names none is the swarm's own, not
  * that of whichever operator runs now.
  */
-import { revisionInForce } from "../blue-green/revision-for-pod.ts";
+
 import type { Facts } from "../derived-facts.ts";
+import { revisionInForce } from "../revision-for-pod.ts";
 
 /**
  * The revision that every seat has started with; undefined while they differ. That of a promoted canary does not count

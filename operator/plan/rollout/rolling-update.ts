@@ -2,12 +2,13 @@
  * Replaces pods of an old revision and pods that a person wants restarted, one at a time: broken ones first, then the
  * lightest. The first that does not come back halts the rollout.
  */
-import { revisionFor } from "../blue-green/revision-for-pod.ts";
+
 import { type Chain, isNodeReachable, type Voting } from "../chain-state.ts";
-import { byName, type Facts, type Identity, isKept } from "../derived-facts.ts";
+import { byName, type Facts, type Identity, isBroken, isKept } from "../derived-facts.ts";
 import { describeWindowWait } from "../disruption/maintenance-windows.ts";
 import { mayBeNamed } from "../membership/repair.ts";
 import type { Pod } from "../observed-state-types.ts";
+import { isOutdated, isRestartRequested, isRevised, revisionFor } from "../revision-for-pod.ts";
 import { act, type Decision, wait } from "../sub-planner-decision-types.ts";
 import { keyObstacle } from "../wrapping-key.ts";
 import { describeRevisionChange } from "./canary.ts";
@@ -139,25 +140,6 @@ function waitIfOutsideWindow(facts: Facts, { identity, pod, voting }: Outdated):
   return window === undefined ? undefined : wait("Rollout", "MaintenanceWindow", `${message}. ${window}`);
 }
 
-/** Whether the pod was started with other settings than it would be now, or before a restart that a person asks for. */
-export function isOutdated(facts: Facts, identity: Identity): boolean {
-  const { pod } = identity;
-  return (
-    pod !== undefined &&
-    !pod.deleting &&
-    pod.state !== "ended" &&
-    (isRevised(facts, identity, pod) || isRestartRequested(facts, pod))
-  );
-}
-
-function isRevised(facts: Facts, identity: Identity, pod: Pod): boolean {
-  const { resources } = facts.desired;
-  return pod.revision !== revisionFor(facts, identity) || pod.refused === resources;
-}
-
-const isRestartRequested = ({ desired: { restart } }: Facts, pod: Pod) =>
-  restart !== undefined && pod.restart !== restart;
-
 function whyReplaced(facts: Facts, identity: Identity): ReturnType<typeof describeRevisionChange> {
   const { name, pod } = identity;
   return !pod || isRevised(facts, identity, pod)
@@ -181,13 +163,6 @@ function outdatedVoters(facts: Facts, chain: Chain, among: readonly Identity[]):
       (a, b) => order[a.voting] - order[b.voting] || a.power - b.power || byName(a.identity.name, b.identity.name),
     );
 }
-
-/**
- * Whether the kubelet calls the pod unready, the validator does not say that it votes, and no peers show that it does.
- * Its repair then needs no reports.
- */
-export const isBroken = ({ pod, report }: Identity, isLive: boolean) =>
-  pod !== undefined && !pod.ready && report?.voting !== true && !isLive;
 
 function claimRestart(facts: Facts, { seat, identity, pod, power, voting }: Outdated): Decision {
   const why = whyReplaced(facts, identity);

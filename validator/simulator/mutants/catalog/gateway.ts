@@ -1,7 +1,7 @@
 /** Mutants of the gateway that pay twice, or misreport a settled payment. */
 import type { Mutant } from "../types.ts";
 
-const file = "gateway/submission/idempotency.slow.test.ts";
+const file = "gateway/outcomes/idempotency.slow.test.ts";
 
 export const gatewayMutants: readonly Mutant[] = [
   {
@@ -19,20 +19,20 @@ export const gatewayMutants: readonly Mutant[] = [
   {
     name: "gateway refuses a settled payment",
     breaks: "a settled payment is rejected only as a duplicate",
-    edits: [{ file: "gateway/submission/idempotency.ts", search: 'if (height > 0) return "settled";', replace: "" }],
+    edits: [{ file: "gateway/outcomes/idempotency.ts", search: 'if (height > 0) return "settled";', replace: "" }],
     test: { file, title: "no refusal before the ledger hides" },
   },
   {
     name: "gateway denies a forgotten payment",
     breaks: "what the ledger may have forgotten is no longer known",
-    edits: [{ file: "gateway/submission/idempotency.ts", search: "since <= ledger.forgottenUntil", replace: "false" }],
+    edits: [{ file: "gateway/outcomes/idempotency.ts", search: "since <= ledger.forgottenUntil", replace: "false" }],
     test: { file, title: "beyond the duplicate window" },
   },
   {
     name: "gateway hears a lagging validator",
     breaks: "a verdict covers all blocks that the gateway has applied",
     edits: [
-      { file: "gateway/submission/idempotency.ts", search: "ledger.settledHeight < appliedHeight", replace: "false" },
+      { file: "gateway/outcomes/idempotency.ts", search: "ledger.settledHeight < appliedHeight", replace: "false" },
     ],
     test: { file, title: "validators that lie, lag or fail" },
   },
@@ -75,7 +75,7 @@ export const gatewayMutants: readonly Mutant[] = [
   {
     name: "gateway overlooks a pending attempt",
     breaks: "a payment that may still settle is not refused",
-    edits: [{ file: "gateway/submission/idempotency.ts", search: "scope.awaitsPending", replace: "false" }],
+    edits: [{ file: "gateway/outcomes/idempotency.ts", search: "scope.awaitsPending", replace: "false" }],
     test: { file, title: "a payment is neither refused nor denied" },
   },
   {
@@ -83,7 +83,7 @@ export const gatewayMutants: readonly Mutant[] = [
     breaks: "an earlier file's outcome is reported only for the same payments",
     edits: [
       {
-        file: "gateway/submission/reconciliation.ts",
+        file: "gateway/outcomes/reconciliation.ts",
         search: "height <= (part.file.receivedAfter ?? 0)",
         replace: "false",
       },

@@ -1,0 +1,99 @@
+/** Finds a shard's hub and a hub's shards in the operator's caches. */
+import { checkRoomForShards } from "../../client/shard-room.ts";
+import { trustAnchorFile } from "../../client/trusted-chain.ts";
+import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
+import { peerOf, type Shard } from "../../protocol/ledger/state/links/peer.ts";
+import { maxLinks } from "../../protocol/ledger/state/links/state.ts";
+import { type LinkSpec, linkOf } from "../api/spec/links.ts";
+import { readStatus } from "../api/status.ts";
+import { checkValidatorSwarm, type ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import type { ObjectCache } from "../kube/informers.ts";
+import { validatorSwarms } from "../kube/kinds.ts";
+import { keyOf, type ObjectKey, objectKey, type StoredObject } from "../kube/object-types-and-accessors.ts";
+import type { Validators } from "./validator-client-interface.ts";
+
+/** Undefined for a swarm that is no shard. */
+export function hubKeyOf(swarm: StoredObject): ObjectKey | undefined {
+  const link = linkOf(swarm);
+  return link && objectKey(swarm.metadata.namespace, link.hub.swarm);
+}
+
+const seniority = ({ metadata }: StoredObject) => `${metadata.creationTimestamp} ${metadata.name}`;
+
+/** Returns the swarms by their links' names, oldest first. Of two with one name, the older has it. */
+export function shardsOf(objects: ObjectCache, hub: ObjectKey): ReadonlyMap<string, StoredObject> {
+  const swarms = objects
+    .childrenOf(validatorSwarms, hub)
+    .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+    .sort((a, b) => (seniority(a) < seniority(b) ? -1 : 1));
+  const byName = [...Map.groupBy(swarms, (swarm) => linkOf(swarm)!.name)];
+  return new Map(byName.slice(0, maxLinks).map(([name, [oldest]]) => [name, oldest!]));
+}
+
+export function statusOf(swarm: StoredObject) {
+  const read = readStatus(swarm["status"]);
+  return read.kind === "ok" ? read.status : undefined;
+}
+
+const obstacle = (reason: string, message: string) => ({ kind: "obstacle", reason, message }) as const;
+
+/** Returns a shard's hub, or why it cannot be linked. */
+export function findHub(objects: ObjectCache, shard: StoredObject, { name, hub: { swarm } }: LinkSpec) {
+  const key = objectKey(shard.metadata.namespace, swarm);
+  const hub = objects.get(validatorSwarms, key);
+  if (!hub || hub.metadata.deletionTimestamp !== undefined)
+    return obstacle("HubMissing", `The hub ${swarm} does not exist in this namespace. Create or restore it.`);
+  if (linkOf(hub)) return obstacle("HubIsShard", `${swarm} is a shard, and cannot be a hub.`);
+  const holder = shardsOf(objects, key).get(name);
+  if (!holder) return obstacle("TooManyShards", `The hub ${swarm} has ${maxLinks} shards already.`);
+  if (keyOf(holder) !== keyOf(shard))
+    return obstacle(
+      "LinkNameTaken",
+      `Swarm ${holder.metadata.name} is the shard ${name} of ${swarm}. Delete it if this one replaces it.`,
+    );
+  const status = statusOf(hub);
+  const checked = checkValidatorSwarm(hub, true);
+  if (checked.kind === "invalid" || !status?.chainId)
+    return obstacle("HubNotReady", `The hub ${swarm} has no running chain. Its conditions say why.`);
+  if (status.governance?.keys.length === 0)
+    return obstacle("HubUngoverned", `The hub ${swarm} has no governance keys, so nobody can open a link.`);
+  return { kind: "found", key, spec: checked.swarm.spec, status } as const;
+}
+
+type Archive = NonNullable<ValidatorSwarmSpec["archive"]>;
+
+/** Adds the hub's erasures to a shard's own: a bank's personal data is in the archive of each home that it has had. */
+export function withErasuresOfHub(objects: ObjectCache, swarm: StoredObject, archive: Archive): Archive {
+  const key = hubKeyOf(swarm);
+  const hub = key && objects.get(validatorSwarms, key);
+  const checked = hub ? checkValidatorSwarm(hub, true) : undefined;
+  if (!checked || checked.kind === "invalid") return archive;
+  const erasures = [...archive.personalData.erasures, ...(checked.swarm.spec.archive?.personalData.erasures ?? [])];
+  return { ...archive, personalData: { ...archive.personalData, erasures } };
+}
+
+interface FoundingContext {
+  readonly objects: ObjectCache;
+  readonly swarm: StoredObject;
+  readonly spec: ValidatorSwarmSpec;
+  readonly validators: Pick<Validators, "anchor">;
+}
+
+/** Returns a new shard's spec with the hub's governors and windows, and the hub's keys as the operator has proven them. */
+export function inheritFromHub({ objects, swarm, spec, validators }: FoundingContext, link: LinkSpec, now: number) {
+  const hub = findHub(objects, swarm, link);
+  if (hub.kind === "obstacle") return { kind: "missing", reason: hub.message } as const;
+  const names = [...shardsOf(objects, hub.key).keys()];
+  const noRoom = checkRoomForShards(names.slice(0, names.indexOf(link.name) + 1), hub.spec.gateway.institutions);
+  if (noRoom)
+    return { kind: "missing", reason: `The gateways of ${link.hub.swarm} have no room for it: ${noRoom}` } as const;
+  const { anchor } = trustAnchorFile(validators.anchor(hub.key)) ?? {};
+  const { governance, chainId } = hub.status;
+  if (!governance || anchor?.config.chainId !== chainId || checkExpiry(anchor, { now }))
+    return { kind: "missing", reason: `The hub ${link.hub.swarm} has not proven its present validators yet.` } as const;
+  const { expiryWindowSeconds, duplicateWindowDays } = hub.spec.genesis;
+  const governors = { threshold: governance.threshold, keys: governance.keys };
+  const genesis = { ...spec.genesis, expiryWindowSeconds, duplicateWindowDays, governance: governors };
+  const shard: Shard = { name: link.name, hub: peerOf(anchor) };
+  return { kind: "ok", spec: { ...spec, genesis }, shard } as const;
+}

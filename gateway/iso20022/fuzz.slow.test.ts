@@ -1,6 +1,7 @@
 /** Mutated files never crash the reader, and every refusal has a code. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { anyCodePoint } from "../../lib/testing/code-points.ts";
 import { sized } from "../../testkit/size.ts";
 import { readDirectory } from "../chain/participant-directory.ts";
 import { testDirectory } from "../testing/directory-fixture.ts";
@@ -27,7 +28,7 @@ const mutation = fc.oneof(
   fc.record({
     kind: fc.constant("insert" as const),
     at: fc.nat(),
-    text: fc.oneof(fc.constantFrom(...tokens), fc.string({ unit: "binary", maxLength: 12 })),
+    text: fc.oneof(fc.constantFrom(...tokens), fc.string({ unit: anyCodePoint, maxLength: 12 })),
   }),
 );
 

@@ -1,13 +1,14 @@
 import fc from "fast-check";
 import { parse, v5 } from "uuid";
 import { expect, test } from "vitest";
+import { anyCodePoint } from "../../lib/testing/code-points.ts";
 import { deriveUetr, uuidFromBytes, uuidToBytes } from "./uetr.ts";
 
 test("a derived id is the UUIDv5 of its parts, however long they are", () => {
   const namespace = "b6d2b7a4-6d0e-5c5b-9a53-0f6d2f3f7a11";
   const bic = "QSWADEFFXXX";
   fc.assert(
-    fc.property(fc.string({ unit: "binary", maxLength: 600, size: "max" }), (reference) => {
+    fc.property(fc.string({ unit: anyCodePoint, maxLength: 600, size: "max" }), (reference) => {
       expect(deriveUetr(bic, reference, "QSWADEFF")).toBe(v5(JSON.stringify([bic, reference]), namespace));
       expect(deriveUetr(bic, reference, "/1")).toBe(v5(JSON.stringify([bic, reference, "/1"]), namespace));
     }),

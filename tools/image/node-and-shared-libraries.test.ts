@@ -12,7 +12,7 @@ test("the Dockerfile has the same Node, pinned by one digest", () => {
 test("an image has the Node that the repository names, to the byte", () => {
   expect(known.version).toBe(packageJson.dependencies.node);
   const program = readFileSync(process.execPath);
-  expect(verifyNodeBinary(program)).toBe(program);
+  expect(verifyNodeBinary(program) === program).toBe(true);
   program.writeUInt8(program.readUInt8(program.length >> 1) ^ 1, program.length >> 1);
   expect(() => verifyNodeBinary(program)).toThrow("tools/image/node.json");
 });

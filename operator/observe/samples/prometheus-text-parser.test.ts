@@ -2,13 +2,14 @@
 import fc from "fast-check";
 import { Counter, Histogram, Registry } from "prom-client";
 import { expect, test } from "vitest";
+import { anyCodePoint } from "../../../lib/testing/code-points.ts";
 import { parseExposition } from "./prometheus-text-parser.ts";
 
 const wanted = new Set(["a_total", "b_seconds_bucket"]);
 
 test("what prom-client writes is read, whatever is in its labels", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.string({ unit: "binary" }), fc.nat({ max: 1_000_000 }), async (peer, by) => {
+    fc.asyncProperty(fc.string({ unit: anyCodePoint }), fc.nat({ max: 1_000_000 }), async (peer, by) => {
       const registers = [new Registry()];
       const counter = new Counter({ name: "a_total", help: "a", labelNames: ["peer"], registers });
       const histogram = new Histogram({ name: "b_seconds", help: "b", buckets: [0.001, 1], registers });

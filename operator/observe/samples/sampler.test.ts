@@ -76,7 +76,7 @@ describe("endpoints", () => {
     learner.metrics.set("consensus_voting", {}, 0);
     const odd = await serve((_, response) => void response.end("consensus_voting one"));
     const endless = await serve((_, response) => {
-      const more = () => response.write("x".repeat(1_048_576), () => setImmediate(more));
+      const more = () => response.write("x".repeat(1_048_576), (error) => error || setImmediate(more));
       more();
     });
     const moved = await serve((_, response) => void response.writeHead(302, { location: `http://${odd}/` }).end());

@@ -48,6 +48,14 @@ export function testMembers(powers: readonly number[], parameters: Partial<Param
   };
 }
 
+const parsedKeys = new WeakMap<EpochConfig, MemberKeys>();
+
+/** A test chain certifies many blocks with one set, and parsing its keys costs as much as signing. */
+function parsedKeysOf(config: EpochConfig): MemberKeys {
+  if (!parsedKeys.has(config)) parsedKeys.set(config, memberKeys(config));
+  return parsedKeys.get(config)!;
+}
+
 /** Returns the certificate of these seats' votes. Throws if a signature is not that of its seat. */
 export function certify<Signed extends Ballot | RegionBallot>(
   config: EpochConfig,
@@ -59,7 +67,7 @@ export function certify<Signed extends Ballot | RegionBallot>(
     signer: seatIndex(seat),
     signature: signerAt(seat).signBallot(config, ballot),
   }));
-  const made = assembleCertificate(memberKeys(config), ballot, votes);
+  const made = assembleCertificate(parsedKeysOf(config), ballot, votes);
   if (made.kind === "bad") throw new Error("the votes do not verify");
   return made.certificate;
 }

@@ -1,7 +1,7 @@
 /** Measures several systems in turns, so that a drift of the machine favours none. */
 import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import type { SwarmOptions } from "../testkit/swarm.ts";
+import type { SwarmOptions } from "../testkit/swarm/swarm.ts";
 import { loadAverage } from "./host-info.ts";
 import { formatNumber } from "./markdown.ts";
 import type { Context } from "./options.ts";

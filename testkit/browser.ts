@@ -1,7 +1,7 @@
 /** The Chromium that CHROMIUM names, or the system's. */
 import { existsSync } from "node:fs";
 import { type Browser, chromium } from "playwright-core";
-import { install } from "./programs.ts";
+import { install } from "./programs/programs.ts";
 
 const chromiumPaths = [
   process.env["CHROMIUM"],

@@ -4,7 +4,7 @@ import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeEach, expect, type RunnerTask, type TestContext, test } from "vitest";
 import { createSwarmDirectory } from "./swarm/directory.ts";
-import { type Swarm, startSwarm } from "./swarm.ts";
+import { type Swarm, startSwarm } from "./swarm/swarm.ts";
 
 /** Defines a test that is annotated with the figures that `run` returns as a string. */
 export function scenario(name: string, run: (context: Pick<TestContext, "skip">) => unknown): void {

@@ -14,7 +14,7 @@ import { commandLine } from "./swarm/command-line.ts";
 import { govern, governorSeed } from "./swarm/governance.ts";
 import { deriveManifest } from "./swarm/manifests.ts";
 import type { Pod } from "./swarm/pods.ts";
-import { launchSwarm, type Swarm, type SwarmOptions, startSwarm } from "./swarm.ts";
+import { launchSwarm, type Swarm, type SwarmOptions, startSwarm } from "./swarm/swarm.ts";
 import { eventually } from "./wait.ts";
 
 export interface ShardsOptions extends SwarmOptions {

@@ -2,11 +2,11 @@
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import { termsFor } from "../devnet/sites/manifests.ts";
-import type { Bank } from "./bank.ts";
+import type { Bank } from "./bank/bank.ts";
 import { useCleanup, useLogDirectory } from "./scenario.ts";
 import { commandLine } from "./swarm/command-line.ts";
 import { reservePorts } from "./swarm/ports.ts";
-import { launchSwarm, type Swarm, type SwarmOptions } from "./swarm.ts";
+import { launchSwarm, type Swarm, type SwarmOptions } from "./swarm/swarm.ts";
 
 /** All sites run their commands in one directory, so they can pass files to each other. */
 export interface Site extends Swarm, ReturnType<typeof commandLine> {

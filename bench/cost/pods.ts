@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { createInterface } from "node:readline";
 import { connectValidator } from "../../client/connect.ts";
-import { type SwarmOptions, startSwarm } from "../../testkit/swarm.ts";
+import { type SwarmOptions, startSwarm } from "../../testkit/swarm/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
 import type { BankState } from "../documents/banks.ts";
 import { describeSwarms, stateOf } from "../documents/processes.ts";

@@ -1,7 +1,7 @@
 /** What the banks need to know of running swarms, as plain data that can pass between processes. */
 import { createSecureContext } from "node:tls";
 import type { TlsPems } from "../../lib/service/tls-files.ts";
-import type { Swarm } from "../../testkit/swarm.ts";
+import type { Swarm } from "../../testkit/swarm/swarm.ts";
 import type { BankState } from "./banks.ts";
 
 /** The pods whose CPU time is counted. */

@@ -14,7 +14,7 @@ import { readExtension } from "../../testkit/swarm/extensions.ts";
 import { deriveManifest, frankfurt, newYork, singapore, stockholm } from "../../testkit/swarm/manifests.ts";
 import { objectsOf } from "../../testkit/swarm/objects.ts";
 import { reservePorts } from "../../testkit/swarm/ports.ts";
-import { launchSwarm, type Swarm, type SwarmOptions } from "../../testkit/swarm.ts";
+import { launchSwarm, type Swarm, type SwarmOptions } from "../../testkit/swarm/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
 import { type SwarmContext, swarmOptions } from "../turns.ts";
 import { startClearingService } from "./clearing-service.ts";

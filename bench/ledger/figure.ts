@@ -5,8 +5,8 @@ import type { Context } from "../options.ts";
 import { prepareCometBft } from "../peers/cometbft/network.ts";
 import { preparePostgres } from "../peers/postgresql/cluster.ts";
 import { measureAndReport } from "../report.ts";
+import type { LedgerFigure, System } from "../system.ts";
 import type { Values } from "../turns.ts";
-import type { LedgerFigure, System } from "./system.ts";
 import { validatorSwarm } from "./validator-swarm.ts";
 
 const filesWindow = 128;

@@ -5,12 +5,12 @@ import { delegateKey } from "../../operator/objects/names.ts";
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readEntry } from "../../protocol/codec/payment-bundle.ts";
 import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
-import { type Swarm, startSwarm } from "../../testkit/swarm.ts";
+import { type Swarm, startSwarm } from "../../testkit/swarm/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
 import type { SwarmTarget } from "../load/generator-ipc-messages.ts";
+import type { System } from "../system.ts";
 import { swarmOptions } from "../turns.ts";
 import { ledgerManifest } from "./manifest.ts";
-import type { System } from "./system.ts";
 
 /** Time allowed for a later block to commit to a payment's state root. An idle swarm makes it after a second. */
 const proofTimeoutMs = 10_000;

@@ -1,9 +1,6 @@
 /** The load generator: a separate process that its parent controls over a channel (`generator-ipc-messages.ts`). */
 import { setTimeout as delay, setImmediate as turn } from "node:timers/promises";
 import { percentiles } from "../../testkit/statistics.ts";
-import { connectCometBft } from "../peers/cometbft/client.ts";
-import { createPeerEngine } from "../peers/peer-engine.ts";
-import { connectPostgres } from "../peers/postgresql/client.ts";
 import { createSample } from "./bounded-downsampler.ts";
 import type { LoadCommand, LoadEvent, LoadResult } from "./generator-ipc-messages.ts";
 import {
@@ -14,6 +11,9 @@ import {
   type Send,
   type Supply,
 } from "./open-and-closed-loops.ts";
+import { connectCometBft } from "./peers/cometbft.ts";
+import { createPeerEngine } from "./peers/engine.ts";
+import { connectPostgres } from "./peers/postgresql.ts";
 import { createEngine, type Engine, type TrackedMessage } from "./send-and-track-messages.ts";
 import { createMessageMaker, type PreparedMessage } from "./signed-message-builder.ts";
 

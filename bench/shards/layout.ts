@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { hubName } from "../../protocol/ledger/state/links/peer.ts";
 import { startShards } from "../../testkit/shards.ts";
 import type { Pod } from "../../testkit/swarm/pods.ts";
-import { type Swarm, type SwarmOptions, startSwarm } from "../../testkit/swarm.ts";
+import { type Swarm, type SwarmOptions, startSwarm } from "../../testkit/swarm/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
 import type { BankState } from "../documents/banks.ts";
 import { banksOf, stateOf } from "../documents/processes.ts";

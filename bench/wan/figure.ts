@@ -5,7 +5,7 @@
 import { join } from "node:path";
 import { setLinks } from "../../testkit/faults/links.ts";
 import { buildLinkConfig, meanFloor, regions } from "../../testkit/latency-matrix.ts";
-import { startSwarm } from "../../testkit/swarm.ts";
+import { startSwarm } from "../../testkit/swarm/swarm.ts";
 import { bundleInto } from "../../tools/image/bundle.ts";
 import { ledgerManifest } from "../ledger/manifest.ts";
 import { targetOf } from "../ledger/validator-swarm.ts";

@@ -7,7 +7,7 @@ import { setLinks } from "../../testkit/faults/links.ts";
 import { buildLinkConfig, floorOf, oneWayDelayMs, type Region } from "../../testkit/latency-matrix.ts";
 import { shareLedBy } from "../../testkit/swarm/leaders.ts";
 import type { Validator } from "../../testkit/swarm/pods.ts";
-import { startSwarm } from "../../testkit/swarm.ts";
+import { startSwarm } from "../../testkit/swarm/swarm.ts";
 import { ledgerManifest } from "../ledger/manifest.ts";
 import { targetOf } from "../ledger/validator-swarm.ts";
 import { startGenerator } from "../load/generator-process-control.ts";

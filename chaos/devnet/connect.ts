@@ -10,7 +10,7 @@ import { exitCodes } from "../../cli/output/exit-codes.ts";
 import { readPidFile } from "../../devnet/pid-files.ts";
 import { isAlive } from "../../devnet/process-identity.ts";
 import { readManifest } from "../../testkit/swarm/manifests.ts";
-import { startSwarm } from "../../testkit/swarm.ts";
+import { startSwarm } from "../../testkit/swarm/swarm.ts";
 import { createDevnetInjector } from "./injector.ts";
 
 export async function openDevnet(

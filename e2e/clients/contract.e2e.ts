@@ -9,7 +9,7 @@ import { runProcess } from "../../lib/testing/run-process.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { paymentFile } from "../../testkit/bank/payments.ts";
 import { browserTimeoutMs, openBrowser } from "../../testkit/browser.ts";
-import { install } from "../../testkit/programs.ts";
+import { install } from "../../testkit/programs/programs.ts";
 import { lazy, scenario, useSwarm } from "../../testkit/scenario.ts";
 import { sized } from "../../testkit/size.ts";
 import { frankfurt, newYork, stockholm } from "../../testkit/swarm/manifests.ts";

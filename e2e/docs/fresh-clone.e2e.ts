@@ -7,7 +7,7 @@ import { runProcess } from "../../lib/testing/run-process.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import packageJson from "../../package.json" with { type: "json" };
 import { listSources } from "../../testkit/docs/clean-checkout.ts";
-import { install } from "../../testkit/programs.ts";
+import { install } from "../../testkit/programs/programs.ts";
 import { root } from "../../tools/image/bundle.ts";
 import node from "../../tools/image/node.json" with { type: "json" };
 

@@ -3,7 +3,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { runProcess } from "../../lib/testing/run-process.ts";
-import { install } from "../../testkit/programs.ts";
+import { install } from "../../testkit/programs/programs.ts";
 
 const cwd = join(import.meta.dirname, "../../.github/workflows");
 

@@ -7,7 +7,7 @@ import { createSoftHsm, softHsmModule } from "../../lib/keys/testing/softhsm.ts"
 import { runProcess } from "../../lib/testing/run-process.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { runDocCommands } from "../../testkit/docs/command-runner.ts";
-import { install } from "../../testkit/programs.ts";
+import { install } from "../../testkit/programs/programs.ts";
 import { scenario } from "../../testkit/scenario.ts";
 
 const root = join(import.meta.dirname, "../..");

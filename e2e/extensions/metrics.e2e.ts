@@ -4,15 +4,15 @@ import { hash } from "node:crypto";
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { keyNamed } from "../../protocol/ledger/testing/netting.ts";
-import { install } from "../../testkit/programs.ts";
+import { install } from "../../testkit/programs/programs.ts";
 import { useCleanup, useSwarm } from "../../testkit/scenario.ts";
 import { startPostgres } from "../../testkit/servers/postgres.ts";
 import { createAgent } from "../../testkit/swarm/extensions.ts";
 import { oneGovernor } from "../../testkit/swarm/governance.ts";
 import { frankfurt, manifestPath, stockholm } from "../../testkit/swarm/manifests.ts";
 import { agentPort, groupOf } from "../../testkit/swarm/netting-group.ts";
+import type { Swarm } from "../../testkit/swarm/swarm.ts";
 import { threeBanks } from "../../testkit/swarm/three-banks.ts";
-import type { Swarm } from "../../testkit/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
 
 const promtool = join(install("debian-prometheus"), "usr/bin/promtool");

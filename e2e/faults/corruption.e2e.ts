@@ -9,11 +9,11 @@ import { startStopwatch } from "../../lib/testing/cpu-speed-clock.ts";
 import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { recordBound, timeBound } from "../../testkit/bounds.ts";
 import { underLoad } from "../../testkit/faults/load.ts";
-import { install } from "../../testkit/programs.ts";
+import { install } from "../../testkit/programs/programs.ts";
 import { scenario, useSwarm } from "../../testkit/scenario.ts";
 import { waitUntilReconciled } from "../../testkit/swarm/changes.ts";
 import type { Validator } from "../../testkit/swarm/pods.ts";
-import type { Swarm } from "../../testkit/swarm.ts";
+import type { Swarm } from "../../testkit/swarm/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
 import { validatorsOnly } from "./specs.ts";
 

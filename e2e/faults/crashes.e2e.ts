@@ -10,7 +10,7 @@ import { sized } from "../../testkit/size.ts";
 import { waitUntilReconciled } from "../../testkit/swarm/changes.ts";
 import { commandLine } from "../../testkit/swarm/command-line.ts";
 import type { Validator } from "../../testkit/swarm/pods.ts";
-import type { Swarm } from "../../testkit/swarm.ts";
+import type { Swarm } from "../../testkit/swarm/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
 
 /** Few large messages: two cores cannot execute many blocks on seven validators. */

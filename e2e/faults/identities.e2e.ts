@@ -9,7 +9,7 @@ import { scenario, useSwarm } from "../../testkit/scenario.ts";
 import { waitUntilReconciled } from "../../testkit/swarm/changes.ts";
 import { deriveManifest } from "../../testkit/swarm/manifests.ts";
 import { findCondition } from "../../testkit/swarm/status.ts";
-import type { Swarm } from "../../testkit/swarm.ts";
+import type { Swarm } from "../../testkit/swarm/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
 import { followIdentity } from "./lost-identity.ts";
 import { logVotes } from "./specs.ts";

@@ -16,7 +16,7 @@ import { sized } from "../../testkit/size.ts";
 import { orderRollback } from "../../testkit/swarm/changes.ts";
 import { reservePorts } from "../../testkit/swarm/ports.ts";
 import { isSteady } from "../../testkit/swarm/status.ts";
-import type { Swarm } from "../../testkit/swarm.ts";
+import type { Swarm } from "../../testkit/swarm/swarm.ts";
 import { root } from "../../tools/image/bundle.ts";
 import { followIdentity } from "./lost-identity.ts";
 import { logVotes, validatorsOnly } from "./specs.ts";

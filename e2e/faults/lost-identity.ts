@@ -5,7 +5,7 @@ import { timeBound } from "../../testkit/bounds.ts";
 import { waitForBlocks } from "../../testkit/faults/load.ts";
 import { waitUntilReconciled } from "../../testkit/swarm/changes.ts";
 import type { Validator } from "../../testkit/swarm/pods.ts";
-import type { Swarm } from "../../testkit/swarm.ts";
+import type { Swarm } from "../../testkit/swarm/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
 import { lastVotes } from "./last-votes.ts";
 

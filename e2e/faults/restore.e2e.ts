@@ -16,7 +16,7 @@ import { waitUntilReconciled } from "../../testkit/swarm/changes.ts";
 import { bucketOf, restoreSwarm, storeCredentials, takeCheckpoint } from "../../testkit/swarm/checkpoints.ts";
 import type { Validator } from "../../testkit/swarm/pods.ts";
 import { reservePorts } from "../../testkit/swarm/ports.ts";
-import { type Swarm, startSwarm } from "../../testkit/swarm.ts";
+import { type Swarm, startSwarm } from "../../testkit/swarm/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
 import { validatorsOnly } from "./specs.ts";
 

@@ -9,7 +9,7 @@ import { waitUntilReconciled } from "../../testkit/swarm/changes.ts";
 import { commandLine } from "../../testkit/swarm/command-line.ts";
 import { shareLedBy } from "../../testkit/swarm/leaders.ts";
 import type { Pod } from "../../testkit/swarm/pods.ts";
-import { type Swarm, startSwarm } from "../../testkit/swarm.ts";
+import { type Swarm, startSwarm } from "../../testkit/swarm/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
 import { validatorsOnly } from "./specs.ts";
 

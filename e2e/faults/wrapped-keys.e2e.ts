@@ -31,7 +31,7 @@ import { waitUntilReconciled } from "../../testkit/swarm/changes.ts";
 import { takeCheckpoint } from "../../testkit/swarm/checkpoints.ts";
 import { deriveManifest, frankfurt, stockholm } from "../../testkit/swarm/manifests.ts";
 import { findCondition } from "../../testkit/swarm/status.ts";
-import type { Swarm } from "../../testkit/swarm.ts";
+import type { Swarm } from "../../testkit/swarm/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
 import { exitCodes } from "../../validator/config.ts";
 import { createNodeDisk } from "../../validator/storage/file-system-disk.ts";

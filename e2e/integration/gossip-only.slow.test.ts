@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { findUnsettled, startLoad } from "../../cli/live/load/load-generator.ts";
 import { sumOf } from "../../testkit/scrape-validator-metrics.ts";
 import type { Validator } from "../../testkit/swarm/pods.ts";
-import { type Swarm, startSwarm } from "../../testkit/swarm.ts";
+import { type Swarm, startSwarm } from "../../testkit/swarm/swarm.ts";
 
 const paymentsPerMessage = 50;
 const polling = { interval: 200 };

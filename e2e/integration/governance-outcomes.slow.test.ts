@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { recordBound } from "../../testkit/bounds.ts";
 import { governorSeed, publicKeyOf, signChange } from "../../testkit/swarm/governance.ts";
 import { frankfurt } from "../../testkit/swarm/manifests.ts";
-import { startSwarm } from "../../testkit/swarm.ts";
+import { startSwarm } from "../../testkit/swarm/swarm.ts";
 
 const secondSeed = "0a".repeat(32);
 const keys = [governorSeed, secondSeed].map(publicKeyOf);

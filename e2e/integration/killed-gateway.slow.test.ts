@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { frankfurt, stockholm } from "../../testkit/swarm/manifests.ts";
-import { startSwarm } from "../../testkit/swarm.ts";
+import { startSwarm } from "../../testkit/swarm/swarm.ts";
 
 test("payments settle once although their gateway is killed", async () => {
   await using swarm = await startSwarm("quickstart", { gateway: { replicas: 2 } });

@@ -5,12 +5,12 @@ import { expect, test } from "vitest";
 import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
 import { found, foundAlone } from "../../operator/sites/found.ts";
 import { cardInputOf, sampleCards, valid } from "../../operator/sites/testing/cards.ts";
+import type { Bank } from "../../testkit/bank/bank.ts";
 import { paymentFile } from "../../testkit/bank/payments.ts";
-import type { Bank } from "../../testkit/bank.ts";
 import { recordBound } from "../../testkit/bounds.ts";
 import { frankfurt, newYork, singapore } from "../../testkit/swarm/manifests.ts";
 import { findCondition } from "../../testkit/swarm/status.ts";
-import { startSwarm } from "../../testkit/swarm.ts";
+import { startSwarm } from "../../testkit/swarm/swarm.ts";
 import { startSwarm as startVirtualSwarm } from "../../validator/driver/testing/swarm.ts";
 import { submitUntilSettled } from "../../validator/driver/testing/swarm-helpers.ts";
 

@@ -16,8 +16,8 @@ import {
 import { portAddress } from "../../operator/objects/pod.ts";
 import { restrictedContainer } from "../../operator/objects/pod-security-context.ts";
 import { runDocCommands } from "../../testkit/docs/command-runner.ts";
-import { pollUntil, type Suite } from "./api/api-clients-fixture.ts";
 import { writeAccountKubeconfig } from "./api/operator-process.ts";
+import { pollUntil, type Suite } from "./api-clients-fixture.ts";
 import { operatorNamespace } from "./install.ts";
 import { terminalOf } from "./on-call-shell-fixture.ts";
 import { namespace, repository, swarm } from "./production-manifest-fixture.ts";

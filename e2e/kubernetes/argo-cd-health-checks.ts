@@ -1,7 +1,7 @@
 /** Runs the health checks for Argo CD on the swarm's object. */
 import { execFileSync } from "node:child_process";
 import { isRecord, type JsonRecord, textAt } from "../../operator/kube/object-types-and-accessors.ts";
-import { install } from "../../testkit/programs.ts";
+import { install } from "../../testkit/programs/programs.ts";
 
 /** Libraries that Argo CD does not offer: it provides only Lua's basic functions and tables. */
 const disabledGlobals = [

@@ -6,7 +6,7 @@ import { Agent, request } from "node:https";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { findFreePort, listenLocally } from "../../lib/testing/free-port.ts";
-import { pollUntil } from "./api/api-clients-fixture.ts";
+import { pollUntil } from "./api-clients-fixture.ts";
 import { createHostService } from "./host-service.ts";
 import { type Prometheus, startPrometheus } from "./monitoring/prometheus.ts";
 import { buildScrapeJobs } from "./monitoring/prometheus-config.ts";

@@ -3,7 +3,7 @@ import { execSync } from "node:child_process";
 import { cpSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { useCleanup, useFailureCheck } from "../../testkit/scenario.ts";
-import { createSuite, type Suite } from "./api/api-clients-fixture.ts";
+import { createSuite, type Suite } from "./api-clients-fixture.ts";
 import { type AnyCluster, type Cluster, startCluster } from "./cluster/cluster.ts";
 import { openExistingCluster } from "./existing-cluster.ts";
 import { namespace } from "./production-manifest-fixture.ts";

@@ -3,7 +3,7 @@
  * each seat, so this one has eight on four nodes, where that one has sixteen on seven.
  */
 import { recordBound } from "../../testkit/bounds.ts";
-import { install } from "../../testkit/programs.ts";
+import { install } from "../../testkit/programs/programs.ts";
 import { scenario, useCleanup } from "../../testkit/scenario.ts";
 import { existingKubeconfig, useCluster } from "./cluster-fixture.ts";
 import { openTerminal } from "./on-call-shell-fixture.ts";

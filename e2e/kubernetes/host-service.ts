@@ -1,5 +1,5 @@
 /** Makes programs on this machine reachable for pods under a Service's name. */
-import type { Suite } from "./api/api-clients-fixture.ts";
+import type { Suite } from "./api-clients-fixture.ts";
 
 export interface HostService {
   readonly name: string;

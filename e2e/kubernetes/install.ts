@@ -4,7 +4,7 @@ import { bodyOf } from "../../operator/contract/api-server-fixture.ts";
 import { services } from "../../operator/kube/kinds.ts";
 import { arrayAt, numberAt, pathOf } from "../../operator/kube/object-types-and-accessors.ts";
 import { runDocCommands } from "../../testkit/docs/command-runner.ts";
-import { pollUntil, type Suite } from "./api/api-clients-fixture.ts";
+import { pollUntil, type Suite } from "./api-clients-fixture.ts";
 import type { AnyCluster } from "./cluster/cluster.ts";
 import { terminalOf } from "./on-call-shell-fixture.ts";
 import { type Bank, gateway, namespace, swarm } from "./production-manifest-fixture.ts";

@@ -5,9 +5,9 @@
 import { copyFileSync, cpSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Terminal } from "../../testkit/docs/command-runner.ts";
-import { install } from "../../testkit/programs.ts";
+import { install } from "../../testkit/programs/programs.ts";
 import { archiveFolder } from "../../tools/release/folder-archive.ts";
-import type { Suite } from "./api/api-clients-fixture.ts";
+import type { Suite } from "./api-clients-fixture.ts";
 
 const root = join(import.meta.dirname, "../..");
 

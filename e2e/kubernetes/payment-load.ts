@@ -1,5 +1,5 @@
 /** Payments from banks outside the cluster. */
-import { openBank } from "../../testkit/bank.ts";
+import { openBank } from "../../testkit/bank/bank.ts";
 import { frankfurt, stockholm } from "../../testkit/swarm/manifests.ts";
 import { gatewayHost } from "./production-manifest-fixture.ts";
 import type { ScenarioContext } from "./scenario-context.ts";

@@ -12,7 +12,7 @@ import { type Authority, createAuthority, type IssuedCertificate } from "../../o
 import { gatewayName } from "../../operator/objects/names.ts";
 import { runDocCommands, type Terminal } from "../../testkit/docs/command-runner.ts";
 import { withFourSeats } from "../../testkit/swarm/manifests.ts";
-import type { Suite } from "./api/api-clients-fixture.ts";
+import type { Suite } from "./api-clients-fixture.ts";
 
 export const swarm = "production";
 export const namespace = "payments";

@@ -7,7 +7,7 @@
 import { beforeAll } from "vitest";
 import { hostSpeed } from "../../lib/testing/cpu-speed.ts";
 import { recordBound } from "../../testkit/bounds.ts";
-import { install, type ProgramName } from "../../testkit/programs.ts";
+import { install, type ProgramName } from "../../testkit/programs/programs.ts";
 import { scenario, useCleanup } from "../../testkit/scenario.ts";
 import { existingKubeconfig, type OpenCluster, useCluster } from "./cluster-fixture.ts";
 import { openTerminal } from "./on-call-shell-fixture.ts";

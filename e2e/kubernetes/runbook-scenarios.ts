@@ -11,7 +11,7 @@ import { arrayAt, pathOf, readObject } from "../../operator/kube/object-types-an
 import { gatewayName } from "../../operator/objects/names.ts";
 import { portAddress } from "../../operator/objects/pod.ts";
 import { runDocCommands } from "../../testkit/docs/command-runner.ts";
-import { pollUntil } from "./api/api-clients-fixture.ts";
+import { pollUntil } from "./api-clients-fixture.ts";
 import { gatewayAddresses } from "./install.ts";
 import { terminalOf } from "./on-call-shell-fixture.ts";
 import { startPayments } from "./payment-load.ts";

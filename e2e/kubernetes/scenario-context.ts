@@ -1,4 +1,4 @@
-import type { Suite } from "./api/api-clients-fixture.ts";
+import type { Suite } from "./api-clients-fixture.ts";
 import type { AnyCluster, Cluster } from "./cluster/cluster.ts";
 import type { Bank } from "./production-manifest-fixture.ts";
 import type { BlockTimes, SwarmWatcher } from "./swarm-watcher.ts";

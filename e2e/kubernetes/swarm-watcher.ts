@@ -19,7 +19,7 @@ import { portAddress } from "../../operator/objects/pod.ts";
 import { isSteady } from "../../testkit/swarm/status.ts";
 import { subscribeTo, waitForCondition } from "../../testkit/wait.ts";
 import { allInstitutions } from "../../validator/rpc/services/settlement.ts";
-import type { Suite } from "./api/api-clients-fixture.ts";
+import type { Suite } from "./api-clients-fixture.ts";
 import { namespace, swarm } from "./production-manifest-fixture.ts";
 
 export interface SwarmWatcher {

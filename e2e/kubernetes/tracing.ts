@@ -1,6 +1,6 @@
 /** Traces of payments, as an OpenTelemetry Collector receives them from the swarm. */
 import { startCollector } from "../../testkit/servers/otlp.ts";
-import { pollUntil } from "./api/api-clients-fixture.ts";
+import { pollUntil } from "./api-clients-fixture.ts";
 import { createHostService } from "./host-service.ts";
 import type { LocalScenarioContext } from "./scenario-context.ts";
 

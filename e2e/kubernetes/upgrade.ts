@@ -10,7 +10,7 @@ import { runDocCommands } from "../../testkit/docs/command-runner.ts";
 import { occupyCore } from "../../testkit/faults/busy-core.ts";
 import { createPatchPlugin, nextRelease } from "../../testkit/releases/builds.ts";
 import { extensionsImage, mainImage } from "../../tools/image/config.ts";
-import { pollUntil } from "./api/api-clients-fixture.ts";
+import { pollUntil } from "./api-clients-fixture.ts";
 import type { AnyCluster } from "./cluster/cluster.ts";
 import { loadImage } from "./cluster/load-image.ts";
 import { startPrometheus } from "./monitoring/prometheus.ts";

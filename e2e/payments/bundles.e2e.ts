@@ -7,11 +7,11 @@ import { secrets } from "../../operator/kube/kinds.ts";
 import { creditBundle } from "../../protocol/codec/payment-message.ts";
 import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import { decodeProof } from "../../protocol/ledger/proofs/settlement-proof.ts";
-import { openBank } from "../../testkit/bank.ts";
+import { openBank } from "../../testkit/bank/bank.ts";
 import { scenario, step, useSwarm } from "../../testkit/scenario.ts";
 import { govern, oneGovernor, publicKeyOf, signChange } from "../../testkit/swarm/governance.ts";
 import { frankfurt, newYork, singapore, stockholm } from "../../testkit/swarm/manifests.ts";
-import type { Swarm } from "../../testkit/swarm.ts";
+import type { Swarm } from "../../testkit/swarm/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
 
 const amsterdam = "QSWNNL2AXXX";

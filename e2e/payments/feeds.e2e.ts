@@ -12,7 +12,7 @@ import { paymentFile } from "../../testkit/bank/payments.ts";
 import { recordBound, timeBound } from "../../testkit/bounds.ts";
 import { scenario, useSwarm } from "../../testkit/scenario.ts";
 import { frankfurt, newYork, stockholm } from "../../testkit/swarm/manifests.ts";
-import { type Swarm, startSwarm } from "../../testkit/swarm.ts";
+import { type Swarm, startSwarm } from "../../testkit/swarm/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
 
 const twoGateways = { gateway: { replicas: 2 } };

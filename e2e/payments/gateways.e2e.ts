@@ -1,7 +1,7 @@
 /** A bank sends the same payments to two gateways. Each is made once, and both gateways report the same. */
 import { expect } from "vitest";
 import { withHangLimit } from "../../lib/testing/cpu-speed-clock.ts";
-import type { Bank } from "../../testkit/bank.ts";
+import type { Bank } from "../../testkit/bank/bank.ts";
 import { timeBound } from "../../testkit/bounds.ts";
 import { scenario, useSwarm } from "../../testkit/scenario.ts";
 import { sized } from "../../testkit/size.ts";

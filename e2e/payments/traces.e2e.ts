@@ -11,7 +11,7 @@ import { type TestPayment, writeFile } from "../../gateway/testing/pacs008-fixtu
 import { newTrace } from "../../gateway/testing/traces.ts";
 import { startWebhookServer } from "../../gateway/testing/webhook-server.ts";
 import { Feed } from "../../protocol/proto/gateway/v1/gateway_pb.js";
-import type { Bank } from "../../testkit/bank.ts";
+import type { Bank } from "../../testkit/bank/bank.ts";
 import { scenario, useCleanup, useSwarm } from "../../testkit/scenario.ts";
 import { type ReceivedSpan, startCollector } from "../../testkit/servers/otlp.ts";
 import { frankfurt, newYork, stockholm } from "../../testkit/swarm/manifests.ts";

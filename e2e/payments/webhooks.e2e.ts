@@ -19,7 +19,7 @@ import { paymentFile } from "../../testkit/bank/payments.ts";
 import { scenario, step, useCleanup, useSwarm } from "../../testkit/scenario.ts";
 import { startNginx } from "../../testkit/servers/nginx.ts";
 import { frankfurt, newYork, singapore, stockholm } from "../../testkit/swarm/manifests.ts";
-import type { Swarm } from "../../testkit/swarm.ts";
+import type { Swarm } from "../../testkit/swarm/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
 import { installVerifiers } from "./webhook-libraries/verifiers.ts";
 

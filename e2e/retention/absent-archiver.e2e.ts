@@ -7,7 +7,7 @@ import { scenario } from "../../testkit/scenario.ts";
 import { commandLine } from "../../testkit/swarm/command-line.ts";
 import { frankfurt, stockholm } from "../../testkit/swarm/manifests.ts";
 import { findCondition, isSteady } from "../../testkit/swarm/status.ts";
-import { startSwarm } from "../../testkit/swarm.ts";
+import { startSwarm } from "../../testkit/swarm/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
 
 const rollout = { strategy: "BlueGreen", shadow: { minBlocks: 5, minPayments: 10 }, rollbackWindowSeconds: 0 };

@@ -15,13 +15,13 @@ import { expect } from "vitest";
 import { decodeFiles, linesOf } from "../../gateway/store/file-record.ts";
 import { writeFile } from "../../gateway/testing/pacs008-fixtures.ts";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
+import type { Bank } from "../../testkit/bank/bank.ts";
 import type { FeedEntry } from "../../testkit/bank/connection.ts";
-import type { Bank } from "../../testkit/bank.ts";
 import { peakResidentBytes, residentBytes } from "../../testkit/process-stats.ts";
 import { scenario } from "../../testkit/scenario.ts";
 import { sized } from "../../testkit/size.ts";
 import { frankfurt, stockholm } from "../../testkit/swarm/manifests.ts";
-import { type SwarmOptions, startSwarm } from "../../testkit/swarm.ts";
+import { type SwarmOptions, startSwarm } from "../../testkit/swarm/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
 
 const total = sized({ usual: 200_000, long: 1_000_000 });

@@ -4,7 +4,7 @@ import { execFileSync } from "node:child_process";
 import { globSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { Validator } from "../../testkit/swarm/pods.ts";
-import type { Swarm, SwarmOptions } from "../../testkit/swarm.ts";
+import type { Swarm, SwarmOptions } from "../../testkit/swarm/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
 
 /** The least that a validator accepts, enough for about 5,000 blocks. No spec can ask for so little. */

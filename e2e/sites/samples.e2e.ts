@@ -7,7 +7,7 @@ import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { delegateKey, institutionKeys } from "../../operator/objects/names.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { payEachOther } from "../../testkit/bank/all-directions.ts";
-import type { Bank } from "../../testkit/bank.ts";
+import type { Bank } from "../../testkit/bank/bank.ts";
 import { scenario } from "../../testkit/scenario.ts";
 import { foundConsortium, type Site, useSites } from "../../testkit/sites.ts";
 import { readManifest } from "../../testkit/swarm/manifests.ts";

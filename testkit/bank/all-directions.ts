@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { setTimeout as delay } from "node:timers/promises";
 import { patientNow } from "../../lib/testing/cpu-speed-clock.ts";
-import type { Bank } from "../bank.ts";
 import { eventually } from "../wait.ts";
+import type { Bank } from "./bank.ts";
 import type { Payments } from "./payments.ts";
 
 /** Five payments a second, in all directions in turn. */

@@ -1,7 +1,7 @@
 /** A bank that keeps its own books under one cursor for each feed, and reverses what a restore undid, as the guide says. */
 import assert from "node:assert/strict";
-import type { Bank } from "../bank.ts";
 import { eventually } from "../wait.ts";
+import type { Bank } from "./bank.ts";
 import type { FeedEntry } from "./connection.ts";
 import { type Entry, OwnBooks, textIn } from "./own-books.ts";
 

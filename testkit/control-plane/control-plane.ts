@@ -11,7 +11,7 @@ import { findFreePort } from "../../lib/testing/free-port.ts";
 import { type ProcessResult, runProcess } from "../../lib/testing/run-process.ts";
 import type { Authority, IssuedCertificate } from "../../operator/certificates/authority.ts";
 import { isRecord, numberAt, textAt } from "../../operator/kube/object-types-and-accessors.ts";
-import { install } from "../programs.ts";
+import { install } from "../programs/programs.ts";
 import { createPlaneAuthority, generateTokenKeys, issueClient, issueServer } from "./certificates.ts";
 import { type Component, startComponent } from "./component-process.ts";
 import { type Kubernetes, packagedKubernetes } from "./kubernetes.ts";

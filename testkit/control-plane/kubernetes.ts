@@ -1,6 +1,6 @@
 /** The builds of Kubernetes that a control plane can run. */
 import { join } from "node:path";
-import { install } from "../programs.ts";
+import { install } from "../programs/programs.ts";
 
 /** Returns the command that runs a component, such as `etcd` or `kube-apiserver`. */
 export type Kubernetes = (component: string) => readonly string[];

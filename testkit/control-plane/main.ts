@@ -3,7 +3,7 @@
  * and returns; it runs until `down` or the machine's shutdown. Only one runs at a time.
  */
 import { dirname } from "node:path";
-import { install } from "../programs.ts";
+import { install } from "../programs/programs.ts";
 import { startControlPlane } from "./control-plane.ts";
 import { commands, runDaemonCommand } from "./daemon-up-down-commands.ts";
 

@@ -2,7 +2,7 @@
 
 import { linkRulesSuffix } from "../../devnet/links/link-rules.ts";
 import { configMaps } from "../../operator/kube/kinds.ts";
-import type { Swarm } from "../swarm.ts";
+import type { Swarm } from "../swarm/swarm.ts";
 
 /** `rules`: as in `devnet/links/link-rules.ts`, like `{ "any.us-east": "cut" }`. Disposing the result heals the links. */
 export async function setLinks(swarm: Swarm, rules: Readonly<Record<string, string>>): Promise<AsyncDisposable> {

@@ -5,7 +5,7 @@ import { type Load, startLoad } from "../../cli/live/load/load-generator.ts";
 import type { Payer } from "../../cli/live/load/payer.ts";
 import { assertAllSettled } from "../../cli/live/load/settlement-check.ts";
 import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
-import type { Swarm } from "../swarm.ts";
+import type { Swarm } from "../swarm/swarm.ts";
 import { eventually } from "../wait.ts";
 
 interface LoadOptions {

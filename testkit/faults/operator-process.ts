@@ -8,7 +8,7 @@ import { text } from "node:stream/consumers";
 import { onTestFinished } from "vitest";
 import { bundleInto } from "../../tools/image/bundle.ts";
 import { reservePorts } from "../swarm/ports.ts";
-import { launchSwarm, type Swarm } from "../swarm.ts";
+import { launchSwarm, type Swarm } from "../swarm/swarm.ts";
 
 export interface OperatorProcess {
   /**

@@ -12,7 +12,7 @@ import { equivocationOf } from "../../validator/driver/testing/governance-transa
 import { createNodeDisk } from "../../validator/storage/file-system-disk.ts";
 import { keyFiles, loadSecret } from "../../validator/storage/key-files.ts";
 import type { Validator } from "../swarm/pods.ts";
-import type { Swarm } from "../swarm.ts";
+import type { Swarm } from "../swarm/swarm.ts";
 import { eventually } from "../wait.ts";
 
 /** Reads the key that the operator has generated for the swarm's volumes. */

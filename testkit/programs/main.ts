@@ -1,5 +1,5 @@
 /** `node testkit/programs/main.ts [NAME…]`: installs the named programs and prints their paths, or prints the table. */
-import { install, type ProgramName, programs } from "../programs.ts";
+import { install, type ProgramName, programs } from "./programs.ts";
 import { InstallError } from "./source.ts";
 
 const isProgram = (name: string): name is ProgramName => Object.hasOwn(programs, name);

@@ -4,7 +4,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { chownSync, cpSync, globSync, mkdtempSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { install } from "../programs.ts";
+import { install } from "./programs.ts";
 
 /** Returns the directory of the newest server's programs below a file system root. */
 export const findPrograms = (root: string): string | undefined =>

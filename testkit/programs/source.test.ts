@@ -2,7 +2,7 @@ import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test, vi } from "vitest";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
-import { install } from "../programs.ts";
+import { install } from "./programs.ts";
 import { cacheDirectory, cached } from "./source.ts";
 
 beforeEach(() => {

@@ -6,7 +6,7 @@ import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { findFreePort } from "../../lib/testing/free-port.ts";
-import { install } from "../programs.ts";
+import { install } from "../programs/programs.ts";
 import { eventually } from "../wait.ts";
 
 export interface Nginx extends AsyncDisposable {

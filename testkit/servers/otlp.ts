@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { createInterface } from "node:readline";
 import { findFreePort } from "../../lib/testing/free-port.ts";
-import { install } from "../programs.ts";
+import { install } from "../programs/programs.ts";
 import { eventually } from "../wait.ts";
 
 export interface ReceivedSpan {

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { CreateBucketCommand, S3Client } from "@aws-sdk/client-s3";
 import { patientNow } from "../../lib/testing/cpu-speed-clock.ts";
-import { install } from "../programs.ts";
+import { install } from "../programs/programs.ts";
 
 const region = "us-east-1";
 const startTimeoutMs = 20_000;

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { persistentVolumeClaims, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { formatRolloutCommand, rolloutAnnotation } from "../../operator/objects/names.ts";
-import type { Swarm } from "../swarm.ts";
 import { eventually } from "../wait.ts";
 import { findCondition, isSteady } from "./status.ts";
+import type { Swarm } from "./swarm.ts";
 
 /**
  * Waits until the status describes the newest spec, every seat votes, and no former validator has a pod or a volume.

@@ -4,12 +4,12 @@ import { readCheckpointStatus, type SwarmCheckpointStatus } from "../../operator
 import { swarmCheckpoints } from "../../operator/kube/kinds.ts";
 import { institutionKeys, operatorKeySecret } from "../../operator/objects/names.ts";
 import type { ObjectStoreServer } from "../servers/s3.ts";
-import { type Swarm, type SwarmOptions, startSwarm } from "../swarm.ts";
 import { eventually } from "../wait.ts";
 import { commandLine } from "./command-line.ts";
 import { governorSeed } from "./governance.ts";
 import { deriveManifest } from "./manifests.ts";
 import { objectsOf } from "./objects.ts";
+import { type Swarm, type SwarmOptions, startSwarm } from "./swarm.ts";
 
 /** What survives the loss of a swarm. `s3`: the checkpoint's bucket. */
 interface Backup {

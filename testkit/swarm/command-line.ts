@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { runProcess } from "../../lib/testing/run-process.ts";
-import { install } from "../programs.ts";
+import { install } from "../programs/programs.ts";
 
 /** Longer than a drain that waits two cycles for its site's turn. */
 const timeoutMs = 300_000;

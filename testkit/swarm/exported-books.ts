@@ -8,8 +8,8 @@ import { createExport } from "../../exporter/export.ts";
 import { createPostgresSink } from "../../exporter/postgres/sink.ts";
 import { configMaps } from "../../operator/kube/kinds.ts";
 import { anchorName, genesisName } from "../../operator/objects/names.ts";
-import type { Swarm } from "../swarm.ts";
 import { eventually } from "../wait.ts";
+import type { Swarm } from "./swarm.ts";
 
 /**
  * Exports every block that has settled by now into an embedded PostgreSQL, and returns the rows of `query`. Columns of

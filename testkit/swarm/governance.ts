@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readSeed } from "../../operator/apply/read-key-secrets.ts";
-import type { Swarm } from "../swarm.ts";
+import type { Swarm } from "./swarm.ts";
 
 export const governorSeed = "09".repeat(32);
 export const publicKeyOf = (seed: string): string => readSeed(seed)!.publicKey;

@@ -6,9 +6,9 @@ import { decodeHeader } from "../../protocol/codec/block.ts";
 import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import type { FinalityDocument } from "../../protocol/ledger/proofs/finality-proof.ts";
 import type { Genesis } from "../../protocol/ledger/state/genesis.ts";
-import type { Swarm } from "../swarm.ts";
 import { eventually } from "../wait.ts";
 import type { Validator } from "./pods.ts";
+import type { Swarm } from "./swarm.ts";
 
 /**
  * Runs `work`, and returns the part of the blocks that became final at `witness` meanwhile whose leader is in the

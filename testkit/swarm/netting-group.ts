@@ -3,10 +3,10 @@ import { hash } from "node:crypto";
 import { hpkePublicKey } from "../../lib/keys/hpke.ts";
 import { base64 } from "../../protocol/ledger/testing/netting.ts";
 import { decodeGroups } from "../../protocol/netting/group.ts";
-import type { Swarm } from "../swarm.ts";
 import { commandLine } from "./command-line.ts";
 import { govern } from "./governance.ts";
 import { reservePorts } from "./ports.ts";
+import type { Swarm } from "./swarm.ts";
 import { banks } from "./three-banks.ts";
 
 export const agentPort = (await reservePorts()).base;

@@ -1,7 +1,7 @@
 /** A swarm of three banks, for scenarios that use two gateways against each other or count every cent. */
 
-import type { SwarmOptions } from "../swarm.ts";
 import { frankfurt, newYork, stockholm } from "./manifests.ts";
+import type { SwarmOptions } from "./swarm.ts";
 
 export const banks = [frankfurt, newYork, stockholm];
 /** Cents. */

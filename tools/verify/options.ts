@@ -33,7 +33,7 @@ ${Object.entries(suites)
 
 Example: npm run verify -- payments -t resend
 
-Suites install the third-party programs of testkit/programs.ts on first use.
+Suites install the third-party programs of testkit/programs/programs.ts on first use.
 SEED selects random inputs. By default it is that of a file's last failure, or else today's date; in the gate it is 1.
 Results and logs are in .cache/verify.`;
 

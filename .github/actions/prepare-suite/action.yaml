@@ -30,7 +30,7 @@ runs:
       uses: actions/cache@v4
       with:
         path: ~/.cache/validator-swarm/programs
-        key: programs-${{ inputs.suite }}-${{ inputs.long }}-${{ hashFiles('testkit/programs.ts', 'testkit/programs/**') }}
+        key: programs-${{ inputs.suite }}-${{ inputs.long }}-${{ hashFiles('testkit/programs/programs.ts', 'testkit/programs/**') }}
     - name: Install SoftHSM2 and OpenSC
       shell: bash
       run: sudo apt-get update && sudo apt-get install --yes softhsm2 opensc

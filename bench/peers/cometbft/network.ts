@@ -5,12 +5,12 @@ import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { z } from "zod";
 import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
-import { install, programs } from "../../../testkit/programs.ts";
+import { install, programs } from "../../../testkit/programs/programs.ts";
 import { reservePorts } from "../../../testkit/swarm/ports.ts";
-import type { Chain, System } from "../../ledger/system.ts";
 import type { Workload } from "../../load/generator-ipc-messages.ts";
+import { createWorkload, openingBalance } from "../../load/peers/workload.ts";
 import type { Context } from "../../options.ts";
-import { createWorkload, openingBalance } from "../workload.ts";
+import type { Chain, System } from "../../system.ts";
 
 const nodes = 4;
 const startMs = 60_000;

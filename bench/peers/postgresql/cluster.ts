@@ -13,9 +13,9 @@ import {
   prepareServerFolder,
 } from "../../../testkit/programs/postgres.ts";
 import { reservePorts } from "../../../testkit/swarm/ports.ts";
-import type { Chain, System } from "../../ledger/system.ts";
+import { createWorkload, openingBalance } from "../../load/peers/workload.ts";
 import type { Context } from "../../options.ts";
-import { createWorkload, openingBalance } from "../workload.ts";
+import type { Chain, System } from "../../system.ts";
 
 /** Tables and indexes stay in memory, and no checkpoint falls into a run. */
 const settings = {

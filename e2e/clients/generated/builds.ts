@@ -3,8 +3,8 @@ import { cpSync, globSync, mkdirSync, readFileSync, writeFileSync } from "node:f
 import { join } from "node:path";
 import { describeApi } from "../../../gateway/http/routes.ts";
 import { copyDependencies } from "../../../testkit/programs/maven.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 import { cached, repository, runTool } from "../../../testkit/programs/source.ts";
-import { install } from "../../../testkit/programs.ts";
 
 export type Command = readonly [program: string, ...args: string[]];
 

@@ -1,12 +1,12 @@
 /** Unpatched clients of openapi-generator and oapi-codegen against a real swarm, directly and behind nginx. */
 import { describe, expect, test } from "vitest";
 import { outcomesIn, writeDecision, writeInstant } from "../../../gateway/testing/instant-fixtures.ts";
+import { openBank } from "../../../testkit/bank/bank.ts";
 import type { FeedEntry } from "../../../testkit/bank/connection.ts";
-import { openBank } from "../../../testkit/bank.ts";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { frankfurt, newYork, singapore, stockholm } from "../../../testkit/swarm/manifests.ts";
-import type { Swarm } from "../../../testkit/swarm.ts";
+import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { payDuringLargeFile } from "../large-file.ts";
 import { builds } from "./builds.ts";

@@ -2,7 +2,7 @@
 import { createServer } from "node:http";
 import { text } from "node:stream/consumers";
 import { listenLocally } from "../../../lib/testing/free-port.ts";
-import type { Bank } from "../../../testkit/bank.ts";
+import type { Bank } from "../../../testkit/bank/bank.ts";
 
 const heightOffset = 2 ** 40;
 

@@ -10,7 +10,7 @@ import { lazy, useSwarm } from "../../../testkit/scenario.ts";
 import { type Nginx, startNginx } from "../../../testkit/servers/nginx.ts";
 import { govern, oneGovernor } from "../../../testkit/swarm/governance.ts";
 import { frankfurt, singapore, stockholm } from "../../../testkit/swarm/manifests.ts";
-import type { Swarm } from "../../../testkit/swarm.ts";
+import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
 
 /** Letters of two, three and four bytes. */

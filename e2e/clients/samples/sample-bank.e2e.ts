@@ -14,7 +14,7 @@ import { runProcess } from "../../../lib/testing/run-process.ts";
 import { paymentFile } from "../../../testkit/bank/payments.ts";
 import { runDocCommands } from "../../../testkit/docs/command-runner.ts";
 import { startDevnetProcess } from "../../../testkit/docs/devnet-process.ts";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 import { lazy, scenario, useLogDirectory } from "../../../testkit/scenario.ts";
 import { startNginx } from "../../../testkit/servers/nginx.ts";
 import { newYork } from "../../../testkit/swarm/manifests.ts";

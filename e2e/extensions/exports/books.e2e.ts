@@ -20,8 +20,8 @@ import { bucketOf, restoreSwarm, storeCredentials, takeCheckpoint } from "../../
 import { govern, oneGovernor } from "../../../testkit/swarm/governance.ts";
 import { frankfurt, newYork } from "../../../testkit/swarm/manifests.ts";
 import { reservePorts } from "../../../testkit/swarm/ports.ts";
+import { type Swarm, type SwarmOptions, startSwarm } from "../../../testkit/swarm/swarm.ts";
 import { banks, threeBanks } from "../../../testkit/swarm/three-banks.ts";
-import { type Swarm, type SwarmOptions, startSwarm } from "../../../testkit/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { bundleInto } from "../../../tools/image/bundle.ts";
 import { type Fabric, startFabric } from "./fabric-harness.ts";

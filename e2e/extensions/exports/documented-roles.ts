@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { text } from "node:stream/consumers";
 import { readSections } from "../../../testkit/docs/command-runner.ts";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 import type { PostgresServer } from "../../../testkit/servers/postgres.ts";
 
 /** What is typed at each prompt for a password. */

@@ -8,7 +8,7 @@ import { AclOperations, AclPermissionTypes, Admin, ResourcePatternTypes, Resourc
 import type { KafkaConfig } from "../../../exporter/kafka/config.ts";
 import type { BookingRecord } from "../../../exporter/kafka/record.ts";
 import { issueCertificate, makeAuthority } from "../../../lib/testing/certificates.ts";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 import { startServer, writeFolder } from "./server-process.ts";
 
 const run = promisify(execFile);

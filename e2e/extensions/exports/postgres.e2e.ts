@@ -10,7 +10,7 @@ import { scenario, step, useCleanup, useSwarm } from "../../../testkit/scenario.
 import { type PostgresServer, startPostgres } from "../../../testkit/servers/postgres.ts";
 import { readExtension } from "../../../testkit/swarm/extensions.ts";
 import { frankfurt, manifestPath, stockholm } from "../../../testkit/swarm/manifests.ts";
-import type { Swarm } from "../../../testkit/swarm.ts";
+import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
 
 const shared = useSwarm("quickstart", { archive: { intervalSeconds: 1 } });

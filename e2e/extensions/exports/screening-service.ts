@@ -1,6 +1,6 @@
 /** Runs `examples/screening`, whose packages are installed on first use. */
 import { join } from "node:path";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 import { startServer } from "./server-process.ts";
 
 export const example = join(import.meta.dirname, "../../../examples/screening");

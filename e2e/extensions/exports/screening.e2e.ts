@@ -9,13 +9,13 @@ import { writeRecall } from "../../../gateway/testing/follow-up-documents.ts";
 import { outcomesIn, writeInstant } from "../../../gateway/testing/instant-fixtures.ts";
 import { writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
 import { issueCertificate, makeAuthority } from "../../../lib/testing/certificates.ts";
-import { type Bank, openBank } from "../../../testkit/bank.ts";
+import { type Bank, openBank } from "../../../testkit/bank/bank.ts";
 import { scenario, step, useCleanup, useLogDirectory, useSwarm } from "../../../testkit/scenario.ts";
 import { frankfurt, newYork, stockholm } from "../../../testkit/swarm/manifests.ts";
 import { objectsOf } from "../../../testkit/swarm/objects.ts";
 import { reservePorts } from "../../../testkit/swarm/ports.ts";
+import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 import { banks, mixedSigning, threeBanks } from "../../../testkit/swarm/three-banks.ts";
-import type { Swarm } from "../../../testkit/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { example, startScreeningService } from "./screening-service.ts";
 

@@ -9,8 +9,8 @@ import { dateAt } from "../../../protocol/ledger/state/remembered-ids/duplicate-
 import { message, type PaymentFields } from "../../../protocol/ledger/testing/chain.ts";
 import { decisionOn } from "../../../protocol/ledger/testing/pending-samples.ts";
 import { GetMessageResponse_State as State } from "../../../protocol/proto/validator/v1/validator_pb.js";
+import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 import { banks } from "../../../testkit/swarm/three-banks.ts";
-import type { Swarm } from "../../../testkit/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
 
 let serial = 0;

@@ -31,7 +31,7 @@ import { queryBooks } from "../../../testkit/swarm/exported-books.ts";
 import { governorSeed } from "../../../testkit/swarm/governance.ts";
 import { frankfurt, newYork, singapore, stockholm } from "../../../testkit/swarm/manifests.ts";
 import { reservePorts } from "../../../testkit/swarm/ports.ts";
-import type { Swarm } from "../../../testkit/swarm.ts";
+import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { banks, disguisesOf, gateways, Market, openingBalance, type Payment, returnOf, transfer } from "./market.ts";
 

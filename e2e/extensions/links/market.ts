@@ -6,8 +6,8 @@ import { newId, writeReturn } from "../../../gateway/testing/follow-up-documents
 import { type TestFile, writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
 import { utcDayOf } from "../../../lib/utc-day.ts";
 import { BackOffice } from "../../../testkit/bank/back-office.ts";
+import type { Bank } from "../../../testkit/bank/bank.ts";
 import { type Entry, entriesIn, euros, linesOf, sumOf } from "../../../testkit/bank/own-books.ts";
-import type { Bank } from "../../../testkit/bank.ts";
 import { frankfurt, newYork, singapore, stockholm } from "../../../testkit/swarm/manifests.ts";
 import { eventually } from "../../../testkit/wait.ts";
 

@@ -5,7 +5,7 @@ import { scenario } from "../../../testkit/scenario.ts";
 import { startShards } from "../../../testkit/shards.ts";
 import { takeCheckpoint } from "../../../testkit/swarm/checkpoints.ts";
 import { frankfurt } from "../../../testkit/swarm/manifests.ts";
-import type { Swarm } from "../../../testkit/swarm.ts";
+import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
 
 const linked = (swarm: Swarm) => swarm.status()?.conditions.find(({ type }) => type === "Linked");

@@ -12,8 +12,8 @@ import { buildAgentTransaction } from "../../../protocol/ledger/state/governance
 import { agent, base64, entry, netIn, signCycle } from "../../../protocol/ledger/testing/netting.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { groupOf } from "../../../testkit/swarm/netting-group.ts";
+import { startSwarm } from "../../../testkit/swarm/swarm.ts";
 import { banks, openingBalance } from "../../../testkit/swarm/three-banks.ts";
-import { startSwarm } from "../../../testkit/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { genesis } from "./netting-swarm.ts";
 

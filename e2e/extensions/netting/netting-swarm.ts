@@ -5,14 +5,14 @@ import { expect } from "vitest";
 import { type TestPayment, writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
 import type { AgentSettings } from "../../../netting/config.ts";
 import { keyNamed } from "../../../protocol/ledger/testing/netting.ts";
-import type { Bank } from "../../../testkit/bank.ts";
+import type { Bank } from "../../../testkit/bank/bank.ts";
 import { lazy, useSwarm } from "../../../testkit/scenario.ts";
 import { createAgent } from "../../../testkit/swarm/extensions.ts";
 import { oneGovernor } from "../../../testkit/swarm/governance.ts";
 import { agentPort, groupOf } from "../../../testkit/swarm/netting-group.ts";
 import type { Pod } from "../../../testkit/swarm/pods.ts";
+import type { SwarmOptions } from "../../../testkit/swarm/swarm.ts";
 import { banks, threeBanks } from "../../../testkit/swarm/three-banks.ts";
-import type { SwarmOptions } from "../../../testkit/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
 
 export const writerPort = (bank: number) => agentPort + 1 + bank;

@@ -5,7 +5,7 @@ import { beforeAll, expect } from "vitest";
 import { hybridSigner, verifySignature } from "../../../lib/keys/hybrid.ts";
 import { runProcess } from "../../../lib/testing/run-process.ts";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 import { scenario, useLogDirectory } from "../../../testkit/scenario.ts";
 
 const directory = useLogDirectory("bouncy-castle-");

@@ -6,7 +6,7 @@ import { connect } from "node:tls";
 import { afterEach, expect, onTestFinished, test } from "vitest";
 import { applyKeyExchangePolicy } from "../../../lib/net/key-exchange.ts";
 import { issueCertificate, makeAuthority } from "../../../lib/testing/certificates.ts";
-import { type Swarm, startSwarm } from "../../../testkit/swarm.ts";
+import { type Swarm, startSwarm } from "../../../testkit/swarm/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { addressOf, peerEvent, startClassicalPeer, startHost, stopAll } from "../../../validator/network/testing.ts";
 

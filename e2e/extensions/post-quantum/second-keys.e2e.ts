@@ -21,7 +21,7 @@ import { scenario, useSwarm } from "../../../testkit/scenario.ts";
 import { isLong } from "../../../testkit/size.ts";
 import { signChange } from "../../../testkit/swarm/governance.ts";
 import { frankfurt, newYork, singapore, stockholm } from "../../../testkit/swarm/manifests.ts";
-import type { Swarm } from "../../../testkit/swarm.ts";
+import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
 
 /** The key files of the largest governance set, all of which has to sign. */

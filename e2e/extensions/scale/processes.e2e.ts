@@ -9,7 +9,7 @@ import { scenario, useSwarm } from "../../../testkit/scenario.ts";
 import { sized } from "../../../testkit/size.ts";
 import { frankfurt, stockholm } from "../../../testkit/swarm/manifests.ts";
 import type { Validator } from "../../../testkit/swarm/pods.ts";
-import type { Swarm } from "../../../testkit/swarm.ts";
+import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
 
 const { members, payments } = sized({

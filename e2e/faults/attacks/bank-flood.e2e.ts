@@ -1,6 +1,6 @@
 import { scenario } from "../../../testkit/scenario.ts";
 import { frankfurt } from "../../../testkit/swarm/manifests.ts";
-import { startSwarm } from "../../../testkit/swarm.ts";
+import { startSwarm } from "../../../testkit/swarm/swarm.ts";
 import { expectOthersUnharmed, spec } from "./flood-scenario.ts";
 
 scenario("a bank floods with each kind of record", async () => {

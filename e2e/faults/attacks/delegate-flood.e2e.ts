@@ -1,7 +1,7 @@
 import { scenario } from "../../../testkit/scenario.ts";
 import { govern, publicKeyOf } from "../../../testkit/swarm/governance.ts";
 import { frankfurt, newYork } from "../../../testkit/swarm/manifests.ts";
-import { startSwarm } from "../../../testkit/swarm.ts";
+import { startSwarm } from "../../../testkit/swarm/swarm.ts";
 import { expectOthersUnharmed, spec } from "./flood-scenario.ts";
 
 const delegateSeed = "0d".repeat(32);

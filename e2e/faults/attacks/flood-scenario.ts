@@ -14,7 +14,7 @@ import { decisionOf } from "../../../protocol/ledger/testing/chain.ts";
 import { recordBound, timeBound } from "../../../testkit/bounds.ts";
 import { govern, governorSeed, oneGovernor, publicKeyOf } from "../../../testkit/swarm/governance.ts";
 import { frankfurt, newYork, singapore, stockholm } from "../../../testkit/swarm/manifests.ts";
-import type { Swarm } from "../../../testkit/swarm.ts";
+import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { startFlood } from "./record-flood.ts";
 

@@ -9,7 +9,7 @@ import { recordTypes } from "../../../protocol/codec/record-types.ts";
 import { messageWith, packRecords } from "../../../protocol/codec/testing/builders.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
 import { dateAt, dayMs } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
-import type { Swarm } from "../../../testkit/swarm.ts";
+import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 
 /** Banks are indexes, and bank n has account n. */
 export interface Flooder {

@@ -2,7 +2,7 @@
 
 import type { Issued } from "../../../lib/testing/certificates.ts";
 import { frankfurt, newYork, stockholm } from "../../../testkit/swarm/manifests.ts";
-import type { Swarm } from "../../../testkit/swarm.ts";
+import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 
 export const banks = { payer: frankfurt, payee: stockholm, attacker: newYork };
 

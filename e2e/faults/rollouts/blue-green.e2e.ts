@@ -14,7 +14,7 @@ import { sized } from "../../../testkit/size.ts";
 import { orderRollback } from "../../../testkit/swarm/changes.ts";
 import type { Validator } from "../../../testkit/swarm/pods.ts";
 import { inStage, isIdle } from "../../../testkit/swarm/status.ts";
-import { type Swarm, startSwarm } from "../../../testkit/swarm.ts";
+import { type Swarm, startSwarm } from "../../../testkit/swarm/swarm.ts";
 import { logVotes, validatorsOnly } from "../specs.ts";
 
 const seats = sized({ usual: 4, long: 7 });

@@ -8,7 +8,7 @@ import { setLinks } from "../../../testkit/faults/links.ts";
 import { underLoad } from "../../../testkit/faults/load.ts";
 import { scenario, useSwarm } from "../../../testkit/scenario.ts";
 import { findCondition, isSteady } from "../../../testkit/swarm/status.ts";
-import type { Swarm } from "../../../testkit/swarm.ts";
+import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 import { validatorsOnly } from "../specs.ts";
 
 /** Long enough to show, with a few hundred views, that a rate is not a percentage point higher. Worse shows sooner. */

@@ -8,7 +8,7 @@ import { brokenReleases, buildReleaseImage, type Release } from "../../../testki
 import { scenario, useSwarm } from "../../../testkit/scenario.ts";
 import { isLong, sized } from "../../../testkit/size.ts";
 import { findCondition, inStage, isIdle } from "../../../testkit/swarm/status.ts";
-import type { Swarm } from "../../../testkit/swarm.ts";
+import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 import { validatorsOnly } from "../specs.ts";
 
 /** Few large messages: on two cores eight validators spend their time on messages, not on payments. */

@@ -9,7 +9,7 @@ import { brokenReleases, buildReleaseImage, nextRelease } from "../../../testkit
 import { scenario, useSwarm } from "../../../testkit/scenario.ts";
 import { orderRollback } from "../../../testkit/swarm/changes.ts";
 import { findCondition, inStage, isIdle } from "../../../testkit/swarm/status.ts";
-import type { Swarm } from "../../../testkit/swarm.ts";
+import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
 
 const programs = ["validator", "gateway"];

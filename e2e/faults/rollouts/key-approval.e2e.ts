@@ -6,7 +6,7 @@ import { scenario } from "../../../testkit/scenario.ts";
 import { orderRollback, waitUntilReconciled } from "../../../testkit/swarm/changes.ts";
 import { publicKeyOf } from "../../../testkit/swarm/governance.ts";
 import { inStage, isIdle } from "../../../testkit/swarm/status.ts";
-import { startSwarm } from "../../../testkit/swarm.ts";
+import { startSwarm } from "../../../testkit/swarm/swarm.ts";
 import { logVotes, validatorsOnly } from "../specs.ts";
 
 const ownerSeed = "0a".repeat(32);

@@ -9,7 +9,7 @@ import { scenario, useLogDirectory } from "../../../testkit/scenario.ts";
 import { waitUntilReconciled } from "../../../testkit/swarm/changes.ts";
 import { commandLine } from "../../../testkit/swarm/command-line.ts";
 import { frankfurt } from "../../../testkit/swarm/manifests.ts";
-import { type Swarm, startSwarm } from "../../../testkit/swarm.ts";
+import { type Swarm, startSwarm } from "../../../testkit/swarm/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { validatorsOnly } from "../specs.ts";
 

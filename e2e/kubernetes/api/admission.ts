@@ -8,7 +8,7 @@ import { bodyOf } from "../../../operator/contract/api-server-fixture.ts";
 import { validatorSwarms } from "../../../operator/kube/kinds.ts";
 import { arrayAt, isRecord, numberAt, pathOf, textAt } from "../../../operator/kube/object-types-and-accessors.ts";
 import { scenario } from "../../../testkit/scenario.ts";
-import { namespace, type Suite } from "./api-clients-fixture.ts";
+import { namespace, type Suite } from "../api-clients-fixture.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const definitions = ["validatorswarms", "swarmcheckpoints", "swarmexports", "nettingagents"];

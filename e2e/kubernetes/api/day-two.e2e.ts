@@ -16,8 +16,8 @@ import { scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario
 import { sized } from "../../../testkit/size.ts";
 import { deriveManifest } from "../../../testkit/swarm/manifests.ts";
 import { eventually } from "../../../testkit/wait.ts";
+import { createSuite, kubernetesUnderTest } from "../api-clients-fixture.ts";
 import { isReconciled, watchSwarm } from "../swarm-watcher.ts";
-import { createSuite, kubernetesUnderTest } from "./api-clients-fixture.ts";
 import { prepareOperators } from "./operated-swarm.ts";
 import { listOperatorRequests } from "./operator-rbac.ts";
 

@@ -13,9 +13,9 @@ import { systemClock } from "../../../operator/kube/clock.ts";
 import { events, pods } from "../../../operator/kube/kinds.ts";
 import { type JsonRecord, type Kind, pathOf } from "../../../operator/kube/object-types-and-accessors.ts";
 import { runDocCommands } from "../../../testkit/docs/command-runner.ts";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 import { scenario, useCleanup } from "../../../testkit/scenario.ts";
-import type { Suite } from "./api-clients-fixture.ts";
+import type { Suite } from "../api-clients-fixture.ts";
 
 const pod = "quickstart-eu-west-0-g1";
 const running = {

@@ -1,5 +1,5 @@
 /** Names and timings shared by the election candidates. */
-import { namespace } from "./api-clients-fixture.ts";
+import { namespace } from "../api-clients-fixture.ts";
 
 export const electionConfig = {
   namespace,

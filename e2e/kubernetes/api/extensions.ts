@@ -9,7 +9,7 @@ import { createAgent, readExtension } from "../../../testkit/swarm/extensions.ts
 import { manifestPath } from "../../../testkit/swarm/manifests.ts";
 import { reservePorts } from "../../../testkit/swarm/ports.ts";
 import { eventually } from "../../../testkit/wait.ts";
-import { pollUntil, type Suite } from "./api-clients-fixture.ts";
+import { pollUntil, type Suite } from "../api-clients-fixture.ts";
 import type { OperatedSwarm } from "./operated-swarm.ts";
 
 /** `swarm` returns the running quickstart. */

@@ -18,7 +18,7 @@ import { textAt } from "../../../operator/kube/object-types-and-accessors.ts";
 import { recordBound } from "../../../testkit/bounds.ts";
 import type { ControlPlane } from "../../../testkit/control-plane/control-plane.ts";
 import { scenario, useCleanup } from "../../../testkit/scenario.ts";
-import { pollUntil, type Suite } from "./api-clients-fixture.ts";
+import { pollUntil, type Suite } from "../api-clients-fixture.ts";
 import { electionConfig } from "./election-config.ts";
 
 const takeoverMs = 30_000;

@@ -15,7 +15,7 @@ import {
 import { arrayAt, isRecord, pathOf, textAt } from "../../../operator/kube/object-types-and-accessors.ts";
 import type { ControlPlane } from "../../../testkit/control-plane/control-plane.ts";
 import { scenario } from "../../../testkit/scenario.ts";
-import { namespace, pollUntil, type Suite } from "./api-clients-fixture.ts";
+import { namespace, pollUntil, type Suite } from "../api-clients-fixture.ts";
 
 /** Excludes the namespace's other config maps, such as the cluster's certificate. */
 const label = "validatorswarm.io/e2e";

@@ -15,8 +15,8 @@ import { deriveManifest } from "../../../testkit/swarm/manifests.ts";
 import { objectsOf } from "../../../testkit/swarm/objects.ts";
 import { reservePorts } from "../../../testkit/swarm/ports.ts";
 import { root } from "../../../tools/image/bundle.ts";
+import type { Suite } from "../api-clients-fixture.ts";
 import { watchSwarm } from "../swarm-watcher.ts";
-import type { Suite } from "./api-clients-fixture.ts";
 import { type OperatorProcess, startOperatorProcess, writeAccountKubeconfig } from "./operator-process.ts";
 import { account, accountNamespace } from "./operator-rbac.ts";
 

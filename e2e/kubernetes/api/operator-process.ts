@@ -3,7 +3,7 @@ import { createWriteStream, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { startProgram } from "../../../lib/testing/program-process.ts";
 import { isRecord, textAt } from "../../../operator/kube/object-types-and-accessors.ts";
-import type { Suite } from "./api-clients-fixture.ts";
+import type { Suite } from "../api-clients-fixture.ts";
 
 const root = join(import.meta.dirname, "../../..");
 

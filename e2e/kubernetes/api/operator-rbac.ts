@@ -5,7 +5,7 @@ import { clusterPermissions, ownNamespacePermissions, swarmPermissions } from ".
 import { certificates } from "../../../operator/kube/kinds.ts";
 import { textAt } from "../../../operator/kube/object-types-and-accessors.ts";
 import type { AuditedRequest, ControlPlane } from "../../../testkit/control-plane/control-plane.ts";
-import { pollUntil, type Suite } from "./api-clients-fixture.ts";
+import { pollUntil, type Suite } from "../api-clients-fixture.ts";
 import { startOperatorProcess, writeAccountKubeconfig } from "./operator-process.ts";
 
 const root = join(import.meta.dirname, "../../..");

@@ -21,7 +21,7 @@ import { isPolicyInForce } from "../../../operator/reconcile/record-user-command
 import type { ControlPlane } from "../../../testkit/control-plane/control-plane.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { readManifest } from "../../../testkit/swarm/manifests.ts";
-import { pollUntil, type Suite } from "./api-clients-fixture.ts";
+import { pollUntil, type Suite } from "../api-clients-fixture.ts";
 
 const namespace = "orders";
 

@@ -4,7 +4,7 @@ import { createLeaseClient } from "../../../gateway/runtime/lease-client.ts";
 import type { ControlPlane } from "../../../testkit/control-plane/control-plane.ts";
 import { manifestPath } from "../../../testkit/swarm/manifests.ts";
 import { eventually } from "../../../testkit/wait.ts";
-import { namespace, type Suite } from "./api-clients-fixture.ts";
+import { namespace, type Suite } from "../api-clients-fixture.ts";
 import { writeAccountKubeconfig } from "./operator-process.ts";
 
 export async function testWebhookLease(suite: Suite<ControlPlane>): Promise<void> {

@@ -20,7 +20,7 @@ import {
 } from "../../../operator/kube/object-types-and-accessors.ts";
 import { createWriter } from "../../../operator/kube/writer.ts";
 import { scenario } from "../../../testkit/scenario.ts";
-import { namespace, type Suite } from "./api-clients-fixture.ts";
+import { namespace, type Suite } from "../api-clients-fixture.ts";
 
 const signal = new AbortController().signal;
 

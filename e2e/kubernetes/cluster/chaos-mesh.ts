@@ -4,10 +4,10 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { promisify } from "node:util";
 import { createPlaneAuthority, issueServer } from "../../../testkit/control-plane/certificates.ts";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 import type { ImageFile } from "../../../tools/image/config.ts";
 import { buildOciArchive } from "../../../tools/image/oci-archive.ts";
-import type { Suite } from "../api/api-clients-fixture.ts";
+import type { Suite } from "../api-clients-fixture.ts";
 import type { AnyCluster } from "./cluster.ts";
 
 /** Programs that the daemon runs in a pod's network, and those that start them there. */

@@ -10,7 +10,7 @@ import {
   startControlPlane,
 } from "../../../testkit/control-plane/control-plane.ts";
 import { compiledKubernetes } from "../../../testkit/control-plane/kubernetes.ts";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 import { buildOciArchive } from "../../../tools/image/oci-archive.ts";
 import { closeNetwork, type Network, openNetwork, setLink } from "./network.ts";
 import { type ClusterNode, routerUser, startNode } from "./node.ts";

@@ -5,7 +5,7 @@
  */
 import { dirname } from "node:path";
 import { commands, runDaemonCommand } from "../../../testkit/control-plane/daemon-up-down-commands.ts";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 import { images } from "../../../tools/image/config.ts";
 import { installClusterPrograms, startCluster } from "./cluster.ts";
 import { loadImage } from "./load-image.ts";

@@ -1,6 +1,6 @@
 /** Configuration files of the programs on a node. */
 import { join } from "node:path";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 
 export const pauseImage = "pause:e2e";
 

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { issueServer } from "../../../testkit/control-plane/certificates.ts";
 import type { ControlPlane } from "../../../testkit/control-plane/control-plane.ts";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 import { connectNode, type Network } from "./network.ts";
 import { containerdConfig, kubeletConfig, podNetwork, proxyConfig } from "./node-config.ts";
 

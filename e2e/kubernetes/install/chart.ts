@@ -22,11 +22,11 @@ import {
 } from "../../../operator/kube/object-types-and-accessors.ts";
 import { mainContainer } from "../../../operator/objects/containers.ts";
 import packageJson from "../../../package.json" with { type: "json" };
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { eventually } from "../../../testkit/wait.ts";
-import { pollUntil, type Suite } from "../api/api-clients-fixture.ts";
 import { startOperatorProcess, writeAccountKubeconfig } from "../api/operator-process.ts";
+import { pollUntil, type Suite } from "../api-clients-fixture.ts";
 import { testEditorPolicy } from "./editor-policy.ts";
 
 const root = join(import.meta.dirname, "../../..");

@@ -19,9 +19,9 @@ import { startControlPlane } from "../../../testkit/control-plane/control-plane.
 import { readSections, runDocCommands } from "../../../testkit/docs/command-runner.ts";
 import { scenario, useCleanup } from "../../../testkit/scenario.ts";
 import { root } from "../../../tools/image/bundle.ts";
-import { createSuite, kubernetesUnderTest, pollUntil } from "../api/api-clients-fixture.ts";
 import { type OperatorProcess, startOperatorProcess, writeAccountKubeconfig } from "../api/operator-process.ts";
 import { account, accountNamespace as namespace } from "../api/operator-rbac.ts";
+import { createSuite, kubernetesUnderTest, pollUntil } from "../api-clients-fixture.ts";
 import { openTerminal } from "../on-call-shell-fixture.ts";
 
 const defer = useCleanup();

@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { beforeAll, describe, expect } from "vitest";
 import { sharedFolder } from "../../../lib/testing/temporary-folder.ts";
 import { listSources } from "../../../testkit/docs/clean-checkout.ts";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { root } from "../../../tools/image/bundle.ts";
 import { configOf, images, mainImage } from "../../../tools/image/config.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { stringify } from "yaml";
 import { readManifest } from "../../../testkit/swarm/manifests.ts";
-import { pollUntil, type Suite } from "../api/api-clients-fixture.ts";
+import { pollUntil, type Suite } from "../api-clients-fixture.ts";
 
 const object = readManifest("quickstart");
 const { apiVersion } = object;

@@ -5,7 +5,7 @@
 import { describe } from "vitest";
 import { startControlPlane } from "../../../testkit/control-plane/control-plane.ts";
 import { useCleanup } from "../../../testkit/scenario.ts";
-import { createSuite, kubernetesUnderTest } from "../api/api-clients-fixture.ts";
+import { createSuite, kubernetesUnderTest } from "../api-clients-fixture.ts";
 import { defineChartScenarios } from "./chart.ts";
 import { defineImageScenarios } from "./image.ts";
 import { defineReleaseScenarios } from "./release.ts";

@@ -7,10 +7,10 @@ import { beforeAll, expect } from "vitest";
 import { runProcess } from "../../../lib/testing/run-process.ts";
 import { commitSources, copySources } from "../../../testkit/docs/clean-checkout.ts";
 import { runDocCommands, type Terminal } from "../../../testkit/docs/command-runner.ts";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { noAdvisories, serveAdvisories } from "../../../tools/audit/testing/advisories.ts";
-import type { Suite } from "../api/api-clients-fixture.ts";
+import type { Suite } from "../api-clients-fixture.ts";
 
 export function defineReleaseScenarios({ plane }: Suite): void {
   const home = join(plane.directory, "release-home");

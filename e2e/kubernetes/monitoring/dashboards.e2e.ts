@@ -12,7 +12,7 @@ import { openBrowser } from "../../../testkit/browser.ts";
 import { buildReleaseImage, nextRelease } from "../../../testkit/releases/builds.ts";
 import { lazy, scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { isIdle } from "../../../testkit/swarm/status.ts";
-import type { Swarm } from "../../../testkit/swarm.ts";
+import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 import { dashboards } from "../../../tools/monitoring/generated-files.ts";
 import { settlement } from "../../../tools/monitoring/panels/shared.ts";
 import { verdictIs, waitForPanelData, waitForSeries } from "./dashboard-queries.ts";

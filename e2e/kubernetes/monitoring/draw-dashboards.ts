@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { build } from "esbuild";
 import type { Browser } from "playwright-core";
 import { browserTimeoutMs } from "../../../testkit/browser.ts";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 import { formatLegend, interpolateVariables } from "./dashboard-queries.ts";
 import type { Prometheus, TimeRange } from "./prometheus.ts";
 

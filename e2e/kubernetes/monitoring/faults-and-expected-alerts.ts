@@ -1,7 +1,7 @@
 /** Faults of the swarm, each with the alerts that it has to cause. */
 import { execFileSync } from "node:child_process";
 import { configMaps } from "../../../operator/kube/kinds.ts";
-import type { Swarm } from "../../../testkit/swarm.ts";
+import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 
 /** Name of the ConfigMap that docs/internals/devnet-cluster.md describes. */
 const links = "quickstart-links";

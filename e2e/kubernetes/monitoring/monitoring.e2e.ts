@@ -7,7 +7,7 @@ import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { beforeAll, describe } from "vitest";
 import { swarmCheckpoints } from "../../../operator/kube/kinds.ts";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 import { scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { isSteady } from "../../../testkit/swarm/status.ts";
 import { seatsMissing } from "../../../tools/monitoring/panels/shared.ts";

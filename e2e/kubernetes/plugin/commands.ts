@@ -16,11 +16,11 @@ import { browserTimeoutMs, openBrowser } from "../../../testkit/browser.ts";
 import { issueClient, issueServer } from "../../../testkit/control-plane/certificates.ts";
 import type { PlaneForDevnet } from "../../../testkit/control-plane/devnet-node.ts";
 import { servePortForwarding } from "../../../testkit/control-plane/port-forward-server.ts";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 import { lazy, scenario, useCleanup } from "../../../testkit/scenario.ts";
 import { root } from "../../../tools/image/bundle.ts";
-import type { Suite } from "../api/api-clients-fixture.ts";
 import { applyQuickstart } from "../api/operated-swarm.ts";
+import type { Suite } from "../api-clients-fixture.ts";
 import { uetr } from "./first-proof.ts";
 import { createMeshedApi } from "./intermediaries.ts";
 

@@ -8,9 +8,9 @@ import { listenLocally } from "../../../lib/testing/free-port.ts";
 import { runProcess } from "../../../lib/testing/run-process.ts";
 import { issueClient, issueServer } from "../../../testkit/control-plane/certificates.ts";
 import type { ControlPlane } from "../../../testkit/control-plane/control-plane.ts";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 import { useCleanup } from "../../../testkit/scenario.ts";
-import type { Suite } from "../api/api-clients-fixture.ts";
+import type { Suite } from "../api-clients-fixture.ts";
 import { createConnectProxy, createIssuer, createPrefixingProxy, createSocksProxy } from "./intermediaries.ts";
 
 interface Case {

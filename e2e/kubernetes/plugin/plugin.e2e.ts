@@ -2,7 +2,7 @@
 import { describe } from "vitest";
 import { startRealControlPlane } from "../../../testkit/control-plane/devnet-node.ts";
 import { useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
-import { createSuite, kubernetesUnderTest } from "../api/api-clients-fixture.ts";
+import { createSuite, kubernetesUnderTest } from "../api-clients-fixture.ts";
 import { defineCommandScenarios } from "./commands.ts";
 import { defineKubeconfigScenarios } from "./kubeconfigs.ts";
 

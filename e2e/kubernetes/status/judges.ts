@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import { runProcess } from "../../../lib/testing/run-process.ts";
 import type { JsonRecord } from "../../../operator/kube/object-types-and-accessors.ts";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 import { root } from "../../../tools/image/bundle.ts";
 import { createArgoHealthCheck } from "../argo-cd-health-checks.ts";
 

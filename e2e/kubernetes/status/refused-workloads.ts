@@ -8,7 +8,7 @@ import { workloadProgress } from "../../../operator/objects/workload-progress.ts
 import { fetchWarning } from "../../../operator/observe/warning-events.ts";
 import type { ControlPlane } from "../../../testkit/control-plane/control-plane.ts";
 import { eventually } from "../../../testkit/wait.ts";
-import type { Suite } from "../api/api-clients-fixture.ts";
+import type { Suite } from "../api-clients-fixture.ts";
 
 const namespace = "refused";
 

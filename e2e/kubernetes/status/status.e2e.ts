@@ -17,8 +17,8 @@ import { startRealControlPlane } from "../../../testkit/control-plane/devnet-nod
 import { lazy, scenario, step, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { findCondition } from "../../../testkit/swarm/status.ts";
 import { root } from "../../../tools/image/bundle.ts";
-import { createSuite, kubernetesUnderTest } from "../api/api-clients-fixture.ts";
 import { prepareOperators } from "../api/operated-swarm.ts";
+import { createSuite, kubernetesUnderTest } from "../api-clients-fixture.ts";
 import { watchSwarm } from "../swarm-watcher.ts";
 import { createHelmRelease, createJudge, verdicts } from "./judges.ts";
 import { testRefusedWorkloads } from "./refused-workloads.ts";

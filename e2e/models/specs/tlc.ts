@@ -2,7 +2,7 @@ import { copyFileSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { runProcess } from "../../../lib/testing/run-process.ts";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 
 export type Verdict = "holds" | "deadlock" | "invariant" | "property";
 const verdicts: Readonly<Record<number, Verdict>> = { 0: "holds", 11: "deadlock", 12: "invariant", 13: "property" };

@@ -10,7 +10,7 @@ import { text } from "node:stream/consumers";
 import { beforeAll, expect } from "vitest";
 import { runProcess } from "../../../lib/testing/run-process.ts";
 import { paymentFile } from "../../../testkit/bank/payments.ts";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 import { scenario, useSwarm } from "../../../testkit/scenario.ts";
 import { frankfurt, stockholm } from "../../../testkit/swarm/manifests.ts";
 import { root } from "../../../tools/image/bundle.ts";

@@ -10,8 +10,8 @@ import { eraBlocks } from "../../../protocol/ledger/trees/receipt-history-tree.t
 import { expectNoFaults, lazy, step, useLogDirectory, useSwarm } from "../../../testkit/scenario.ts";
 import { isLong, sized } from "../../../testkit/size.ts";
 import { frankfurt, newYork, stockholm } from "../../../testkit/swarm/manifests.ts";
+import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 import { banks, mixedSigning, openingBalance, threeBanks } from "../../../testkit/swarm/three-banks.ts";
-import type { Swarm } from "../../../testkit/swarm.ts";
 import { createSeededRandom } from "../schemas/random.ts";
 import { findFaults, hourMs, windowMs } from "./oracle.ts";
 import { createFile, type Kind, type PaymentFile, RESENDS } from "./payment-files.ts";

@@ -1,8 +1,8 @@
 /** The banks of the suite: they send files, ask for statuses, read their feeds, and record all that they are told. */
 import { sleepScaled } from "../../../lib/testing/cpu-speed-clock.ts";
 import type { BankResponse, FeedEntry } from "../../../testkit/bank/connection.ts";
+import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 import { banks, openingBalance } from "../../../testkit/swarm/three-banks.ts";
-import type { Swarm } from "../../../testkit/swarm.ts";
 import type { Answer, Delivery, Observations } from "./oracle.ts";
 import { createFile, type Payment, type PaymentFile, statusRequestXml, toXml } from "./payment-files.ts";
 

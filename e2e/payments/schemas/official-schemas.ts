@@ -5,7 +5,7 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { versionOf } from "../../../gateway/iso20022/document.ts";
 import { MESSAGE_TYPES } from "../../../gateway/iso20022/message-table.ts";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 
 /** A folder with files from iso20022.org, such as `pacs.004.001.12.xsd`. */
 export const isoSchemas = process.env["ISO_SCHEMAS"] || undefined;

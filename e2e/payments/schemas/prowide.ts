@@ -4,7 +4,7 @@
  */
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 
 /** Returns for each document the first element that Prowide loses or moves; undefined if there is none. */
 export function validateWithProwide(documents: readonly string[]): readonly (string | undefined)[] {

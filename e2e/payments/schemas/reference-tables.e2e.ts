@@ -9,7 +9,7 @@ import { REASONS } from "../../../gateway/iso20022/reason-codes.ts";
 import { followUpCodes } from "../../../protocol/codec/follow-up.ts";
 import { currencies } from "../../../protocol/ledger/state/accounts/currencies.ts";
 import { receiptTable } from "../../../protocol/ledger/state/receipt-codes.ts";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 
 function codeSet(name: string): ReadonlySet<string> {
   const file = join(install("external-code-sets"), "pain001/corpus/data/external_codes/2Q2026_v3.json");

@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 import { findRuleViolations } from "./iso20022-cross-element-rules.ts";
 import { hasSchema, loadSchema } from "./official-schemas.ts";
 import { validateWithProwide } from "./prowide.ts";

@@ -1,6 +1,6 @@
 import { expect } from "vitest";
 import { sample } from "../../../gateway/testing/sample-documents.ts";
-import { startSwarm } from "../../../testkit/swarm.ts";
+import { startSwarm } from "../../../testkit/swarm/swarm.ts";
 
 export const patience = { timeout: 30_000, interval: 50 };
 

@@ -6,12 +6,12 @@ import { findFreePort } from "../../../lib/testing/free-port.ts";
 import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import { decodeRange, type RangeBlock } from "../../../protocol/ledger/proofs/block-range-codec.ts";
 import { receiptOf } from "../../../protocol/ledger/state/receipt-codes.ts";
-import type { Bank } from "../../../testkit/bank.ts";
+import type { Bank } from "../../../testkit/bank/bank.ts";
 import { recordBound } from "../../../testkit/bounds.ts";
 import { scenario, useSwarm } from "../../../testkit/scenario.ts";
 import { frankfurt, stockholm } from "../../../testkit/swarm/manifests.ts";
+import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 import { openingBalance, threeBanks } from "../../../testkit/swarm/three-banks.ts";
-import type { Swarm } from "../../../testkit/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { startDecidingBank } from "./start-deciding-bank.ts";
 

@@ -17,11 +17,11 @@ import { utcDayOf } from "../../../lib/utc-day.ts";
 import { creditBundle, readRecord } from "../../../protocol/codec/payment-message.ts";
 import { decodeRange } from "../../../protocol/ledger/proofs/block-range-codec.ts";
 import { EntryKind, Feed, Outcome } from "../../../protocol/proto/gateway/v1/gateway_pb.js";
-import type { Bank } from "../../../testkit/bank.ts";
+import type { Bank } from "../../../testkit/bank/bank.ts";
 import { useSwarm } from "../../../testkit/scenario.ts";
 import { frankfurt, newYork, stockholm } from "../../../testkit/swarm/manifests.ts";
+import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 import { mixedSigning, threeBanks } from "../../../testkit/swarm/three-banks.ts";
-import type { Swarm } from "../../../testkit/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
 
 vi.setConfig({ testTimeout: 120_000 });

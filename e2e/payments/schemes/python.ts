@@ -1,7 +1,7 @@
 /** Runs Python scripts with pinned packages, which are installed on first use. */
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import { install, type ProgramName } from "../../../testkit/programs.ts";
+import { install, type ProgramName } from "../../../testkit/programs/programs.ts";
 
 /** Passes `input` as JSON to a script of this folder, and returns the JSON that it prints. */
 export function runPython(library: ProgramName, script: string, input: unknown): unknown {

@@ -10,7 +10,7 @@ import { SIGNATURE_FORM_NAMES } from "../../../gateway/iso20022/signature/forms.
 import { writeHeader } from "../../../gateway/testing/pacs008-fixtures.ts";
 import { SAMPLE_UETR, sample } from "../../../gateway/testing/sample-documents.ts";
 import { listenLocally } from "../../../lib/testing/free-port.ts";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 import { scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { type Banks, instantSample, outcomeIn, patience, startBanks } from "./document-client.ts";
 

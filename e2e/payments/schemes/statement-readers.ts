@@ -1,7 +1,7 @@
 /** Third-party readers of camt.053. Each returns for every file its balances and entries, in signed cents. */
 import { execFileSync } from "node:child_process";
 import { dirname, join } from "node:path";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 import { runPython } from "./python.ts";
 
 interface Figures {

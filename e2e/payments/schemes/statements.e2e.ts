@@ -10,7 +10,7 @@ import { newReference } from "../../../protocol/ledger/testing/chain.ts";
 import { step, useSwarm } from "../../../testkit/scenario.ts";
 import { govern, oneGovernor } from "../../../testkit/swarm/governance.ts";
 import { frankfurt, newYork, readManifest, singapore, stockholm } from "../../../testkit/swarm/manifests.ts";
-import type { Swarm } from "../../../testkit/swarm.ts";
+import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 import { validateWithXmllint } from "../schemas/xmllint.ts";
 import { statementReaders } from "./statement-readers.ts";
 

@@ -6,10 +6,10 @@ import { bankManifest, banks } from "../../../devnet/sites/manifests.ts";
 import { outcomesIn, writeDecision, writeInstant } from "../../../gateway/testing/instant-fixtures.ts";
 import { newTrace } from "../../../gateway/testing/traces.ts";
 import { findFreePort } from "../../../lib/testing/free-port.ts";
-import type { Bank } from "../../../testkit/bank.ts";
+import type { Bank } from "../../../testkit/bank/bank.ts";
 import { useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { startCollector } from "../../../testkit/servers/otlp.ts";
-import { launchSwarm, type Swarm } from "../../../testkit/swarm.ts";
+import { launchSwarm, type Swarm } from "../../../testkit/swarm/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { startDecidingBank } from "./start-deciding-bank.ts";
 

@@ -2,7 +2,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import type { WebhookCall } from "../../../gateway/testing/webhook-server.ts";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 
 /** Returns a function that rejects, with the library's message, unless it accepts the request. */
 function verifier(program: string, args: readonly string[], variables = {}) {

@@ -9,7 +9,7 @@ import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, expect } from "vitest";
 import { scaledNow } from "../../../lib/testing/cpu-speed-clock.ts";
-import type { Bank } from "../../../testkit/bank.ts";
+import type { Bank } from "../../../testkit/bank/bank.ts";
 import { recordBound } from "../../../testkit/bounds.ts";
 import { expectNoFaults, scenario, useSwarm } from "../../../testkit/scenario.ts";
 import { sized } from "../../../testkit/size.ts";

@@ -36,7 +36,7 @@ import { scenario, step, useCleanup, useLogDirectory } from "../../../testkit/sc
 import { isLong, sized } from "../../../testkit/size.ts";
 import { frankfurt, newYork, singapore, stockholm } from "../../../testkit/swarm/manifests.ts";
 import { isSteady } from "../../../testkit/swarm/status.ts";
-import type { Swarm } from "../../../testkit/swarm.ts";
+import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 import { buildVerifier, runVerifier } from "../../../testkit/verifier/run.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { copyFiledTrails, hasWrapped } from "../trails.ts";

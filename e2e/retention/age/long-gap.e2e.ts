@@ -5,7 +5,7 @@ import { pods } from "../../../operator/kube/kinds.ts";
 import { dayMs } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { lazy, scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { findCondition } from "../../../testkit/swarm/status.ts";
-import { type Swarm, startSwarm } from "../../../testkit/swarm.ts";
+import { type Swarm, startSwarm } from "../../../testkit/swarm/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { impatientClock, moveClocksTo, shareClock } from "./clocks.ts";
 

@@ -6,7 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { underLoad } from "../../../testkit/faults/load.ts";
 import { isLong } from "../../../testkit/size.ts";
-import { startSwarm } from "../../../testkit/swarm.ts";
+import { startSwarm } from "../../../testkit/swarm/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { copyFiledTrails, hasWrapped, smallestTrails } from "../trails.ts";
 

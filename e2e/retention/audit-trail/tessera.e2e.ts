@@ -5,7 +5,7 @@ import { expect } from "vitest";
 import { runProcess } from "../../../lib/testing/run-process.ts";
 import { temporaryFolder } from "../../../lib/testing/temporary-folder.ts";
 import { buildTrail, sampleRecord } from "../../../protocol/audit/testing/trails.ts";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 
 scenario("Tessera's checker accepts a trail as a transparency log, and detects a changed byte", async () => {

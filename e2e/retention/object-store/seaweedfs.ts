@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { install } from "../../../testkit/programs.ts";
+import { install } from "../../../testkit/programs/programs.ts";
 import { type ObjectStoreServer, startStoreProcess } from "../../../testkit/servers/s3.ts";
 
 /** Listens on eight ports of the loopback address, of which the first is for S3; all data is below the directory. */

@@ -3,7 +3,7 @@ import { createPrivateKey } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { secrets } from "../../../operator/kube/kinds.ts";
-import type { Swarm } from "../../../testkit/swarm.ts";
+import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 
 const filesIn = (directory: string) =>
   readdirSync(directory, { recursive: true, withFileTypes: true }).flatMap((entry) =>

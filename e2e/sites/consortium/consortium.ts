@@ -2,9 +2,9 @@
 import { bankManifest } from "../../../devnet/sites/manifests.ts";
 import { startRealControlPlane } from "../../../testkit/control-plane/devnet-node.ts";
 import { lazy } from "../../../testkit/scenario.ts";
-import { createHaproxy } from "../../../testkit/servers/haproxy.ts";
 import { foundConsortium, type Site, useSites } from "../../../testkit/sites.ts";
 import { waitUntilReconciled } from "../../../testkit/swarm/changes.ts";
+import { createHaproxy } from "../../../testkit/swarm/haproxy.ts";
 
 /** The first call of `found` starts four banks, and founds their chain. `launchBank` starts a further one. */
 export function useConsortium() {

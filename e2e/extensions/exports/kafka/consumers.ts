@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { install, type ProgramName } from "../../../../testkit/programs.ts";
+import { install, type ProgramName } from "../../../../testkit/programs/programs.ts";
 
 type Reading = [broker: string, topic: string, mode: "default" | "committed"];
 

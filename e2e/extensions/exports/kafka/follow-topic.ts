@@ -2,7 +2,7 @@
 import { createRequire } from "node:module";
 import { zstdDecompressSync } from "node:zlib";
 import { Consumer, FetchIsolationLevels } from "@platformatic/kafka";
-import { install } from "../../../../testkit/programs.ts";
+import { install } from "../../../../testkit/programs/programs.ts";
 
 const [client, broker = "", topic = "", mode] = process.argv.slice(2);
 const groupId = `${client}-${mode}`;

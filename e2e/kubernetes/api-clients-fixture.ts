@@ -1,19 +1,14 @@
-import { patientNow } from "../../../lib/testing/cpu-speed-clock.ts";
-import type { ProcessResult } from "../../../lib/testing/run-process.ts";
-import {
-  type ApiClient,
-  type ApiRequest,
-  type ApiResponse,
-  createApiClient,
-} from "../../../operator/kube/api-client.ts";
-import { systemClock } from "../../../operator/kube/clock.ts";
-import { configOfFile } from "../../../operator/kube/kube-config.ts";
-import type { Kind, KubeObject } from "../../../operator/kube/object-types-and-accessors.ts";
-import { pathOf } from "../../../operator/kube/object-types-and-accessors.ts";
-import type { ApiServerAccess } from "../../../testkit/control-plane/control-plane.ts";
-import { compiledKubernetes, packagedKubernetes } from "../../../testkit/control-plane/kubernetes.ts";
-import { install } from "../../../testkit/programs.ts";
-import { isLong } from "../../../testkit/size.ts";
+import { patientNow } from "../../lib/testing/cpu-speed-clock.ts";
+import type { ProcessResult } from "../../lib/testing/run-process.ts";
+import { type ApiClient, type ApiRequest, type ApiResponse, createApiClient } from "../../operator/kube/api-client.ts";
+import { systemClock } from "../../operator/kube/clock.ts";
+import { configOfFile } from "../../operator/kube/kube-config.ts";
+import type { Kind, KubeObject } from "../../operator/kube/object-types-and-accessors.ts";
+import { pathOf } from "../../operator/kube/object-types-and-accessors.ts";
+import type { ApiServerAccess } from "../../testkit/control-plane/control-plane.ts";
+import { compiledKubernetes, packagedKubernetes } from "../../testkit/control-plane/kubernetes.ts";
+import { install } from "../../testkit/programs/programs.ts";
+import { isLong } from "../../testkit/size.ts";
 
 export const namespace = "e2e";
 

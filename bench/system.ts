@@ -1,6 +1,6 @@
 /** The measured ledgers: this project's, or a peer that does the same work. */
-import type { LoadTarget } from "../load/generator-ipc-messages.ts";
-import type { Context } from "../options.ts";
+import type { LoadTarget } from "./load/generator-ipc-messages.ts";
+import type { Context } from "./options.ts";
 
 export type LedgerFigure = "singles" | "files" | "alone";
 

@@ -1,8 +1,8 @@
 /** Settles payments in PostgreSQL: one prepared statement with binary parameters for each transaction. */
 import { DatabaseError, Pool } from "pg";
 import { recordOffset } from "../../../protocol/codec/payment-message.ts";
-import type { PostgresTarget } from "../../load/generator-ipc-messages.ts";
-import type { LedgerState, Payments, PeerClient } from "../peer-engine.ts";
+import type { PostgresTarget } from "../generator-ipc-messages.ts";
+import type { LedgerState, Payments, PeerClient } from "./engine.ts";
 
 /** Object ids and sizes of PostgreSQL's types. */
 const [uuid, bigint, int] = [

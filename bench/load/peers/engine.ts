@@ -1,13 +1,13 @@
 /** Sends a peer the messages and bundles that validators get, and checks that its ledger did the work. */
 import { setTimeout as delay } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import { viewOf, writeU64 } from "../../protocol/codec/binary-reader-writer.ts";
-import { entryOffset } from "../../protocol/codec/payment-bundle.ts";
-import { entryLength, parseMessage, recordOffset, strideOf } from "../../protocol/codec/payment-message.ts";
-import { createBundleQueue } from "../load/bundle-queue.ts";
-import type { Workload } from "../load/generator-ipc-messages.ts";
-import { type Engine, type InFlightMessage, trackMessage } from "../load/send-and-track-messages.ts";
-import { createMessageMaker } from "../load/signed-message-builder.ts";
+import { viewOf, writeU64 } from "../../../protocol/codec/binary-reader-writer.ts";
+import { entryOffset } from "../../../protocol/codec/payment-bundle.ts";
+import { entryLength, parseMessage, recordOffset, strideOf } from "../../../protocol/codec/payment-message.ts";
+import { createBundleQueue } from "../bundle-queue.ts";
+import type { Workload } from "../generator-ipc-messages.ts";
+import { type Engine, type InFlightMessage, trackMessage } from "../send-and-track-messages.ts";
+import { createMessageMaker } from "../signed-message-builder.ts";
 import { openingBalance } from "./workload.ts";
 
 /** A signed message, or the entries of a bundle that is not signed yet. */

@@ -1,6 +1,6 @@
 /** Gives peers the institutions and accounts of the benchmark's swarm. */
 import { randomBytes } from "node:crypto";
-import type { Workload } from "../load/generator-ipc-messages.ts";
+import type { Workload } from "../generator-ipc-messages.ts";
 
 /** Of every account, in minor units. */
 export const openingBalance = 1_000_000_000;

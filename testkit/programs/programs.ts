@@ -2,14 +2,14 @@
  * Every third-party program that tests and benchmarks run. Prefer conda-forge or Debian; compile with Go where they have
  * no usable version. What only a third party's package contains is pinned by hash.
  */
-import node from "../tools/image/node.json" with { type: "json" };
-import { condaForge } from "./programs/conda-forge.ts";
-import { debian, debianFiles, debianUnpacked } from "./programs/debian.ts";
-import { generatedCrds, goBuild, goInstall, quickBuild, versionStamps } from "./programs/go.ts";
-import { maven } from "./programs/maven.ts";
-import { npmLockFile, npmUnpacked } from "./programs/npm.ts";
-import { pip, pipRequirements, wheel } from "./programs/pypi.ts";
-import type { Source } from "./programs/source.ts";
+import node from "../../tools/image/node.json" with { type: "json" };
+import { condaForge } from "./conda-forge.ts";
+import { debian, debianFiles, debianUnpacked } from "./debian.ts";
+import { generatedCrds, goBuild, goInstall, quickBuild, versionStamps } from "./go.ts";
+import { maven } from "./maven.ts";
+import { npmLockFile, npmUnpacked } from "./npm.ts";
+import { pip, pipRequirements, wheel } from "./pypi.ts";
+import type { Source } from "./source.ts";
 
 interface Program {
   /** Who makes it, and who packages it if that is a third party. */

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { startLoad } from "../cli/live/load/load-generator.ts";
-import { assertAllSettled } from "../cli/live/load/settlement-check.ts";
-import { NoResponse } from "./bank/connection.ts";
-import { useSwarm } from "./scenario.ts";
-import { frankfurt, newYork, singapore, stockholm } from "./swarm/manifests.ts";
+import { startLoad } from "../../cli/live/load/load-generator.ts";
+import { assertAllSettled } from "../../cli/live/load/settlement-check.ts";
+import { NoResponse } from "../bank/connection.ts";
+import { useSwarm } from "../scenario.ts";
+import { frankfurt, newYork, singapore, stockholm } from "./manifests.ts";
 
 const shared = useSwarm(
   "quickstart",

@@ -1,9 +1,9 @@
 import { createServer } from "node:https";
 import { expect, test } from "vitest";
-import { issueCertificate, makeAuthority } from "../lib/testing/certificates.ts";
-import { listenLocally } from "../lib/testing/free-port.ts";
-import { judgeFeeds } from "./bank/exactly-once.ts";
+import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
+import { listenLocally } from "../../lib/testing/free-port.ts";
 import { openBank } from "./bank.ts";
+import { judgeFeeds } from "./exactly-once.ts";
 
 const report = (status: string) => ({ uetrs: ["P"], xml: `<GrpSts>${status}</GrpSts>` });
 const settled = report("ACSC");

@@ -3,28 +3,28 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import type { LoadTarget } from "../cli/live/load/payer.ts";
-import { readSeeds } from "../cli/live/load/read-seeds.ts";
-import { bundledPrograms } from "../devnet/bundled-programs.ts";
-import type { PodOverrides } from "../devnet/kubelet/pod/reconciler-dependencies.ts";
-import type { SwarmObserver } from "../devnet/live-swarm-state.ts";
-import { defaultBackoff } from "../devnet/restart-backoff.ts";
-import { addSwarm, type DevnetSite, type SiteOptions, saveCredentials, startSite } from "../devnet/sites/site.ts";
-import { waitUntilReady } from "../devnet/wait-for-swarm-ready.ts";
-import type { TlsPems } from "../lib/service/tls-files.ts";
-import { type ProcessResult, runProcess } from "../lib/testing/run-process.ts";
-import type { ValidatorSwarmStatus } from "../operator/api/status.ts";
-import { validatorSwarms } from "../operator/kube/kinds.ts";
-import { type JsonRecord, textAt } from "../operator/kube/object-types-and-accessors.ts";
-import { mainContainerName } from "../operator/objects/containers.ts";
-import { type Component, swarmSubject } from "../operator/objects/names.ts";
-import { type Bank, openBank } from "./bank.ts";
-import { afterCurrentTest, createSwarmDirectory } from "./swarm/directory.ts";
-import { deriveManifest } from "./swarm/manifests.ts";
-import { type Objects, objectsOf } from "./swarm/objects.ts";
-import { Gateway, Pod, type PodHost, Validator } from "./swarm/pods.ts";
-import { reservePorts } from "./swarm/ports.ts";
-import { waitForCondition } from "./wait.ts";
+import type { LoadTarget } from "../../cli/live/load/payer.ts";
+import { readSeeds } from "../../cli/live/load/read-seeds.ts";
+import { bundledPrograms } from "../../devnet/bundled-programs.ts";
+import type { PodOverrides } from "../../devnet/kubelet/pod/reconciler-dependencies.ts";
+import type { SwarmObserver } from "../../devnet/live-swarm-state.ts";
+import { defaultBackoff } from "../../devnet/restart-backoff.ts";
+import { addSwarm, type DevnetSite, type SiteOptions, saveCredentials, startSite } from "../../devnet/sites/site.ts";
+import { waitUntilReady } from "../../devnet/wait-for-swarm-ready.ts";
+import type { TlsPems } from "../../lib/service/tls-files.ts";
+import { type ProcessResult, runProcess } from "../../lib/testing/run-process.ts";
+import type { ValidatorSwarmStatus } from "../../operator/api/status.ts";
+import { validatorSwarms } from "../../operator/kube/kinds.ts";
+import { type JsonRecord, textAt } from "../../operator/kube/object-types-and-accessors.ts";
+import { mainContainerName } from "../../operator/objects/containers.ts";
+import { type Component, swarmSubject } from "../../operator/objects/names.ts";
+import { type Bank, openBank } from "../bank/bank.ts";
+import { waitForCondition } from "../wait.ts";
+import { afterCurrentTest, createSwarmDirectory } from "./directory.ts";
+import { deriveManifest } from "./manifests.ts";
+import { type Objects, objectsOf } from "./objects.ts";
+import { Gateway, Pod, type PodHost, Validator } from "./pods.ts";
+import { reservePorts } from "./ports.ts";
 
 /** A program's `config.json`, parsed and unchecked. */
 type Config = ReturnType<typeof JSON.parse>;
@@ -100,7 +100,7 @@ export interface Swarm
 const backoff = { ...defaultBackoff, maxMs: 2_000 };
 /** What the swarms of one cluster share. */
 const hosts = new WeakMap<Swarm["cluster"], { readonly held: Set<string>; readonly resources: AsyncDisposableStack }>();
-const cliProgram = join(import.meta.dirname, "../cli/main.ts");
+const cliProgram = join(import.meta.dirname, "../../cli/main.ts");
 
 /**
  * Resolves when the swarm is ready; if it rejects, no process is left. `manifest`: a document, or the name of one in

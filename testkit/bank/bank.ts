@@ -1,7 +1,7 @@
 /** A bank for tests. Every call rejects if a response violates the gateway's OpenAPI document. */
 import assert from "node:assert/strict";
 import type { SecureContextOptions } from "node:tls";
-import { patientNow, sleepScaled } from "../lib/testing/cpu-speed-clock.ts";
+import { patientNow, sleepScaled } from "../../lib/testing/cpu-speed-clock.ts";
 import {
   type BankRequest,
   type BankResponse,
@@ -9,8 +9,8 @@ import {
   connect,
   type FeedEntry,
   NoResponse,
-} from "./bank/connection.ts";
-import { Payments, type PayOptions } from "./bank/payments.ts";
+} from "./connection.ts";
+import { Payments, type PayOptions } from "./payments.ts";
 
 export interface BankOptions {
   readonly bic: string;

@@ -2,8 +2,8 @@
 import { spawn } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { install } from "../programs.ts";
-import type { SwarmOptions } from "../swarm.ts";
+import { install } from "../programs/programs.ts";
+import type { SwarmOptions } from "./swarm.ts";
 
 /** Idle connections end after a minute, as at many cloud load balancers. */
 const settings = `global

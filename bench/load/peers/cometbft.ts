@@ -1,8 +1,8 @@
 /** Sends messages and bundles to CometBFT over WebSockets, one in each transaction, and follows them to their blocks. */
 import { z } from "zod";
-import type { CometTarget } from "../../load/generator-ipc-messages.ts";
-import { createBundleMaker } from "../../load/signed-message-builder.ts";
-import type { LedgerState, PeerClient } from "../peer-engine.ts";
+import type { CometTarget } from "../generator-ipc-messages.ts";
+import { createBundleMaker } from "../signed-message-builder.ts";
+import type { LedgerState, PeerClient } from "./engine.ts";
 
 const answerSchema = z.object({
   id: z.string(),

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { readRecord } from "../../protocol/codec/payment-message.ts";
-import { createMessageMaker } from "../load/signed-message-builder.ts";
-import { createPeerEngine, type PeerClient } from "./peer-engine.ts";
+import { readRecord } from "../../../protocol/codec/payment-message.ts";
+import { createMessageMaker } from "../signed-message-builder.ts";
+import { createPeerEngine, type PeerClient } from "./engine.ts";
 import { createWorkload, openingBalance } from "./workload.ts";
 
 const workload = createWorkload();

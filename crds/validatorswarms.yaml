@@ -390,21 +390,21 @@ spec:
                               - rule: self.matches('^[0-9]{1,15}(\\.[0-9]{1,3})?$')
                                 message: Must be a quoted amount in the currency's major unit, such as "25000000.00".
                           debitCap:
-                            description: "How far the balance may go below zero, in the currency's major unit. Default: `0`."
+                            description: "How far the balance may go below zero. In the currency's major unit. Default: `0`."
                             type: string
                             maxLength: 19
                             x-kubernetes-validations:
                               - rule: self.matches('^[0-9]{1,15}(\\.[0-9]{1,3})?$')
                                 message: Must be a quoted amount in the currency's major unit, such as "25000000.00".
-                          paymentLimit:
-                            description: "Largest single payment, in the currency's major unit. Default: no limit."
+                          perPaymentLimit:
+                            description: "Largest single payment. In the currency's major unit. Default: no limit."
                             type: string
                             maxLength: 19
                             x-kubernetes-validations:
                               - rule: self.matches('^[0-9]{1,15}(\\.[0-9]{1,3})?$')
                                 message: Must be a quoted amount in the currency's major unit, such as "25000000.00".
-                          dayLimit:
-                            description: "Maximum amount that may leave the account in one business day, in the currency's major unit. Default: no limit."
+                          perDayLimit:
+                            description: "Most that may leave the account in one business day. In the currency's major unit. Default: no limit."
                             type: string
                             maxLength: 19
                             x-kubernetes-validations:
@@ -417,12 +417,12 @@ spec:
                           - rule: "!has(self.debitCap) || !self.debitCap.matches('^[0-9]{1,15}(\\\\.[0-9]{1,3})?$') || (self.currency in ['BIF', 'CLP', 'DJF', 'GNF', 'ISK', 'JPY', 'KMF', 'KRW', 'PYG', 'RWF', 'UGX', 'UYI', 'VND', 'VUV', 'XAF', 'XOF', 'XPF'] ? self.debitCap.matches('^[0-9]{1,15}(\\\\.0{1,3})?$') : self.currency in ['BHD', 'IQD', 'JOD', 'KWD', 'LYD', 'OMR', 'TND'] ? self.debitCap.matches('^[0-8]?[0-9]{1,12}(\\\\.[0-9]{1,3})?$') : self.currency in ['CLF', 'UYW'] ? self.debitCap.matches('^[0-8]?[0-9]{1,11}(\\\\.[0-9]{1,3})?$') : self.debitCap.matches('^[0-8]?[0-9]{1,13}(\\\\.[0-9]{1,2}0?)?$'))"
                             message: The amount has more decimals than its currency (ISO 4217), or is above 9000000000000000 of the currency's smallest unit. Round or lower it.
                             fieldPath: .debitCap
-                          - rule: "!has(self.paymentLimit) || !self.paymentLimit.matches('^[0-9]{1,15}(\\\\.[0-9]{1,3})?$') || (self.currency in ['BIF', 'CLP', 'DJF', 'GNF', 'ISK', 'JPY', 'KMF', 'KRW', 'PYG', 'RWF', 'UGX', 'UYI', 'VND', 'VUV', 'XAF', 'XOF', 'XPF'] ? self.paymentLimit.matches('^[0-9]{1,15}(\\\\.0{1,3})?$') : self.currency in ['BHD', 'IQD', 'JOD', 'KWD', 'LYD', 'OMR', 'TND'] ? self.paymentLimit.matches('^[0-8]?[0-9]{1,12}(\\\\.[0-9]{1,3})?$') : self.currency in ['CLF', 'UYW'] ? self.paymentLimit.matches('^[0-8]?[0-9]{1,11}(\\\\.[0-9]{1,3})?$') : self.paymentLimit.matches('^[0-8]?[0-9]{1,13}(\\\\.[0-9]{1,2}0?)?$'))"
+                          - rule: "!has(self.perPaymentLimit) || !self.perPaymentLimit.matches('^[0-9]{1,15}(\\\\.[0-9]{1,3})?$') || (self.currency in ['BIF', 'CLP', 'DJF', 'GNF', 'ISK', 'JPY', 'KMF', 'KRW', 'PYG', 'RWF', 'UGX', 'UYI', 'VND', 'VUV', 'XAF', 'XOF', 'XPF'] ? self.perPaymentLimit.matches('^[0-9]{1,15}(\\\\.0{1,3})?$') : self.currency in ['BHD', 'IQD', 'JOD', 'KWD', 'LYD', 'OMR', 'TND'] ? self.perPaymentLimit.matches('^[0-8]?[0-9]{1,12}(\\\\.[0-9]{1,3})?$') : self.currency in ['CLF', 'UYW'] ? self.perPaymentLimit.matches('^[0-8]?[0-9]{1,11}(\\\\.[0-9]{1,3})?$') : self.perPaymentLimit.matches('^[0-8]?[0-9]{1,13}(\\\\.[0-9]{1,2}0?)?$'))"
                             message: The amount has more decimals than its currency (ISO 4217), or is above 9000000000000000 of the currency's smallest unit. Round or lower it.
-                            fieldPath: .paymentLimit
-                          - rule: "!has(self.dayLimit) || !self.dayLimit.matches('^[0-9]{1,15}(\\\\.[0-9]{1,3})?$') || (self.currency in ['BIF', 'CLP', 'DJF', 'GNF', 'ISK', 'JPY', 'KMF', 'KRW', 'PYG', 'RWF', 'UGX', 'UYI', 'VND', 'VUV', 'XAF', 'XOF', 'XPF'] ? self.dayLimit.matches('^[0-9]{1,15}(\\\\.0{1,3})?$') : self.currency in ['BHD', 'IQD', 'JOD', 'KWD', 'LYD', 'OMR', 'TND'] ? self.dayLimit.matches('^[0-8]?[0-9]{1,12}(\\\\.[0-9]{1,3})?$') : self.currency in ['CLF', 'UYW'] ? self.dayLimit.matches('^[0-8]?[0-9]{1,11}(\\\\.[0-9]{1,3})?$') : self.dayLimit.matches('^[0-8]?[0-9]{1,13}(\\\\.[0-9]{1,2}0?)?$'))"
+                            fieldPath: .perPaymentLimit
+                          - rule: "!has(self.perDayLimit) || !self.perDayLimit.matches('^[0-9]{1,15}(\\\\.[0-9]{1,3})?$') || (self.currency in ['BIF', 'CLP', 'DJF', 'GNF', 'ISK', 'JPY', 'KMF', 'KRW', 'PYG', 'RWF', 'UGX', 'UYI', 'VND', 'VUV', 'XAF', 'XOF', 'XPF'] ? self.perDayLimit.matches('^[0-9]{1,15}(\\\\.0{1,3})?$') : self.currency in ['BHD', 'IQD', 'JOD', 'KWD', 'LYD', 'OMR', 'TND'] ? self.perDayLimit.matches('^[0-8]?[0-9]{1,12}(\\\\.[0-9]{1,3})?$') : self.currency in ['CLF', 'UYW'] ? self.perDayLimit.matches('^[0-8]?[0-9]{1,11}(\\\\.[0-9]{1,3})?$') : self.perDayLimit.matches('^[0-8]?[0-9]{1,13}(\\\\.[0-9]{1,2}0?)?$'))"
                             message: The amount has more decimals than its currency (ISO 4217), or is above 9000000000000000 of the currency's smallest unit. Round or lower it.
-                            fieldPath: .dayLimit
+                            fieldPath: .perDayLimit
                       x-kubernetes-list-type: atomic
                     delegate:
                       description: The gateways' own key (`delegate.hex` in the Secret of the institutions' keys). One signature of it covers single payments of several institutions, up to these limits. It starts as the delegate of every institution, and each may revoke it at any time. If unset, institutions can name it later with the governance transaction `delegate-institution`.
@@ -2803,7 +2803,7 @@ spec:
                             description: "Pays the institution's returns, and forwards its recalls, also if no original payment is found, as for payments made before it joined. Nothing then limits their amounts. Default: they are refused."
                             type: boolean
                           profile:
-                            description: "Scheme whose forms the institution's reports and deliveries have. Default: plain ISO 20022."
+                            description: "Scheme whose forms the institution's reports and deliveries have, the same at all its gateways. Default: plain ISO 20022."
                             type: string
                             enum:
                               - SCTInst
@@ -2836,6 +2836,12 @@ spec:
                                   pattern: ^-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----\s*$
                                   maxLength: 4096
                                 x-kubernetes-list-type: atomic
+                          maxEntryBytes:
+                            description: "Largest feed entry and webhook body that the institution takes, in bytes of JSON, the same at all its gateways. A single larger payment is whole in a feed, and a webhook is told where to fetch it. Default: 100000."
+                            type: integer
+                            format: int32
+                            minimum: 16000
+                            maximum: 3145728
                           screening:
                             description: Asks the institution's sanctions screening about each payment before it is signed.
                             type: object
@@ -2878,12 +2884,6 @@ spec:
                                   minLength: 1
                                   maxLength: 256
                                 x-kubernetes-list-type: atomic
-                          maxEntryBytes:
-                            description: "Largest feed entry and webhook body that the institution takes, in bytes of JSON. A single larger payment is whole in a feed, and a webhook is told where to fetch it. Default: 100000."
-                            type: integer
-                            format: int32
-                            minimum: 16000
-                            maximum: 3145728
                           webhook:
                             description: Pushes the institution's feeds, signed with `<BIC>.webhook` from the Secret `<swarm>-institutions`. Needs the objects in manifests/webhooks.yaml.
                             type: object
@@ -5211,7 +5211,7 @@ spec:
               message: "This cannot change: the quorum of every signed block depends on it. Set it back, or start a new swarm."
               reason: FieldValueForbidden
               fieldPath: .spec.faultModel
-            - rule: "!(has(oldSelf.status) && has(oldSelf.status.chainId) && oldSelf.status.chainId != '' && !(has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.type == 'GenesisMatches' && c.status == 'False'))) || (self.spec.genesis == oldSelf.spec.genesis || (self.spec.genesis.governance == oldSelf.spec.genesis.governance && self.spec.genesis.expiryWindowSeconds == oldSelf.spec.genesis.expiryWindowSeconds && self.spec.genesis.duplicateWindowDays == oldSelf.spec.genesis.duplicateWindowDays && has(self.spec.genesis.delegate) == has(oldSelf.spec.genesis.delegate) && (!has(self.spec.genesis.delegate) || self.spec.genesis.delegate == oldSelf.spec.genesis.delegate) && has(self.spec.genesis.keyApproval) == has(oldSelf.spec.genesis.keyApproval) && (!has(self.spec.genesis.keyApproval) || self.spec.genesis.keyApproval == oldSelf.spec.genesis.keyApproval) && self.spec.genesis.institutions.map(i, [i.bic, has(i.name) ? i.name : '', has(i.zone) ? i.zone : '', has(i.key) ? i.key : '', has(i.lei) ? i.lei : '', has(i.home) ? i.home : '', has(i.secondReference) ? i.secondReference : '', has(i.certificateSubject) ? i.certificateSubject : '', has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : '']) == oldSelf.spec.genesis.institutions.map(i, [i.bic, has(i.name) ? i.name : '', has(i.zone) ? i.zone : '', has(i.key) ? i.key : '', has(i.lei) ? i.lei : '', has(i.home) ? i.home : '', has(i.secondReference) ? i.secondReference : '', has(i.certificateSubject) ? i.certificateSubject : '', has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : '']) && self.spec.genesis.accounts.map(a, [a.institution, a.currency, has(a.balance) ? a.balance : '0', has(a.debitCap) ? a.debitCap : '0', has(a.paymentLimit) ? a.paymentLimit : '', has(a.dayLimit) ? a.dayLimit : '', has(a.name) ? a.name : '', has(a.iban) ? a.iban : '', has(a.confirmInstant) && a.confirmInstant ? 'on' : '', has(a.queue) && a.queue ? 'on' : '']) == oldSelf.spec.genesis.accounts.map(a, [a.institution, a.currency, has(a.balance) ? a.balance : '0', has(a.debitCap) ? a.debitCap : '0', has(a.paymentLimit) ? a.paymentLimit : '', has(a.dayLimit) ? a.dayLimit : '', has(a.name) ? a.name : '', has(a.iban) ? a.iban : '', has(a.confirmInstant) && a.confirmInstant ? 'on' : '', has(a.queue) && a.queue ? 'on' : ''])))"
+            - rule: "!(has(oldSelf.status) && has(oldSelf.status.chainId) && oldSelf.status.chainId != '' && !(has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.type == 'GenesisMatches' && c.status == 'False'))) || (self.spec.genesis == oldSelf.spec.genesis || (self.spec.genesis.governance == oldSelf.spec.genesis.governance && self.spec.genesis.expiryWindowSeconds == oldSelf.spec.genesis.expiryWindowSeconds && self.spec.genesis.duplicateWindowDays == oldSelf.spec.genesis.duplicateWindowDays && has(self.spec.genesis.delegate) == has(oldSelf.spec.genesis.delegate) && (!has(self.spec.genesis.delegate) || self.spec.genesis.delegate == oldSelf.spec.genesis.delegate) && has(self.spec.genesis.keyApproval) == has(oldSelf.spec.genesis.keyApproval) && (!has(self.spec.genesis.keyApproval) || self.spec.genesis.keyApproval == oldSelf.spec.genesis.keyApproval) && self.spec.genesis.institutions.map(i, [i.bic, has(i.name) ? i.name : '', has(i.zone) ? i.zone : '', has(i.key) ? i.key : '', has(i.lei) ? i.lei : '', has(i.home) ? i.home : '', has(i.secondReference) ? i.secondReference : '', has(i.certificateSubject) ? i.certificateSubject : '', has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : '']) == oldSelf.spec.genesis.institutions.map(i, [i.bic, has(i.name) ? i.name : '', has(i.zone) ? i.zone : '', has(i.key) ? i.key : '', has(i.lei) ? i.lei : '', has(i.home) ? i.home : '', has(i.secondReference) ? i.secondReference : '', has(i.certificateSubject) ? i.certificateSubject : '', has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : '']) && self.spec.genesis.accounts.map(a, [a.institution, a.currency, has(a.balance) ? a.balance : '0', has(a.debitCap) ? a.debitCap : '0', has(a.perPaymentLimit) ? a.perPaymentLimit : '', has(a.perDayLimit) ? a.perDayLimit : '', has(a.name) ? a.name : '', has(a.iban) ? a.iban : '', has(a.confirmInstant) && a.confirmInstant ? 'on' : '', has(a.queue) && a.queue ? 'on' : '']) == oldSelf.spec.genesis.accounts.map(a, [a.institution, a.currency, has(a.balance) ? a.balance : '0', has(a.debitCap) ? a.debitCap : '0', has(a.perPaymentLimit) ? a.perPaymentLimit : '', has(a.perDayLimit) ? a.perDayLimit : '', has(a.name) ? a.name : '', has(a.iban) ? a.iban : '', has(a.confirmInstant) && a.confirmInstant ? 'on' : '', has(a.queue) && a.queue ? 'on' : ''])))"
               message: "This cannot change: the chain has started from it. Set it back and change institutions, accounts or governance keys by a governance transaction."
               reason: FieldValueForbidden
               fieldPath: .spec.genesis

@@ -89,16 +89,7 @@ export async function openGateway(config: GatewayConfig, log: Logger, now = Date
     for (const each of [delegate, ...institutions.values().map(({ keys }) => keys), keyring]) each?.close();
     for (const { screening } of institutions.values()) screening?.close();
   };
-  for (const {
-    bic,
-    keyFile,
-    zone,
-    allowUnknownOriginals,
-    profile,
-    maxEntryBytes,
-    signedHeaders,
-    screening: hook,
-  } of config.institutions) {
+  for (const { bic, keyFile, zone, signedHeaders, screening: hook, webhook: _, ...settings } of config.institutions) {
     const watched = await watchKeyFile(keyFile, keyring, log);
     if (watched.kind === "invalid") {
       close();
@@ -108,15 +99,13 @@ export async function openGateway(config: GatewayConfig, log: Logger, now = Date
     const screening = hook && new ScreeningService(bic, hook, metrics, log);
     const { keys } = watched;
     institutions.set(bic, {
+      ...settings,
       bic,
       keys,
       zone,
-      profile,
-      maxEntryBytes,
       rulebook,
       verifySignature,
       screening,
-      allowUnknownOriginals,
       get secondReference(): SecondReference {
         const directory = gateway.chains.directory();
         return directory?.institutions.get(directory.institution(bic) ?? -1)?.secondReference ?? "TxId";

@@ -59,21 +59,21 @@ spec:
     # confirmInstant: an instant payment to the account is held until its bank accepts it, and times out otherwise.
     # queue: other payments from the account wait for funds instead of being rejected. The IBAN names it in statements.
     accounts:
-      - { institution: QSWADEFFXXX, currency: EUR, balance: "250000000.00", paymentLimit: "100000000.00", dayLimit: "2000000000.00",
+      - { institution: QSWADEFFXXX, currency: EUR, balance: "250000000.00", perPaymentLimit: "100000000.00", perDayLimit: "2000000000.00",
           iban: DE53999000000000001978, confirmInstant: true, queue: true }
-      - { institution: QSWADEFFXXX, currency: USD, balance: "100000000.00", paymentLimit: "100000000.00", dayLimit: "2000000000.00",
+      - { institution: QSWADEFFXXX, currency: USD, balance: "100000000.00", perPaymentLimit: "100000000.00", perDayLimit: "2000000000.00",
           iban: DE93999000000000001840 }
-      - { institution: QSWBUS33XXX, currency: EUR, balance: "100000000.00", paymentLimit: "100000000.00", dayLimit: "2000000000.00",
+      - { institution: QSWBUS33XXX, currency: EUR, balance: "100000000.00", perPaymentLimit: "100000000.00", perDayLimit: "2000000000.00",
           iban: DE19999000000000002978, confirmInstant: true, queue: true }
-      - { institution: QSWBUS33XXX, currency: USD, balance: "250000000.00", paymentLimit: "100000000.00", dayLimit: "2000000000.00",
+      - { institution: QSWBUS33XXX, currency: USD, balance: "250000000.00", perPaymentLimit: "100000000.00", perDayLimit: "2000000000.00",
           iban: DE59999000000000002840 }
-      - { institution: QSWCSGSGXXX, currency: EUR, balance: "100000000.00", paymentLimit: "100000000.00", dayLimit: "2000000000.00",
+      - { institution: QSWCSGSGXXX, currency: EUR, balance: "100000000.00", perPaymentLimit: "100000000.00", perDayLimit: "2000000000.00",
           iban: DE82999000000000003978, confirmInstant: true, queue: true }
-      - { institution: QSWCSGSGXXX, currency: USD, balance: "150000000.00", paymentLimit: "100000000.00", dayLimit: "2000000000.00",
+      - { institution: QSWCSGSGXXX, currency: USD, balance: "150000000.00", perPaymentLimit: "100000000.00", perDayLimit: "2000000000.00",
           iban: DE25999000000000003840 }
-      - { institution: QSWDSESSXXX, currency: EUR, balance: "150000000.00", paymentLimit: "100000000.00", dayLimit: "2000000000.00",
+      - { institution: QSWDSESSXXX, currency: EUR, balance: "150000000.00", perPaymentLimit: "100000000.00", perDayLimit: "2000000000.00",
           iban: DE48999000000000004978, confirmInstant: true, queue: true }
-      - { institution: QSWDSESSXXX, currency: USD, balance: "100000000.00", paymentLimit: "100000000.00", dayLimit: "2000000000.00",
+      - { institution: QSWDSESSXXX, currency: USD, balance: "100000000.00", perPaymentLimit: "100000000.00", perDayLimit: "2000000000.00",
           iban: DE88999000000000004840 }
     governance:
       threshold: 1

@@ -134,7 +134,14 @@ test("a spec differs from the genesis exactly when another genesis would be made
       { bic: "QSWBUS33XXX", name: "", reachableParties: [] },
     ],
     accounts: [
-      { institution: "QSWADEFFXXX", currency: "EUR", balance: "1", debitCap: "2", paymentLimit: "3", dayLimit: "4" },
+      {
+        institution: "QSWADEFFXXX",
+        currency: "EUR",
+        balance: "1",
+        debitCap: "2",
+        perPaymentLimit: "3",
+        perDayLimit: "4",
+      },
     ],
     delegate: {
       key,
@@ -202,8 +209,8 @@ test("can be made of whatever genesis the API admits", () => {
       currency: fc.constantFrom("EUR", "JPY", "KWD", "IDR", "XXX"),
       balance: amount,
       debitCap: amount,
-      paymentLimit: amount,
-      dayLimit: amount,
+      perPaymentLimit: amount,
+      perDayLimit: amount,
     },
     { requiredKeys: ["institution", "currency"] },
   );

@@ -2,10 +2,11 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { currencyOf } from "../protocol/ledger/state/accounts/currencies.ts";
+import { mapAmounts, mapFlags, mapLimits } from "../protocol/ledger/state/accounts/settings.ts";
 import { accountSchema, delegateSchema, type GenesisDocument } from "../protocol/ledger/state/genesis.ts";
 import { homeOf } from "../protocol/ledger/state/links/homes.ts";
 import { dayMs } from "../protocol/ledger/state/remembered-ids/duplicate-window.ts";
-import { minorUnits } from "./api/spec/amounts.ts";
+import { amountsOfAccount, minorUnits } from "./api/spec/amounts.ts";
 import type { Account } from "./api/spec/genesis.ts";
 import { accountKey } from "./api/spec/genesis.ts";
 import type { ValidatorSwarmSpec } from "./api/validator-swarm.ts";
@@ -116,30 +117,23 @@ type GenesisAccount = NonNullable<GenesisDocument["accounts"]>[number];
 type ConvertedAccount = { readonly kind: "ok"; readonly account: GenesisAccount } | Invalid;
 
 export function convertAccount(account: Account): ConvertedAccount {
-  const { institution, currency, name, iban, confirmInstant, queue } = account;
+  const { institution, currency, name, iban } = account;
   const digits = currencyOf(currency)?.digits;
   if (digits === undefined)
     return invalid(`${institution} has an account in ${currency}, which is no ISO 4217 currency.`);
   const minor = (amount: string) => minorUnits(amount, digits);
-  const amounts = [account.balance, account.debitCap, account.paymentLimit, account.dayLimit];
+  const amounts = amountsOfAccount.map((field) => account[field]);
   const wrong = amounts.find((amount) => amount !== undefined && minor(amount) === undefined);
   if (wrong !== undefined) return invalid(`${institution} ${currency}: ${wrong} has more than ${digits} decimals.`);
-  const limit = (amount: string | undefined) => (amount === undefined ? undefined : minor(amount));
-  const perPaymentLimit = limit(account.paymentLimit);
-  const perDayLimit = limit(account.dayLimit);
-  return {
-    kind: "ok",
-    account: {
-      institution,
-      currency,
-      ...(name && { name }),
-      ...(iban && { iban }),
-      ...(confirmInstant && { confirmInstant }),
-      ...(queue && { queue }),
-      openingBalance: minor(account.balance) ?? "0",
-      debitCap: minor(account.debitCap) ?? "0",
-      ...(perPaymentLimit === undefined ? {} : { perPaymentLimit }),
-      ...(perDayLimit === undefined ? {} : { perDayLimit }),
-    },
+  const fields = {
+    name: name || undefined,
+    iban,
+    ...mapFlags((flag) => account[flag] || undefined),
+    openingBalance: minor(account.balance),
+    ...mapAmounts((field) => minor(account[field])),
+    ...mapLimits((field) => account[field] && minor(account[field])),
   };
+  // `diffGenesis` compares this with a parsed document, which has no field for what is not set.
+  const given = Object.entries(fields).filter(([, value]) => value !== undefined);
+  return { kind: "ok", account: { institution, currency, ...Object.fromEntries(given) } };
 }

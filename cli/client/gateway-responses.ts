@@ -1,5 +1,6 @@
 /** A gateway's JSON responses, which the commands of `swarm bank` and `swarm balance` print as they read them. */
 import { z } from "zod";
+import { mapAmounts, mapLimits } from "../../protocol/ledger/state/accounts/settings.ts";
 import { count, text } from "../output/schema-fields.ts";
 
 export const reason = z.object({
@@ -18,12 +19,11 @@ export const balanceResultSchema = z.object({
         iban: text("IBAN of the account, if it has one.").nullish(),
         businessDate: text("The open business day of its currency."),
         balance: text("Balance, a decimal number as all amounts here; below zero while the bank is in debt."),
-        debitCap: text("How far the balance may go below zero."),
+        ...mapAmounts((_, description) => text(description)),
         held: text("Part of the balance that is reserved for instant payments that await a decision."),
         queued: text("Sum of the payments that wait for funds."),
         available: text("Amount that the bank can still pay: balance plus debit cap, minus what is held."),
-        paymentLimit: text("Largest single payment; null: no limit.").nullable().default(null),
-        dayLimit: text("Maximum that the bank may pay in one business day; null: no limit.").nullable().default(null),
+        ...mapLimits((_, description) => text(`${description} Null: no limit.`).nullable().default(null)),
         paidToday: text("Amount paid, held or queued on that business day."),
       }),
     )

@@ -8,6 +8,7 @@ import { minorUnits } from "../../operator/api/spec/amounts.ts";
 import { issueToProblems } from "../../operator/api/validation-errors.ts";
 import { isRecord, type JsonRecord, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
+import { moneySettings } from "../../protocol/ledger/state/accounts/settings.ts";
 import { type Action, type ActionDocument, actionSchema } from "../../protocol/ledger/state/governance/action.ts";
 import { readInput } from "../client/read-file.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
@@ -98,9 +99,8 @@ export const formatChange = (action: ActionDocument): string =>
 const amountFields = new Set([
   "amount",
   "openingBalance",
-  "debitCap",
-  "perPaymentLimit",
-  "perDayLimit",
+  // A delegate's limits have the same names as an account's.
+  ...moneySettings,
   "exemptToday",
   "paymentLimit",
   "cycleLimit",

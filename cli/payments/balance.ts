@@ -50,9 +50,20 @@ function formatBalances({ height, time, accounts }: BalanceResult): readonly str
     ...table(
       [{ title: "" }, ...columns.map((title) => ({ title, right: true })), { title: "business date" }],
       accounts.map(
-        ({ currency, name, balance, held, queued, available, paidToday, dayLimit, paymentLimit, businessDate }) => [
+        ({
+          currency,
+          name,
+          balance,
+          held,
+          queued,
+          available,
+          paidToday,
+          perDayLimit,
+          perPaymentLimit,
+          businessDate,
+        }) => [
           name ? `${currency} ${name}` : currency,
-          ...[balance, held, queued, available, paidToday, dayLimit, paymentLimit].map(amount),
+          ...[balance, held, queued, available, paidToday, perDayLimit, perPaymentLimit].map(amount),
           businessDate,
         ],
       ),

@@ -65,8 +65,8 @@ test.each(["production.yaml", "quickstart.yaml", "trial.yaml"])(
 
 test("the production sample's delegate may sign all that an account may pay in a day", () => {
   const { accounts, delegate } = read("production.yaml").spec.genesis;
-  for (const { currency, dayLimit } of accounts)
-    expect(delegate?.limits).toContainEqual(expect.objectContaining({ currency, day: dayLimit }));
+  for (const { currency, perDayLimit } of accounts)
+    expect(delegate?.limits).toContainEqual(expect.objectContaining({ currency, day: perDayLimit }));
 });
 
 test("autoscalers stay within what their swarm allows", () => {

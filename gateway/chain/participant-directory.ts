@@ -6,6 +6,7 @@ import { believedReplies, isBelieved, statedTrust, type Trust } from "../../clie
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
 import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
+import { type FlagName, mapFlags } from "../../protocol/ledger/state/accounts/settings.ts";
 import { type Calendar, plannedDateAt } from "../../protocol/ledger/state/business-days.ts";
 import { type SecondReference, secondReferences } from "../../protocol/ledger/state/institutions/second-reference.ts";
 import { type Home, paysOn } from "../../protocol/ledger/state/links/homes.ts";
@@ -37,7 +38,7 @@ interface DirectoryInstitution extends Home {
   readonly reachableParties: readonly string[];
 }
 
-interface DirectoryAccount {
+interface DirectoryAccount extends Readonly<Partial<Record<FlagName, boolean>>> {
   readonly institution: number;
   /** ISO 4217 alphabetic code. */
   readonly currency: string;
@@ -45,8 +46,6 @@ interface DirectoryAccount {
   readonly name: string;
   /** Empty if it has none. */
   readonly iban: string;
-  readonly confirmInstant?: boolean;
-  readonly queue?: boolean;
 }
 
 export interface Directory extends Participants, Trust {
@@ -177,8 +176,8 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
   }
   const accounts = new Map<number, DirectoryAccount>();
   const byOwner = new Map<string, number>();
-  for (const { index, institution, currency, name, iban, confirmInstant, queue } of response.accounts) {
-    accounts.set(index, { institution, currency, name, iban, confirmInstant, queue });
+  for (const { index, institution, currency, name, iban, ...settings } of response.accounts) {
+    accounts.set(index, { institution, currency, name, iban, ...mapFlags((flag) => settings[flag]) });
     for (const id of iban ? [name, iban] : [name]) {
       const key = `${institution}/${currency}/${id}`;
       if (!byOwner.has(key)) byOwner.set(key, index);

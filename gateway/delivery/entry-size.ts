@@ -4,12 +4,12 @@
  * depends on the directory and the release: all gateways must cut at the same places, at any time.
  */
 
+import { defaultEntryBytes } from "../../protocol/bank-settings.ts";
 import type { ProfileName } from "../../protocol/schemes/releases.ts";
 import { isOneEach } from "../iso20022/bank-profiles.ts";
 import { escapeXml } from "../iso20022/escape.ts";
 import type { RecordedReferences } from "../iso20022/payment-ids.ts";
 import type { PrivateFields } from "../iso20022/private-fields.ts";
-import { DEFAULT_ENTRY_BYTES } from "../runtime/config.ts";
 
 /** What the gateway writes around a sender's text, in bytes. */
 const OVERHEAD = {
@@ -36,7 +36,7 @@ export interface EntryTerms {
  * Returns the bytes that the payments of one entry may take. It is 0, which gives each payment an entry, for a profile
  * with a header: readers of several documents under one root keep the last, without an error.
  */
-export function entryRoomOf({ profile, maxEntryBytes = DEFAULT_ENTRY_BYTES }: EntryTerms = {}): number {
+export function entryRoomOf({ profile, maxEntryBytes = defaultEntryBytes }: EntryTerms = {}): number {
   return isOneEach(profile) ? 0 : maxEntryBytes - OVERHEAD.entry;
 }
 

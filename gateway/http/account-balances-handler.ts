@@ -1,6 +1,7 @@
 /** An institution's balances, limits and shares, by quorum read. Its money is on all chains, and the rest at its home. */
 
 import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
+import { mapAmounts, mapLimits } from "../../protocol/ledger/state/accounts/settings.ts";
 import { unwrapTotal } from "../../protocol/ledger/state/links/totals.ts";
 import type { GatewayContext } from "../api/handler-context.ts";
 import { readAccounts } from "../chain/account-lookup.ts";
@@ -22,7 +23,7 @@ export async function getAccountsResponse({ chains }: GatewayContext, institutio
   const states = replies[0]!;
   const everywhere = replies.flatMap((reply) => reply!.accounts);
   const accounts = states.accounts.map((account) => {
-    const { currency, balance, debitCap, paymentLimit, dayLimit, paidToday, held } = account;
+    const { currency, balance, debitCap, paidToday, held } = account;
     const digits = currencyOf(currency)?.digits ?? 0;
     const money = (amount: bigint) => formatMinorUnits(amount, digits);
     const parts = everywhere.filter((one) => one.currency === currency && one.name === account.name);
@@ -34,13 +35,12 @@ export async function getAccountsResponse({ chains }: GatewayContext, institutio
       businessDate: formatDate(account.businessDate),
       balance: money(total),
       inTransit: shard && money(total - balance),
-      debitCap: money(debitCap),
+      ...mapAmounts((name) => money(account[name])),
       held: money(held),
       available: money(balance + debitCap - held),
       queued: money(account.queued),
       queuedPayments: account.queuedPayments,
-      paymentLimit: paymentLimit === undefined ? undefined : money(paymentLimit),
-      dayLimit: dayLimit === undefined ? undefined : money(dayLimit),
+      ...mapLimits((name) => (account[name] === undefined ? undefined : money(account[name]))),
       paidToday: money(paidToday),
     };
   });

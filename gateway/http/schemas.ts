@@ -1,6 +1,7 @@
 /** Parameters and responses of every operation. They validate requests and generate the OpenAPI document. */
 
 import { z } from "zod";
+import { mapAmounts, mapLimits } from "../../protocol/ledger/state/accounts/settings.ts";
 import { resources } from "../../protocol/ledger/state/shares/allocation.ts";
 import { ENTRY_KINDS } from "../iso20022/message-table.ts";
 import { RECALL_RESOLUTIONS } from "../iso20022/writers/recall-resolution.ts";
@@ -137,13 +138,12 @@ const account = z
     businessDate: date,
     balance: amount,
     inTransit: amount.optional().describe("With shards: the part of `balance` that is not at the bank's home"),
-    debitCap: amount,
+    ...mapAmounts((_, description) => amount.describe(description)),
     held: amount,
     available: amount,
     queued: amount,
     queuedPayments: z.int(),
-    paymentLimit: amount.optional().describe("Absent without a limit"),
-    dayLimit: amount.optional().describe("Absent without a limit"),
+    ...mapLimits((_, description) => amount.optional().describe(`${description} Absent without a limit`)),
     paidToday: amount,
   })
   .meta({ id: "Account", description: "`available` is `balance` plus `debitCap` minus `held` and `inTransit`" });

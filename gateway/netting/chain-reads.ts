@@ -31,7 +31,7 @@ export async function readLeftToday(scope: LookupScope, account: number): Promis
   const { institution } = scope;
   const left = await readUntilAgreed(scope, async ({ getAccounts }, options) => {
     const found = (await getAccounts({ institution }, options)).accounts.find(({ index }) => index === account);
-    return found && (found.dayLimit === undefined ? noLimit : Number(found.dayLimit - found.paidToday));
+    return found && (found.perDayLimit === undefined ? noLimit : Number(found.perDayLimit - found.paidToday));
   });
   if (left === undefined) throw new WriterUnavailable("too few validators agree on the use of your day limit");
   return left;

@@ -5,17 +5,15 @@ import { checkRoomForShards } from "../../client/shard-room.ts";
 import { validatorListFields } from "../../client/validator-pool.ts";
 import { type Program, parseConfig } from "../../lib/service/config.ts";
 import { host, path, port, tlsFiles, url } from "../../lib/service/config-fields.ts";
+import { bankSettings } from "../../protocol/bank-settings.ts";
 import { shardNameSchema } from "../../protocol/ledger/state/links/peer.ts";
 import { maxLinks } from "../../protocol/ledger/state/links/state.ts";
-import { profileNames, schemeReleases } from "../../protocol/schemes/releases.ts";
+import { schemeReleases } from "../../protocol/schemes/releases.ts";
 import { normalizeBic } from "../iso20022/field-validation.ts";
-import { SIGNATURE_FORM_NAMES } from "../iso20022/signature/forms.ts";
 
 const MIB = 1024 * 1024;
 const GIB = 1024 * MIB;
 const DEFAULT_FILE_BYTES = 64 * MIB;
-/** Passes the 100 kB of Express, and so the 1 MiB of nginx. */
-export const DEFAULT_ENTRY_BYTES = 100_000;
 
 const zone = z.string().min(1).max(63);
 const bic = z.string().transform((text, context) => {
@@ -90,12 +88,6 @@ const schema = z.strictObject({
       z.strictObject({
         bic: bic.describe("The institution's BIC."),
         keyFile: path.describe("File with the institution's ed25519 key, or with the name of a key in a device."),
-        maxEntryBytes: z
-          .int()
-          .min(16_000)
-          .max(3 * MIB)
-          .default(DEFAULT_ENTRY_BYTES)
-          .describe("Largest feed entry and webhook body. The same at all the institution's gateways."),
         webhook: z
           .strictObject({
             url: url.optional(),
@@ -114,23 +106,7 @@ const schema = z.strictObject({
           ),
         screening: screening.optional().describe("The service that is asked about each payment before it is signed."),
         zone: zone.optional().describe("Residency zone that the institution's payments are kept in."),
-        allowUnknownOriginals: z
-          .boolean()
-          .default(false)
-          .describe("Pays returns and forwards recalls also if their original payment is not found."),
-        profile: z
-          .enum(profileNames)
-          .optional()
-          .describe(
-            "The scheme whose forms the institution's reports and deliveries have. The same at all its gateways.",
-          ),
-        signedHeaders: z
-          .strictObject({
-            form: z.enum(SIGNATURE_FORM_NAMES).describe("Form of the signature."),
-            certificates: z.array(z.string()).min(1).max(4).describe("The signers' certificates, PEM."),
-          })
-          .optional()
-          .describe("Every document must be signed in this form, with the key of one of these certificates (PEM)."),
+        ...bankSettings.shape,
       }),
     )
     .min(1)

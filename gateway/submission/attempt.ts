@@ -3,6 +3,7 @@
 import type { SpanContext } from "@opentelemetry/api";
 import type { Validator } from "../../client/validator-pool.ts";
 import type { KeyedMutex } from "../../lib/async/keyed-mutex.ts";
+import type { BankSettings } from "../../protocol/bank-settings.ts";
 import { bytesEqual } from "../../protocol/codec/binary-reader-writer.ts";
 import type { Decision } from "../../protocol/codec/decision-record.ts";
 import { type Chains, type Followed, isUnavailable, MOVING, type Unavailable, unavailable } from "../chain/chains.ts";
@@ -44,14 +45,12 @@ export interface ReceivedFile {
 }
 
 /** An institution that this gateway signs for. */
-export interface ClientInstitution extends IdProfile {
+export interface ClientInstitution extends IdProfile, Omit<BankSettings, "signedHeaders"> {
   readonly keys: Keys;
   readonly screening?: ScreeningService | undefined;
   /** Present if the institution has registered certificates for signed headers. */
   readonly verifySignature?: VerifySignature | undefined;
   readonly zone: string | undefined;
-  readonly maxEntryBytes?: number | undefined;
-  readonly allowUnknownOriginals?: boolean | undefined;
 }
 
 /** What a submission needs of the chains besides its own. */

@@ -49,7 +49,7 @@ test("a dry run returns the same response as a submission, and stores nothing", 
 });
 
 test("payments that the ledger would reject now are reported with their reasons", async () => {
-  setBalance(25_000n, { paymentLimit: 15_000n });
+  setBalance(25_000n, { perPaymentLimit: 15_000n });
   const payments = [{}, { amount: "200.00" }, { amount: "140.00" }, { amount: "20.00" }, { amount: "40.00" }];
   const answer = await postDryRun({ payments });
   expect(answer.status).toBe(200);

@@ -3,6 +3,7 @@
 import { parseMessage } from "../../protocol/codec/payment-message.ts";
 import { createDryRun, dayOf } from "../../protocol/ledger/payments/dry-run.ts";
 import { currencyByNumber, currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
+import { mapAmounts, mapFlags, mapLimits } from "../../protocol/ledger/state/accounts/settings.ts";
 import { receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
 import { readAccounts } from "../chain/account-lookup.ts";
 import { isMessageKnown } from "../chain/message-lookup.ts";
@@ -49,18 +50,17 @@ async function predictReceipts(
   if (states === undefined) return undefined;
   const own = new Map(states.accounts.map((account) => [account.index, account]));
   const accounts = Array.from({ length: Math.max(-1, ...directory.accounts.keys()) + 1 }, (_, index) => {
-    const { institution: owner = 0, currency = "", confirmInstant, queue } = directory.accounts.get(index) ?? {};
+    const listed = directory.accounts.get(index);
+    const { institution: owner = 0, currency = "" } = listed ?? {};
     const state = own.get(index);
     const numeric = currencyOf(currency)?.numeric ?? 0;
     return {
       institution: owner,
       currency: numeric,
-      confirmInstant,
-      queue,
       balance: Number(state ? state.balance - state.held : 0),
-      debitCap: Number(state?.debitCap ?? 0),
-      perPaymentLimit: Number(state?.paymentLimit ?? Number.POSITIVE_INFINITY),
-      perDayLimit: Number(state?.dayLimit ?? Number.POSITIVE_INFINITY),
+      ...mapAmounts((name) => Number(state?.[name] ?? 0)),
+      ...mapLimits((name) => Number(state?.[name] ?? Number.POSITIVE_INFINITY)),
+      ...mapFlags((name) => listed?.[name]),
       day: dayOf(Number(states.time), directory.calendars.get(numeric)),
       dayTotal: Number(state?.paidToday ?? 0),
       dayDelegated: 0,

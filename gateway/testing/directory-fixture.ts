@@ -50,7 +50,7 @@ export function testDirectory(seats: readonly string[] = ["a", "b", "c", "d"]): 
 
 /** Returns the first bank's accounts: a euro account that is 1.50 in debt, and a dollar account without limits. */
 export function testAccounts(height = 0): MessageInitShape<typeof GetAccountsResponseSchema> {
-  const limits = { paymentLimit: 500_000n, dayLimit: 1_000_000n };
+  const limits = { perPaymentLimit: 500_000n, perDayLimit: 1_000_000n };
   const inEuro = { index: 0, currency: "EUR", balance: -150n, debitCap: 10_000n, ...limits };
   return {
     height: BigInt(height),

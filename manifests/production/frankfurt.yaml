@@ -163,7 +163,7 @@ spec:
         certificateSubject: CN=payments,O=Example Bank Stockholm,C=SE
     # The gateways' own key, `delegate.hex` in that Secret. It signs single payments in bundles, which `capacity` relies on.
     # Beyond these limits the bank's key signs each payment, at several times the cost, so `day` equals the accounts'
-    # `dayLimit`. Raise both together: at a quarter of `capacity`, they last a bank's day only if payments average 46.00.
+    # `perDayLimit`. Raise both together: at a quarter of `capacity`, they last a bank's day only if payments average 46.00.
     # Each bank can change or revoke its limits later (docs/operations/governance.md#bundle-single-payments).
     delegate:
       key: "fbc391998ee6cf6b1bdbc890f2d11be8c12ff06945b1297112401a7d8365f219"

@@ -23,11 +23,11 @@ governance:
 # confirmInstant: an instant payment to the account is held until its bank accepts it, and times out otherwise.
 # queue: other payments from the account wait for funds instead of being rejected. The IBAN names it in statements.
 accounts:
-  - { institution: QSWADEFFXXX, currency: EUR, balance: "500000000.00", paymentLimit: "50000000.00", dayLimit: "1000000000.00",
+  - { institution: QSWADEFFXXX, currency: EUR, balance: "500000000.00", perPaymentLimit: "50000000.00", perDayLimit: "1000000000.00",
       iban: DE53999000000000001978, confirmInstant: true, queue: true }
-  - { institution: QSWDSESSXXX, currency: EUR, balance: "500000000.00", paymentLimit: "50000000.00", dayLimit: "1000000000.00",
+  - { institution: QSWDSESSXXX, currency: EUR, balance: "500000000.00", perPaymentLimit: "50000000.00", perDayLimit: "1000000000.00",
       iban: DE48999000000000004978, confirmInstant: true, queue: true }
-  - { institution: QSWBUS33XXX, currency: USD, balance: "500000000.00", paymentLimit: "50000000.00", dayLimit: "1000000000.00",
+  - { institution: QSWBUS33XXX, currency: USD, balance: "500000000.00", perPaymentLimit: "50000000.00", perDayLimit: "1000000000.00",
       iban: DE59999000000000002840, confirmInstant: true, queue: true }
-  - { institution: QSWCSGSGXXX, currency: USD, balance: "500000000.00", paymentLimit: "50000000.00", dayLimit: "1000000000.00",
+  - { institution: QSWCSGSGXXX, currency: USD, balance: "500000000.00", perPaymentLimit: "50000000.00", perDayLimit: "1000000000.00",
       iban: DE25999000000000003840, confirmInstant: true, queue: true }

@@ -154,32 +154,26 @@ function configOf(input: GatewayInput, { ports, component }: Role, platform: Pla
     archives: archiveEndpoints(swarm, spec, platform),
     ...(input.shards?.length ? { shards: input.shards, readyWithAllChains: component === "green-gateway" } : {}),
     ...(secured ? { validatorTls: tlsFilesOf("tls") } : {}),
-    institutions: institutions.map(
-      ({ bic, zone, allowUnknownOriginals, profile, maxEntryBytes, signedHeaders, webhook, screening }) => ({
-        bic,
-        keyFile: `${relativePath("keys")}/${bic}.hex`,
-        ...(zone === undefined ? {} : { zone }),
-        ...(allowUnknownOriginals && { allowUnknownOriginals }),
-        ...(profile && { profile }),
-        ...(maxEntryBytes && { maxEntryBytes }),
-        ...(signedHeaders && { signedHeaders }),
-        ...(screening && {
-          screening: {
-            ...screening,
-            secretName: undefined,
-            secretFolder: screening.secretName && relativePath(screeningMountOf(bic)),
+    institutions: institutions.map(({ bic, webhook, screening, ...settings }) => ({
+      bic,
+      keyFile: `${relativePath("keys")}/${bic}.hex`,
+      ...settings,
+      ...(screening && {
+        screening: {
+          ...screening,
+          secretName: undefined,
+          secretFolder: screening.secretName && relativePath(screeningMountOf(bic)),
+        },
+      }),
+      ...(sends &&
+        webhook && {
+          webhook: {
+            ...webhook,
+            ...(withoutUrl.includes(bic) && { url: undefined }),
+            secretFile: `${relativePath("keys")}/${bic}.webhook`,
           },
         }),
-        ...(sends &&
-          webhook && {
-            webhook: {
-              ...webhook,
-              ...(withoutUrl.includes(bic) && { url: undefined }),
-              secretFile: `${relativePath("keys")}/${bic}.webhook`,
-            },
-          }),
-      }),
-    ),
+    })),
     ...(spec.gateway.schemeReleases && { schemeReleases: spec.gateway.schemeReleases }),
     // The file may appear later. Its key signs only for institutions that have named it on the chain.
     delegateKeyFile: `${relativePath("keys")}/${delegateKey}.hex`,

@@ -23,6 +23,7 @@ import type { CertifiedComponents } from "../../protocol/ledger/proofs/chain-rep
 import type { FinalityProof } from "../../protocol/ledger/proofs/finality-proof.ts";
 import type { DirectoryProof } from "../../protocol/ledger/proofs/proven-directory.ts";
 import type { Proof } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
+import type { AmountName, FlagName, LimitName } from "../../protocol/ledger/state/accounts/settings.ts";
 import type { ChainState } from "../../protocol/ledger/state/chain-state.ts";
 import type { Sections } from "../../protocol/ledger/state/extension-sections.ts";
 import type { Home } from "../../protocol/ledger/state/links/homes.ts";
@@ -216,9 +217,10 @@ interface AccountLabel {
   readonly iban?: string;
 }
 
-export interface DirectoryAccount extends AccountLabel {
-  readonly confirmInstant?: boolean;
-  readonly queue?: boolean;
+/** An account's settings that are money (`accountSettings`), in minor units. A limit that is not set is undefined. */
+type MoneySettings = Readonly<Record<AmountName, bigint> & Record<LimitName, bigint | undefined>>;
+
+export interface DirectoryAccount extends AccountLabel, Readonly<Partial<Record<FlagName, boolean>>> {
   readonly index: number;
   readonly institution: number;
   /** ISO 4217 alphabetic code. */
@@ -229,7 +231,7 @@ export interface DirectoryAccount extends AccountLabel {
 }
 
 /** An account and the limits on what may still be paid from it. Amounts are in minor units. */
-export interface AccountState extends AccountLabel {
+export interface AccountState extends AccountLabel, MoneySettings {
   readonly index: number;
   /** ISO 4217 alphabetic code. */
   readonly currency: string;
@@ -237,10 +239,6 @@ export interface AccountState extends AccountLabel {
   readonly balance: bigint;
   /** On a linked chain: the sum of all its sweeps, modulo 2^64. */
   readonly swept?: bigint;
-  readonly debitCap: bigint;
-  /** Undefined if there is no limit. */
-  readonly paymentLimit: bigint | undefined;
-  readonly dayLimit: bigint | undefined;
   /** Sum paid, held or queued on the block's business day, whose date is yyyymmdd. */
   readonly paidToday: bigint;
   readonly businessDate: number;

@@ -37,7 +37,7 @@ const pushed: unknown[] = [];
 const hook = await startWebhookServer(({ headers }) => pushed.push(headers["x-message-id"]) && 200);
 defer(hook.close);
 // Only the first bank states its sums, so its writer signs a running total through all the faults below.
-const accounts = { [banks[A]!]: { dayLimit: "2000000000.00" } };
+const accounts = { [banks[A]!]: { perDayLimit: "2000000000.00" } };
 useRunningGroup(await developmentProver(), [{ bic: banks[B], webhook: { url: hook.url } }], accounts);
 
 const centsOf = ({ amount }: Payment) => BigInt(amount.replace(".", ""));

@@ -6,10 +6,10 @@ import { createServer } from "node:http";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { beforeAll, expect, vi } from "vitest";
-import { SIGNATURE_FORM_NAMES } from "../../../gateway/iso20022/signature/forms.ts";
 import { writeHeader } from "../../../gateway/testing/pacs008-fixtures.ts";
 import { SAMPLE_UETR, sample } from "../../../gateway/testing/sample-documents.ts";
 import { listenLocally } from "../../../lib/testing/free-port.ts";
+import { signatureForms } from "../../../protocol/bank-settings.ts";
 import { install } from "../../../testkit/programs/programs.ts";
 import { scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { type Banks, instantSample, outcomeIn, patience, startBanks } from "./document-client.ts";
@@ -18,7 +18,7 @@ const directory = useLogDirectory("signatures-");
 const defer = useCleanup();
 const folder = join(directory, "santuario");
 const run = (command: string) => execFileSync("sh", ["-c", command], { cwd: folder, encoding: "utf8", stdio: "pipe" });
-const signers = SIGNATURE_FORM_NAMES.map((form, at) => ({ form, bic: `SIG${"ABCDE"[at]}DEFFXXX` }));
+const signers = signatureForms.map((form, at) => ({ form, bic: `SIG${"ABCDE"[at]}DEFFXXX` }));
 const sign = (files: string) => run(`java -cp '.:${install("santuario")}' Sign ${files}`);
 let banks: Banks;
 
@@ -101,7 +101,7 @@ for (const { form, bic } of signers)
     for (const at of ENVELOPES.keys())
       for (const [name, [code, alter]] of Object.entries(ALTERATIONS))
         expect(outcomeIn(await banks.post(bic, alter(signed(form, at)), at % 2)), `${name} in ${at}`).toBe(code);
-    for (const other of SIGNATURE_FORM_NAMES.filter((one) => one !== form))
+    for (const other of signatureForms.filter((one) => one !== form))
       expect(await banks.post(bic, signed(other))).toContain("not in the registered form");
     // Neither addition is signed, so neither is read.
     const padded = signed(form)

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import type { Logger } from "pino";
 import { createCondition } from "../../../lib/async/condition.ts";
 import { sleep } from "../../../lib/async/sleep.ts";
+import { defaultEntryBytes } from "../../../protocol/bank-settings.ts";
 import { type GatewayConfig, outsideZoneError } from "../../runtime/config.ts";
 import { runAsInstitution } from "../../runtime/fair-cpu-scheduler.ts";
 import { createLeaseClient } from "../../runtime/lease-client.ts";
@@ -224,7 +225,7 @@ function placesOf(records: ChainRecords): Places {
 
 /** Returns the settings of the banks whose webhooks this gateway may call, by BIC. */
 function banksOf(config: GatewayConfig) {
-  const banks = config.institutions.flatMap(({ bic, zone, maxEntryBytes, webhook }) =>
+  const banks = config.institutions.flatMap(({ bic, zone, maxEntryBytes = defaultEntryBytes, webhook }) =>
     webhook && !outsideZoneError(config, zone) ? { bic, maxEntryBytes, ...webhook } : [],
   );
   return new Map(banks.map((bank) => [bank.bic, bank]));

@@ -1,14 +1,7 @@
 /** The forms of XML signature in a business application header. A bank registers exactly one. */
-import type { Finding } from "../reason-codes.ts";
 
-export const SIGNATURE_FORM_NAMES = [
-  "ExclusiveRSA",
-  "InclusiveRSA",
-  "C14N11RSA",
-  "ExclusiveECDSA",
-  "ThreeReferencesRSA",
-] as const;
-export type SignatureFormName = (typeof SIGNATURE_FORM_NAMES)[number];
+import type { SignatureFormName } from "../../../protocol/bank-settings.ts";
+import type { Finding } from "../reason-codes.ts";
 
 export interface SignatureForm {
   readonly canonicalization: "exclusive" | "inclusive" | "1.1";

@@ -1,5 +1,6 @@
 /** All rules about several fields of a ValidatorSwarm, grouped by where they are checked. */
 
+import { flagSettings, mapAmounts, mapLimits } from "../../../protocol/ledger/state/accounts/settings.ts";
 import { isSumRepresentable } from "../spec/amounts.ts";
 import { accountKey } from "../spec/genesis.ts";
 import type { ValidatorSwarmSpec } from "../spec/spec.ts";
@@ -86,9 +87,10 @@ function celEntries(genesis: string): readonly string[] {
   const entry = (of: string, ...optional: readonly (readonly [field: string, absent: string])[]) =>
     optional.map(([field, absent]) => `has(${of}.${field}) ? ${of}.${field} : '${absent}'`).join(", ");
   const flag = (field: string) => `has(a.${field}) && a.${field} ? 'on' : ''`;
+  const money = Object.entries({ balance: "0", ...mapAmounts(() => "0"), ...mapLimits(() => "") });
   return [
     `${genesis}.institutions.map(i, [i.bic, ${entry("i", ["name", ""], ["zone", ""], ["key", ""], ["lei", ""], ["home", ""], ["secondReference", ""], ["certificateSubject", ""])}, has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : ''])`,
-    `${genesis}.accounts.map(a, [a.institution, a.currency, ${entry("a", ["balance", "0"], ["debitCap", "0"], ["paymentLimit", ""], ["dayLimit", ""], ["name", ""], ["iban", ""])}, ${flag("confirmInstant")}, ${flag("queue")}])`,
+    `${genesis}.accounts.map(a, [a.institution, a.currency, ${entry("a", ...money, ["name", ""], ["iban", ""])}, ${flagSettings.map(flag).join(", ")}])`,
   ];
 }
 

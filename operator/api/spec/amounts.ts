@@ -1,5 +1,6 @@
 /** Amounts of money in a spec, in a currency's major unit, with the limits of what a chain can count. */
 import { currencies, currencyOf } from "../../../protocol/ledger/state/accounts/currencies.ts";
+import { moneySettings } from "../../../protocol/ledger/state/accounts/settings.ts";
 import { celText, text } from "./schema-field-builders.ts";
 
 const amountPattern = /^[0-9]{1,15}(\.[0-9]{1,3})?$/;
@@ -25,7 +26,8 @@ const four = codesOf(4);
 const invalidAmountMessage =
   "The amount has more decimals than its currency (ISO 4217), or is above 9000000000000000 of the currency's smallest unit. Round or lower it.";
 
-const amountsOfAccount = ["balance", "debitCap", "paymentLimit", "dayLimit"] as const;
+/** The fields of an account that are money. */
+export const amountsOfAccount = ["balance", ...moneySettings] as const;
 
 /**
  * Rules of an account: its currency must allow each of its amounts. A malformed amount or currency is reported at its

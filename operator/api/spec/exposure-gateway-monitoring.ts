@@ -1,7 +1,8 @@
 /** Access to the swarm: seats' addresses, gateways, monitoring, certificates. */
 import { z } from "zod";
+import { bankSettings } from "../../../protocol/bank-settings.ts";
 import { maxMembers } from "../../../protocol/ledger/state/membership/seat-limits.ts";
-import { profileNames, schemeReleases } from "../../../protocol/schemes/releases.ts";
+import { schemeReleases } from "../../../protocol/schemes/releases.ts";
 import { nettingWriter } from "./netting-writer.ts";
 import { podTemplate } from "./pod-template.ts";
 import {
@@ -89,50 +90,34 @@ const screening = z.strictObject({
   }),
 });
 
+const { signedHeaders } = bankSettings.shape;
+const { certificates } = signedHeaders.unwrap().shape;
+
+/** A pattern, since a CEL rule over this much text would exceed the API server's cost budget. */
+const pemCertificate = z
+  .string()
+  .max(4_096)
+  .regex(
+    /^-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----\s*$/,
+    "must be one certificate in PEM",
+  );
+
 const gatewayInstitution = z.strictObject({
   bic: bic().meta({ description: "BIC, 11 characters." }),
   zone: residencyZone().optional().meta({
     description:
       "Residency zone of the institution's private data. Default: that of `genesis.institutions`, else none.",
   }),
-  allowUnknownOriginals: z.boolean().optional().meta({
-    description:
-      "Pays the institution's returns, and forwards its recalls, also if no original payment is found, as for payments made before it joined. Nothing then limits their amounts. Default: they are refused.",
-  }),
-  profile: z.enum(profileNames).optional().meta({
-    description: "Scheme whose forms the institution's reports and deliveries have. Default: plain ISO 20022.",
-  }),
-  signedHeaders: z
-    .strictObject({
-      form: z.enum(["ExclusiveRSA", "InclusiveRSA", "C14N11RSA", "ExclusiveECDSA", "ThreeReferencesRSA"]).meta({
-        description: "The one form of XML signature that is accepted.",
-      }),
-      certificates: z
-        .array(
-          // A pattern, since a CEL rule over this much text would exceed the API server's cost budget.
-          z
-            .string()
-            .max(4_096)
-            .regex(
-              /^-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----\s*$/,
-              "must be one certificate in PEM",
-            ),
-        )
-        .min(1)
-        .max(4)
-        .meta({ description: "The signers' own certificates, PEM. List the old and the new one during a rotation." }),
-    })
+  ...bankSettings.shape,
+  // A gateway only warns of a certificate that it cannot read. The API server can tell whoever applies it.
+  signedHeaders: signedHeaders
+    .unwrap()
+    .extend({ certificates: z.array(pemCertificate).min(1).max(4).meta({ description: certificates.description }) })
     .optional()
-    .meta({ description: "Refuses every document of the institution without a valid signature in its header." }),
+    .meta({ description: signedHeaders.description }),
   screening: screening
     .optional()
     .meta({ description: "Asks the institution's sanctions screening about each payment before it is signed." }),
-  maxEntryBytes: integer(16_000, 3 * 2 ** 20)
-    .optional()
-    .meta({
-      description:
-        "Largest feed entry and webhook body that the institution takes, in bytes of JSON. A single larger payment is whole in a feed, and a webhook is told where to fetch it. Default: 100000.",
-    }),
   webhook: z
     .strictObject({
       url: webhookUrl("URL to which each settled payment and each report is posted."),

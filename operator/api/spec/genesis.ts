@@ -1,6 +1,7 @@
 /** The start of a chain: institutions, accounts and governance. */
 import { z } from "zod";
 import { currencies } from "../../../protocol/ledger/state/accounts/currencies.ts";
+import { mapAmounts, mapFlags, mapLimits } from "../../../protocol/ledger/state/accounts/settings.ts";
 import { leiPattern } from "../../../protocol/ledger/state/institutions/lei.ts";
 import { secondReferences } from "../../../protocol/ledger/state/institutions/second-reference.ts";
 import { amount, amountRules } from "./amounts.ts";
@@ -81,24 +82,18 @@ const accountFields = z.strictObject({
   iban: text(/^[A-Z]{2}[0-9]{2}[A-Z0-9]{1,30}$/, 34, "must be an IBAN without spaces")
     .optional()
     .meta({ description: "IBAN of the account in statements and liquidity transfers." }),
-  confirmInstant: z.boolean().default(false).meta({
-    description: "Hold instant customer transfers to this account until its institution accepts or rejects them.",
-  }),
-  queue: z.boolean().default(false).meta({
-    description:
-      "Let payments from this account wait for funds until the business day closes. Instant payments never wait.",
-  }),
+  ...mapFlags((_, description) => z.boolean().default(false).meta({ description })),
   balance: amount().default("0").meta({ description: "Opening balance, in the currency's major unit." }),
-  debitCap: amount()
-    .default("0")
-    .meta({ description: "How far the balance may go below zero, in the currency's major unit." }),
-  paymentLimit: amount()
-    .optional()
-    .meta({ description: "Largest single payment, in the currency's major unit. Default: no limit." }),
-  dayLimit: amount().optional().meta({
-    description:
-      "Maximum amount that may leave the account in one business day, in the currency's major unit. Default: no limit.",
-  }),
+  ...mapAmounts((_, description) =>
+    amount()
+      .default("0")
+      .meta({ description: `${description} In the currency's major unit.` }),
+  ),
+  ...mapLimits((_, description) =>
+    amount()
+      .optional()
+      .meta({ description: `${description} In the currency's major unit. Default: no limit.` }),
+  ),
 });
 
 const accountSchema = withFieldRules(accountFields, amountRules);

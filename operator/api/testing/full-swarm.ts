@@ -30,7 +30,13 @@ const written = withEdits(quickstart, {
     { bic: "QSWADEFFXXX", zone: "EU", home: "p1", key: "ab".repeat(32), reachableParties: ["KLNBDE33XXX"] },
   ],
   "spec.genesis.accounts": [
-    { institution: "QSWADEFFXXX", currency: "EUR", iban: "DE02120300000000202051", paymentLimit: "1", dayLimit: "2" },
+    {
+      institution: "QSWADEFFXXX",
+      currency: "EUR",
+      iban: "DE02120300000000202051",
+      perPaymentLimit: "1",
+      perDayLimit: "2",
+    },
   ],
   "spec.genesis.delegate": { key: "ab".repeat(32), limits: [{ currency: "EUR", payment: "1", day: "2" }] },
   "spec.genesis.governance.keys": ["ab".repeat(32)],

@@ -282,8 +282,8 @@ export const invalidRules: readonly InvalidSpec[] = [
   },
   {
     name: "a limit in thousandths of a cent",
-    set: { "spec.genesis.accounts.0.dayLimit": "10.001" },
-    field: "spec.genesis.accounts.0.dayLimit",
+    set: { "spec.genesis.accounts.0.perDayLimit": "10.001" },
+    field: "spec.genesis.accounts.0.perDayLimit",
     message: invalidAmountMessage,
   },
   {

@@ -4,6 +4,7 @@ import { buildAccountFields } from "../governance/banks/accounts.ts";
 import { resetDelegated } from "../governance/banks/institutions.ts";
 import { endProposal } from "../governance/proposals.ts";
 import type { Accounts } from "../state/accounts/accounts.ts";
+import { changeSettings } from "../state/accounts/accounts.ts";
 import { currencyOf } from "../state/accounts/currencies.ts";
 import { businessDayAt, planDays } from "../state/business-days.ts";
 import { type ChainState, type InstitutionState, labelsOf } from "../state/chain-state.ts";
@@ -104,12 +105,10 @@ function adoptAccounts(state: LinkedState, accounts: Accounts, { first, rows }: 
     const owner = findInstitution(state, row.institution);
     const fields = buildAccountFields({ ...row, openingBalance: 0 }, owner, currencyOf(row.currency)!.numeric);
     if (index === accounts.count) accounts.open(fields);
-    const { columns } = accounts;
-    columns.perPaymentLimit[index] = fields.perPaymentLimit;
-    columns.perDayLimit[index] = fields.perDayLimit;
-    columns.confirmInstant[index] = fields.confirmInstant ? 1 : 0;
-    columns.queue[index] = fields.queue ? 1 : 0;
-    caps[index] = fields.debitCap;
+    // A lower cap has to wait until the overdraft allows it (`tightenCaps`).
+    const { debitCap, ...atOnce } = fields;
+    changeSettings(accounts.columns, index, atOnce);
+    caps[index] = debitCap;
     issued[row.currency] ??= 0;
   }
   const accountLabels = { ...state.accountLabels, ...labelsOf(rows, first) };

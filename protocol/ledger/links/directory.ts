@@ -8,6 +8,7 @@ import { flatHash } from "../../codec/flat-hash.ts";
 import { canonicalJson, parseCanonicalJson } from "../canonical-json.ts";
 import type { Accounts } from "../state/accounts/accounts.ts";
 import { currencyByNumber } from "../state/accounts/currencies.ts";
+import { mapAmounts, mapFlags, mapLimits } from "../state/accounts/settings.ts";
 import { plannedDaysSchema } from "../state/business-days.ts";
 import type { ChainState } from "../state/chain-state.ts";
 import { accountSchema, genesisSchema } from "../state/genesis.ts";
@@ -44,19 +45,16 @@ export interface Directory {
 }
 
 export function accountRowOf(state: ChainState, accounts: Accounts, index: number): AccountRow {
-  const { institution, currency, debitCap, perPaymentLimit, perDayLimit, confirmInstant, queue } =
-    accounts.fields(index);
+  const fields = accounts.fields(index);
   const finite = (limit: number) => (Number.isFinite(limit) ? limit : undefined);
   return {
-    institution: state.institutions[institution]!.bic,
-    currency: currencyByNumber(currency)!.code,
+    institution: state.institutions[fields.institution]!.bic,
+    currency: currencyByNumber(fields.currency)!.code,
     ...state.accountLabels[index],
     openingBalance: 0,
-    debitCap,
-    perPaymentLimit: finite(perPaymentLimit),
-    perDayLimit: finite(perDayLimit),
-    confirmInstant,
-    queue,
+    ...mapAmounts((name) => fields[name]),
+    ...mapLimits((name) => finite(fields[name])),
+    ...mapFlags((name) => fields[name]),
   };
 }
 

@@ -9,6 +9,7 @@ import { type Digest, digest, type Parameters, power } from "../../consensus/typ
 import { isRotatable } from "../../consensus/voting-power.ts";
 import { canonicalJson, forbiddenText } from "../canonical-json.ts";
 import { currencyOf } from "./accounts/currencies.ts";
+import { mapAmounts, mapFlags, mapLimits } from "./accounts/settings.ts";
 import { leiSchema } from "./institutions/lei.ts";
 import { secondReferences } from "./institutions/second-reference.ts";
 import { shardNameSchema, shardSchema } from "./links/peer.ts";
@@ -131,7 +132,7 @@ export const institutionSchema = z.strictObject({
   certificateSubject: z.string().max(256).default(""),
   /** Legal Entity Identifier, by which the other banks screen the institution. */
   lei: leiSchema.optional(),
-  /** Absent: `TxId`. It is on the chain so that all gateways, and a payment's receiver, derive the same keys. */
+  /** Absent: `TxId`. It is on the chain so that all gateways, and a payment's receiver, derive the same ids. */
   secondReference: z.enum(secondReferences).optional(),
   /** Agents for which the institution sends and receives payments. Absent if there are none. */
   reachableParties: z.array(partySchema).max(maxReachableParties).optional(),
@@ -153,17 +154,10 @@ export const accountSchema = z.strictObject({
     .string()
     .regex(/^[A-Z]{2}[0-9]{2}[A-Z0-9]{1,30}$/, "must be an IBAN without spaces")
     .optional(),
-  /** True if instant customer transfers to the account are held until its institution decides. */
-  confirmInstant: z.boolean().optional(),
-  /** True if payments from the account wait for funds. */
-  queue: z.boolean().optional(),
+  ...mapFlags(() => z.boolean().optional()),
   openingBalance: amount.default(0),
-  /** Amount by which the balance may go below zero. */
-  debitCap: amount.default(0),
-  /** Largest single payment. Absent if there is no limit. */
-  perPaymentLimit: amount.optional(),
-  /** Maximum that may be paid in one business day. Absent if there is no limit. */
-  perDayLimit: amount.optional(),
+  ...mapAmounts(() => amount.default(0)),
+  ...mapLimits(() => amount.optional()),
 });
 
 /** The checkpoint of another chain from which a chain continues (`disaster-recovery.ts`). */
@@ -217,7 +211,7 @@ export const genesisSchema = z
       .min(60_000)
       .max(7 * 86_400_000)
       .default(86_400_000),
-    /** How long a settled payment's keys make a duplicate, milliseconds of block time (`duplicate-window.ts`). */
+    /** How long a settled payment's ids make a duplicate, milliseconds of block time (`duplicate-window.ts`). */
     duplicateWindow: z
       .int()
       .min(duplicateWindowDays.min * dayMs)

@@ -5,6 +5,7 @@ import { computeThresholds } from "../../../protocol/consensus/voting-power.ts";
 import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
 import { calendarOf, dayOf } from "../../../protocol/ledger/payments/open-days.ts";
 import { currencyByNumber } from "../../../protocol/ledger/state/accounts/currencies.ts";
+import { mapAmounts, mapFlags, mapLimits } from "../../../protocol/ledger/state/accounts/settings.ts";
 import { businessDayAt } from "../../../protocol/ledger/state/business-days.ts";
 import { banksWithWriter } from "../../../protocol/ledger/state/extension-sections.ts";
 import { decodeTotals } from "../../../protocol/ledger/state/links/totals.ts";
@@ -146,22 +147,15 @@ function directoryOf(
 
 function directoryAccountsOf({ state, accounts }: SettlementLedger): Directory["accounts"] {
   return Array.from({ length: accounts.count }, (_, index) => {
-    const {
-      institution,
-      currency,
-      balance,
-      debitCap,
-      confirmInstant = false,
-      queue = false,
-    } = accounts.committed(index);
+    const account = accounts.committed(index);
+    const { institution, currency, balance, debitCap } = account;
     return {
       index,
       institution,
       currency: currencyByNumber(currency)?.code ?? "",
       balance: BigInt(balance),
       debitCap: BigInt(debitCap),
-      confirmInstant,
-      queue,
+      ...mapFlags((name) => account[name] ?? false),
       ...labelOf(state, index),
     };
   });
@@ -186,14 +180,13 @@ function accountsOf(
     shareUse: shareUse(institution),
     accounts: own
       .filter((account) => account.institution === institution)
-      .map(({ index, currency, balance, debitCap, perPaymentLimit, perDayLimit, day, dayTotal }) => ({
+      .map(({ index, currency, balance, day, dayTotal, ...settings }) => ({
         index,
         currency: currencyByNumber(currency)?.code ?? "",
         balance: BigInt(balance),
         ...(state.links && { swept: swept[index] ?? 0n }),
-        debitCap: BigInt(debitCap),
-        paymentLimit: limit(perPaymentLimit),
-        dayLimit: limit(perDayLimit),
+        ...mapAmounts((name) => BigInt(settings[name])),
+        ...mapLimits((name) => limit(settings[name])),
         paidToday: BigInt(day === dayOf(time, calendarOf(state.calendars, currency)) ? dayTotal : 0),
         businessDate: businessDayAt(calendarOf(state.calendars, currency), time).date,
         ...pending.totals(index),

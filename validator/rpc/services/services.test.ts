@@ -199,8 +199,8 @@ test("queries answer what the validator knows", async () => {
   expect(directory.accounts[0]).toMatchObject({ institution: 0, currency: "EUR" });
   const { height, accounts } = await settlement.getAccounts({ institution: 0 });
   expect([height, accounts.length]).toEqual([5n, 1]);
-  expect(accounts[0]).toMatchObject({ balance: -5n, debitCap: 10n, dayLimit: 100n, paidToday: 7n });
-  expect(accounts[0]?.paymentLimit).toBeUndefined();
+  expect(accounts[0]).toMatchObject({ balance: -5n, debitCap: 10n, perDayLimit: 100n, paidToday: 7n });
+  expect(accounts[0]?.perPaymentLimit).toBeUndefined();
 });
 
 test("private payloads come together: those that are here, in the order asked, as many as fit into an answer", async () => {

@@ -150,11 +150,9 @@ export function accountsMessage(states: AccountStates): MessageInitShape<typeof 
     shares,
     height: BigInt(height),
     time: BigInt(time),
-    accounts: accounts.map(({ paymentLimit, dayLimit, ...account }) => ({
+    accounts: accounts.map((account) => ({
       ...account,
       available: account.balance + account.debitCap - account.held,
-      ...(paymentLimit !== undefined && { paymentLimit }),
-      ...(dayLimit !== undefined && { dayLimit }),
     })),
   };
 }

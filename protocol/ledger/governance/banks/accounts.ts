@@ -1,8 +1,9 @@
 /** Executes the actions on accounts: opening and funding them, and changing their limits and settings. */
 
 import { dayOf } from "../../payments/open-days.ts";
-import { type AccountFields, type Accounts, maxBalance } from "../../state/accounts/accounts.ts";
+import { type AccountFields, type Accounts, changeSettings, maxBalance } from "../../state/accounts/accounts.ts";
 import { currencyOf } from "../../state/accounts/currencies.ts";
+import { mapAmounts, mapFlags, mapLimits } from "../../state/accounts/settings.ts";
 import { type ChainState, labelsOf } from "../../state/chain-state.ts";
 import { type Genesis, maxAccounts } from "../../state/genesis.ts";
 import type { ActionOf } from "../../state/governance/action.ts";
@@ -69,13 +70,13 @@ function configureAccount(
   state: ChainState,
   accounts: Accounts,
   index: number,
-  { name, iban, confirmInstant, queue }: ActionOf<"configure-account">,
+  action: ActionOf<"configure-account">,
 ): ActionResult {
+  const { name, iban } = action;
   const isNewIban = iban !== undefined && iban !== state.accountLabels[index]?.iban;
   if (isNewIban && isIbanTaken(Object.values(state.accountLabels), iban))
     return refuse("another account has this IBAN");
-  if (confirmInstant !== undefined) accounts.columns.confirmInstant[index] = Number(confirmInstant);
-  if (queue !== undefined) accounts.columns.queue[index] = Number(queue);
+  changeSettings(accounts.columns, index, action);
   accounts.touch(index);
   return grant(isNewIban ? { ...state, accountLabels: { ...state.accountLabels, [index]: { name, iban } } } : state);
 }
@@ -96,9 +97,7 @@ function relimit(
     accounts.columns.dayTotal[index] = counted;
     accounts.columns.dayDelegated[index] = Math.min(dayDelegated, counted);
   }
-  if (action.debitCap !== undefined) accounts.columns.debitCap[index] = action.debitCap;
-  if (action.perPaymentLimit !== undefined) accounts.columns.perPaymentLimit[index] = action.perPaymentLimit;
-  if (action.perDayLimit !== undefined) accounts.columns.perDayLimit[index] = action.perDayLimit;
+  changeSettings(accounts.columns, index, action);
   accounts.touch(index);
   return grant(state);
 }
@@ -115,11 +114,9 @@ export function buildAccountFields(account: Genesis["accounts"][number], institu
     institution,
     currency,
     balance: account.openingBalance,
-    debitCap: account.debitCap,
-    perPaymentLimit: account.perPaymentLimit ?? Number.POSITIVE_INFINITY,
-    perDayLimit: account.perDayLimit ?? Number.POSITIVE_INFINITY,
-    confirmInstant: account.confirmInstant,
-    queue: account.queue,
+    ...mapAmounts((name) => account[name]),
+    ...mapLimits((name) => account[name] ?? Number.POSITIVE_INFINITY),
+    ...mapFlags((name) => account[name] ?? false),
     day: 0,
     dayTotal: 0,
     dayDelegated: 0,

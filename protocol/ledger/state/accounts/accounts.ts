@@ -4,20 +4,27 @@
  */
 import { bytesEqual, copyWords, readU64, viewOf, writeU64 } from "../../../codec/binary-reader-writer.ts";
 import { hashChunks, mixedRoot } from "../../../codec/merkle.ts";
+import {
+  type AmountName,
+  type FlagName,
+  flagSettings,
+  type LimitName,
+  mapAmounts,
+  mapFlags,
+  mapLimits,
+  moneySettings,
+  type SettingName,
+} from "./settings.ts";
 
-export interface AccountFields {
+/** An account's settings (`settings.ts`) as the ledger has them. Money is in minor units, and no limit is Infinity. */
+type Settings = Readonly<Record<AmountName | LimitName, number> & { [Flag in FlagName]?: boolean | undefined }>;
+
+export interface AccountFields extends Settings {
   readonly institution: number;
   /** ISO 4217 numeric code. */
   readonly currency: number;
   /** Minor units. May go down to −debitCap. */
   readonly balance: number;
-  readonly debitCap: number;
-  /** Infinity if there is no limit. */
-  readonly perPaymentLimit: number;
-  readonly perDayLimit: number;
-  /** Settings, as in `accountSchema`. Absent: off. */
-  readonly confirmInstant?: boolean | undefined;
-  readonly queue?: boolean | undefined;
   /** Business day of `dayTotal`: its date in days since the Unix epoch. */
   readonly day: number;
   /** Amount paid, held or queued on that day. */
@@ -26,20 +33,17 @@ export interface AccountFields {
   readonly dayDelegated: number;
 }
 
+/** A flag's column has 1 if it is on. */
+type SettingColumns = Readonly<Record<AmountName | LimitName, Float64Array> & Record<FlagName, Uint8Array>>;
+
 /** One array for each field of `AccountFields`. The arrays are longer than the number of accounts. */
-export interface AccountColumns {
+export interface AccountColumns extends SettingColumns {
   readonly institution: Uint32Array;
   readonly currency: Uint16Array;
   readonly balance: Float64Array;
-  readonly debitCap: Float64Array;
-  readonly perPaymentLimit: Float64Array;
-  readonly perDayLimit: Float64Array;
   readonly day: Uint32Array;
   readonly dayTotal: Float64Array;
   readonly dayDelegated: Float64Array;
-  /** 1 if the setting is on. */
-  readonly confirmInstant: Uint8Array;
-  readonly queue: Uint8Array;
   /** The part of the balance that holds reserve. `PendingTable` keeps it, and no leaf has it. */
   readonly held: Float64Array;
 }
@@ -191,14 +195,12 @@ function allocate(capacity: number): AccountColumns {
     institution: new Uint32Array(capacity),
     currency: new Uint16Array(capacity),
     balance: new Float64Array(capacity),
-    debitCap: new Float64Array(capacity),
-    perPaymentLimit: new Float64Array(capacity),
-    perDayLimit: new Float64Array(capacity),
+    ...mapAmounts(() => new Float64Array(capacity)),
+    ...mapLimits(() => new Float64Array(capacity)),
+    ...mapFlags(() => new Uint8Array(capacity)),
     day: new Uint32Array(capacity),
     dayTotal: new Float64Array(capacity),
     dayDelegated: new Float64Array(capacity),
-    confirmInstant: new Uint8Array(capacity),
-    queue: new Uint8Array(capacity),
     held: new Float64Array(capacity),
   };
 }
@@ -207,16 +209,24 @@ function setFields(columns: AccountColumns, index: number, fields: AccountFields
   columns.institution[index] = fields.institution;
   columns.currency[index] = fields.currency;
   columns.balance[index] = fields.balance;
-  columns.debitCap[index] = fields.debitCap;
-  columns.perPaymentLimit[index] = fields.perPaymentLimit;
-  columns.perDayLimit[index] = fields.perDayLimit;
   columns.day[index] = fields.day;
   columns.dayTotal[index] = fields.dayTotal;
   columns.dayDelegated[index] = fields.dayDelegated;
-  columns.confirmInstant[index] = fields.confirmInstant ? 1 : 0;
-  columns.queue[index] = fields.queue ? 1 : 0;
+  changeSettings(columns, index, fields);
 }
 
+const settingNames = [...moneySettings, ...flagSettings];
+
+/** Writes the settings that are given, and leaves the others. The caller has to `touch` the account. */
+export function changeSettings(
+  columns: AccountColumns,
+  index: number,
+  changes: { readonly [Name in SettingName]?: Settings[Name] | undefined },
+): void {
+  for (const name of settingNames) if (changes[name] !== undefined) columns[name][index] = Number(changes[name]);
+}
+
+/** Spells out each field, because it runs for every account that a block changes. */
 function fieldsOf(columns: AccountColumns, index: number): AccountFields {
   return {
     institution: columns.institution[index] ?? 0,

@@ -6,6 +6,7 @@
 import { z } from "zod";
 import type { authorities } from "../../../consensus/governance/transaction-header.ts";
 import { parameterTable } from "../../../consensus/parameters.ts";
+import { mapAmounts, mapFlags, mapLimits } from "../accounts/settings.ts";
 import { plannedDaysSchema } from "../business-days.ts";
 import {
   accountSchema,
@@ -40,8 +41,8 @@ const threshold = z.int().min(1).optional();
 const withoutLiveQuorum = z.boolean().optional();
 const currency = accountSchema.shape.currency;
 /** Without the default of 0, which would also fill in the optional limits that an action leaves alone. */
-const amount = accountSchema.shape.debitCap.unwrap();
-const { name, iban, confirmInstant, queue } = accountSchema.shape;
+const amount = accountSchema.shape.openingBalance.unwrap();
+const { name, iban } = accountSchema.shape;
 const account = { institution: bic, currency, name };
 const governed = parameterTable.map((row) => row.name);
 /** Names the movement of money outside the chain (`funding-references.ts`). */
@@ -101,14 +102,13 @@ export const actionSchema = z.discriminatedUnion("kind", [
   z.strictObject({
     kind: z.literal("relimit"),
     ...account,
-    debitCap: amount.optional(),
-    perPaymentLimit: amount.optional(),
-    perDayLimit: amount.optional(),
+    ...mapAmounts(() => amount.optional()),
+    ...mapLimits(() => amount.optional()),
     /** This much of what was paid today no longer counts against `perDayLimit`: a thief's payments. */
     exemptToday: amount.optional(),
   }),
   /** Absent fields stay. Payments that are pending already go on as before. */
-  z.strictObject({ kind: z.literal("configure-account"), ...account, iban, confirmInstant, queue }),
+  z.strictObject({ kind: z.literal("configure-account"), ...account, iban, ...mapFlags(() => z.boolean().optional()) }),
   /** Replaces the currency's future business days (`business-days.ts`). */
   z.strictObject({ kind: z.literal("set-calendar"), currency, days: plannedDaysSchema }),
   /** Sets how long payments' ids are kept. A longer window does not bring back what is forgotten. */

@@ -2116,14 +2116,14 @@ export declare type AccountState = Message<"validator.v1.AccountState"> & {
   /**
    * Maximum amount per payment and per day; absent: no limit.
    *
-   * @generated from field: optional uint64 payment_limit = 5;
+   * @generated from field: optional uint64 per_payment_limit = 5;
    */
-  paymentLimit?: bigint | undefined;
+  perPaymentLimit?: bigint | undefined;
 
   /**
-   * @generated from field: optional uint64 day_limit = 6;
+   * @generated from field: optional uint64 per_day_limit = 6;
    */
-  dayLimit?: bigint | undefined;
+  perDayLimit?: bigint | undefined;
 
   /**
    * Sum paid, held or queued on the business day of that block.

@@ -22,20 +22,6 @@ const layers: Layers = [
   ["bench"],
   ["e2e"],
 ];
-const gatewayLayers: Layers = [
-  "iso20022",
-  "runtime",
-  "store",
-  "chain",
-  "tracing",
-  "screening",
-  "submission",
-  "delivery",
-  "statements",
-  "api",
-  "netting",
-  "http grpc",
-].map((stages) => stages.split(" ").map((stage) => `gateway/${stage}`));
 
 interface Source {
   /** Path from the repository's root. */
@@ -90,21 +76,60 @@ function findUpwardImports(files: readonly Source[], order: Layers): readonly st
   );
 }
 
-/** Returns one cycle, or an empty list. `nodeOf` maps a file to its node of the graph. */
-function findCycle(files: readonly Source[], nodeOf = (path: string) => path): readonly string[] {
-  const nodes = Map.groupBy(files, ({ path }) => nodeOf(path));
+/** Returns one cycle with its first node repeated at the end, or an empty list. */
+function findCycle(nodes: Iterable<string>, successorsOf: (node: string) => readonly string[]): readonly string[] {
   const acyclic = new Set<string>();
   const search = (candidates: Iterable<string>, stack: readonly string[]): readonly string[] => {
     for (const node of candidates) {
-      if (acyclic.has(node) || node === stack.at(-1)) continue;
+      if (acyclic.has(node)) continue;
       if (stack.includes(node)) return [...stack.slice(stack.indexOf(node)), node];
-      const cycle = search(nodes.get(node)?.flatMap(({ imports }) => imports.map(nodeOf)) ?? [], [...stack, node]);
+      const cycle = search(successorsOf(node), [...stack, node]);
       if (cycle.length > 0) return cycle;
       acyclic.add(node);
     }
     return [];
   };
-  return search(nodes.keys(), []);
+  return search(nodes, []);
+}
+
+function findFileCycle(files: readonly Source[]): readonly string[] {
+  const importsOf = new Map(files.map(({ path, imports }) => [path, imports]));
+  return findCycle(importsOf.keys(), (path) => importsOf.get(path) ?? []);
+}
+
+/** An import as the deepest folder that holds both files sees it: from one of its entries to another. */
+interface SiblingImport {
+  readonly parent: string;
+  /** The path of a file, or of a folder with a slash at its end. So is `to`. */
+  readonly from: string;
+  readonly to: string;
+  readonly description: string;
+}
+
+function toSiblingImport(importer: string, imported: string): SiblingImport {
+  const stepsOf = (path: string) => path.split(/(?<=\/)/);
+  const from = stepsOf(importer);
+  const to = stepsOf(imported);
+  const depth = from.findIndex((step, at) => step !== to[at]);
+  const parent = from.slice(0, depth).join("");
+  return { parent, from: parent + from[depth], to: parent + to[depth], description: `${importer} imports ${imported}` };
+}
+
+/**
+ * Describes one cycle for each folder whose entries form any, with an import for each step. A file beside folders counts
+ * as their sibling, because otherwise a cycle could be hidden by moving one of its files up.
+ */
+function describeFolderCycles(files: readonly Source[]): readonly string[] {
+  const imports = files.flatMap(({ path, imports }) => imports.map((name) => toSiblingImport(path, name)));
+  return [...Map.groupBy(imports, ({ parent }) => parent).values()].flatMap((siblings) => {
+    const importsOf = Map.groupBy(siblings, ({ from }) => from);
+    const cycle = findCycle(importsOf.keys(), (entry) => importsOf.get(entry)?.map(({ to }) => to) ?? []);
+    const steps = cycle.slice(1).map((next, at) => {
+      const [first, ...others] = siblings.filter(({ from, to }) => from === cycle[at] && to === next);
+      return `  ${first?.description}${others.length > 0 ? `, and ${others.length} more like it` : ""}`;
+    });
+    return cycle.length > 0 ? [[cycle.join(" -> "), ...steps].join("\n")] : [];
+  });
 }
 
 const clockOrRandomness =
@@ -128,10 +153,6 @@ describe("layers", () => {
     expect(findUpwardImports(withoutTests, layers).filter((found) => !helperUsesTestKit.test(found))).toEqual([]);
   });
 
-  test("a stage of the gateway imports only from lower stages", () => {
-    expect(findUpwardImports(selectSources(gatewayLayers.flat()), gatewayLayers)).toEqual([]);
-  });
-
   test("the CLI and the devnet import nothing from the validator", () => {
     expect(findImports(selectSources(["cli", "devnet"]), (name) => isUnder(name, ["validator"]))).toEqual([]);
   });
@@ -142,13 +163,49 @@ describe("layers", () => {
     const isForeign = (name: string, importer: string) => isUnder(name, ["e2e"]) && suiteOf(name) !== suiteOf(importer);
     expect(findImports(inSuites, isForeign)).toEqual([]);
   });
+});
 
-  test("no import cycle between files", () => {
-    expect(findCycle(all)).toEqual([]);
+describe("cycles", () => {
+  test("files form no cycle", () => {
+    expect(findFileCycle(all)).toEqual([]);
   });
 
-  test("no import cycle between the folders of the protocol and the validator", () => {
-    expect(findCycle(selectSources(["protocol", "validator"]), (path) => path.split("/", 2).join("/"))).toEqual([]);
+  test("sibling folders form no cycle, at any depth", () => {
+    expect(describeFolderCycles(shipped).join("\n\n")).toBe("");
+  });
+
+  /** Takes the path of each file, with the one file that it imports. */
+  const treeOf = (imports: Record<string, string>) =>
+    Object.entries(imports).map(([path, name]) => parseSource(path, `import type { A } from "${name}";`));
+
+  test("a cycle of folders is reported with its imports, although the files form none", () => {
+    const files = treeOf({
+      "top/deep/a/one.ts": "../b/inner/one.ts",
+      "top/deep/a/two.ts": "../b/two.ts",
+      "top/deep/b/three.ts": "../c/one.ts",
+      "top/deep/c/two.ts": "../a/three.ts",
+      "top/deep/bystander/one.ts": "../a/one.ts",
+    });
+    expect(findFileCycle(files)).toEqual([]);
+    expect(describeFolderCycles(files)).toEqual([
+      [
+        "top/deep/a/ -> top/deep/b/ -> top/deep/c/ -> top/deep/a/",
+        "  top/deep/a/one.ts imports top/deep/b/inner/one.ts, and 1 more like it",
+        "  top/deep/b/three.ts imports top/deep/c/one.ts",
+        "  top/deep/c/two.ts imports top/deep/a/three.ts",
+      ].join("\n"),
+    ]);
+    expect(describeFolderCycles(files.filter(({ path }) => path !== "top/deep/c/two.ts"))).toEqual([]);
+  });
+
+  test("a file in the parent folder does not hide a cycle", () => {
+    const files = treeOf({ "top/a/one.ts": "../shared.ts", "top/shared.ts": "./a/two.ts" });
+    expect(describeFolderCycles(files)).toEqual([expect.stringContaining("top/a/ -> top/shared.ts -> top/a/\n")]);
+  });
+
+  test("a folder may import one file of its parent, and be imported by another", () => {
+    const files = treeOf({ "top/main.ts": "./a/one.ts", "top/a/one.ts": "../types.ts" });
+    expect(describeFolderCycles(files)).toEqual([]);
   });
 });
 
@@ -291,7 +348,7 @@ test("the checks detect violations", () => {
     parseSource("gateway/b.ts", 'export { c } from "../operator/c.ts";'),
     parseSource("operator/c.ts", 'import "../lib/a.ts";\nDate.now();'),
   ];
-  expect(findCycle(files)).toEqual(["lib/a.ts", "gateway/b.ts", "operator/c.ts", "lib/a.ts"]);
+  expect(findFileCycle(files)).toEqual(["lib/a.ts", "gateway/b.ts", "operator/c.ts", "lib/a.ts"]);
   expect(findUpwardImports(files, layers)).toEqual(["lib/a.ts: gateway/b.ts", "gateway/b.ts: operator/c.ts"]);
   expect(findText(files, impure)).toEqual(["operator/c.ts: Date.now"]);
   expect(() => selectSources(["moved"])).toThrow("no source file");

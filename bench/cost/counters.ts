@@ -1,11 +1,9 @@
 /** What is counted in a pod's process, and how the preload in it is asked. */
 import type { Profiler } from "node:inspector";
+import type { loadNames, programs } from "../names.ts";
 
-export const programs = ["gateway", "validator", "archiver"] as const;
 export type Program = (typeof programs)[number];
 
-/** In the order in which they run. */
-export const loadNames = ["grpc", "post", "file", "lone"] as const;
 export type LoadName = (typeof loadNames)[number];
 
 /** The counters, with the titles of their columns. docs/internals/benchmarks.md defines them. */

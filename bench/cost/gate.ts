@@ -2,7 +2,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { formatNumber } from "../markdown.ts";
-import { type LoadName, loadNames } from "./counters.ts";
+import { loadNames } from "../names.ts";
+import type { LoadName } from "./counters.ts";
 import { countLoad, type Samples } from "./loads.ts";
 import type { CountedSwarm } from "./pods.ts";
 import { type CostRecord, compareWithRecord, confirmExcess, costsOf, type Excess, type Run } from "./verdict.ts";

@@ -3,15 +3,8 @@ import { readFileSync, writeFileSync } from "node:fs";
 import type { Profiler } from "node:inspector";
 import { join } from "node:path";
 import { formatNumber } from "../markdown.ts";
-import {
-  counters,
-  counterTitles,
-  type Frame,
-  type LoadName,
-  type Program,
-  programs,
-  type Results,
-} from "./counters.ts";
+import { programs } from "../names.ts";
+import { counters, counterTitles, type Frame, type LoadName, type Program, type Results } from "./counters.ts";
 import { loads, underLoad } from "./loads.ts";
 import type { CountedSwarm } from "./pods.ts";
 

@@ -5,16 +5,8 @@
  * only ever add to a step, so the record keeps a usual step, and a run is judged by its cheapest.
  */
 import { quantile } from "../../testkit/statistics.ts";
-import {
-  type Counter,
-  type Counts,
-  counters,
-  countsOf,
-  type LoadName,
-  loadNames,
-  type Program,
-  programs,
-} from "./counters.ts";
+import { loadNames, programs } from "../names.ts";
+import { type Counter, type Counts, counters, countsOf, type LoadName, type Program } from "./counters.ts";
 import type { Sample, Samples } from "./loads.ts";
 
 /** The samples of some loads. */

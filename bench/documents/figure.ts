@@ -4,13 +4,14 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { type Build, buildsOf } from "../checkout.ts";
+import type { ScenarioName } from "../names.ts";
 import type { Context } from "../options.ts";
 import { reportOn, writeTable } from "../report.ts";
 import { inOwnDirectory, type Series, type Turn, takeTurns } from "../turns.ts";
 import { type Deployment, deploy } from "./deployment.ts";
 import { loadOf, scenariosByVariant, withBanks } from "./load.ts";
 import { minRampMs } from "./round.ts";
-import { type ScenarioName, scenarios, type VariantName } from "./scenarios.ts";
+import { scenarios, type VariantName } from "./scenarios.ts";
 import { sweepLoad } from "./sweep.ts";
 import { formatComparison, formatMedians, labels } from "./tables.ts";
 

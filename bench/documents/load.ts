@@ -1,11 +1,13 @@
 /** Puts the banks of a deployment under a scenario's load. */
+
+import type { ScenarioName } from "../names.ts";
 import type { Context } from "../options.ts";
 import { connectBanks } from "./banks.ts";
 import type { Deployment } from "./deployment.ts";
 import { grpcTransport } from "./grpc-transport.ts";
 import { httpTransport } from "./http-transport.ts";
 import { type Load, type Round, type RoundOptions, runRound } from "./round.ts";
-import { type ScenarioName, scenarios } from "./scenarios.ts";
+import { scenarios } from "./scenarios.ts";
 
 /** Connections of a bank. Those of four stay within the files that a gateway takes at once. */
 const maxPoolSize = 200;

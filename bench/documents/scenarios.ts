@@ -1,4 +1,6 @@
 /** The scenarios of the figure `documents`: one load, over a transport, on a variant of the swarm. */
+
+import type { ScenarioName } from "../names.ts";
 import type { Load, Round } from "./round.ts";
 
 export type VariantName = "quickstart" | "screening" | "second-keys" | "exports" | "sites" | "production";
@@ -17,7 +19,7 @@ export interface Scenario {
 
 const saturated = (window: number, payments = 1): Load => ({ kind: "closed", window, payments });
 
-const all = {
+export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
   post: { variant: "quickstart", transport: "http", load: saturated(1_400) },
   grpc: { variant: "quickstart", transport: "grpc", load: saturated(3_000), compared: ["rate", "gateways"] },
   light: { variant: "quickstart", transport: "grpc", load: { kind: "open", rate: 100 }, compared: ["cores"] },
@@ -32,9 +34,4 @@ const all = {
   sites: { variant: "sites", transport: "http", load: saturated(400) },
   production: { variant: "production", transport: "http", load: saturated(2_400) },
   "production-grpc": { variant: "production", transport: "grpc", load: saturated(3_000) },
-} as const satisfies Record<string, Scenario>;
-
-export type ScenarioName = keyof typeof all;
-
-export const scenarios: Readonly<Record<ScenarioName, Scenario>> = all;
-export const scenarioNames = Object.keys(all) as ScenarioName[];
+};

@@ -1,13 +1,13 @@
 /** Latency against load: an open loop at shares of each scenario's saturated rate. */
 import { writeFileSync } from "node:fs";
 import { workingTree } from "../checkout.ts";
+import type { ScenarioName } from "../names.ts";
 import type { Context } from "../options.ts";
 import { drawPlot } from "../plot.ts";
 import { describeBuildAndHost, saveJson } from "../report.ts";
 import { describeValues, inOwnDirectory } from "../turns.ts";
 import { type Deployment, deploy } from "./deployment.ts";
 import { loadOf, scenariosByVariant, withBanks } from "./load.ts";
-import type { ScenarioName } from "./scenarios.ts";
 
 /** Descending, so that the connections of one step serve the next. */
 const shares = [0.9, 0.7, 0.5, 0.25, 0.05];

@@ -2,12 +2,13 @@
 import { spread } from "../../testkit/statistics.ts";
 import { ownBuild } from "../checkout.ts";
 import { formatMarkdownTable, formatNumber } from "../markdown.ts";
+import type { ScenarioName } from "../names.ts";
 import type { Context } from "../options.ts";
 import { valuesOf } from "../report.ts";
 import type { Series } from "../turns.ts";
 import { loadOf } from "./load.ts";
 import type { Round } from "./round.ts";
-import { type ScenarioName, scenarios } from "./scenarios.ts";
+import { scenarios } from "./scenarios.ts";
 
 export const labels: Readonly<Record<keyof Round, string>> = {
   rate: "documents/s",

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { parseOptions } from "./options.ts";
+import { parseOptions } from "./command-line.ts";
 
 const parse = (line: string) => parseOptions(line.split(" "));
 

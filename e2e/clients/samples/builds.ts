@@ -2,7 +2,7 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readSections, runDocCommands, type Terminal } from "../../../testkit/docs/command-runner.ts";
-import { repository } from "../../../testkit/programs/source.ts";
+import { announceInstallation, repository } from "../../../testkit/programs/source.ts";
 import { buildFromDocument, type Command, quickJvm, readSources } from "../generated/builds.ts";
 
 const guide = "integration/connect-a-bank.md";
@@ -17,6 +17,7 @@ export async function runOnce(anchor: string, run: (terminal: Terminal) => Promi
   const swarm = buildFromDocument(`guide-${anchor}`, [commandsOf(anchor), sources], () => {});
   const marker = join(swarm, "built");
   if (existsSync(marker)) return swarm;
+  using _ = announceInstallation(`the ${anchor} bank's packages in ${swarm}`);
   await run({ directory: repository, env: { ...process.env, swarm, JAVA_TOOL_OPTIONS: quickJvm } });
   writeFileSync(marker, "");
   return swarm;

@@ -278,6 +278,7 @@ export function createGossip(options: GossipOptions): Gossip {
       return true;
     },
     subscribed: (peer) => service.getSubscribers(topic).some((subscriber) => subscriber.toString() === peer),
-    mesh: () => service.getMeshPeers(topic),
+    // The library's class has this public method, but its interface omits it.
+    mesh: () => (service as GossipSub & { getMeshPeers(topic: string): string[] }).getMeshPeers(topic),
   };
 }

@@ -12,7 +12,7 @@ export const gateFiles: readonly string[] = [
   // Money is conserved, a payment is made once, and no answer or proof says anything else.
   "protocol/ledger/payments/pending/execution.slow.test.ts",
   "protocol/ledger/proofs/settlement-proof.slow.test.ts",
-  "gateway/submission/idempotency.slow.test.ts",
+  "gateway/outcomes/idempotency.slow.test.ts",
   "gateway/submission/final-answers.slow.test.ts",
   "gateway/submission/resubmission.slow.test.ts",
   "validator/driver/driver.slow.test.ts",

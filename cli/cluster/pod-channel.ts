@@ -1,7 +1,12 @@
-/** Opens a WebSocket to a pod's `portforward` or `exec` through the API server, with the user's credentials. */
+/**
+ * The WebSocket over which `@kubernetes/client-node` speaks to a pod's `portforward` or `exec`. The library's own
+ * socket would drop the API server's reason for a refusal, wait for ever, and end the process on an empty message.
+ */
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
-import type { Duplex } from "node:stream";
+import type { KubeConfig } from "@kubernetes/client-node";
+import type { WebSocketInterface } from "@kubernetes/client-node/dist/web-socket-handler.js";
+import type { WebSocket } from "ws";
 import {
   type ApiFailure,
   createCredentialsFailure,
@@ -13,45 +18,82 @@ import { createHttpTransport, type PreparedRequest } from "../../operator/kube/h
 import type { ApiServerConfig } from "../../operator/kube/kube-config.ts";
 import { requestTimeoutMs } from "./api-reads.ts";
 
-export type OpenedChannel =
-  | {
-      readonly kind: "open";
-      /** Reads and writes whole messages, whose first byte is the number of a stream. The caller destroys it. */
-      readonly channel: Duplex;
-      /** Lets the process end while the channel is open. */
-      readonly unref: () => void;
-    }
-  | { readonly kind: "failed"; readonly failure: ApiFailure };
+export interface Channel {
+  readonly kind: "open";
+  /** The caller terminates it. */
+  readonly webSocket: WebSocket;
+  /** Resolves once it has closed, with the error that closed it if there was one. */
+  readonly closed: Promise<Error | undefined>;
+  /** Lets the process end while the channel is open. */
+  readonly unref: () => void;
+}
+
+export type OpenedChannel = Channel | { readonly kind: "failed"; readonly failure: ApiFailure };
+
+/** The library's classes take a configuration only to make a socket of their own. */
+export const noKubeConfig = undefined as unknown as KubeConfig;
 
 const maxMessageBytes = 1 << 20;
 
-/** `path` has its query. */
-export async function openChannel(config: ApiServerConfig, path: string): Promise<OpenedChannel> {
+/** `start` gives the handler to a `PortForward` or an `Exec`, and calls it. */
+export async function openChannel(
+  config: ApiServerConfig,
+  start: (handler: WebSocketInterface) => Promise<unknown>,
+): Promise<OpenedChannel> {
   const transport = createHttpTransport(config, "swarm");
+  let opened: OpenedChannel | undefined;
   try {
-    return await upgrade(config.server + path, await transport.prepare());
+    await start({
+      async connect(path, _, onMessage) {
+        opened = await upgrade(config.server + path, await transport.prepare(), onMessage!);
+        if (opened.kind === "failed") throw new Error(opened.failure.message);
+        return opened.webSocket;
+      },
+    });
+    return opened!;
   } catch (error) {
-    return { kind: "failed", failure: createCredentialsFailure(messageOf(error)) };
+    return opened ?? { kind: "failed", failure: createCredentialsFailure(messageOf(error)) };
   } finally {
     // An upgraded connection no longer belongs to the transport.
     transport.close();
   }
 }
 
-async function upgrade(url: string, { options, onStatus }: PreparedRequest): Promise<OpenedChannel> {
-  const { createWebSocketStream, WebSocket } = await import("ws");
+/** `onMessage` returns false to close the socket. */
+async function upgrade(
+  url: string,
+  { options, onStatus }: PreparedRequest,
+  onMessage: (stream: number, bytes: Buffer) => boolean,
+): Promise<OpenedChannel> {
+  const { WebSocket } = await import("ws");
   const limits = { perMessageDeflate: false, maxPayload: maxMessageBytes };
   const webSocket = new WebSocket(url, "v4.channel.k8s.io", { ...options, ...limits });
-  const channel = createWebSocketStream(webSocket, { readableObjectMode: true });
   const { promise, resolve } = Promise.withResolvers<OpenedChannel>();
+  const closed = Promise.withResolvers<Error | undefined>();
   const fail = (failure: ApiFailure) => resolve({ kind: "failed", failure });
   const timer = setTimeout(fail, requestTimeoutMs, createFailure("timeout", `no answer within ${requestTimeoutMs} ms`));
   let connection: Socket | undefined;
-  channel.on("error", (error) => fail(createFailure("unreachable", messageOf(error))));
+  function onError(error: Error): void {
+    fail(createFailure("unreachable", messageOf(error)));
+    closed.resolve(error);
+    webSocket.terminate();
+  }
+  webSocket.on("error", onError);
+  webSocket.on("close", () => closed.resolve(undefined));
+  webSocket.on("message", (message: Buffer) => {
+    try {
+      // An empty message only keeps the connection alive.
+      if (message.length > 1 && !onMessage(message[0]!, message.subarray(1))) webSocket.terminate();
+    } catch (error) {
+      onError(error as Error);
+    }
+  });
   webSocket.on("upgrade", ({ socket }: IncomingMessage) => {
     connection = socket;
   });
-  webSocket.on("open", () => resolve({ kind: "open", channel, unref: () => connection?.unref() }));
+  webSocket.on("open", () =>
+    resolve({ kind: "open", webSocket, closed: closed.promise, unref: () => connection?.unref() }),
+  );
   webSocket.on("unexpected-response", async (_, response: IncomingMessage) => {
     onStatus(response.statusCode);
     const answer = await readResponse(response, maxMessageBytes);
@@ -59,6 +101,6 @@ async function upgrade(url: string, { options, onStatus }: PreparedRequest): Pro
   });
   const opened = await promise;
   clearTimeout(timer);
-  if (opened.kind === "failed") channel.destroy();
+  if (opened.kind === "failed") webSocket.terminate();
   return opened;
 }

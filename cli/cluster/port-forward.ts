@@ -4,11 +4,10 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { connect, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { pipeline } from "node:stream/promises";
+import { PassThrough, type Readable, Writable } from "node:stream";
 import type { ApiFailure } from "../../operator/kube/api-client.ts";
-import { pods } from "../../operator/kube/kinds.ts";
-import { pathOf } from "../../operator/kube/object-types-and-accessors.ts";
-import { openChannel } from "./pod-channel.ts";
+import { loadFromLibrary } from "../../operator/kube/client-library.ts";
+import { type Channel, noKubeConfig, openChannel } from "./pod-channel.ts";
 import type { ClusterAccess } from "./select-api-server.ts";
 
 type Cluster = Pick<ClusterAccess, "config" | "namespace">;
@@ -18,19 +17,51 @@ export interface PodPort {
   readonly port: number;
 }
 
-/** Number of the stream with the pod's data. The next one has the kubelet's reason when the connection fails. */
-const dataStream = 0;
-/** The kubelet begins each stream with the port's number. */
-const portBytes = 2;
+type Listener = (bytes: Buffer) => void;
 
-const openForward = ({ config, namespace }: Cluster, { pod, port }: PodPort) =>
-  openChannel(config, `${pathOf(pods, namespace, pod, "portforward")}?ports=${port}`);
+/** Sends `input` to the pod. `onData` gets the pod's bytes, and `onReason` the kubelet's when the connection fails. */
+async function openForward(
+  { config, namespace }: Cluster,
+  { pod, port }: PodPort,
+  input: Readable,
+  onData: Listener,
+  onReason: Listener,
+) {
+  const { PortForward } = await loadFromLibrary(() => import("@kubernetes/client-node/dist/portforward.js"));
+  return openChannel(config, (handler) => {
+    const forward = new PortForward(noKubeConfig, true, handler);
+    // The library puts names into the path as they are.
+    return forward.portForward(
+      encodeURIComponent(namespace),
+      encodeURIComponent(pod),
+      [port],
+      writeTo(onData),
+      writeTo(onReason),
+      input,
+    );
+  });
+}
+
+/** The library writes an empty chunk when a stream begins. */
+const writeTo = (listener: Listener) =>
+  new Writable({
+    write(bytes: Buffer, _, done) {
+      if (bytes.length > 0) listener(bytes);
+      done();
+    },
+  });
 
 /** Returns why the API server does not forward the port; undefined if it does. */
 export async function probeForward(cluster: Cluster, to: PodPort): Promise<ApiFailure | undefined> {
-  const opened = await openForward(cluster, to);
+  const opened = await openForward(
+    cluster,
+    to,
+    new PassThrough(),
+    () => {},
+    () => {},
+  );
   if (opened.kind === "failed") return opened.failure;
-  opened.channel.destroy();
+  opened.webSocket.terminate();
   return undefined;
 }
 
@@ -46,39 +77,32 @@ export function forwardPort(cluster: Cluster, to: PodPort): Socket {
 }
 
 async function carry(cluster: Cluster, to: PodPort, far: Socket, fail: (reason: string) => void): Promise<void> {
-  const opened = await openForward(cluster, to);
+  let channel: Channel | undefined;
+  let hasData = false;
+  function onData(bytes: Buffer): void {
+    if (!far.writable) return;
+    hasData = true;
+    // The library would go on reading from the pod, however slowly the caller takes the bytes.
+    if (!far.write(bytes)) channel?.webSocket.pause();
+  }
+  function onReason(reason: Buffer): void {
+    // After data, failing would discard what has not been read yet.
+    if (hasData) far.end();
+    else fail(reason.toString());
+  }
+  const farClosed = new Promise((resolve) => far.once("close", resolve));
+  const opened = await openForward(cluster, to, far, onData, onReason);
   if (opened.kind === "failed") {
     fail(opened.failure.message);
     return void far.destroy();
   }
-  const { channel, unref } = opened;
-  unref();
-  // The protocol cannot close one direction alone.
-  const end = () => channel.destroy();
-  pipeline(far, toMessages, channel, { end: false }).then(end, end);
-  const fromPod = (messages: AsyncIterable<Buffer>) => fromMessages(messages, fail);
-  await pipeline(channel, fromPod, far).catch(() => far.destroy());
-}
-
-async function* toMessages(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-  for await (const chunk of chunks) yield Buffer.concat([Buffer.of(dataStream), chunk]);
-}
-
-async function* fromMessages(messages: AsyncIterable<Buffer>, fail: (reason: string) => void): AsyncGenerator<Buffer> {
-  const begun = new Set<number | undefined>();
-  let hasData = false;
-  for await (const message of messages) {
-    // An empty message only keeps the connection alive.
-    if (message.length <= 1) continue;
-    const [stream] = message;
-    const payload = message.subarray(begun.has(stream) ? 1 : 1 + portBytes);
-    begun.add(stream);
-    if (payload.length === 0) continue;
-    // After data, failing would discard what has not been read yet.
-    if (stream !== dataStream) return hasData ? undefined : fail(payload.toString());
-    hasData = true;
-    yield payload;
-  }
+  channel = opened;
+  opened.unref();
+  far.on("drain", () => opened.webSocket.resume());
+  void farClosed.then(() => opened.webSocket.terminate());
+  const error = await opened.closed;
+  if (error) far.destroy();
+  else far.end();
 }
 
 /**

@@ -11,6 +11,9 @@ declare module "ws" {
   }
   export class WebSocket extends EventEmitter {
     constructor(url: string, protocol: string, options: RequestOptions & Limits);
+    pause(): void;
+    resume(): void;
+    terminate(): void;
   }
   export class WebSocketServer extends EventEmitter {
     constructor(options: { readonly noServer: true });

@@ -1,10 +1,6 @@
 /** Turns an `ApiServerConfig` into Node's request options, for requests, watches and WebSockets alike. */
-import { Agent as HttpAgent } from "node:http";
-import { Agent as HttpsAgent, type RequestOptions } from "node:https";
-import { isIP } from "node:net";
-import { type ConnectionOptions, checkServerIdentity, connect, getCACertificates } from "node:tls";
+import type { RequestOptions } from "node:https";
 import type { ApiServerConfig } from "./kube-config.ts";
-import { openTunnel } from "./kubeconfig/proxy.ts";
 
 export interface PreparedRequest {
   readonly options: RequestOptions & { readonly headers: Readonly<Record<string, string | string[]>> };
@@ -20,47 +16,22 @@ export interface HttpTransport {
 }
 
 export function createHttpTransport(config: ApiServerConfig, userAgent: string): HttpTransport {
-  const agent = createAgent(config);
-  const isVerified = config.server.startsWith("https:") && !config.skipsVerification;
+  const connection = config.connect();
   return {
     async prepare() {
-      const credentials = await config.credentials.get();
+      const [credentials, base] = await Promise.all([config.credentials.get(), connection.options()]);
       const { authorization, cert, key } = credentials;
-      const headers = { ...config.impersonation, ...(authorization && { authorization }), "user-agent": userAgent };
-      // The agent keeps connections apart by these, so a renewed certificate gets a new one.
-      const ca = isVerified ? (config.authority() ?? machineAuthorities()) : undefined;
+      const headers = {
+        ...(base.headers as Record<string, string> | undefined),
+        ...config.impersonation,
+        ...(authorization && { Authorization: authorization }),
+        "user-agent": userAgent,
+      };
       return {
-        options: { agent, headers, ca, cert, key },
+        options: { ...base, ...(cert && { cert, key }), headers },
         onStatus: (status) => void (status === 401 && config.credentials.refused(credentials)),
       };
     },
-    close: () => agent.destroy(),
+    close: connection.close,
   };
-}
-
-/** kubectl trusts the system's store, in which a company keeps its own authority. Node alone would not. */
-const machineAuthorities = () => [...new Set([...getCACertificates("system"), ...getCACertificates("default")])];
-
-function createAgent({ server, serverName, skipsVerification, proxy }: ApiServerConfig): HttpAgent {
-  const url = new URL(server);
-  const isSecure = url.protocol === "https:";
-  const naming: ConnectionOptions = {
-    // TLS allows no address as the name that a client asks for.
-    servername: isIP(serverName) ? "" : serverName,
-    checkServerIdentity: (_, certificate) => checkServerIdentity(serverName, certificate),
-  };
-  const agent = isSecure
-    ? new HttpsAgent({ keepAlive: true, rejectUnauthorized: !skipsVerification, ...(serverName !== "" && naming) })
-    : new HttpAgent({ keepAlive: true });
-  if (proxy)
-    agent.createConnection = (options, done) => {
-      openTunnel(proxy, url, { ca: (options as ConnectionOptions).ca, rejectUnauthorized: !skipsVerification })
-        .then((socket) => (isSecure ? connect({ ...(options as ConnectionOptions), socket }) : socket))
-        .then(
-          (socket) => done?.(null, socket),
-          (error: Error) => done?.(error, undefined as never),
-        );
-      return undefined;
-    };
-  return agent;
 }

@@ -3,12 +3,12 @@
  * account, by kubectl's rules. The operator, the command line and the chaos runner all get it here.
  */
 import { existsSync } from "node:fs";
+import { type Connection, openConnection, openPlainConnection } from "./kubeconfig/connection.ts";
 import {
   type CredentialSource,
   createCredentialSource,
   impersonationHeaders,
-  keepLastGood,
-  sourceOf,
+  noCredentialSource,
 } from "./kubeconfig/credentials.ts";
 import { isTrue, KubeconfigError, readKubeconfigs, readPem, readText } from "./kubeconfig/files.ts";
 import { findProxy } from "./kubeconfig/proxy.ts";
@@ -18,12 +18,9 @@ import { textAt } from "./object-types-and-accessors.ts";
 export interface ApiServerConfig {
   /** URL without a final slash. It may have a path, which then precedes that of every request. */
   readonly server: string;
-  /** Returns the authorities for the server's certificate, PEM; undefined for those of this machine. */
-  readonly authority: () => string | undefined;
-  /** The name that the certificate must have; "" for the URL's host. */
-  readonly serverName: string;
-  readonly skipsVerification: boolean;
-  readonly proxy: URL | undefined;
+  /** Opens a pool of connections, with the credentials that `@kubernetes/client-node` reads. */
+  readonly connect: () => Connection;
+  /** The credentials that the library cannot get as kubectl does. They outrank its own. */
   readonly credentials: CredentialSource;
   /** Headers of every request. */
   readonly impersonation: Readonly<Record<string, string | string[]>>;
@@ -46,8 +43,7 @@ const accountFolder = "/var/run/secrets/kubernetes.io/serviceaccount";
 /** The service account of the pod that this process runs in; undefined outside a pod, or without its token. */
 export function selectServiceAccount(env: NodeJS.ProcessEnv, flags: Overrides = {}): Selection | undefined {
   const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = env;
-  const tokenFile = `${accountFolder}/token`;
-  if (!host || !port || !existsSync(tokenFile)) return undefined;
+  if (!host || !port || !existsSync(`${accountFolder}/token`)) return undefined;
   const server = `https://${host.includes(":") ? `[${host}]` : host}:${port}`;
   const namespaceFile = `${accountFolder}/namespace`;
   return {
@@ -55,7 +51,8 @@ export function selectServiceAccount(env: NodeJS.ProcessEnv, flags: Overrides = 
     files: [],
     namespace: env["POD_NAMESPACE"] || (existsSync(namespaceFile) ? readText(namespaceFile).trim() : ""),
     cluster: overrideCluster({ server, "certificate-authority": `${accountFolder}/ca.crt` }, flags),
-    user: overrideUser({ tokenFile }, flags),
+    user: overrideUser({}, flags),
+    isServiceAccount: true,
   };
 }
 
@@ -66,19 +63,15 @@ export function configOf(selection: Selection, env: NodeJS.ProcessEnv = process.
   const url = URL.parse(address.includes("://") ? address : `http://${address}`);
   if (url?.protocol !== "https:" && url?.protocol !== "http:")
     throw new KubeconfigError("The cluster's server is no URL with https:// or http://.");
-  const plain = {
-    ...plainConfig(url.origin + url.pathname.replace(/\/+$/, "")),
-    proxy: findProxy(url, textAt(cluster, "proxy-url"), env),
-    impersonation: impersonationHeaders(user),
-  };
+  const server = url.origin + url.pathname.replace(/\/+$/, "");
+  const proxy = findProxy(url, textAt(cluster, "proxy-url"), env);
+  const connect = () => openConnection(url, selection, proxy);
+  const impersonation = impersonationHeaders(user);
   // Credentials never travel unencrypted.
-  if (url.protocol === "http:") return plain;
-  const authority = keepLastGood(() => readPem(cluster, "certificate-authority"));
-  const skipsVerification = isTrue(cluster["insecure-skip-tls-verify"]);
-  if (skipsVerification && authority() !== undefined)
+  if (url.protocol === "http:") return { ...plainConfig(server), ...(proxy && { connect }), impersonation };
+  if (readPem(cluster, "certificate-authority") !== undefined && isTrue(cluster["insecure-skip-tls-verify"]))
     throw new KubeconfigError("The cluster has both a certificate authority and insecure-skip-tls-verify.");
-  const serverName = textAt(cluster, "tls-server-name");
-  return { ...plain, authority, serverName, skipsVerification, credentials: createCredentialSource(selection) };
+  return { server, connect, credentials: createCredentialSource(selection), impersonation };
 }
 
 /** The current context of one file. Throws `KubeconfigError`. */
@@ -91,10 +84,7 @@ export function configOfFile(file: string): ApiServerConfig {
 /** A server that is reached directly and asks for no credentials. */
 export const plainConfig = (server: string): ApiServerConfig => ({
   server,
-  authority: () => undefined,
-  serverName: "",
-  skipsVerification: false,
-  proxy: undefined,
-  credentials: sourceOf(() => ({})),
+  connect: openPlainConnection,
+  credentials: noCredentialSource,
   impersonation: {},
 });

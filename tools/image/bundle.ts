@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import { build, type Metafile, type Plugin } from "esbuild";
+import { replacementOf } from "../../operator/kube/client-library.ts";
 
 export const root = join(import.meta.dirname, "../..");
 
@@ -38,6 +39,18 @@ export const koffi: Plugin = {
       const [, platform, arch] = basename(dirname(path)).split("-");
       return { contents: `module.exports = require("./${platform}_${arch}/koffi.node");` };
     });
+  },
+};
+
+/** Leaves out the parts of `@kubernetes/client-node` that no program calls: see `operator/kube/client-library.ts`. */
+export const withoutGeneratedClients: Plugin = {
+  name: "without generated clients",
+  setup({ onLoad, onResolve }) {
+    onResolve({ filter: /^(\.\/gen\/index\.js|undici)$/ }, ({ path, importer }) => {
+      const source = replacementOf(path, importer);
+      return source === undefined ? undefined : { path, namespace: "empty", pluginData: source };
+    });
+    onLoad({ filter: /./, namespace: "empty" }, ({ pluginData }) => ({ contents: pluginData }));
   },
 };
 
@@ -89,7 +102,7 @@ export async function bundlePrograms(
     sourcemap: sourceMapsFor !== undefined,
     sourcesContent: false,
     logLevel: "silent",
-    plugins: [koffi, separateVerifier, rapidoc, ...plugins],
+    plugins: [koffi, withoutGeneratedClients, separateVerifier, rapidoc, ...plugins],
     define,
     // The default entry of the Kafka client's helpers reads its WebAssembly from a file of the package.
     alias: { "@platformatic/wasm-utils": "@platformatic/wasm-utils/bundled" },

@@ -16,7 +16,7 @@ import { type Asset, buildAssets, pagePackages } from "../../cli/console/assets.
 import { readCommit } from "../../cli/version.ts";
 import { deviceSubcommand } from "../../lib/keys/device-process-client.ts";
 import packageJson from "../../package.json" with { type: "json" };
-import { koffi, packagesOf, root } from "../image/bundle.ts";
+import { koffi, packagesOf, root, withoutGeneratedClients } from "../image/bundle.ts";
 import { collectLicences } from "../image/licences.ts";
 import { packagedNode, verifyNodeBinary } from "../image/node-and-shared-libraries.ts";
 import { architecture } from "../image/oci-archive.ts";
@@ -91,7 +91,7 @@ export async function buildKubectlPlugin(): Promise<PluginFiles> {
     metafile: true,
     logLevel: "silent",
     define: { RELEASE_COMMIT: JSON.stringify(readCommit()) },
-    plugins: [nativeModulesPlugin(assets), koffi, repositoryFiles(pageFiles)],
+    plugins: [nativeModulesPlugin(assets), koffi, withoutGeneratedClients, repositoryFiles(pageFiles)],
   });
   const shipped = { node: packagedNode, packages: [...packagesOf(metafile), ...pagePackages] };
   const bill = Buffer.from(buildSbom({ type: "application", name: pluginName }, shipped));

@@ -1,10 +1,12 @@
 /** Finds kernel features that a cluster's nodes lack: Chaos Mesh would retry such a fault for ever. */
 
-import { tryParseJson } from "../../../lib/json.ts";
+import { Writable } from "node:stream";
+import type { V1Status } from "@kubernetes/client-node";
+import { loadFromLibrary } from "../../../operator/kube/client-library.ts";
 import { pods as podKind } from "../../../operator/kube/kinds.ts";
 import { listPages } from "../../../operator/kube/list-pages.ts";
-import { pathOf, type StoredObject, textAt } from "../../../operator/kube/object-types-and-accessors.ts";
-import { openChannel } from "../../cluster/pod-channel.ts";
+import { type StoredObject, textAt } from "../../../operator/kube/object-types-and-accessors.ts";
+import { noKubeConfig, openChannel } from "../../cluster/pod-channel.ts";
 import type { ClusterAccess } from "../../cluster/select-api-server.ts";
 import type { Fault } from "../experiment/steps.ts";
 
@@ -46,37 +48,42 @@ export async function checkKernelFeatures(
   return (await Promise.all(answers)).flat();
 }
 
-/** The streams before this one are the command's input, output and errors. */
-const statusStream = 3;
 const maxOutputLength = 4_096;
 
 /** Returns "" when the command succeeds or is forbidden, otherwise its output. */
-async function execInDaemon(
+export async function execInDaemon(
   config: ClusterAccess["config"],
-  { namespace, name }: StoredObject["metadata"],
+  { namespace = "", name }: Pick<StoredObject["metadata"], "namespace" | "name">,
   command: readonly string[],
 ): Promise<string> {
-  const query = new URLSearchParams({ container: "chaos-daemon", stdout: "true", stderr: "true" });
-  for (const word of command) query.append("command", word);
-  const opened = await openChannel(config, `${pathOf(podKind, namespace, name, "exec")}?${query}`);
-  if (opened.kind === "failed") return opened.failure.status === 403 ? "" : opened.failure.message;
-  const { channel } = opened;
-  const timer = setTimeout(() => channel.destroy(new Error("it does not end")), deadlineMs);
+  const { Exec } = await loadFromLibrary(() => import("@kubernetes/client-node/dist/exec.js"));
   let output = "";
-  try {
-    for await (const message of channel as AsyncIterable<Buffer>) {
-      const text = message.subarray(1).toString();
-      if (message[0] !== statusStream) output = (output + text).slice(0, maxOutputLength);
-      else if (text !== "") {
-        const status = tryParseJson(text);
-        return textAt(status, "status") === "Success" ? "" : output.trim() || textAt(status, "message") || text;
-      }
-    }
-    return "the connection closed";
-  } catch (error) {
-    return (error as Error).message;
-  } finally {
-    clearTimeout(timer);
-    channel.destroy();
-  }
+  let status: V1Status | undefined;
+  const sink = new Writable({
+    write(bytes: Buffer, _, done) {
+      output = (output + bytes.toString()).slice(0, maxOutputLength);
+      done();
+    },
+  });
+  const opened = await openChannel(config, (handler) =>
+    new Exec(noKubeConfig, handler).exec(
+      namespace,
+      name,
+      "chaos-daemon",
+      [...command],
+      sink,
+      sink,
+      null,
+      false,
+      (end) => {
+        status = end;
+      },
+    ),
+  );
+  if (opened.kind === "failed") return opened.failure.status === 403 ? "" : opened.failure.message;
+  const timer = setTimeout(() => opened.webSocket.emit("error", new Error("it does not end")), deadlineMs);
+  const error = await opened.closed;
+  clearTimeout(timer);
+  if (!status) return error?.message ?? "the connection closed";
+  return status.status === "Success" ? "" : output.trim() || status.message || JSON.stringify(status);
 }

@@ -1,4 +1,7 @@
-/** The credentials of a kubeconfig's user, which may change from one request to the next. */
+/**
+ * What `@kubernetes/client-node` cannot get from a kubeconfig's user as kubectl does: token files, plugins, OIDC and
+ * impersonation. `findings/kubernetes-client-node-kubeconfig.sh` shows the differences.
+ */
 import { arrayAt, isRecord, type JsonRecord, textAt } from "../object-types-and-accessors.ts";
 import type { Credentials, Issued } from "./credential-types.ts";
 import { runExecPlugin } from "./exec-plugin.ts";
@@ -16,39 +19,37 @@ export interface CredentialSource {
 }
 
 /** For credentials that need no program. */
-export const sourceOf = (read: () => Credentials): CredentialSource => ({
+const sourceOf = (read: () => Credentials): CredentialSource => ({
   get: async () => read(),
   refused() {},
   close() {},
 });
 
+export const noCredentialSource = sourceOf(() => ({}));
+
 /** Throws `KubeconfigError` if a file is missing or the user's entry is not valid. */
 export function createCredentialSource(selection: Selection): CredentialSource {
   const { user } = selection;
-  const readFiles = keepLastGood(() => ({ authorization: readAuthorization(user), ...readCertificate(user) }));
-  const { authorization, cert } = readFiles();
-  const { exec, "auth-provider": provider } = user;
+  const hasCertificate = readPem(user, "client-certificate") !== undefined;
+  if (hasCertificate && readPem(user, "client-key") === undefined)
+    throw new KubeconfigError("The user has a client certificate without a key.");
+  if (textAt(user, "tokenFile") !== "")
+    return sourceOf(keepLastGood(() => ({ authorization: `Bearer ${readTokenFile(user)}` })));
   // As in kubectl, credentials that are already there replace the plugin.
-  if (isRecord(exec) && authorization === undefined && cert === undefined)
+  if (textAt(user, "token") !== "" || textAt(user, "username") !== "") return noCredentialSource;
+  const { exec, "auth-provider": provider } = user;
+  if (isRecord(exec) && !hasCertificate)
     return cacheUntilExpiry((signal) => runExecPlugin(exec, selection.cluster, signal));
-  if (!isRecord(provider) || authorization !== undefined) return sourceOf(readFiles);
+  if (!isRecord(provider)) return noCredentialSource;
   const name = textAt(provider, "name");
   if (name !== "oidc") throw new KubeconfigError(`kubectl has no auth-provider ${name} any more. Use an exec plugin.`);
-  return cacheUntilExpiry(async (signal) => ({ ...readFiles(), ...(await readIdToken(selection, signal)) }));
-}
-
-function readAuthorization(user: JsonRecord): string | undefined {
-  const token = readToken(user);
-  if (token !== "") return `Bearer ${token}`;
-  const name = textAt(user, "username");
-  return name === "" ? undefined : `Basic ${Buffer.from(`${name}:${textAt(user, "password")}`).toString("base64")}`;
+  return cacheUntilExpiry((signal) => readIdToken(selection, signal));
 }
 
 /** The file comes first, and `token` stands in while it cannot be read. */
-function readToken(user: JsonRecord): string {
+function readTokenFile(user: JsonRecord): string {
   const inline = textAt(user, "token");
   const file = textAt(user, "tokenFile");
-  if (file === "") return inline;
   try {
     const token = readText(file).trim();
     if (token === "") throw new KubeconfigError(`${file} holds no token.`);
@@ -59,16 +60,8 @@ function readToken(user: JsonRecord): string {
   }
 }
 
-function readCertificate(user: JsonRecord): Credentials {
-  const cert = readPem(user, "client-certificate");
-  if (cert === undefined) return {};
-  const key = readPem(user, "client-key");
-  if (key === undefined) throw new KubeconfigError("The user has a client certificate without a key.");
-  return { cert, key };
-}
-
 /** Reads at once, which may throw, and again at each call. A file that is being replaced keeps its last content. */
-export function keepLastGood<T>(read: () => T): () => T {
+function keepLastGood<T>(read: () => T): () => T {
   let last = read();
   return () => {
     try {

@@ -1,12 +1,6 @@
-/** Finds the proxy for an API server as kubectl does, and opens tunnels through it. */
-import { once } from "node:events";
-import { request as httpRequest } from "node:http";
-import { request as httpsRequest } from "node:https";
-import { BlockList, isIP, type Socket } from "node:net";
-import type { ConnectionOptions } from "node:tls";
+/** Finds the proxy for an API server as kubectl does. `@kubernetes/client-node` would overlook HTTPS_PROXY. */
+import { BlockList, isIP } from "node:net";
 import { KubeconfigError } from "./files.ts";
-
-const tunnelTimeoutMs = 30_000;
 
 /** Without the brackets of an IPv6 address. */
 export const hostOf = (url: URL): string => url.hostname.replace(/^\[|\]$/g, "");
@@ -51,53 +45,4 @@ function isInRange(host: string, range: string): boolean {
   const list = new BlockList();
   list.addSubnet(network, Number(bits), family);
   return list.check(host, family);
-}
-
-/** kubectl verifies a proxy that speaks TLS as it does the server. */
-type Trust = Pick<ConnectionOptions, "ca" | "rejectUnauthorized">;
-
-/** Connects to the server through the proxy, which resolves its name. Rejects with the reason. */
-export async function openTunnel(proxy: URL, server: URL, trust: Trust): Promise<Socket> {
-  try {
-    return await (proxy.protocol.startsWith("socks")
-      ? openSocksTunnel(proxy, server)
-      : openHttpTunnel(proxy, server, trust));
-  } catch (error) {
-    const { message, code } = error as NodeJS.ErrnoException;
-    throw new Error(`the proxy ${proxy.host} opens no tunnel: ${message || code}`);
-  }
-}
-
-async function openSocksTunnel(proxy: URL, server: URL): Promise<Socket> {
-  const { SocksClient } = await import("socks");
-  const userId = decodeURIComponent(proxy.username);
-  const password = decodeURIComponent(proxy.password);
-  const { socket } = await SocksClient.createConnection({
-    command: "connect",
-    proxy: { type: 5, host: hostOf(proxy), port: portOf(proxy), ...(userId !== "" && { userId, password }) },
-    destination: { host: hostOf(server), port: portOf(server) },
-    timeout: tunnelTimeoutMs,
-  });
-  return socket;
-}
-
-async function openHttpTunnel(proxy: URL, server: URL, trust: Trust): Promise<Socket> {
-  const target = `${server.hostname}:${portOf(server)}`;
-  const login = Buffer.from(`${decodeURIComponent(proxy.username)}:${decodeURIComponent(proxy.password)}`);
-  const call = (proxy.protocol === "https:" ? httpsRequest : httpRequest)({
-    ...trust,
-    method: "CONNECT",
-    host: hostOf(proxy),
-    port: portOf(proxy),
-    // Node would take the name for TLS from the Host header.
-    servername: isIP(hostOf(proxy)) ? "" : hostOf(proxy),
-    path: target,
-    headers: { host: target, ...(proxy.username && { "proxy-authorization": `Basic ${login.toString("base64")}` }) },
-    agent: false,
-  });
-  const timer = setTimeout(() => call.destroy(new Error("it does not answer")), tunnelTimeoutMs);
-  const [{ statusCode }, socket] = await once(call.end(), "connect").finally(() => clearTimeout(timer));
-  if (statusCode === 200) return socket;
-  socket.destroy();
-  throw new Error(`status ${statusCode}`);
 }

@@ -31,6 +31,8 @@ export interface Selection {
   /** Fields as a kubeconfig has them. */
   readonly cluster: JsonRecord;
   readonly user: JsonRecord;
+  /** The token of the pod's service account applies, unless `user` has one. */
+  readonly isServiceAccount?: true;
 }
 
 /** Throws `KubeconfigError` if a flag names what the configuration lacks. `from` names it in messages. */

@@ -1,0 +1,60 @@
+/** What we change in the library's connections. e2e/kubernetes/plugin/kubeconfigs.ts compares the rest with kubectl. */
+import { once } from "node:events";
+import { rmSync, writeFileSync } from "node:fs";
+import { createServer as createHttpServer } from "node:http";
+import { createServer, get } from "node:https";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import type { TLSSocket } from "node:tls";
+import { expect, onTestFinished, test } from "vitest";
+import { listenLocally } from "../../../lib/testing/free-port.ts";
+import { temporaryFolder } from "../../../lib/testing/temporary-folder.ts";
+import { createPlaneAuthority, issueClient, issueServer } from "../../../testkit/control-plane/certificates.ts";
+import type { JsonRecord } from "../object-types-and-accessors.ts";
+import { openConnection } from "./connection.ts";
+
+function connectTo(server: string, cluster: JsonRecord, user: JsonRecord, proxy?: URL) {
+  const selection = { names: { context: "", cluster: "", user: "" }, files: [], namespace: "", cluster, user };
+  const connection = openConnection(new URL(server), selection, proxy);
+  onTestFinished(connection.close);
+  return async () => text((await once(get(server, await connection.options()), "response"))[0]);
+}
+
+test("requests share a connection until the certificate is renewed, and outlast a missing file", async () => {
+  const authority = await createPlaneAuthority();
+  const { certificate: cert, key } = await issueServer(authority, "api", [], ["127.0.0.1"]);
+  const api = createServer({ cert, key, ca: authority.certificate, requestCert: true }, ({ socket }, response) =>
+    response.end((socket as TLSSocket).getPeerCertificate().subject.CN),
+  );
+  onTestFinished(() => void api.close());
+  let connections = 0;
+  api.on("secureConnection", () => connections++);
+  const folder = temporaryFolder();
+  const user = { "client-certificate": join(folder, "crt"), "client-key": join(folder, "key") };
+  async function renew(name: string): Promise<void> {
+    const issued = await issueClient(authority, name);
+    writeFileSync(user["client-certificate"], issued.certificate);
+    writeFileSync(user["client-key"], issued.key);
+  }
+  const cluster = { "certificate-authority-data": btoa(authority.certificate) };
+  const whoAmI = connectTo(`https://127.0.0.1:${await listenLocally(api)}`, cluster, user);
+
+  await renew("ann");
+  expect([await whoAmI(), await whoAmI(), connections]).toEqual(["ann", "ann", 1]);
+  await renew("bob");
+  expect([await whoAmI(), connections]).toEqual(["bob", 2]);
+  rmSync(user["client-key"]);
+  expect([await whoAmI(), connections]).toEqual(["bob", 2]);
+});
+
+test("a proxy is asked for an IPv6 address in brackets", async () => {
+  const targets: unknown[] = [];
+  const proxy = createHttpServer().on("connect", ({ url }, client) => {
+    targets.push(url);
+    client.end("HTTP/1.1 403 No\r\n\r\n");
+  });
+  onTestFinished(() => void proxy.close());
+  const url = new URL(`http://127.0.0.1:${await listenLocally(proxy)}`);
+  await expect(connectTo("https://[::1]:6443", {}, {}, url)()).rejects.toThrow("403");
+  expect(targets).toEqual(["[::1]:6443"]);
+});

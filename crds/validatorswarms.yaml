@@ -610,103 +610,18 @@ spec:
                       format: int32
                       minimum: 10
                       maximum: 60000
-                    maxTimeout:
-                      description: "Longest timeout of a view, which doubles while no block becomes final and grows beyond this only under overload, ms. Default: `10000`."
-                      type: integer
-                      default: 10000
-                      format: int32
-                      minimum: 100
-                      maximum: 600000
-                    hintTimeout:
-                      description: "How long a leader waits for F + 1 power to report a batch of up to 64 KiB before it proposes the batch anyway; members that lack it then fetch it, ms. Default: `50`."
-                      type: integer
-                      format: int32
-                      minimum: 1
-                      maximum: 10000
-                    silentViews:
-                      description: "Members skip a leader at once if it has signed nothing for one timeout, and for more than this many views or in its own last turn. Default: `3`."
-                      type: integer
-                      format: int32
-                      minimum: 1
-                      maximum: 1000
-                    idleInterval:
-                      description: "How long an idle leader waits before it proposes an empty block, ms. Default: `10000`."
-                      type: integer
-                      format: int32
-                      minimum: 50
-                      maximum: 60000
-                    tickInterval:
-                      description: "How long an idle leader waits while something counts on blocks, such as a deadline, a rollout or a missing member, ms. Default: `1000`."
-                      type: integer
-                      format: int32
-                      minimum: 50
-                      maximum: 60000
-                    settleInterval:
-                      description: "How long an idle leader waits while a final block is not settled yet, ms. Default: `200`."
-                      type: integer
-                      format: int32
-                      minimum: 10
-                      maximum: 60000
-                    maxPace:
-                      description: "Longest time for which a leader gathers payments under a steady, light load. With 0, blocks are not paced, ms. On a running chain, values outside 0 to 500 need the governance keys. Default: `400`."
-                      type: integer
-                      format: int32
-                      minimum: 0
-                      maximum: 2000
-                    maxClockDrift:
-                      description: "How far a block's time may be ahead of a validator's clock or, if it carries payments, behind. Keep clocks within half of it, ms. On a running chain, values outside 500 to 1000 need the governance keys. Default: `500`."
-                      type: integer
-                      format: int32
-                      minimum: 100
-                      maximum: 60000
                     maxTimeGap:
                       description: "Days without a block after which the chain goes on only if the operators of a quorum confirm the date. On a running chain, values outside 1 to 30 need the governance keys. Default: `30`."
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 3650
-                    maxBlockBatches:
-                      description: "Maximum number of batches in one block. On a running chain, values outside 16 to 320 need the governance keys. Default: `256`."
-                      type: integer
-                      format: int32
-                      minimum: 1
-                      maximum: 320
-                    maxExecutionLag:
-                      description: "Maximum number of blocks by which the state root in a block may lag behind. Beyond it, blocks carry no payments. On a running chain, values outside 16 to 1000 need the governance keys. Default: `64`."
-                      type: integer
-                      format: int32
-                      minimum: 1
-                      maximum: 10000
                     aggregators:
                       description: "Number of members that collect each view's votes in a swarm of more than 16. With 0, every vote goes to every member. On a running chain, values outside 2 to 8 need the governance keys. Default: `4`."
                       type: integer
                       format: int32
                       minimum: 0
                       maximum: 8
-                    suspectBlocks:
-                      description: "A region is suspected to be down when it is missing from this many finalizations, over at least `suspectAfter`, since one had every region. On a running chain, values outside 4 to 16 need the governance keys. Default: `4`."
-                      type: integer
-                      format: int32
-                      minimum: 1
-                      maximum: 10000
-                    suspectAfter:
-                      description: "Shortest time without a region's signature after which it is suspected, ms. On a running chain, values outside 500 to 5000 need the governance keys. Default: `1000`."
-                      type: integer
-                      format: int32
-                      minimum: 0
-                      maximum: 3600000
-                    reputationMargin:
-                      description: "With 0, leader reputation is off. Otherwise a leader loses points when its view exceeds the usual duration by half, and by more than this, ms. On a running chain, values outside 0 to 1000 need the governance keys. Default: `100`."
-                      type: integer
-                      format: int32
-                      minimum: 0
-                      maximum: 60000
-                    epochBlocks:
-                      description: "Maximum number of blocks in one epoch. On a running chain, values outside 1000 to 1000000 need the governance keys. Default: `100000`."
-                      type: integer
-                      format: int32
-                      minimum: 2
-                      maximum: 100000000
                     checkpointInterval:
                       description: "Blocks between checkpoints. On a running chain, values outside 100 to 100000 need the governance keys. Default: `1000`."
                       type: integer
@@ -714,24 +629,6 @@ spec:
                       format: int32
                       minimum: 2
                       maximum: 1000000
-                    revealInterval:
-                      description: "In every view divisible by this number, the leader's block contributes to the random beacon that draws leaders. On a running chain, values outside 4 to 256 need the governance keys. Default: `32`."
-                      type: integer
-                      format: int32
-                      minimum: 1
-                      maximum: 10000
-                    minReveals:
-                      description: "Minimum number of contributions for a new beacon. With fewer, the next beacon is a hash of the previous one. On a running chain, values outside 2 to 64 need the governance keys. Default: `4`."
-                      type: integer
-                      format: int32
-                      minimum: 1
-                      maximum: 10000
-                    gossip:
-                      description: "Consensus messages that are published on gossipsub. With `proposals`, votes, certificates and retransmissions use direct streams, which takes less CPU time. Default: `proposals`."
-                      type: string
-                      enum:
-                        - proposals
-                        - all
                     coverage:
                       description: Signatures that settlement waits for in addition to a quorum.
                       type: object
@@ -745,6 +642,114 @@ spec:
                             format: int32
                             minimum: 1
                             maximum: 64000000
+                    advanced:
+                      description: Timers and limits inside the protocol. Their defaults suit most swarms.
+                      type: object
+                      default: {}
+                      properties:
+                        maxTimeout:
+                          description: "Longest timeout of a view, which doubles while no block becomes final and grows beyond this only under overload, ms. Default: `10000`."
+                          type: integer
+                          default: 10000
+                          format: int32
+                          minimum: 100
+                          maximum: 600000
+                        hintTimeout:
+                          description: "How long a leader waits for F + 1 power to report a batch of up to 64 KiB before it proposes the batch anyway; members that lack it then fetch it, ms. Default: `50`."
+                          type: integer
+                          format: int32
+                          minimum: 1
+                          maximum: 10000
+                        silentViews:
+                          description: "Members skip a leader at once if it has signed nothing for one timeout, and for more than this many views or in its own last turn. Default: `3`."
+                          type: integer
+                          format: int32
+                          minimum: 1
+                          maximum: 1000
+                        idleInterval:
+                          description: "How long an idle leader waits before it proposes an empty block, ms. Default: `10000`."
+                          type: integer
+                          format: int32
+                          minimum: 50
+                          maximum: 60000
+                        tickInterval:
+                          description: "How long an idle leader waits while something counts on blocks, such as a deadline, a rollout or a missing member, ms. Default: `1000`."
+                          type: integer
+                          format: int32
+                          minimum: 50
+                          maximum: 60000
+                        settleInterval:
+                          description: "How long an idle leader waits while a final block is not settled yet, ms. Default: `200`."
+                          type: integer
+                          format: int32
+                          minimum: 10
+                          maximum: 60000
+                        maxPace:
+                          description: "Longest time for which a leader gathers payments under a steady, light load. With 0, blocks are not paced, ms. On a running chain, values outside 0 to 500 need the governance keys. Default: `400`."
+                          type: integer
+                          format: int32
+                          minimum: 0
+                          maximum: 2000
+                        maxClockDrift:
+                          description: "How far a block's time may be ahead of a validator's clock or, if it carries payments, behind. Keep clocks within half of it, ms. On a running chain, values outside 500 to 1000 need the governance keys. Default: `500`."
+                          type: integer
+                          format: int32
+                          minimum: 100
+                          maximum: 60000
+                        maxBlockBatches:
+                          description: "Maximum number of batches in one block. On a running chain, values outside 16 to 320 need the governance keys. Default: `256`."
+                          type: integer
+                          format: int32
+                          minimum: 1
+                          maximum: 320
+                        maxExecutionLag:
+                          description: "Maximum number of blocks by which the state root in a block may lag behind. Beyond it, blocks carry no payments. On a running chain, values outside 16 to 1000 need the governance keys. Default: `64`."
+                          type: integer
+                          format: int32
+                          minimum: 1
+                          maximum: 10000
+                        suspectBlocks:
+                          description: "A region is suspected to be down when it is missing from this many finalizations, over at least `suspectAfter`, since one had every region. On a running chain, values outside 4 to 16 need the governance keys. Default: `4`."
+                          type: integer
+                          format: int32
+                          minimum: 1
+                          maximum: 10000
+                        suspectAfter:
+                          description: "Shortest time without a region's signature after which it is suspected, ms. On a running chain, values outside 500 to 5000 need the governance keys. Default: `1000`."
+                          type: integer
+                          format: int32
+                          minimum: 0
+                          maximum: 3600000
+                        reputationMargin:
+                          description: "With 0, leader reputation is off. Otherwise a leader loses points when its view exceeds the usual duration by half, and by more than this, ms. On a running chain, values outside 0 to 1000 need the governance keys. Default: `100`."
+                          type: integer
+                          format: int32
+                          minimum: 0
+                          maximum: 60000
+                        epochBlocks:
+                          description: "Maximum number of blocks in one epoch. On a running chain, values outside 1000 to 1000000 need the governance keys. Default: `100000`."
+                          type: integer
+                          format: int32
+                          minimum: 2
+                          maximum: 100000000
+                        revealInterval:
+                          description: "In every view divisible by this number, the leader's block contributes to the random beacon that draws leaders. On a running chain, values outside 4 to 256 need the governance keys. Default: `32`."
+                          type: integer
+                          format: int32
+                          minimum: 1
+                          maximum: 10000
+                        minReveals:
+                          description: "Minimum number of contributions for a new beacon. With fewer, the next beacon is a hash of the previous one. On a running chain, values outside 2 to 64 need the governance keys. Default: `4`."
+                          type: integer
+                          format: int32
+                          minimum: 1
+                          maximum: 10000
+                        gossip:
+                          description: "Consensus messages that are published on gossipsub. With `proposals`, votes, certificates and retransmissions use direct streams, which takes less CPU time. Default: `proposals`."
+                          type: string
+                          enum:
+                            - proposals
+                            - all
                 rollout:
                   description: How a new image or configuration reaches the seats.
                   type: object
@@ -3818,13 +3823,13 @@ spec:
                   message: No seat is in the residency zone of an institution. Add the zone to a region, or correct it.
                   messageExpression: self.gateway.institutions.filter(i, has(i.zone) && !self.regions.exists(s, has(s.zones) && i.zone in s.zones)).map(i, 'No seat may hold private data of %s, the residency zone of %s. Add the zone to a region, or correct it.'.format([i.zone, i.bic]))[0]
                   fieldPath: .gateway.institutions
-                - rule: self.consensus.minTimeout <= self.consensus.maxTimeout
+                - rule: self.consensus.minTimeout <= self.consensus.advanced.maxTimeout
                   message: maxTimeout is below minTimeout. Raise it.
-                  messageExpression: "'%d ms is below minTimeout = %d ms. Raise it.'.format([self.consensus.maxTimeout, self.consensus.minTimeout])"
-                  fieldPath: .consensus.maxTimeout
-                - rule: "!has(self.canary) || !(has(self.canary.overrides) && has(self.canary.overrides.minTimeout)) || self.canary.overrides.minTimeout <= self.consensus.maxTimeout"
-                  message: It is above consensus.maxTimeout. Lower it.
-                  messageExpression: "'%d ms is above consensus.maxTimeout = %d ms. Lower it.'.format([self.canary.overrides.minTimeout, self.consensus.maxTimeout])"
+                  messageExpression: "'%d ms is below minTimeout = %d ms. Raise it.'.format([self.consensus.advanced.maxTimeout, self.consensus.minTimeout])"
+                  fieldPath: .consensus.advanced.maxTimeout
+                - rule: "!has(self.canary) || !(has(self.canary.overrides) && has(self.canary.overrides.minTimeout)) || self.canary.overrides.minTimeout <= self.consensus.advanced.maxTimeout"
+                  message: It is above consensus.advanced.maxTimeout. Lower it.
+                  messageExpression: "'%d ms is above consensus.advanced.maxTimeout = %d ms. Lower it.'.format([self.canary.overrides.minTimeout, self.consensus.advanced.maxTimeout])"
                   fieldPath: .canary.overrides.minTimeout
                 - rule: "!has(self.checkpoints) || has(self.checkpoints.schedule) || has(self.checkpoints.everyBlocks)"
                   message: Nothing starts a checkpoint. Set schedule, everyBlocks or both.

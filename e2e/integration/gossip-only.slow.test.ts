@@ -34,7 +34,7 @@ async function readCounts(validator: Validator) {
 }
 
 test("a gossip-only swarm settles 1,000 payments, and 1,000 more after its leader is killed", async () => {
-  await using swarm = await startSwarm("quickstart", { ...validatorsOnly, consensus: { gossip: "all" } });
+  await using swarm = await startSwarm("quickstart", { ...validatorsOnly, consensus: { advanced: { gossip: "all" } } });
   await settleThousandPayments(swarm);
   for (const each of swarm.validators()) expect(await readCounts(each)).toMatchObject({ direct: 0, peers: 3 });
 
@@ -52,7 +52,10 @@ test("a gossip-only swarm settles 1,000 payments, and 1,000 more after its leade
 });
 
 test("by default proposals arrive by gossip and votes on direct streams", async () => {
-  await using swarm = await startSwarm("quickstart", { ...validatorsOnly, consensus: { idleInterval: 1_000 } });
+  await using swarm = await startSwarm("quickstart", {
+    ...validatorsOnly,
+    consensus: { advanced: { idleInterval: 1_000 } },
+  });
   const readAll = () => Promise.all(swarm.validators().map(readCounts));
   // Votes are gossiped too while links are missing, so the count starts once all are up.
   await expect.poll(readAll, polling).toMatchObject(Array(4).fill({ peers: 3 }));

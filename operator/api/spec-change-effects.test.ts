@@ -57,7 +57,7 @@ describe("a change", () => {
         "spec.image": "validator:2",
         "spec.replicas": 8,
         "spec.regions.0.weight": 24,
-        "spec.consensus.maxBlockBatches": 8,
+        "spec.consensus.advanced.maxBlockBatches": 8,
         "spec.consensus.minTimeout": 200,
       }),
     ).toEqual([
@@ -65,7 +65,7 @@ describe("a change", () => {
       "replicas: chain-governed",
       "regions[].weight: chain-governed",
       "consensus.minTimeout: rolling",
-      "consensus.maxBlockBatches: chain-governed",
+      "consensus.advanced.maxBlockBatches: chain-governed",
       "paused: live",
     ]);
   });

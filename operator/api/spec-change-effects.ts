@@ -6,6 +6,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { parameterTable } from "../../protocol/consensus/parameters.ts";
 import { isObject } from "./common.ts";
+import { fieldOfParameter } from "./spec/consensus.ts";
 import type { ValidatorSwarmSpec } from "./spec/spec.ts";
 
 /**
@@ -55,14 +56,14 @@ const rows: readonly Row[] = [
   ...parameterTable.map(
     ({ name, scope }): Row =>
       scope === "governed"
-        ? [`consensus.${name}`, "chain-governed", "It is chain state, equal on all members."]
+        ? [fieldOfParameter(name), "chain-governed", "It is chain state, equal on all members."]
         : [
-            `consensus.${name}`,
+            fieldOfParameter(name),
             "rolling",
             "Each validator reads it from its configuration; validators may differ during the change.",
           ],
   ),
-  ["consensus.gossip", "rolling", atStart],
+  ["consensus.advanced.gossip", "rolling", atStart],
   ["consensus.coverage.requiredRegions", "chain-governed", "What settlement waits for is chain state."],
   ["rollout", "live", operatorOnly],
   ["canary.seats", "rolling", "The pods of canary seats are replaced."],

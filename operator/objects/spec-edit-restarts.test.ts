@@ -1,4 +1,5 @@
 /** An edit restarts a seat if and only if it changes what the seat's process is started with. */
+
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
@@ -6,6 +7,7 @@ import { parse } from "yaml";
 import { kinds } from "../api/crd/definitions.ts";
 import { fieldsOf } from "../api/crd/reference-docs.ts";
 import type { StructuralSchema } from "../api/crd/structural-schema.ts";
+import { parametersOf } from "../api/spec/consensus.ts";
 import { rowOf } from "../api/spec-change-effects.ts";
 import type { Edits } from "../api/testing/invalid-spec-types.ts";
 import { withEdits } from "../api/testing/invalid-specs.ts";
@@ -46,7 +48,7 @@ const { spec } = checked.swarm;
 const changed = (edits: Edits, from: unknown = spec) => withEdits(from, edits) as ValidatorSwarmSpec;
 
 /** Genesis with the original name and parameters. */
-const genesis = new TextEncoder().encode(JSON.stringify({ chainName: name, parameters: spec.consensus }));
+const genesis = new TextEncoder().encode(JSON.stringify({ chainName: name, parameters: parametersOf(spec.consensus) }));
 
 /** Everything that the seat's process reads at its start. */
 function startedWith(of: ValidatorSwarmSpec, { region, seat }: typeof one & {}): unknown {

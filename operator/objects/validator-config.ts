@@ -8,6 +8,7 @@ import { tryParseJson } from "../../lib/json.ts";
 import { parameterTable } from "../../protocol/consensus/parameters.ts";
 import { auditorKeyOf } from "../api/auditor-key.ts";
 import { parseStored } from "../api/common.ts";
+import { parametersOf } from "../api/spec/consensus.ts";
 import { region as regionSchema } from "../api/spec/regions.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { isRecord, type KubeObject, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
@@ -92,9 +93,10 @@ function validatorConfig(
   const bound = platform.bindAddress === "::" ? ["/ip4/0.0.0.0", "/ip6/::"] : [`/ip4/${platform.bindAddress}`];
   // Rolling parameters are overrides: without one, the chain's value applies.
   const began = genesis && tryParseJson(new TextDecoder().decode(genesis));
-  const chain = isRecord(began) && isRecord(began["parameters"]) ? began["parameters"] : spec.consensus;
+  const wanted = parametersOf(spec.consensus);
+  const chain = isRecord(began) && isRecord(began["parameters"]) ? began["parameters"] : wanted;
   const own = parameterTable
-    .filter(({ scope, name }) => scope === "local" || (scope === "rolling" && chain[name] !== spec.consensus[name]))
+    .filter(({ scope, name }) => scope === "local" || (scope === "rolling" && chain[name] !== wanted[name]))
     .map((row) => row.name);
   return {
     seat: identity.seat,
@@ -105,7 +107,7 @@ function validatorConfig(
     wrappingKeyFile,
     p2p: {
       listen: bound.map((host) => `${host}/tcp/${ports.p2p}`),
-      gossip: spec.consensus.gossip,
+      gossip: spec.consensus.advanced.gossip,
     },
     peers: [...addresses].map(([seat, list]) => ({ seat, addresses: list })),
     rpc: {
@@ -120,7 +122,7 @@ function validatorConfig(
     ...(spec.protocolVersion > 1 ? { rehearseProtocol: spec.protocolVersion } : {}),
     ...auditOf(spec, platform),
     ...(spec.archive && { archived: true }),
-    parameters: Object.fromEntries(own.map((parameter) => [parameter, spec.consensus[parameter]])),
+    parameters: Object.fromEntries(own.map((parameter) => [parameter, wanted[parameter]])),
   };
 }
 

@@ -42,7 +42,15 @@ describe("a pod is replaced", () => {
   });
 
   test.each([
-    ["a governed parameter", { consensus: { ...spec.consensus, epochBlocks: spec.consensus.epochBlocks + 1 } }],
+    [
+      "a governed parameter",
+      {
+        consensus: {
+          ...spec.consensus,
+          advanced: { ...spec.consensus.advanced, epochBlocks: spec.consensus.advanced.epochBlocks + 1 },
+        },
+      },
+    ],
     ["replicas", { replicas: 7 }],
     ["gateways", { gateway: { ...spec.gateway, replicas: 0 } }],
     ["resources", { podTemplate: { ...spec.podTemplate, resources: { requests: { cpu: "2" }, limits: {} } } }],

@@ -1,8 +1,10 @@
 /** Translates between the API's types and the planner's: the spec, and the status in both directions. */
+
 import { defaultParameters, parameterTable } from "../../protocol/consensus/parameters.ts";
 import type { Finding } from "../analysis/promote-or-abort-verdict.ts";
 import { volumeSizes } from "../api/capacity.ts";
 import { seatPrefix } from "../api/rules/seat-name-format.ts";
+import { parametersOf } from "../api/spec/consensus.ts";
 import { regionsByRole } from "../api/spec/regions.ts";
 import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
 import type { ValidatorSwarmStatus } from "../api/status.ts";
@@ -30,9 +32,10 @@ interface SpecContext {
 /** Extracts what the planner needs from a spec. */
 export function desiredOf(name: string, spec: ValidatorSwarmSpec, known: SpecContext = {}): Desired {
   const { rollout, site } = spec;
+  const wanted = parametersOf(spec.consensus);
   // A default in a site's spec is no request to change what the sites have agreed on.
   const governed = parameterTable
-    .filter((row) => row.scope === "governed" && !(site && spec.consensus[row.name] === defaultParameters[row.name]))
+    .filter((row) => row.scope === "governed" && !(site && wanted[row.name] === defaultParameters[row.name]))
     .map((row) => row.name);
   const required = spec.consensus.coverage.requiredRegions;
   const regions = site ? [] : spec.regions.map((region) => region.name);
@@ -45,7 +48,7 @@ export function desiredOf(name: string, spec: ValidatorSwarmSpec, known: SpecCon
     surviveRegionLoss: spec.placement.surviveRegionLoss,
     site,
     joins: site !== undefined || spec.restoreFrom !== undefined,
-    parameters: Object.fromEntries(governed.map((parameter) => [parameter, spec.consensus[parameter]])),
+    parameters: Object.fromEntries(governed.map((parameter) => [parameter, wanted[parameter]])),
     requiredRegions: required ?? Object.fromEntries(regions.map((region) => [region, 1])),
     roles: chainRolesOf(spec),
     auditRegion: regionsByRole(spec.regions).get("Audit"),

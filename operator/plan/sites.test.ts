@@ -84,7 +84,9 @@ describe("a site", () => {
     expect([requestsOf(planned), planned.status.power.fault]).toEqual([[], 15]);
     expect(conditionIn(planned, "Reconciling")).toMatchObject({
       reason: "GovernanceRequired",
-      message: expect.stringContaining("spec.regions (granted: r0 12); spec.consensus.epochBlocks (granted: 100)"),
+      message: expect.stringContaining(
+        "spec.regions (granted: r0 12); spec.consensus.advanced.epochBlocks (granted: 100)",
+      ),
     });
   });
 

@@ -1,5 +1,7 @@
 /** One site among several: whether the chain has admitted it, what it grants, and what only governance can change. */
+
 import { type Site, seatAllowance, weightOf } from "../../protocol/ledger/state/membership/site.ts";
+import { fieldOfParameter } from "../api/spec/consensus.ts";
 import { type Chain, freshReports, provesKey } from "./chain-state.ts";
 import type { Desired, DesiredRegion } from "./desired-state.ts";
 import type { Snapshot } from "./observed-state-types.ts";
@@ -95,7 +97,9 @@ export function findUngranted(spec: Desired, chain: Chain, { genesis }: Snapshot
     ["replicas", spec.replicas, grantedState(spec, chain).replicas],
     ["regions", describeRegions(spec.regions), describeRegions(site.regions)],
     ["regions[].role", spec.roles && describeRecord({ ...spec.roles }), describeRecord({ ...roles })],
-    ...Object.entries(spec.parameters).map(([name, value]) => [`consensus.${name}`, value, parameters[name]] as const),
+    ...Object.entries(spec.parameters).map(
+      ([name, value]) => [fieldOfParameter(name), value, parameters[name]] as const,
+    ),
     [
       "consensus.coverage.requiredRegions",
       isRequiring ? describeRecord(spec.requiredRegions) : undefined,

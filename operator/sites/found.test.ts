@@ -59,7 +59,12 @@ describe("founding", () => {
   });
 
   test("refuses settings in the wrong file instead of ignoring them", () => {
-    expect(parseTerms("{ chainName: a, consensus: { idleInterval: 500 } }")).toEqual(refused("in its own spec"));
+    const withConsensus = (settings: string) => parseTerms(`{ chainName: a, consensus: { ${settings} } }`);
+    expect(withConsensus("minTimeout: 500")).toEqual(refused("consensus.minTimeout: Each site sets this"));
+    expect(withConsensus("advanced: { idleInterval: 500 }")).toEqual(
+      refused("consensus.advanced.idleInterval: Each site sets this in its own spec"),
+    );
+    expect(withConsensus("advanced: { epochBlocks: 500 }").kind).toBe("ok");
     const input = cardInputOf(readSample("quickstart"));
     const spec = { ...input.spec, site: { chainName: "a", owner: keyOf("a") } };
     expect(buildCard({ ...input, spec })).toEqual(refused("in the terms"));

@@ -14,6 +14,7 @@ import {
 } from "../../protocol/ledger/state/genesis.ts";
 import { type Card, checkCard } from "../../protocol/ledger/state/governance/site-card.ts";
 import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
+import { parametersOf } from "../api/spec/consensus.ts";
 import { sortAccounts } from "../api/spec/genesis.ts";
 import { convertAccount, type Invalid, invalid } from "../genesis-document.ts";
 import { faultPower, powerOf, regionPowers } from "../plan/placement.ts";
@@ -81,15 +82,14 @@ export function found(
     return invalid(
       "Fewer than four sites may be unable to expel one of them. Add a neutral party's key to governance.keys, with a threshold that is reached without any one site, or set requireNeutralKey to false in the terms.",
     );
-  const { coverage, gossip: _, ...parameters } = terms.consensus;
   const parsed = parseGenesis({
     chainName: terms.chainName,
     time,
     faultModel: terms.faultModel,
     members,
-    requiredRegions: coverage.requiredRegions,
+    requiredRegions: terms.consensus.coverage.requiredRegions,
     roles: terms.roles,
-    parameters,
+    parameters: parametersOf(terms.consensus),
     protocolVersion: terms.protocolVersion,
     governance: { threshold, keys, sites },
     zones: [...new Set(members.flatMap(({ zones }) => zones))].sort(),

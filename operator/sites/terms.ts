@@ -5,6 +5,7 @@ import { z } from "zod";
 import { parameterTable } from "../../protocol/consensus/parameters.ts";
 import type { Shard } from "../../protocol/ledger/state/links/peer.ts";
 import type { Roles } from "../../protocol/ledger/state/membership/region-roles.ts";
+import { fieldOfParameter } from "../api/spec/consensus.ts";
 import { genesis } from "../api/spec/genesis.ts";
 import { site } from "../api/spec/site.ts";
 import { spec, type ValidatorSwarmSpec } from "../api/spec/spec.ts";
@@ -51,8 +52,11 @@ export function parseTerms(text: string): { readonly kind: "ok"; readonly terms:
     );
   const isShared = (field: string) =>
     field === "coverage" || parameterTable.some(({ name, scope }) => name === field && scope === "governed");
-  const local = Object.keys(Object(document).consensus ?? {}).find((field) => !isShared(field));
-  return local ? invalid(`consensus.${local}: Each site sets this in its own spec.`) : { kind: "ok", terms: data };
+  const { advanced, ...common } = Object(document).consensus ?? {};
+  const local = Object.keys({ ...common, ...advanced }).find((field) => !isShared(field));
+  return local
+    ? invalid(`${fieldOfParameter(local)}: Each site sets this in its own spec.`)
+    : { kind: "ok", terms: data };
 }
 
 /** The terms of a single cluster. Admission has checked its placement. */

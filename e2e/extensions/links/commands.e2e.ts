@@ -14,7 +14,7 @@ const small = {
   archive: null,
   replicas: 1,
   faultModel: "Crash",
-  consensus: { checkpointInterval: 10, idleInterval: 1_000 },
+  consensus: { checkpointInterval: 10, advanced: { idleInterval: 1_000 } },
   checkpoints: { schedule: "0 0 1 1 *", destination: { pvc: {} } },
   gateway: { replicas: 0 },
   disruption: { allowSettlementPause: true },

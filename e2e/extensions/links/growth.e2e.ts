@@ -39,7 +39,7 @@ const homes: Record<string, string> = { [frankfurt]: "p1", [newYork]: "p2", [sin
 const shards = ["p1", "p2", "p3"];
 const small = {
   faultModel: "Crash",
-  consensus: { idleInterval: 2_000 },
+  consensus: { advanced: { idleInterval: 2_000 } },
   checkpoints: { schedule: "0 0 1 1 *", destination: { pvc: {} } },
   disruption: { allowSettlementPause: true },
 };

@@ -57,7 +57,7 @@ scenario("a restored shard and a restored hub are linked again", async () => {
     archive: null,
     replicas: 1,
     faultModel: "Crash",
-    consensus: { checkpointInterval: 10, idleInterval: 1_000 },
+    consensus: { checkpointInterval: 10, advanced: { idleInterval: 1_000 } },
     gateway: { replicas: 0 },
     disruption: { allowSettlementPause: true },
   };

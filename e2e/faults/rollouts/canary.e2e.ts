@@ -23,7 +23,7 @@ const analysis = [
 
 // Reputation would demote the distant leader, whose views tell the policies apart. The wait that pacing allows
 // would hide their timeouts.
-const consensus = { reputationMargin: 0, maxPace: 0 };
+const consensus = { advanced: { reputationMargin: 0, maxPace: 0 } };
 const shared = useSwarm("quickstart", { ...validatorsOnly, consensus }, { linked: true });
 
 /** Runs a trial until its verdict is carried out, and returns `status.canary`. */

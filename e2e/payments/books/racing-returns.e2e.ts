@@ -21,7 +21,7 @@ const shared = useDeskSwarm(
     regions: [{ name: "eu-west", weight: 1 }],
     placement: { surviveRegionLoss: false },
     disruption: { allowSettlementPause: true },
-    consensus: { idleInterval: 50, settleInterval: 10, maxPace: 0, coverage: null },
+    consensus: { coverage: null, advanced: { idleInterval: 50, settleInterval: 10, maxPace: 0 } },
   },
 );
 

@@ -39,7 +39,7 @@ const env = {
   CLOCK_SHIFT_FILE: shiftFile,
   NODE_OPTIONS: `--import ${new URL("../../../testkit/faults/shifted-clock-preload.ts", import.meta.url)}`,
 };
-const consensus = { idleInterval: sized({ usual: 200, long: 50 }) };
+const consensus = { advanced: { idleInterval: sized({ usual: 200, long: 50 }) } };
 const shared = useSwarm("quickstart", { ...threeBanks(), consensus }, { ...mixedSigning, env });
 beforeAll(async () => {
   writeFileSync(shiftFile, "0");

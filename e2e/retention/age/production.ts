@@ -29,7 +29,7 @@ function readManifest(auditorKey: string) {
   // The devnet labels a node with its region's name.
   for (const region of spec.regions) region.nodeSelector["topology.kubernetes.io/region"] = region.name;
   spec.capacity.paymentsPerDay = 100_000;
-  spec.consensus.settleInterval = 10;
+  spec.consensus.advanced = { settleInterval: 10 };
   // Erased data leaves a validator's log within five checkpoints.
   if (!isLong) spec.consensus.checkpointInterval = 20;
   spec.archive.intervalSeconds = 5;

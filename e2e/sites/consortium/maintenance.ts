@@ -17,9 +17,9 @@ const kinds = {
     await site.run(`kubectl uncordon ${node}`);
   },
   rolling: (site: Site, round: number) =>
-    site.patchSpec({ rollout: { strategy: "Rolling" }, consensus: { hintTimeout: 51 + round } }),
+    site.patchSpec({ rollout: { strategy: "Rolling" }, consensus: { advanced: { hintTimeout: 51 + round } } }),
   "blue-green": (site: Site, round: number) =>
-    site.patchSpec({ rollout: blueGreen, consensus: { hintTimeout: 51 + round } }),
+    site.patchSpec({ rollout: blueGreen, consensus: { advanced: { hintTimeout: 51 + round } } }),
   "scale up": (site: Site) => site.patchSpec({ replicas: 2 }),
   "scale down": (site: Site) => site.patchSpec({ replicas: 1 }),
 };

@@ -49,19 +49,19 @@ export const settingRules: readonly Rule[] = [
   zonesHaveSeats("genesis"),
   zonesHaveSeats("gateway"),
   {
-    field: "consensus.maxTimeout",
-    cel: "self.consensus.minTimeout <= self.consensus.maxTimeout",
+    field: "consensus.advanced.maxTimeout",
+    cel: "self.consensus.minTimeout <= self.consensus.advanced.maxTimeout",
     sentence: {
       plain: "maxTimeout is below minTimeout. Raise it.",
-      cel: "'%d ms is below minTimeout = %d ms. Raise it.'.format([self.consensus.maxTimeout, self.consensus.minTimeout])",
+      cel: "'%d ms is below minTimeout = %d ms. Raise it.'.format([self.consensus.advanced.maxTimeout, self.consensus.minTimeout])",
     },
   },
   {
     field: "canary.overrides.minTimeout",
-    cel: "!has(self.canary) || !has(self.canary.overrides.minTimeout) || self.canary.overrides.minTimeout <= self.consensus.maxTimeout",
+    cel: "!has(self.canary) || !has(self.canary.overrides.minTimeout) || self.canary.overrides.minTimeout <= self.consensus.advanced.maxTimeout",
     sentence: {
-      plain: "It is above consensus.maxTimeout. Lower it.",
-      cel: "'%d ms is above consensus.maxTimeout = %d ms. Lower it.'.format([self.canary.overrides.minTimeout, self.consensus.maxTimeout])",
+      plain: "It is above consensus.advanced.maxTimeout. Lower it.",
+      cel: "'%d ms is above consensus.advanced.maxTimeout = %d ms. Lower it.'.format([self.canary.overrides.minTimeout, self.consensus.advanced.maxTimeout])",
     },
   },
   {

@@ -29,6 +29,30 @@ function numericField(name: NumericName) {
 /** Policy by which a view's timeout adapts to the network. */
 export const timeoutPolicy = () => z.enum(["ema", "jacobson", "learned"]);
 
+/** `spec.consensus.advanced`: the settings that no sample or operations guide asks anyone to change. */
+const advanced = z.strictObject({
+  maxTimeout: numericField("maxTimeout"),
+  hintTimeout: numericField("hintTimeout"),
+  silentViews: numericField("silentViews"),
+  idleInterval: numericField("idleInterval"),
+  tickInterval: numericField("tickInterval"),
+  settleInterval: numericField("settleInterval"),
+  maxPace: numericField("maxPace"),
+  maxClockDrift: numericField("maxClockDrift"),
+  maxBlockBatches: numericField("maxBlockBatches"),
+  maxExecutionLag: numericField("maxExecutionLag"),
+  suspectBlocks: numericField("suspectBlocks"),
+  suspectAfter: numericField("suspectAfter"),
+  reputationMargin: numericField("reputationMargin"),
+  epochBlocks: numericField("epochBlocks"),
+  revealInterval: numericField("revealInterval"),
+  minReveals: numericField("minReveals"),
+  gossip: z.enum(["proposals", "all"]).default("proposals").meta({
+    description:
+      "Consensus messages that are published on gossipsub. With `proposals`, votes, certificates and retransmissions use direct streams, which takes less CPU time.",
+  }),
+});
+
 /** `spec.consensus`. */
 export const consensus = z
   .strictObject({
@@ -38,29 +62,9 @@ export const consensus = z
         description: findParameter("timeoutPolicy").help,
       }),
     minTimeout: numericField("minTimeout"),
-    maxTimeout: numericField("maxTimeout"),
-    hintTimeout: numericField("hintTimeout"),
-    silentViews: numericField("silentViews"),
-    idleInterval: numericField("idleInterval"),
-    tickInterval: numericField("tickInterval"),
-    settleInterval: numericField("settleInterval"),
-    maxPace: numericField("maxPace"),
-    maxClockDrift: numericField("maxClockDrift"),
     maxTimeGap: numericField("maxTimeGap"),
-    maxBlockBatches: numericField("maxBlockBatches"),
-    maxExecutionLag: numericField("maxExecutionLag"),
     aggregators: numericField("aggregators"),
-    suspectBlocks: numericField("suspectBlocks"),
-    suspectAfter: numericField("suspectAfter"),
-    reputationMargin: numericField("reputationMargin"),
-    epochBlocks: numericField("epochBlocks"),
     checkpointInterval: numericField("checkpointInterval"),
-    revealInterval: numericField("revealInterval"),
-    minReveals: numericField("minReveals"),
-    gossip: z.enum(["proposals", "all"]).default("proposals").meta({
-      description:
-        "Consensus messages that are published on gossipsub. With `proposals`, votes, certificates and retransmissions use direct streams, which takes less CPU time.",
-    }),
     coverage: z
       .strictObject({
         requiredRegions: mapOf(anyText(40), integer(1, 64_000_000), 96).optional().meta({
@@ -70,5 +74,19 @@ export const consensus = z
       })
       .prefault({})
       .meta({ description: "Signatures that settlement waits for in addition to a quorum." }),
+    advanced: advanced.prefault({}).meta({
+      description: "Timers and limits inside the protocol. Their defaults suit most swarms.",
+    }),
   })
   .prefault({});
+
+/** Returns the protocol's parameters by their plain names, as a genesis and a validator's configuration have them. */
+export function parametersOf(settings: z.infer<typeof consensus>) {
+  const { coverage: _, advanced, ...common } = settings;
+  const { gossip: __, ...others } = advanced;
+  return { ...common, ...others };
+}
+
+/** Returns the path of a parameter in a spec, such as `consensus.advanced.epochBlocks`. */
+export const fieldOfParameter = (name: string): string =>
+  Object.hasOwn(advanced.shape, name) ? `consensus.advanced.${name}` : `consensus.${name}`;

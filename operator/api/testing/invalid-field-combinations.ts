@@ -175,7 +175,7 @@ export const invalidRules: readonly InvalidSpec[] = [
     name: "a canary minTimeout above maxTimeout",
     set: { "spec.canary": { seats: 1, overrides: { minTimeout: 10_001 } } },
     field: "spec.canary.overrides.minTimeout",
-    message: "10001 ms is above consensus.maxTimeout = 10000 ms. Lower it.",
+    message: "10001 ms is above consensus.advanced.maxTimeout = 10000 ms. Lower it.",
   },
   {
     name: "HTTP on the port of gRPC",
@@ -219,8 +219,8 @@ export const invalidRules: readonly InvalidSpec[] = [
   },
   {
     name: "maxTimeout below minTimeout",
-    set: { "spec.consensus.minTimeout": 2_000, "spec.consensus.maxTimeout": 1_000 },
-    field: "spec.consensus.maxTimeout",
+    set: { "spec.consensus.minTimeout": 2_000, "spec.consensus.advanced.maxTimeout": 1_000 },
+    field: "spec.consensus.advanced.maxTimeout",
     message: "1000 ms is below minTimeout = 2000 ms. Raise it.",
   },
   {

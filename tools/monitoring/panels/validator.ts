@@ -144,7 +144,7 @@ export const validator: Dashboard = {
       {
         title: "Consensus messages by path",
         description:
-          "Received per second. Proposals use gossipsub; votes use direct streams unless spec.consensus.gossip is all.",
+          "Received per second. Proposals use gossipsub; votes use direct streams unless spec.consensus.advanced.gossip is all.",
         view: "lines",
         unit: "ops",
         queries: [{ expr: rate(of("network_messages_total", { direction: "received" }), "path"), legend: "{{path}}" }],

@@ -3,7 +3,7 @@ import { afterAll, expect, test } from "vitest";
 import { createSwarmFixture } from "./apply/testing/swarm-fixture.ts";
 import { systemClock } from "./kube/clock.ts";
 import { configMaps, validatorSwarms } from "./kube/kinds.ts";
-import { type Kind, keyOf, type ObjectKey, readObject } from "./kube/object-types-and-accessors.ts";
+import { idOf, type Kind, type ObjectId, readObject } from "./kube/object-types-and-accessors.ts";
 import type { Writer } from "./kube/writer.ts";
 import { createReconciler } from "./reconciler.ts";
 import { createModelValidators, modelKey } from "./testing/model-validators.ts";
@@ -19,9 +19,9 @@ test("a new leadership term stops waiting for a write that the backup lacks", as
   if (!swarm) throw new Error("the server has the swarm");
   const model = createModelValidators(() => {});
   let reconciles = 0;
-  const reports = (key: ObjectKey) => {
+  const reports = (id: ObjectId) => {
     reconciles += 1;
-    return model.reports(key);
+    return model.reports(id);
   };
   const reconcile = createReconciler({
     platform,
@@ -36,9 +36,9 @@ test("a new leadership term stops waiting for a write that the backup lacks", as
   /** Reconciles the swarm with caches that show the backup regardless of writes. */
   const reconcileWith = (by: Writer) =>
     reconcile({
-      key: keyOf(swarm),
+      id: idOf(swarm),
       objects: {
-        get: (kind: Kind, key: ObjectKey) => (kind === validatorSwarms && key === keyOf(swarm) ? swarm : undefined),
+        get: (kind: Kind, id: ObjectId) => (kind === validatorSwarms && id === idOf(swarm) ? swarm : undefined),
         list: () => [],
         childrenOf: () => [],
         hasReached: () => false,

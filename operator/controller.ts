@@ -8,9 +8,9 @@ import { createExtensionController } from "./extensions/controller.ts";
 import { type Controller, type ControllerOptions, runController } from "./kube/controller-runtime.ts";
 import type { WatchedKind } from "./kube/informers.ts";
 import { childKinds, extensionKinds, nodes, swarmCheckpoints, validatorSwarms } from "./kube/kinds.ts";
-import { keyOf, type ObjectKey, objectKey, type StoredObject } from "./kube/object-types-and-accessors.ts";
+import { idOf, type ObjectId, objectId, type StoredObject } from "./kube/object-types-and-accessors.ts";
 import { collidingNames, managedSelector, namedSwarmOf, operatorName, swarmOf } from "./objects/names.ts";
-import { hubKeyOf } from "./observe/hub-and-shards.ts";
+import { hubIdOf } from "./observe/hub-and-shards.ts";
 import { createWarningLookup } from "./observe/warning-events.ts";
 import type { ReconcileOptions } from "./reconcile/context.ts";
 import { createReconciler } from "./reconciler.ts";
@@ -27,43 +27,43 @@ export function startOperator(options: OperatorOptions): Controller {
   const reconcileSwarm = createReconciler({ ...options, seesNodes, warningOf });
   const extensions = createExtensionController({ ...options, warningOf });
   const swarms = new Set<string>();
-  const swarmKeyOf = (object: StoredObject): ObjectKey | undefined => {
+  const swarmIdOf = (object: StoredObject): ObjectId | undefined => {
     const swarm = swarmOf(object);
-    return swarm === undefined ? undefined : objectKey(object.metadata.namespace, swarm);
+    return swarm === undefined ? undefined : objectId(object.metadata.namespace, swarm);
   };
-  const swarmKeysOf = (object: StoredObject) => {
-    const swarm = swarmKeyOf(object);
-    return swarm === undefined ? [] : [swarm, ...extensions.keysOfSwarm(swarm)];
+  const swarmIdsOf = (object: StoredObject) => {
+    const swarm = swarmIdOf(object);
+    return swarm === undefined ? [] : [swarm, ...extensions.idsOfSwarm(swarm)];
   };
   const managed = childKinds.map(
-    (kind): WatchedKind => ({ kind, labelSelector: managedSelector, keys: swarmKeysOf, part: swarmKeyOf }),
+    (kind): WatchedKind => ({ kind, labelSelector: managedSelector, ids: swarmIdsOf, part: swarmIdOf }),
   );
   const kinds: WatchedKind[] = [
     {
       kind: validatorSwarms,
-      keys: (object) => {
+      ids: (object) => {
         const { name } = object.metadata;
-        const keyOfSwarm = (each: string) => keyOf({ metadata: { ...object.metadata, name: each } });
-        swarms.add(keyOf(object));
+        const idOfSwarm = (each: string) => idOf({ metadata: { ...object.metadata, name: each } });
+        swarms.add(idOf(object));
         // A swarm that is refused because of this one's name can start once this one is gone.
-        const affected = [name, ...collidingNames(name)].map(keyOfSwarm).filter((key) => swarms.has(key));
+        const affected = [name, ...collidingNames(name)].map(idOfSwarm).filter((id) => swarms.has(id));
         // A hub's gateways and status follow its shards. Those look at their hub whenever they poll their relayer.
-        const hub = hubKeyOf(object);
-        return [...affected, ...(hub ? [hub] : []), ...extensions.keysOfSwarm(keyOf(object))];
+        const hub = hubIdOf(object);
+        return [...affected, ...(hub ? [hub] : []), ...extensions.idsOfSwarm(idOf(object))];
       },
-      part: hubKeyOf,
+      part: hubIdOf,
     },
     ...managed,
-    { kind: swarmCheckpoints, keys: (object) => [namedSwarmOf(object)], part: namedSwarmOf },
-    ...extensionKinds.map((kind) => ({ kind, keys: extensions.keysOf, part: namedSwarmOf })),
+    { kind: swarmCheckpoints, ids: (object) => [namedSwarmOf(object)], part: namedSwarmOf },
+    ...extensionKinds.map((kind) => ({ kind, ids: extensions.idsOf, part: namedSwarmOf })),
     // Any swarm's pods may run on a node, so a node event enqueues every swarm.
-    ...(seesNodes ? [{ kind: nodes, keys: () => [...swarms] }] : []),
+    ...(seesNodes ? [{ kind: nodes, ids: () => [...swarms] }] : []),
   ];
   return runController({
     ...options,
     name: operatorName,
     kinds,
-    reconcile: (run) => (extensions.isOwn(run.key) ? extensions.reconcile(run) : reconcileSwarm(run)),
+    reconcile: (run) => (extensions.isOwn(run.id) ? extensions.reconcile(run) : reconcileSwarm(run)),
     onShutdown: (tools) => Promise.all(tools.objects.list(validatorSwarms).map((swarm) => closeTurn(tools, swarm))),
     onScrape: (objects, leads) => updateSwarmMetrics(options.metrics, leads ? objects : undefined, options.validators),
   });

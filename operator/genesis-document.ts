@@ -8,7 +8,7 @@ import { homeOf } from "../protocol/ledger/state/links/homes.ts";
 import { dayMs } from "../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { amountsOfAccount, minorUnits } from "./api/spec/amounts.ts";
 import type { Account } from "./api/spec/genesis.ts";
-import { accountKey } from "./api/spec/genesis.ts";
+import { accountId } from "./api/spec/genesis.ts";
 import type { ValidatorSwarmSpec } from "./api/validator-swarm.ts";
 import { delegateKey } from "./objects/names.ts";
 
@@ -42,7 +42,7 @@ export function diffGenesis(document: Uint8Array, spec: ValidatorSwarmSpec): rea
       homeOf(wanted) === homeOf(was) &&
       isDeepStrictEqual(wanted.reachableParties, was.reachableParties ?? []),
   );
-  const accounts = diffEntries(genesis.accounts, original.accounts, accountKey, (wanted, was) => {
+  const accounts = diffEntries(genesis.accounts, original.accounts, accountId, (wanted, was) => {
     const made = convertAccount(wanted);
     return made.kind === "ok" && isDeepStrictEqual(accountSchema.safeParse(made.account).data, was);
   });

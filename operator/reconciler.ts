@@ -13,7 +13,7 @@ import { createStatusWriter } from "./apply/status-writer.ts";
 import { pollMs } from "./extensions/export-monitor.ts";
 import type { Run } from "./kube/controller-runtime.ts";
 import { validatorSwarms } from "./kube/kinds.ts";
-import type { ObjectKey } from "./kube/object-types-and-accessors.ts";
+import type { ObjectId } from "./kube/object-types-and-accessors.ts";
 import type { RunResult } from "./kube/work-queue.ts";
 import { recheckMs } from "./objects/workload-progress.ts";
 import { type ReconcileOptions, reportBlocked } from "./reconcile/context.ts";
@@ -36,21 +36,21 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
   /** Writer of the current leadership term. */
   let writer: Run["writer"] | undefined;
   const refusals = createRefusals(() => clock.wall());
-  const appliedGenerations = new Map<ObjectKey, number | undefined>();
+  const appliedGenerations = new Map<ObjectId, number | undefined>();
   const keys = createOperatorKeys(options.keys);
   const watchTurn = createTurnWatchdog(clock);
 
   async function reconcile(run: Run, known: ReleaseOptions): Promise<RunResult> {
-    const { key, objects } = run;
+    const { id, objects } = run;
     // Each term starts with fresh lists. A write missing from them was lost in a restore from backup and will never
     // appear.
     if (run.writer !== writer) [writer, writes] = [run.writer, createExpectations()];
-    const object = objects.get(validatorSwarms, key);
-    if (!object) return endWithoutActions(run, known, forget(key));
-    if (!writes.areSatisfied(key, objects)) return { kind: "again", afterMs: staleCacheRequeueMs };
+    const object = objects.get(validatorSwarms, id);
+    if (!object) return endWithoutActions(run, known, forget(id));
+    if (!writes.areSatisfied(id, objects)) return { kind: "again", afterMs: staleCacheRequeueMs };
     const now = clock.wall();
     const statusWriter = createStatusWriter({ run, object, writes, now, onProblem });
-    const remembered = { writes, refusals, appliedGeneration: appliedGenerations.get(key) };
+    const remembered = { writes, refusals, appliedGeneration: appliedGenerations.get(id) };
     const context = { options, run, object, now, statusWriter, onProblem, ...remembered };
 
     const giveUp = (result: RunResult) => closeTurn(run, object).then(() => endWithoutActions(run, known, result));
@@ -63,27 +63,27 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
     const { turn } = observed.planned.status;
     void watchTurn(run, turn);
     const result = await executePlan(context, observed, prepared, updated);
-    if (result.kind === "again") appliedGenerations.set(key, object.metadata.generation);
+    if (result.kind === "again") appliedGenerations.set(id, object.metadata.generation);
     return limitDelay(result, updated.status, turn?.recheckMs);
   }
 
-  function forget(key: ObjectKey): RunResult {
-    validators.forget(key);
-    writes.forget(key);
-    keys.forget(key);
-    certificates?.forget(key);
-    options.wrappingKeys?.forget(key);
-    refusals.record(key, []);
-    appliedGenerations.delete(key);
+  function forget(id: ObjectId): RunResult {
+    validators.forget(id);
+    writes.forget(id);
+    keys.forget(id);
+    certificates?.forget(id);
+    options.wrappingKeys?.forget(id);
+    refusals.record(id, []);
+    appliedGenerations.delete(id);
     return { kind: "done" };
   }
 
   /** Reports an operator fault that one swarm causes in that swarm's condition; other swarms are not affected. */
   async function fail(run: Run, known: ReleaseOptions, error: unknown): Promise<RunResult> {
-    const { key, objects } = run;
+    const { id, objects } = run;
     const { message, stack } = error instanceof Error ? error : new Error(String(error));
-    onProblem(key, { reason: "InternalError", message: stack ?? message });
-    const object = objects.get(validatorSwarms, key);
+    onProblem(id, { reason: "InternalError", message: stack ?? message });
+    const object = objects.get(validatorSwarms, id);
     const sentence = `A bug in the operator prevents its work on this swarm: ${message}. It changes nothing, and tries again.`;
     if (object) await closeTurn(run, object);
     if (object)

@@ -2,7 +2,7 @@
 import { rollout as rolloutSchema } from "./api/spec/rollout.ts";
 import type { ValidatorSwarmStatus } from "./api/status.ts";
 import type { Metrics } from "./kube/metrics.ts";
-import { isRecord, keyOf, type StoredObject } from "./kube/object-types-and-accessors.ts";
+import { idOf, isRecord, type StoredObject } from "./kube/object-types-and-accessors.ts";
 import { minShadowEvidence } from "./plan/blue-green/green-health.ts";
 import type { Report } from "./plan/observed-state-types.ts";
 
@@ -25,7 +25,7 @@ export function updateRolloutMetrics(
   reports: readonly Report[],
 ): void {
   if (!rollout) return;
-  const swarm = keyOf(object);
+  const swarm = idOf(object);
   metrics.set("operator_rollout_stage", { swarm, stage: rollout.stage }, 1);
   metrics.set("operator_rollout_updated_power", { swarm }, rollout.updatedPower);
   const reason = rollout.paused ? "Paused" : rollout.waitingReason;

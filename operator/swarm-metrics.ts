@@ -6,7 +6,7 @@ import { extensionMetricNames, updateExtensionMetrics } from "./extensions/metri
 import type { ObjectCache } from "./kube/informers.ts";
 import { swarmCheckpoints, validatorSwarms } from "./kube/kinds.ts";
 import type { Metrics } from "./kube/metrics.ts";
-import { isRecord, keyOf, type ObjectKey, type StoredObject } from "./kube/object-types-and-accessors.ts";
+import { idOf, isRecord, type ObjectId, type StoredObject } from "./kube/object-types-and-accessors.ts";
 import type { Validators } from "./observe/validator-client-interface.ts";
 import type { Report } from "./plan/observed-state-types.ts";
 import { byZone, powerOf } from "./plan/placement.ts";
@@ -46,7 +46,7 @@ export function updateSwarmMetrics(
   for (const name of swarmMetricNames) metrics.clear(name);
   if (objects) updateExtensionMetrics(metrics, objects);
   for (const object of objects?.list(validatorSwarms) ?? []) {
-    const swarm = keyOf(object);
+    const swarm = idOf(object);
     const { forkedAt, compared } = forkCheck(swarm);
     const read = readStatus(object["status"]);
     if (read.kind === "ok" && read.status) {
@@ -69,12 +69,7 @@ export function updateSwarmMetrics(
 const isInactive = ({ metadata, spec }: StoredObject) =>
   metadata.deletionTimestamp !== undefined || (isRecord(spec) && spec["hibernate"] === true);
 
-function updateStatusMetrics(
-  metrics: Metrics,
-  swarm: ObjectKey,
-  status: ValidatorSwarmStatus,
-  inactive: boolean,
-): void {
+function updateStatusMetrics(metrics: Metrics, swarm: ObjectId, status: ValidatorSwarmStatus, inactive: boolean): void {
   const { power, seats, conditions, canary, link, disruptionLock: lock } = status;
   if (power && !inactive) {
     const { total, available, fault } = power;
@@ -99,7 +94,7 @@ function updateStatusMetrics(
     );
 }
 
-function updateSiteMetrics(metrics: Metrics, swarm: ObjectKey, { sites = [], governance }: ValidatorSwarmStatus): void {
+function updateSiteMetrics(metrics: Metrics, swarm: ObjectId, { sites = [], governance }: ValidatorSwarmStatus): void {
   for (const { name: site, power, voting, protocolVersion } of sites) {
     metrics.set("operator_site_power", { swarm, site, voting }, power);
     metrics.set("operator_site_protocol_version", { swarm, site }, protocolVersion);
@@ -116,7 +111,7 @@ function updateSiteMetrics(metrics: Metrics, swarm: ObjectKey, { sites = [], gov
  */
 function updateZoneMetrics(
   metrics: Metrics,
-  swarm: ObjectKey,
+  swarm: ObjectId,
   reports: readonly Report[],
   seats: ValidatorSwarmStatus["seats"],
 ): void {

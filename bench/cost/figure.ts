@@ -9,7 +9,7 @@ import { checkThatGateCanFail, countLoads, describeExcess, findExcess, readRecor
 import { warmUp } from "./loads.ts";
 import { type CountedSwarm, startCountedSwarm } from "./pods.ts";
 import { listSites, profileLoad } from "./sites.ts";
-import { type CostRecord, costsOf, grossOf, keyOf, type Run, recordOf } from "./verdict.ts";
+import { type CostRecord, costsOf, grossOf, nameOf, type Run, recordOf } from "./verdict.ts";
 
 /** Rejects if a count exceeds the record or a ceiling, or if the counts would not show a fault. */
 export async function measureCost(context: Context): Promise<void> {
@@ -55,7 +55,7 @@ function formatCosts(run: Run, record: CostRecord): string {
   const table = formatMarkdownTable([
     ["for each payment", ...Object.values(counterTitles)],
     ...(run.grpc ? [row("gateway grpc, with blocks", grossOf(run.grpc))] : []),
-    ...costsOf(run).map((cost) => row(keyOf(cost), cost.usual)),
+    ...costsOf(run).map((cost) => row(nameOf(cost), cost.usual)),
   ]);
   return `${table}\n\nOf one process. Only "lone" includes its block. In brackets: the record, where it differs.`;
 }

@@ -58,7 +58,7 @@ const mostCopiesTolerance = 0.5;
 const usual = (values: readonly number[]) => quantile(new Float64Array(values).sort(), 0.25);
 const cheap = (values: readonly number[]) => Math.min(...values);
 
-export const keyOf = ({ program, load }: Pick<Cost, "program" | "load">) => `${program} ${load}`;
+export const nameOf = ({ program, load }: Pick<Cost, "program" | "load">) => `${program} ${load}`;
 
 /**
  * Returns the blocks that are charged for. A gateway copies next to nothing for a block without a bundle, and signs each
@@ -95,7 +95,7 @@ export const costsOf = (run: Run): Cost[] =>
   );
 
 export const recordOf = (costs: readonly Cost[]): CostRecord =>
-  Object.fromEntries(costs.map((cost) => [keyOf(cost), countsOf((name) => Number(cost.usual[name].toPrecision(4)))]));
+  Object.fromEntries(costs.map((cost) => [nameOf(cost), countsOf((name) => Number(cost.usual[name].toPrecision(4)))]));
 
 function allowance(cost: Cost, counter: Counter, recorded: number): number {
   const { load, program, ofBlocks } = cost;
@@ -109,7 +109,7 @@ export function compareWithRecord(costs: readonly Cost[], record: CostRecord): E
   return costs.flatMap((cost) =>
     counters.flatMap((counter) => {
       const { load, program } = cost;
-      const recorded = record[keyOf(cost)]?.[counter] ?? 0;
+      const recorded = record[nameOf(cost)]?.[counter] ?? 0;
       const allowed = recorded + allowance(cost, counter, recorded);
       return cost.cheap[counter] > allowed ? [{ load, program, counter, counted: cost.cheap[counter], allowed }] : [];
     }),

@@ -96,7 +96,7 @@ function startMeasuredOperator(api: ApiClient, signal: AbortSignal) {
       shipped.record(name, labels, value);
     },
   };
-  const validators = createModelValidators((key) => operator.enqueue(key));
+  const validators = createModelValidators((id) => operator.enqueue(id));
   const own = withRequestCounts(api);
   const operator = startOperator({
     api: own.api,

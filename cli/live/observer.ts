@@ -92,7 +92,7 @@ interface Linked {
 export function observeSwarm(options: ObserverOptions): LiveObserver {
   const { api, namespace } = options;
   const { name } = options.swarm.metadata;
-  const key = `${namespace}/${name}`;
+  const id = `${namespace}/${name}`;
   const closeController = new AbortController();
   const changes = createEmitter();
   const crashes = createEmitter<[Crash]>();
@@ -114,7 +114,7 @@ export function observeSwarm(options: ObserverOptions): LiveObserver {
     kinds: watchedKinds(name),
     signal: closeController.signal,
     onObservation: () => {},
-    onKey() {
+    onId() {
       // All changes of one turn of the event loop are handled together.
       if (dirty) return;
       dirty = true;
@@ -141,7 +141,7 @@ export function observeSwarm(options: ObserverOptions): LiveObserver {
   }
 
   function refresh(): void {
-    const object = objects.get(validatorSwarms, key);
+    const object = objects.get(validatorSwarms, id);
     // Most changes are those of pods, and checking the spec takes longer than all the rest.
     if (object && object !== lastRead) {
       lastRead = object;
@@ -252,8 +252,8 @@ export function observeSwarm(options: ObserverOptions): LiveObserver {
 
 /** The namespace may hold much that is not the swarm's. */
 const watchedKinds = (swarm: string) => [
-  { kind: validatorSwarms, keys: () => [swarm] },
-  ...[pods, configMaps].map((kind) => ({ kind, labelSelector: `${instanceLabel}=${swarm}`, keys: () => [swarm] })),
+  { kind: validatorSwarms, ids: () => [swarm] },
+  ...[pods, configMaps].map((kind) => ({ kind, labelSelector: `${instanceLabel}=${swarm}`, ids: () => [swarm] })),
 ];
 
 /** Returns the chain's seats, or the wanted ones before genesis, by region in the order of the spec. */

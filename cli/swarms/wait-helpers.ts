@@ -21,10 +21,10 @@ export async function waitForSwarm<T>(
 ): Promise<WaitResult<T>> {
   const stop = new AbortController();
   const { promise, resolve } = Promise.withResolvers<WaitResult<T>>();
-  const key = `${cluster.namespace}/${name}`;
-  const cancel = systemClock.after(timeoutMs, () => resolve({ kind: "timeout", last: watch.store.get(key) }));
+  const id = `${cluster.namespace}/${name}`;
+  const cancel = systemClock.after(timeoutMs, () => resolve({ kind: "timeout", last: watch.store.get(id) }));
   const evaluate = () => {
-    const value = check(watch.store.get(key));
+    const value = check(watch.store.get(id));
     if (value !== undefined) resolve({ kind: "reached", value });
   };
   const watch = startListWatch({
@@ -34,7 +34,7 @@ export async function waitForSwarm<T>(
     random: Math.random,
     signal: stop.signal,
     onChange: (change) => {
-      if (change.key === key) evaluate();
+      if (change.id === id) evaluate();
     },
     onObservation: createOutageReporter(cluster, output),
   });

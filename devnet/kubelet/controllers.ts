@@ -13,11 +13,11 @@ import {
   validatorSwarms,
 } from "../../operator/kube/kinds.ts";
 import {
+  idOf,
   isRecord,
   type JsonRecord,
   type Kind,
-  keyOf,
-  type ObjectKey,
+  type ObjectId,
   type StoredObject,
   textAt,
 } from "../../operator/kube/object-types-and-accessors.ts";
@@ -41,13 +41,13 @@ import { formatTimestamp } from "./terminated-state.ts";
 import type { Claims } from "./volume-claims.ts";
 
 export interface Controllers {
-  readonly reconcileClaim: (key: ObjectKey) => Promise<RunResult>;
-  /** Key of a Deployment or StatefulSet. */
-  readonly reconcileDeployment: (key: ObjectKey) => Promise<RunResult>;
-  /** Key: `namespace/swarm`. */
-  readonly reconcileBudgets: (key: string) => Promise<RunResult>;
-  /** Key: `namespace/swarm`. */
-  readonly reconcileLinks: (key: string) => Promise<RunResult>;
+  readonly reconcileClaim: (id: ObjectId) => Promise<RunResult>;
+  /** Id of a Deployment or StatefulSet. */
+  readonly reconcileDeployment: (id: ObjectId) => Promise<RunResult>;
+  /** Id: `namespace/swarm`. */
+  readonly reconcileBudgets: (id: string) => Promise<RunResult>;
+  /** Id: `namespace/swarm`. */
+  readonly reconcileLinks: (id: string) => Promise<RunResult>;
   readonly reconcileNodes: () => Promise<RunResult>;
   readonly useClaim: (namespace: string, name: string) => ClaimResult;
   readonly schedulePod: (pod: StoredObject, plan: PodPlan) => Promise<Placement>;
@@ -65,8 +65,8 @@ export interface ControllersOptions {
   readonly links: Links;
   readonly onProblem: (message: string) => void;
   /** True when a pod runs on the claim. */
-  readonly isHeld: (claim: ObjectKey) => boolean;
-  readonly onLost: (claim: ObjectKey) => void;
+  readonly isHeld: (claim: ObjectId) => boolean;
+  readonly onLost: (claim: ObjectId) => void;
 }
 
 /** Keeps a claim until no pod uses it, as in Kubernetes, and here also until its directory is deleted. */
@@ -95,8 +95,8 @@ export function createControllers(options: ControllersOptions): Controllers {
     return covers(object["status"], status) ? { kind: "written", object } : writes.status(kind, object, status);
   }
 
-  async function reconcileClaim(key: ObjectKey): Promise<RunResult> {
-    const found = objects.get(persistentVolumeClaims, key);
+  async function reconcileClaim(id: ObjectId): Promise<RunResult> {
+    const found = objects.get(persistentVolumeClaims, id);
     if (!found) return done;
     const { deletionTimestamp, finalizers = [], namespace, name } = found.metadata;
     if (!isSafeName(name)) {
@@ -105,9 +105,9 @@ export function createControllers(options: ControllersOptions): Controllers {
     }
     if (deletionTimestamp !== undefined) {
       const used = inNamespace(podKind, namespace).some(
-        (pod) => referencesOf(pod).claims.includes(key) && !isTerminal(pod["status"]),
+        (pod) => referencesOf(pod).claims.includes(id) && !isTerminal(pod["status"]),
       );
-      if (used || isHeld(key) || !finalizers.includes(claimFinalizer)) return done;
+      if (used || isHeld(id) || !finalizers.includes(claimFinalizer)) return done;
       await claims.destroy(found);
       addresses.release(name);
       const freed = await writer.setFinalizer(persistentVolumeClaims, found, claimFinalizer, false);
@@ -120,8 +120,8 @@ export function createControllers(options: ControllersOptions): Controllers {
     }
     const state = await claims.reconcile(found);
     if (state.kind === "lost" && textAt(found["status"], "phase") !== "Lost") {
-      onProblem(`the volume ${key} is lost: ${state.message}`);
-      onLost(key);
+      onProblem(`the volume ${id} is lost: ${state.message}`);
+      onLost(id);
       return toRunResult(await updateStatus(persistentVolumeClaims, found, { phase: "Lost" }));
     }
     if (state.kind === "lost") return done;
@@ -131,8 +131,8 @@ export function createControllers(options: ControllersOptions): Controllers {
     return toRunResult(await updateStatus(persistentVolumeClaims, found, status));
   }
 
-  async function reconcileDeployment(key: ObjectKey): Promise<RunResult> {
-    const [set, found] = [objects.get(statefulSets, key), objects.get(deploymentKind, key)];
+  async function reconcileDeployment(id: ObjectId): Promise<RunResult> {
+    const [set, found] = [objects.get(statefulSets, id), objects.get(deploymentKind, id)];
     const results = [
       ...(found ? await reconcileReplicas(deploymentKind, found) : []),
       ...(set ? await reconcileReplicas(statefulSets, set) : []),
@@ -152,7 +152,7 @@ export function createControllers(options: ControllersOptions): Controllers {
         return program.kind === "absent" ? program.message : undefined;
       },
       hasClaim: (name) =>
-        objects.get(persistentVolumeClaims, keyOf({ metadata: { ...found.metadata, name } })) !== undefined,
+        objects.get(persistentVolumeClaims, idOf({ metadata: { ...found.metadata, name } })) !== undefined,
     });
     const results: KubeletWriteResult[] = [];
     for (const step of steps) results.push(await applyStep(step, namespace));
@@ -170,8 +170,8 @@ export function createControllers(options: ControllersOptions): Controllers {
     }
   }
 
-  async function reconcileBudgets(key: string): Promise<RunResult> {
-    const [namespace, swarm] = splitKey(key);
+  async function reconcileBudgets(id: string): Promise<RunResult> {
+    const [namespace, swarm] = splitId(id);
     const pods = inNamespace(podKind, namespace);
     const matching = inNamespace(podDisruptionBudgets, namespace).filter((budget) =>
       ["", swarm].includes(swarmOf(budget)),
@@ -182,8 +182,8 @@ export function createControllers(options: ControllersOptions): Controllers {
     return toRunResult(...results);
   }
 
-  async function reconcileLinks(key: string): Promise<RunResult> {
-    const [namespace, swarm] = splitKey(key);
+  async function reconcileLinks(id: string): Promise<RunResult> {
+    const [namespace, swarm] = splitId(id);
     if (swarm === "") return done;
     const members = inNamespace(podKind, namespace)
       .filter((pod) => swarmOf(pod) === swarm && pod.metadata.labels?.[label.component] === "validator")
@@ -200,7 +200,7 @@ export function createControllers(options: ControllersOptions): Controllers {
       port: addresses.link(from.pod, to.pod),
       target: to.port,
     }));
-    const problems = await links.sync(key, specs);
+    const problems = await links.sync(id, specs);
     for (const { message } of problems) onProblem(message);
     return problems.length > 0 ? { kind: "again", afterMs: linkRetryMs } : done;
   }
@@ -256,7 +256,7 @@ export function createControllers(options: ControllersOptions): Controllers {
     reconcileNodes,
     schedulePod,
     useClaim(namespace, name) {
-      const found = objects.get(persistentVolumeClaims, keyOf({ metadata: { namespace, name } }));
+      const found = objects.get(persistentVolumeClaims, idOf({ metadata: { namespace, name } }));
       const message = `persistentvolumeclaim "${name}" not found`;
       return found ? claims.use(found) : { kind: "unusable", message, lost: false };
     },
@@ -271,9 +271,9 @@ function memberOf(pod: StoredObject): (Member & { readonly port: number }) | und
   return { pod: pod.metadata.name, seat, region: reading.plan.nodeName, port };
 }
 
-function splitKey(key: string): readonly [namespace: string, swarm: string] {
-  const at = key.indexOf("/");
-  return [key.slice(0, at), key.slice(at + 1)];
+function splitId(id: string): readonly [namespace: string, swarm: string] {
+  const at = id.indexOf("/");
+  return [id.slice(0, at), id.slice(at + 1)];
 }
 
 /** True when everything in `part` is in `whole`; lists must be equal. */

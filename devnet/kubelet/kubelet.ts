@@ -1,7 +1,7 @@
 /**
  * The devnet's kubelet, with the controllers that a cluster has beside it. It turns regions into nodes, schedules pods
  * and runs them as processes, keeps claims as directories, and manages replicas, disruption budgets and the links
- * between members. It uses the API only. It is level-triggered: each key is reconciled from the current state, one run
+ * between members. It uses the API only. It is level-triggered: each id is reconciled from the current state, one run
  * at a time.
  */
 import type { ApiClient } from "../../operator/kube/api-client.ts";
@@ -18,7 +18,7 @@ import {
   statefulSets,
   validatorSwarms,
 } from "../../operator/kube/kinds.ts";
-import { type Kind, keyOf, type ObjectKey, type StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
+import { idOf, type Kind, type ObjectId, type StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { createWorkQueue, type RunResult } from "../../operator/kube/work-queue.ts";
 import type { Addresses } from "../addresses.ts";
 import { linkRulesSuffix } from "../links/link-rules.ts";
@@ -72,11 +72,11 @@ export interface Kubelet {
   readonly close: (graceMs?: number) => Promise<void>;
 }
 
-/** Keys of the queue, each with the kind of work and the object. */
-const queueKey = {
-  pod: (key: ObjectKey) => `pod ${key}`,
-  claim: (key: ObjectKey) => `claim ${key}`,
-  deployment: (key: ObjectKey) => `deployment ${key}`,
+/** Ids of the queue, each with the kind of work and the object. */
+const queueId = {
+  pod: (id: ObjectId) => `pod ${id}`,
+  claim: (id: ObjectId) => `claim ${id}`,
+  deployment: (id: ObjectId) => `deployment ${id}`,
   budgets: (object: StoredObject) => `budgets ${object.metadata.namespace ?? ""}/${swarmOf(object)}`,
   links: (namespace: string, swarm: string) => `links ${namespace}/${swarm}`,
   nodes: "nodes",
@@ -97,47 +97,47 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
   const writes = createKubeletWriter(api, signal, onProblem);
   const runtime = createProcessRuntime(layout.run, { ...hostEnvironment(), ...options.env });
   const podsIn = (namespace: string | undefined) => inNamespace(objects, podKind, namespace);
-  const usersOf = (kind: "claims" | "configMaps" | "secrets", key: ObjectKey, namespace: string | undefined) =>
+  const usersOf = (kind: "claims" | "configMaps" | "secrets", id: ObjectId, namespace: string | undefined) =>
     podsIn(namespace)
-      .filter((pod) => referencesOf(pod)[kind].includes(key))
-      .map((pod) => queueKey.pod(keyOf(pod)));
-  const queue = createWorkQueue({ clock, concurrency, work: (key) => reconcileKey(key) });
-  const enqueueClaim = (key: ObjectKey) => {
-    queue.add(queueKey.claim(key));
-    const [namespace] = key.split("/");
-    for (const user of usersOf("claims", key, namespace)) queue.add(user);
+      .filter((pod) => referencesOf(pod)[kind].includes(id))
+      .map((pod) => queueId.pod(idOf(pod)));
+  const queue = createWorkQueue({ clock, concurrency, work: (id) => reconcileId(id) });
+  const enqueueClaim = (id: ObjectId) => {
+    queue.add(queueId.claim(id));
+    const [namespace] = id.split("/");
+    for (const user of usersOf("claims", id, namespace)) queue.add(user);
   };
 
   const kinds: readonly WatchedKind[] = [
-    { kind: podKind, keys: keysOfPod },
+    { kind: podKind, ids: idsOfPod },
     {
       kind: persistentVolumeClaims,
-      keys: (claim) => [queueKey.claim(keyOf(claim)), ...usersOf("claims", keyOf(claim), claim.metadata.namespace)],
+      ids: (claim) => [queueId.claim(idOf(claim)), ...usersOf("claims", idOf(claim), claim.metadata.namespace)],
     },
     {
       kind: configMaps,
-      keys: (map) => [
-        ...usersOf("configMaps", keyOf(map), map.metadata.namespace),
+      ids: (map) => [
+        ...usersOf("configMaps", idOf(map), map.metadata.namespace),
         ...(map.metadata.name.endsWith(linkRulesSuffix)
-          ? [queueKey.links(map.metadata.namespace ?? "", map.metadata.name.slice(0, -linkRulesSuffix.length))]
+          ? [queueId.links(map.metadata.namespace ?? "", map.metadata.name.slice(0, -linkRulesSuffix.length))]
           : []),
       ],
     },
-    { kind: secrets, keys: (secret) => usersOf("secrets", keyOf(secret), secret.metadata.namespace) },
+    { kind: secrets, ids: (secret) => usersOf("secrets", idOf(secret), secret.metadata.namespace) },
     ...[deployments, statefulSets].map((kind) => ({
       kind,
-      keys: (object: StoredObject) => [queueKey.deployment(keyOf(object))],
+      ids: (object: StoredObject) => [queueId.deployment(idOf(object))],
     })),
-    { kind: podDisruptionBudgets, keys: (budget) => [queueKey.budgets(budget)] },
-    { kind: validatorSwarms, keys: () => [queueKey.nodes] },
+    { kind: podDisruptionBudgets, ids: (budget) => [queueId.budgets(budget)] },
+    { kind: validatorSwarms, ids: () => [queueId.nodes] },
     {
       kind: nodes,
-      keys: () => [
-        queueKey.nodes,
+      ids: () => [
+        queueId.nodes,
         ...objects
           .list(podKind)
           .filter((pod) => !isScheduled(pod))
-          .map((pod) => queueKey.pod(keyOf(pod))),
+          .map((pod) => queueId.pod(idOf(pod))),
       ],
     },
   ];
@@ -148,7 +148,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     scope: { kind: "namespaces", namespaces },
     kinds,
     signal,
-    onKey: (key) => queue.add(key),
+    onId: (id) => queue.add(id),
     onObservation: (kind, observation) => {
       if (observation.kind === "failed") onProblem(`${kind.plural}: ${observation.failure.message}`);
     },
@@ -166,16 +166,16 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     addresses,
     links,
     onProblem,
-    isHeld: (key) => pods.isHeld(key),
+    isHeld: (id) => pods.isHeld(id),
     onLost: enqueueClaim,
     api,
     signal,
   });
   const pods = createPods({
     current: {
-      pod: (key) => objects.get(podKind, key),
-      configMap: (namespace, name) => objects.get(configMaps, keyOf({ metadata: { namespace, name } })),
-      secret: (namespace, name) => objects.get(secrets, keyOf({ metadata: { namespace, name } })),
+      pod: (id) => objects.get(podKind, id),
+      configMap: (namespace, name) => objects.get(configMaps, idOf({ metadata: { namespace, name } })),
+      secret: (namespace, name) => objects.get(secrets, idOf({ metadata: { namespace, name } })),
       claim: controllers.useClaim,
       schedulePod: controllers.schedulePod,
     },
@@ -184,28 +184,28 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     layout,
     writes,
     clock,
-    onDue: (key) => queue.add(queueKey.pod(key)),
+    onDue: (id) => queue.add(queueId.pod(id)),
     onReleased: enqueueClaim,
     backoff: options.backoff,
     overrides: options.overrides,
   });
 
-  /** Reconciles a key. System errors, such as a full disk, cause a retry and do not stop the kubelet. */
-  async function reconcileKey(key: string): Promise<RunResult> {
+  /** Reconciles an id. System errors, such as a full disk, cause a retry and do not stop the kubelet. */
+  async function reconcileId(id: string): Promise<RunResult> {
     try {
-      return await dispatchKey(key);
+      return await dispatchId(id);
     } catch (error) {
       const systemError = systemErrorMessage(error);
       if (systemError === undefined) throw error;
-      onProblem(`${key}: ${systemError}`);
+      onProblem(`${id}: ${systemError}`);
       return { kind: "retry" };
     }
   }
 
-  async function dispatchKey(key: string): Promise<RunResult> {
-    const at = key.indexOf(" ");
-    const what = at < 0 ? key : key.slice(0, at);
-    const which = key.slice(at + 1);
+  async function dispatchId(id: string): Promise<RunResult> {
+    const at = id.indexOf(" ");
+    const what = at < 0 ? id : id.slice(0, at);
+    const which = id.slice(at + 1);
     switch (what) {
       case "pod":
         return pods.reconcile(which);
@@ -223,7 +223,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
   }
 
   await watched.synced;
-  sweepPods(layout.pods, (key) => objects.get(podKind, key) !== undefined);
+  sweepPods(layout.pods, (id) => objects.get(podKind, id) !== undefined);
   queue.start();
 
   return {
@@ -233,7 +233,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
       writes,
     }),
     logs(namespace, name, logOptions) {
-      const pod = objects.get(podKind, keyOf({ metadata: { namespace, name } }));
+      const pod = objects.get(podKind, idOf({ metadata: { namespace, name } }));
       return pod && readLog(layout.logOf(pod), logOptions);
     },
     failed: queue.failed,
@@ -258,18 +258,18 @@ function dedupeMessages(report: (message: string) => void): (message: string) =>
   };
 }
 
-function keysOfPod(pod: StoredObject): readonly string[] {
+function idsOfPod(pod: StoredObject): readonly string[] {
   const { namespace = "", ownerReferences = [] } = pod.metadata;
   const owner = ownerReferences.find(
     ({ controller, kind }) => controller === true && [deployments, statefulSets].some((each) => each.kind === kind),
   );
   return [
-    queueKey.pod(keyOf(pod)),
-    ...referencesOf(pod).claims.map(queueKey.claim),
-    ...(owner ? [queueKey.deployment(`${namespace}/${owner.name}`)] : []),
-    queueKey.budgets(pod),
-    queueKey.links(namespace, swarmOf(pod)),
-    ...(pod.metadata.deletionTimestamp === undefined ? [] : [queueKey.nodes]),
+    queueId.pod(idOf(pod)),
+    ...referencesOf(pod).claims.map(queueId.claim),
+    ...(owner ? [queueId.deployment(`${namespace}/${owner.name}`)] : []),
+    queueId.budgets(pod),
+    queueId.links(namespace, swarmOf(pod)),
+    ...(pod.metadata.deletionTimestamp === undefined ? [] : [queueId.nodes]),
   ];
 }
 

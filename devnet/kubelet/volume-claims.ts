@@ -8,7 +8,7 @@ import { rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { replaceFile, syncFolder } from "../../lib/fs/durable-files.ts";
 import type { Clock } from "../../operator/kube/clock.ts";
-import { keyOf, type ObjectKey, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
+import { idOf, type ObjectId, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import type { KubeletLayout } from "./directory-layout.ts";
 import { isSafeName } from "./labels.ts";
 import type { ClaimResult } from "./pod/mounts.ts";
@@ -36,7 +36,7 @@ export interface ClaimsOptions {
   readonly layout: KubeletLayout;
   readonly clock: Clock;
   /** Called when the claim's directory may have changed, so the claim must be reconciled again. */
-  readonly onHint: (key: ObjectKey) => void;
+  readonly onHint: (id: ObjectId) => void;
 }
 
 interface BoundVolume {
@@ -51,17 +51,17 @@ interface BoundVolume {
 const pollMs = 5_000;
 
 export function createClaims({ layout, clock, onHint }: ClaimsOptions): Claims {
-  const bound = new Map<ObjectKey, BoundVolume>();
+  const bound = new Map<ObjectId, BoundVolume>();
   const watchers = new Map<string, FSWatcher>();
   let closed = false;
 
-  function checkVolume(key: ObjectKey, volume: BoundVolume): void {
-    if (volume.lost === "" && inspectVolume(volume) !== "") onHint(key);
+  function checkVolume(id: ObjectId, volume: BoundVolume): void {
+    if (volume.lost === "" && inspectVolume(volume) !== "") onHint(id);
   }
 
   const poll = () => {
     if (closed) return;
-    for (const [key, one] of bound) checkVolume(key, one);
+    for (const [id, one] of bound) checkVolume(id, one);
     watchFolders();
     cancelPoll = clock.after(pollMs, poll);
   };
@@ -81,7 +81,7 @@ export function createClaims({ layout, clock, onHint }: ClaimsOptions): Claims {
   function watchFolder(folder: string): void {
     try {
       const watcher = watch(folder, { persistent: false }, () => {
-        for (const [key, one] of bound) if (dirname(one.directory) === folder) checkVolume(key, one);
+        for (const [id, one] of bound) if (dirname(one.directory) === folder) checkVolume(id, one);
         if (inodeOf(folder) === undefined) forget();
       });
       const forget = () => {
@@ -98,14 +98,14 @@ export function createClaims({ layout, clock, onHint }: ClaimsOptions): Claims {
   function bind(claim: StoredObject): BoundVolume {
     const directory = layout.volumeOf(claim);
     const one: BoundVolume = { uid: claim.metadata.uid, directory, inode: inodeOf(directory), lost: "" };
-    bound.set(keyOf(claim), one);
+    bound.set(idOf(claim), one);
     watchFolders();
     return one;
   }
 
   function check(claim: StoredObject): ClaimState {
     if (textAt(claim["status"], "phase") === "Lost") return { kind: "lost", message: "it was lost before" };
-    const known = bound.get(keyOf(claim));
+    const known = bound.get(idOf(claim));
     const one = known?.uid === claim.metadata.uid ? known : bind(claim);
     if (one.lost === "") one.lost = inspectVolume(one);
     return one.lost === "" ? { kind: "bound" } : { kind: "lost", message: one.lost };
@@ -113,7 +113,7 @@ export function createClaims({ layout, clock, onHint }: ClaimsOptions): Claims {
 
   return {
     async reconcile(claim) {
-      if (isPending(claim) && bound.get(keyOf(claim))?.uid !== claim.metadata.uid) await provisionVolume(layout, claim);
+      if (isPending(claim) && bound.get(idOf(claim))?.uid !== claim.metadata.uid) await provisionVolume(layout, claim);
       return check(claim);
     },
     use(claim) {
@@ -124,11 +124,11 @@ export function createClaims({ layout, clock, onHint }: ClaimsOptions): Claims {
       if (isPending(claim)) return unusable(claim, "it is not bound yet");
       const state = check(claim);
       if (state.kind !== "bound") return unusable(claim, state.message, true);
-      return { kind: "bound", key: keyOf(claim), directory: layout.volumeOf(claim) };
+      return { kind: "bound", id: idOf(claim), directory: layout.volumeOf(claim) };
     },
     async destroy(claim) {
-      const key = keyOf(claim);
-      bound.delete(key);
+      const id = idOf(claim);
+      bound.delete(id);
       watchFolders();
       const directory = layout.volumeOf(claim);
       const marker = readMarker(directory);

@@ -1,16 +1,16 @@
 /** Exclusive volume locks by pod: two processes on one volume could sign with the same key. */
-import type { ObjectKey } from "../../operator/kube/object-types-and-accessors.ts";
+import type { ObjectId } from "../../operator/kube/object-types-and-accessors.ts";
 
 export interface VolumeLocks {
   /** Locks all claims for a pod; or none, and returns the one that another pod holds. */
-  readonly tryAcquire: (uid: string, claims: readonly ObjectKey[]) => ObjectKey | undefined;
+  readonly tryAcquire: (uid: string, claims: readonly ObjectId[]) => ObjectId | undefined;
   /** Releases everything that the pod has, and calls `onFree` for each claim. */
   readonly release: (uid: string) => void;
-  readonly holder: (claim: ObjectKey) => string | undefined;
+  readonly holder: (claim: ObjectId) => string | undefined;
 }
 
-export function createVolumeLocks(onFree: (claim: ObjectKey) => void): VolumeLocks {
-  const holders = new Map<ObjectKey, string>();
+export function createVolumeLocks(onFree: (claim: ObjectId) => void): VolumeLocks {
+  const holders = new Map<ObjectId, string>();
   return {
     tryAcquire(uid, claims) {
       const conflict = claims.find((claim) => (holders.get(claim) ?? uid) !== uid);

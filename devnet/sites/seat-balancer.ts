@@ -5,7 +5,7 @@ import { pipeline } from "node:stream";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { startInformers } from "../../operator/kube/informers.ts";
 import { pods, services } from "../../operator/kube/kinds.ts";
-import { arrayAt, isRecord, objectKey, textAt } from "../../operator/kube/object-types-and-accessors.ts";
+import { arrayAt, isRecord, objectId, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { portAddress } from "../../operator/objects/pod.ts";
 import type { EmbeddedCluster } from "../embedded-cluster.ts";
 
@@ -25,14 +25,14 @@ export async function startSeatBalancer(cluster: EmbeddedCluster, seats: readonl
     clock: systemClock,
     random: Math.random,
     scope: { kind: "namespaces", namespaces: [namespace] },
-    kinds: [services, pods].map((kind) => ({ kind, keys: () => [] })),
+    kinds: [services, pods].map((kind) => ({ kind, ids: () => [] })),
     signal,
     onObservation() {},
-    onKey() {},
+    onId() {},
   });
 
   function forward(client: Socket, seat: string, port: keyof SeatPorts): void {
-    const spec = objects.get(services, objectKey(namespace, seat))?.["spec"];
+    const spec = objects.get(services, objectId(namespace, seat))?.["spec"];
     const selector = Object.entries((isRecord(spec) && spec["selector"]) || {});
     const pod = objects
       .list(pods)

@@ -4,7 +4,7 @@ import { parseConfig } from "../../lib/service/config.ts";
 import { gatewayProgram } from "../runtime/config.ts";
 import { formatResume, lastCursorOfBlock, MAX_LANES } from "./feed-cursor.ts";
 import { joinPlaces, splitPlaces } from "./linked-cursor.ts";
-import { encodeRecords, type Records, recordKey } from "./webhooks/records.ts";
+import { encodeRecords, type Records, recordName } from "./webhooks/records.ts";
 
 const last = lastCursorOfBlock(1e11);
 const namesOf = (count: number) => Array.from({ length: count }, (_, at) => `P${100 + at}`);
@@ -49,6 +49,6 @@ test.for([
   const record = { cursor: `0123abcd-${last}`, epoch: -Date.now(), revision: 9_999_999_999, status };
   for (const { bic } of configure(shards, webhooks).institutions)
     for (const chain of ["hub", ...namesOf(shards)])
-      for (const feed of ["feed", "chain-reports"]) records.set(recordKey(bic, feed, chain), record);
+      for (const feed of ["feed", "chain-reports"]) records.set(recordName(bic, feed, chain), record);
   expect(encodeRecords(records, MAX_ANNOTATION_LENGTH).length).toBeLessThanOrEqual(MAX_ANNOTATION_LENGTH);
 });

@@ -80,7 +80,7 @@ export const followUps = z
     z
       .object({
         kind: z.enum(["recall", "answer", "return"]).describe("`answer`: a camt.029 or pacs.002 of its receiver"),
-        uetr: text("Its own key in the ledger"),
+        uetr: text("Its own id in the ledger"),
         code: text("The reason of a recall or return; the status in an answer").optional(),
         amount: amount.optional(),
         currency: text("ISO 4217").optional(),

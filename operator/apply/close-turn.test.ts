@@ -1,6 +1,6 @@
 import { afterAll, expect, test } from "vitest";
 import { podDisruptionBudgets, validatorSwarms } from "../kube/kinds.ts";
-import { keyOf } from "../kube/object-types-and-accessors.ts";
+import { idOf } from "../kube/object-types-and-accessors.ts";
 import { createManualTime } from "../kube/testing/manual-clock.ts";
 import { budgetObject, readBudget } from "../objects/disruption-budget.ts";
 import { closeTurn, createTurnWatchdog } from "./close-turn.ts";
@@ -10,8 +10,8 @@ const { fixture, swarm, writer, objects, all } = await createSwarmFixture("quick
 afterAll(() => fixture[Symbol.asyncDispose]());
 
 const site = { ...swarm, status: { replicas: 3, turn: {} } };
-const get: typeof objects.get = (kind, key) => (kind === validatorSwarms ? site : objects.get(kind, key));
-const run = { key: keyOf(swarm), writer, objects: { ...objects, get }, signal: fixture.stop.signal };
+const get: typeof objects.get = (kind, id) => (kind === validatorSwarms ? site : objects.get(kind, id));
+const run = { id: idOf(swarm), writer, objects: { ...objects, get }, signal: fixture.stop.signal };
 const minAvailable = () => readBudget(all()[0]!).minAvailable;
 
 async function open(held: readonly string[] = []): Promise<void> {

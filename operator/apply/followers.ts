@@ -1,7 +1,7 @@
 /** Applies archivers, and removes those that the spec no longer has. Their data stays. */
 
 import { configMaps, deployments, persistentVolumeClaims, services } from "../kube/kinds.ts";
-import { type Kind, type KubeObject, keyOf } from "../kube/object-types-and-accessors.ts";
+import { idOf, type Kind, type KubeObject } from "../kube/object-types-and-accessors.ts";
 import { archiverObjects, type FollowerInput, zonesWithoutStore } from "../objects/archiver.ts";
 import { type Component, componentOf } from "../objects/names.ts";
 import { withErasuresOfHub } from "../observe/hub-and-shards.ts";
@@ -40,7 +40,7 @@ export async function ensureComponent(
   const origin = { operator: platform.image, owner: swarm };
   const results: EnsureResult[] = [];
   for (const { kind, object: built } of wanted) {
-    const known = objects.get(kind, keyOf(built));
+    const known = objects.get(kind, idOf(built));
     const object = withRunningTemplate(known, built, origin);
     if (known && kind === persistentVolumeClaims) {
       results.push(await resizeStoreVolume(context, known, object));
@@ -48,12 +48,12 @@ export async function ensureComponent(
     }
     if (known && contains(known, object)) continue;
     results.push(
-      trackWrite(writes, keyOf(swarm), kind, await writer.apply(kind, object, { force: known !== undefined })),
+      trackWrite(writes, idOf(swarm), kind, await writer.apply(kind, object, { force: known !== undefined })),
     );
   }
   const names = new Set(wanted.map(({ object }) => object.metadata.name));
   for (const kind of [deployments, configMaps, services])
-    for (const found of objects.childrenOf(kind, keyOf(swarm)))
+    for (const found of objects.childrenOf(kind, idOf(swarm)))
       if (
         componentOf(found) === component &&
         !names.has(found.metadata.name) &&

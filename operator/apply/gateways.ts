@@ -5,11 +5,11 @@
 
 import { configMaps, deployments, pods, services, statefulSets } from "../kube/kinds.ts";
 import {
+  idOf,
   isRecord,
   type Kind,
   type KubeObject,
-  keyOf,
-  objectKey,
+  objectId,
   type StoredObject,
 } from "../kube/object-types-and-accessors.ts";
 import type { WriteResult } from "../kube/writer.ts";
@@ -38,7 +38,7 @@ export interface GatewayContext extends ApplyContext, Pick<GatewayInput, "valida
 
 export async function ensureGateways(context: GatewayContext): Promise<EnsureResult> {
   const { swarm, spec, validators, shards, revisions, platform, objects, writer, writes } = context;
-  const key = keyOf(swarm);
+  const id = idOf(swarm);
   const serving = resolveRevision(context, revisions.serving);
   const green = revisions.green === undefined ? undefined : resolveRevision(context, revisions.green);
   if (serving.kind === "refused") return serving;
@@ -60,21 +60,21 @@ export async function ensureGateways(context: GatewayContext): Promise<EnsureRes
     refused = combineResults([refused, result]);
   }
   for (const name of unwantedServices(input)) {
-    const service = objects.get(services, objectKey(swarm.metadata.namespace, name));
+    const service = objects.get(services, objectId(swarm.metadata.namespace, name));
     const isOwn = service?.metadata.ownerReferences?.some(({ uid }) => uid === swarm.metadata.uid);
     if (!service || !isOwn || service.metadata.deletionTimestamp !== undefined) continue;
     refused = combineResults([refused, await removeObject(context, services, service)]);
   }
   // The green gateway goes when its rollout is over: the result is in the status.
-  const found = objects.get(deployments, objectKey(swarm.metadata.namespace, greenGatewayName(swarm.metadata.name)));
+  const found = objects.get(deployments, objectId(swarm.metadata.namespace, greenGatewayName(swarm.metadata.name)));
   if (!green && found && found.metadata.deletionTimestamp === undefined)
     refused = combineResults([refused, await removeObject(context, deployments, found)]);
-  for (const object of gatewayPods(input, platform, objects.childrenOf(pods, key))) {
-    if (contains(objects.get(pods, keyOf(object)), object)) continue;
+  for (const object of gatewayPods(input, platform, objects.childrenOf(pods, id))) {
+    if (contains(objects.get(pods, idOf(object)), object)) continue;
     // The pod may be gone by now, and then needs nothing.
     const written = await writer.apply(pods, object);
     if (written.kind === "unavailable") return { kind: "failed", retryAfterMs: written.retryAfterMs };
-    if (written.kind === "applied") writes.expectWrite(key, pods, written.object);
+    if (written.kind === "applied") writes.expectWrite(id, pods, written.object);
   }
   return refused;
 }
@@ -99,7 +99,7 @@ const scaledByOthers = new WeakSet<StoredObject>();
 
 async function ensureObject(context: GatewayContext, kind: Kind, built: KubeObject): Promise<EnsureResult> {
   const { swarm, spec, platform, objects, writer, writes } = context;
-  const known = objects.get(kind, keyOf(built));
+  const known = objects.get(kind, idOf(built));
   const nameOf = (revision: string) => presentNameOf(context, revision);
   const object = withRunningTemplate(known, built, { operator: platform.image, owner: swarm, nameOf });
   const possible = known ? withClaimsOf(known, object) : object;
@@ -112,7 +112,7 @@ async function ensureObject(context: GatewayContext, kind: Kind, built: KubeObje
     if (known) scaledByOthers.add(known);
     result = await writer.apply(kind, withoutReplicas(wanted));
   }
-  return trackWrite(writes, keyOf(swarm), kind, result);
+  return trackWrite(writes, idOf(swarm), kind, result);
 }
 
 /**

@@ -5,7 +5,7 @@
 import { podResources } from "../api/capacity.ts";
 import type { PodTemplate } from "../api/spec/pod-template.ts";
 import { pods } from "../kube/kinds.ts";
-import { arrayAt, keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
+import { arrayAt, idOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { WriteResult } from "../kube/writer.ts";
 import { mainContainer } from "../objects/containers.ts";
 import { userMetadataPatch } from "../objects/metadata.ts";
@@ -16,16 +16,16 @@ import { type ConfigurationContext, ensureConfiguration } from "./validator-conf
 
 export async function updateRunningPods(context: ConfigurationContext): Promise<EnsureResult> {
   const { swarm, objects, writes } = context;
-  const key = keyOf(swarm);
+  const id = idOf(swarm);
   let refused: EnsureResult = ensured;
-  for (const pod of objects.childrenOf(pods, key)) {
+  for (const pod of objects.childrenOf(pods, id)) {
     if (!identityOf(pod) || pod.metadata.deletionTimestamp !== undefined) continue;
     const configured = await ensureConfiguration(context, pod);
     if (configured.kind === "failed") return configured;
     if (configured.kind === "refused") refused = configured;
     const result = await updatePod(context, pod);
     if (result?.kind === "unavailable") return { kind: "failed", retryAfterMs: result.retryAfterMs };
-    if (result?.kind === "applied" || result?.kind === "unchanged") writes.expectWrite(key, pods, result.object);
+    if (result?.kind === "applied" || result?.kind === "unchanged") writes.expectWrite(id, pods, result.object);
     if (result?.kind === "invalid" || result?.kind === "forbidden")
       refused = { kind: "refused", message: `Pod ${pod.metadata.name}: ${result.message}` };
   }

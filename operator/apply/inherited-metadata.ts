@@ -3,7 +3,7 @@
  * and the genesis, and a StatefulSet's templates of claims cannot change.
  */
 import { childKinds, extensionKinds, pods, swarmCheckpoints, validatorSwarms } from "../kube/kinds.ts";
-import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
+import { idOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import { userMetadataPatch } from "../objects/metadata.ts";
 import { swarmOf } from "../objects/names.ts";
 import type { ApplyContext } from "./context.ts";
@@ -15,10 +15,10 @@ import { trackWrite } from "./pending-write-expectations.ts";
  * patch has added. A refusal for one object does not stop the rest.
  */
 export async function ensureInheritedMetadata({ swarm, objects, writer, writes }: ApplyContext): Promise<EnsureResult> {
-  const key = keyOf(swarm);
+  const id = idOf(swarm);
   let refused: EnsureResult = ensured;
   for (const kind of [...childKinds, swarmCheckpoints])
-    for (const object of objects.childrenOf(kind, key)) {
+    for (const object of objects.childrenOf(kind, id)) {
       // People create checkpoints too.
       if (swarmOf(object) === undefined || object.metadata.deletionTimestamp !== undefined) continue;
       const metadata = userMetadataPatch(swarm, object);
@@ -27,7 +27,7 @@ export async function ensureInheritedMetadata({ swarm, objects, writer, writes }
       if (hasOtherController(object) && (kind === pods || !removesAny(metadata))) continue;
       const written = await writer.merge(kind, object, { metadata });
       if (written.kind === "gone" || written.kind === "conflict") continue;
-      const result = trackWrite(writes, key, kind, written);
+      const result = trackWrite(writes, id, kind, written);
       if (result.kind === "failed") return result;
       if (result.kind === "refused")
         refused = { kind: "refused", message: `${kind.kind} ${object.metadata.name}: ${result.message}` };

@@ -4,7 +4,7 @@
  */
 import type { ValidatorSwarmStatus } from "../api/validator-swarm.ts";
 import { networkPolicies, services } from "../kube/kinds.ts";
-import { type Kind, type KubeObject, keyOf } from "../kube/object-types-and-accessors.ts";
+import { idOf, type Kind, type KubeObject } from "../kube/object-types-and-accessors.ts";
 import { seatLabel } from "../objects/names.ts";
 import { networkPolicyObject } from "../objects/network-policy.ts";
 import { seatServiceObject } from "../objects/service.ts";
@@ -32,8 +32,8 @@ export async function ensureNetworkPolicy(context: ApplyContext): Promise<Ensure
 
 async function ensureObject(context: ApplyContext, kind: Kind, object: KubeObject): Promise<EnsureResult> {
   const { swarm, objects, writer, writes } = context;
-  if (contains(objects.get(kind, keyOf(object)), object)) return ensured;
-  const result = trackWrite(writes, keyOf(swarm), kind, await writer.apply(kind, object));
+  if (contains(objects.get(kind, idOf(object)), object)) return ensured;
+  const result = trackWrite(writes, idOf(swarm), kind, await writer.apply(kind, object));
   if (result.kind !== "refused") return result;
   return { kind: "refused", message: `${kind.kind} ${object.metadata.name}: ${result.message}` };
 }
@@ -53,7 +53,7 @@ export async function ensureSeatServices(context: ExposureContext): Promise<Ensu
     if (result.kind === "failed") return result;
     if (result.kind === "refused") refused = result;
   }
-  for (const service of objects.childrenOf(services, keyOf(swarm))) {
+  for (const service of objects.childrenOf(services, idOf(swarm))) {
     const { labels, deletionTimestamp } = service.metadata;
     const seat = labels?.[seatLabel];
     if (seat === undefined || deletionTimestamp !== undefined || exposed.some((each) => each.name === seat)) continue;

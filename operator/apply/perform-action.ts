@@ -12,7 +12,7 @@ import {
   swarmCheckpoints,
   validatorSwarms,
 } from "../kube/kinds.ts";
-import { isRecord, type Kind, type KubeObject, keyOf, objectKey } from "../kube/object-types-and-accessors.ts";
+import { idOf, isRecord, type Kind, type KubeObject, objectId } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import type { RemoveOptions, WriteFailure, WriteResult } from "../kube/writer.ts";
 import { budgetObject } from "../objects/disruption-budget.ts";
@@ -48,12 +48,12 @@ const done: ActionResult = { kind: "done" };
 export async function performAction(action: Action, context: PerformContext): Promise<ActionResult> {
   const { swarm, spec, snapshot, objects, writer, writes, validators, platform } = context;
   const { name, namespace } = swarm.metadata;
-  const key = keyOf(swarm);
+  const id = idOf(swarm);
 
   async function write(kind: Kind, result: Promise<WriteResult>): Promise<ActionResult> {
     const written = await result;
     if (written.kind !== "applied" && written.kind !== "unchanged") return fromWriteFailure(written);
-    writes.expectWrite(key, kind, written.object);
+    writes.expectWrite(id, kind, written.object);
     return done;
   }
 
@@ -62,7 +62,7 @@ export async function performAction(action: Action, context: PerformContext): Pr
 
   /** Deletes an object, if the stores still show the one that the action names. */
   async function remove(kind: Kind, object: string, how: Removal): Promise<ActionResult> {
-    const found = objects.get(kind, objectKey(namespace, object));
+    const found = objects.get(kind, objectId(namespace, object));
     if (!found || (how.uid !== undefined && found.metadata.uid !== how.uid)) return done;
     const { uid } = found.metadata;
     const version = how.version === undefined ? {} : { resourceVersion: how.version };
@@ -70,7 +70,7 @@ export async function performAction(action: Action, context: PerformContext): Pr
     const removed = await writer.remove(kind, target, how.options);
     if (removed.kind === "gone") return done;
     if (removed.kind !== "applied") return fromWriteFailure(removed);
-    writes.expectDeletion(key, kind, found);
+    writes.expectDeletion(id, kind, found);
     return done;
   }
 
@@ -100,7 +100,7 @@ export async function performAction(action: Action, context: PerformContext): Pr
     }
 
     case "create-pod": {
-      const volume = objects.get(persistentVolumeClaims, objectKey(namespace, action.identity));
+      const volume = objects.get(persistentVolumeClaims, objectId(namespace, action.identity));
       if (volume?.metadata.uid !== action.volumeUid)
         return { kind: "outdated", message: `the volume of ${action.identity} was replaced in the meantime` };
       const identity = labelsOf(action);
@@ -132,7 +132,7 @@ export async function performAction(action: Action, context: PerformContext): Pr
     case "provide-genesis": {
       const { genesis } = context;
       if (!genesis) return { kind: "outdated", message: "there is no genesis any more" };
-      return fromCallResult(await validators.provideGenesis(key, action.identity, genesis));
+      return fromCallResult(await validators.provideGenesis(id, action.identity, genesis));
     }
 
     case "request-checkpoint": {
@@ -159,7 +159,7 @@ export async function performAction(action: Action, context: PerformContext): Pr
       const { version: _, ...claim } = lock;
       const held = { ...claim, submittedAt: context.now() };
       const recordSubmission = () => write(configMaps, applyLock(context, action.version, held));
-      const submit = async () => fromCallResult(await validators.submit(key, action.transaction));
+      const submit = async () => fromCallResult(await validators.submit(id, action.transaction));
       // The first time, `submittedAt` is written before the submission, so a lock without it was certainly never
       // submitted. Later the submission comes first, so it is repeated even if the operator crashes in between.
       const [first, second] = lock.submittedAt === undefined ? [recordSubmission, submit] : [submit, recordSubmission];
@@ -173,7 +173,7 @@ export async function performAction(action: Action, context: PerformContext): Pr
    * the next reconcile, deletes it without a grace period, because no kubelet is left to confirm termination.
    */
   async function release(identity: string, uid: string): Promise<ActionResult> {
-    const pod = objects.get(pods, objectKey(namespace, identity));
+    const pod = objects.get(pods, objectId(namespace, identity));
     if (pod?.metadata.uid !== uid) return done;
     return pod.metadata.finalizers?.includes(identityFinalizer)
       ? write(pods, writer.setFinalizer(pods, pod, identityFinalizer, false))
@@ -186,7 +186,7 @@ export async function performAction(action: Action, context: PerformContext): Pr
  * forced: a conflict would block this and every later action forever.
  */
 const applyOwn = ({ objects, writer }: PerformContext, kind: Kind, object: KubeObject) =>
-  writer.apply(kind, object, { force: objects.get(kind, keyOf(object)) !== undefined });
+  writer.apply(kind, object, { force: objects.get(kind, idOf(object)) !== undefined });
 
 /**
  * Applies a disruption budget. A `maxUnavailable` set by another manager is removed first: an apply keeps other
@@ -196,7 +196,7 @@ async function applyBudget(context: PerformContext, budget: Budget): Promise<Wri
   const { swarm, objects, writer } = context;
   const apply = (version: string) =>
     applyOwn(context, podDisruptionBudgets, budgetObject(swarm, { ...budget, version }));
-  const known = objects.get(podDisruptionBudgets, keyOf(budgetObject(swarm, budget)));
+  const known = objects.get(podDisruptionBudgets, idOf(budgetObject(swarm, budget)));
   const spec = known?.["spec"];
   if (!known || !isRecord(spec) || spec["maxUnavailable"] === undefined) return apply(budget.version);
   const freed = await writer.merge(podDisruptionBudgets, known, {

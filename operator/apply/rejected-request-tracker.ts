@@ -5,19 +5,19 @@
 import type { Explanation } from "../api/plan-explanation-config-map.ts";
 import { failed, inProgress, type Progress, patienceMs, progressIn, worstOf } from "../api/progress.ts";
 import type { Condition, ValidatorSwarmStatus } from "../api/status.ts";
-import type { ObjectKey } from "../kube/object-types-and-accessors.ts";
+import type { ObjectId } from "../kube/object-types-and-accessors.ts";
 import { replaceProgress } from "./replace-progress.ts";
 import type { Finding } from "./status-writer.ts";
 
 export interface Refusals {
   /** Refusals in this swarm's last reconcile. */
-  readonly of: (swarm: ObjectKey) => readonly Finding[];
+  readonly of: (swarm: ObjectId) => readonly Finding[];
   /** How long this swarm's reconciles have had refusals without a break, ms. */
-  readonly ageOf: (swarm: ObjectKey) => number;
+  readonly ageOf: (swarm: ObjectId) => number;
   /**
    * Stores the refusals of the current reconcile. True when they differ from the previous ones and must be reported.
    */
-  readonly record: (swarm: ObjectKey, refused: readonly Finding[]) => boolean;
+  readonly record: (swarm: ObjectId, refused: readonly Finding[]) => boolean;
 }
 
 /** Ignores digits: the server puts counts into its refusals, and each status change would trigger another reconcile. */
@@ -25,8 +25,8 @@ const fingerprint = (refused: readonly Finding[]) =>
   refused.map(({ message }) => message.replaceAll(/\d+/g, "")).join();
 
 export function createRefusals(now: () => number): Refusals {
-  const since = new Map<ObjectKey, number>();
-  const last = new Map<ObjectKey, readonly Finding[]>();
+  const since = new Map<ObjectId, number>();
+  const last = new Map<ObjectId, readonly Finding[]>();
   return {
     of: (swarm) => last.get(swarm) ?? [],
     ageOf: (swarm) => now() - (since.get(swarm) ?? now()),

@@ -35,7 +35,7 @@ const answerCreations = (reply: Reply | undefined) =>
 /** Runs as many reconciles as a release takes. Without `known` nodes, the operator may not list any. */
 async function reconcile(known?: readonly StoredObject[]) {
   const objects = { ...swarm.objects, list: (kind: Kind) => (kind === nodes ? known! : swarm.objects.list(kind)) };
-  const run = { key: `${namespace}/quickstart`, objects, writer: swarm.writer };
+  const run = { id: `${namespace}/quickstart`, objects, writer: swarm.writer };
   const seesNodes = known !== undefined;
   const once = async () =>
     releaseEndedPods(run, { seesNodes, isNamespaceTerminating: await probeNamespace(run, seesNodes) });

@@ -11,7 +11,7 @@ import { outOfServiceAmong, readReachability } from "../objects/node.ts";
 import { readPod } from "../objects/pod.ts";
 import { awaitsRelease, isStranded } from "../plan/shutdown.ts";
 
-type PodAccess = Pick<Run, "key" | "objects" | "writer">;
+type PodAccess = Pick<Run, "id" | "objects" | "writer">;
 
 export interface ReleaseOptions {
   readonly seesNodes: boolean;
@@ -43,7 +43,7 @@ export async function releaseEndedPods(
 export async function probeNamespace(run: PodAccess, seesNodes: boolean): Promise<boolean> {
   // A namespace deletes all its pods at once, so the loss of a node alone costs no request.
   const isSpared = (object: StoredObject) => identityOf(object) && object.metadata.deletionTimestamp === undefined;
-  if (run.objects.childrenOf(pods, run.key).some(isSpared)) return false;
+  if (run.objects.childrenOf(pods, run.id).some(isSpared)) return false;
   const { found, cluster } = readPods(run, seesNodes);
   const namespace = found.find(({ pod }) => isStranded(pod, cluster))?.object.metadata.namespace;
   if (namespace === undefined) return false;
@@ -52,10 +52,10 @@ export async function probeNamespace(run: PodAccess, seesNodes: boolean): Promis
   return failure?.kind === "gone" && failure.isNamespaceTerminating === true;
 }
 
-function readPods({ key, objects }: PodAccess, seesNodes: boolean) {
+function readPods({ id, objects }: PodAccess, seesNodes: boolean) {
   const nodeObjects = seesNodes ? objects.list(nodes) : undefined;
   const outOfService = outOfServiceAmong(nodeObjects ?? []);
-  const found = objects.childrenOf(pods, key).flatMap((object) => {
+  const found = objects.childrenOf(pods, id).flatMap((object) => {
     const pod = readPod(object, outOfService);
     return pod ? [{ object, pod }] : [];
   });

@@ -1,6 +1,6 @@
 /** Deletes objects that are no longer needed. */
 
-import { type Kind, keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
+import { idOf, type Kind, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RemoveOptions } from "../kube/writer.ts";
 import type { ApplyContext } from "./context.ts";
 import { type EnsureResult, ensured } from "./ensure-result.ts";
@@ -17,7 +17,7 @@ export async function removeObject(
   switch (result.kind) {
     case "applied":
     case "gone":
-      writes.expectDeletion(keyOf(swarm), kind, object);
+      writes.expectDeletion(idOf(swarm), kind, object);
       return ensured;
     case "unavailable":
       return { kind: "failed", retryAfterMs: result.retryAfterMs };

@@ -4,7 +4,7 @@
  */
 import type { ValidatorSwarmSpec, ValidatorSwarmStatus } from "../api/validator-swarm.ts";
 import { configMaps, deployments, pods, statefulSets } from "../kube/kinds.ts";
-import { keyOf, objectKey } from "../kube/object-types-and-accessors.ts";
+import { idOf, objectId } from "../kube/object-types-and-accessors.ts";
 import { genesisName, imageAnnotation, revisionAnnotation, revisionName } from "../objects/names.ts";
 import { readRevision, retainedImage, revisionObject } from "../objects/state-config-maps.ts";
 import { revisionAliases, revisionOf, specOfRevision } from "../plan/rollout/revision.ts";
@@ -20,10 +20,10 @@ import { removeObject } from "./remove-object.ts";
  */
 export async function recordRevision({ swarm, spec, objects, writer, writes }: ApplyContext): Promise<EnsureResult> {
   const record = revisionObject(swarm, spec);
-  const known = objects.get(configMaps, keyOf(record));
+  const known = objects.get(configMaps, idOf(record));
   // A record that an earlier swarm of this name owns would be deleted with that swarm, so this swarm takes it over.
   if (known && contains(known, record)) return ensured;
-  return trackWrite(writes, keyOf(swarm), configMaps, await writer.apply(configMaps, record));
+  return trackWrite(writes, idOf(swarm), configMaps, await writer.apply(configMaps, record));
 }
 
 /** Records the seats' image where a swarm that is applied again on retained volumes finds it. */
@@ -32,10 +32,10 @@ export async function recordImage(
   image: string | undefined,
 ): Promise<EnsureResult> {
   const { name, namespace } = swarm.metadata;
-  const genesis = objects.get(configMaps, objectKey(namespace, genesisName(name)));
+  const genesis = objects.get(configMaps, objectId(namespace, genesisName(name)));
   if (!genesis || image === undefined || retainedImage(genesis) === image) return ensured;
   const metadata = { annotations: { [imageAnnotation]: image } };
-  return trackWrite(writes, keyOf(swarm), configMaps, await writer.merge(configMaps, genesis, { metadata }));
+  return trackWrite(writes, idOf(swarm), configMaps, await writer.merge(configMaps, genesis, { metadata }));
 }
 
 interface ResolvedRevision {
@@ -46,7 +46,7 @@ interface ResolvedRevision {
 
 /** The name that this operator gives to a revision, which a former one may have named otherwise. */
 export function presentNameOf({ swarm, spec, objects }: ApplyContext, revision: string): string {
-  const records = objects.childrenOf(configMaps, keyOf(swarm)).flatMap((each) => readRevision(each) ?? []);
+  const records = objects.childrenOf(configMaps, idOf(swarm)).flatMap((each) => readRevision(each) ?? []);
   return revisionAliases(spec, records).get(revision) ?? revision;
 }
 
@@ -57,7 +57,7 @@ export function resolveRevision(
 ): ResolvedRevision | Extract<EnsureResult, { kind: "refused" }> {
   const { name, namespace } = swarm.metadata;
   const record = revisionName(name, revision);
-  const kept = objects.get(configMaps, objectKey(namespace, record));
+  const kept = objects.get(configMaps, objectId(namespace, record));
   const own = specOfRevision(spec, revision, readRevision(kept));
   if (own) return { kind: "resolved", revision, spec: own };
   const message = `ConfigMap ${record}, from which its pod is made, is missing or was changed. Restore it, or set the spec back to its former values.`;
@@ -73,12 +73,12 @@ export async function pruneRevisions(
   statuses: readonly (ValidatorSwarmStatus | undefined)[],
 ): Promise<EnsureResult> {
   const { swarm, spec, objects } = context;
-  const key = keyOf(swarm);
-  const workloads = [pods, deployments, statefulSets].flatMap((kind) => objects.childrenOf(kind, key));
+  const id = idOf(swarm);
+  const workloads = [pods, deployments, statefulSets].flatMap((kind) => objects.childrenOf(kind, id));
   const running = workloads.flatMap(({ metadata }) => metadata.annotations?.[revisionAnnotation] ?? []);
   const named = [revisionOf(spec), ...running, ...statuses.flatMap(revisionsIn)];
   const wanted = new Set(named.map((revision) => revisionName(swarm.metadata.name, revision)));
-  for (const record of objects.childrenOf(configMaps, key)) {
+  for (const record of objects.childrenOf(configMaps, id)) {
     if (readRevision(record) === undefined || wanted.has(record.metadata.name)) continue;
     const removed = await removeObject(context, configMaps, record);
     if (removed.kind !== "ensured") return removed;

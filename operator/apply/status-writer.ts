@@ -3,7 +3,7 @@ import { type ConditionValue, failed, inProgress } from "../api/progress.ts";
 import { type Condition, readStatus, toStoredStatus, type ValidatorSwarmStatus } from "../api/status.ts";
 import type { Run } from "../kube/controller-runtime.ts";
 import { validatorSwarms } from "../kube/kinds.ts";
-import type { ObjectKey, StoredObject } from "../kube/object-types-and-accessors.ts";
+import type { ObjectId, StoredObject } from "../kube/object-types-and-accessors.ts";
 import { conditionOf } from "../plan/checkpoints/status.ts";
 import { parseTime } from "../plan/time.ts";
 import { sameJson } from "./compare.ts";
@@ -37,11 +37,11 @@ export interface StatusWriterOptions {
   readonly writes: Expectations;
   /** Wall clock, ms since the Unix epoch. */
   readonly now: number;
-  readonly onProblem: (swarm: ObjectKey, problem: Finding) => void;
+  readonly onProblem: (swarm: ObjectId, problem: Finding) => void;
 }
 
 export function createStatusWriter({ run, object, writes, now, onProblem }: StatusWriterOptions): StatusWriter {
-  const { key, writer, events } = run;
+  const { id, writer, events } = run;
 
   async function write(next: ValidatorSwarmStatus, before: ValidatorSwarmStatus | undefined): Promise<StatusWrite> {
     if (before && sameJson(next, before)) return { kind: "done", object };
@@ -51,10 +51,10 @@ export function createStatusWriter({ run, object, writes, now, onProblem }: Stat
     const update = { apiVersion, kind, metadata: target, status: toStoredStatus(next) };
     const result = await writer.applyStatus(validatorSwarms, update, { force: true });
     if (result.kind === "applied" || result.kind === "unchanged") {
-      writes.expectWrite(key, validatorSwarms, result.object);
+      writes.expectWrite(id, validatorSwarms, result.object);
       return { kind: "done", object: result.object };
     }
-    onProblem(key, { reason: "NotWritten", message: `the status: ${result.kind}: ${result.message}` });
+    onProblem(id, { reason: "NotWritten", message: `the status: ${result.kind}: ${result.message}` });
     return { kind: "failed", retryAfterMs: result.kind === "unavailable" ? result.retryAfterMs : 0 };
   }
 

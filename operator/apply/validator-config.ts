@@ -2,7 +2,7 @@
 
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps } from "../kube/kinds.ts";
-import { type KubeObject, keyOf, objectKey, type StoredObject } from "../kube/object-types-and-accessors.ts";
+import { idOf, type KubeObject, objectId, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import { configAnnotation, identityOf, regionLabel, revisionAnnotation } from "../objects/names.ts";
 import { configObject, remotePeersDigest, withFormerRegion } from "../objects/validator-config.ts";
 import type { IdentityLabels, Snapshot } from "../plan/observed-state-types.ts";
@@ -35,7 +35,7 @@ export function buildConfiguration(
   const { swarm, snapshot, genesis, platform, objects } = context;
   const resolved = resolveRevision(context, revision);
   if (resolved.kind === "refused") return resolved;
-  const known = objects.get(configMaps, objectKey(swarm.metadata.namespace, identity.name));
+  const known = objects.get(configMaps, objectId(swarm.metadata.namespace, identity.name));
   const spec = withFormerRegion(resolved.spec, region, known);
   const input = {
     swarm,
@@ -55,7 +55,7 @@ export async function ensureConfiguration(context: ConfigurationContext, pod: St
   const { labels, annotations } = pod.metadata;
   const identity = identityOf(pod);
   const region = labels?.[regionLabel];
-  const known = objects.get(configMaps, keyOf(pod));
+  const known = objects.get(configMaps, idOf(pod));
   const peers = remotePeersDigest(swarm, readDirectory(swarm, objects));
   if (!identity || region === undefined || (known && known.metadata.annotations?.[configAnnotation] === peers))
     return ensured;
@@ -63,7 +63,7 @@ export async function ensureConfiguration(context: ConfigurationContext, pod: St
   if (config.kind === "refused") return config;
   return trackWrite(
     writes,
-    keyOf(swarm),
+    idOf(swarm),
     configMaps,
     await writer.apply(configMaps, config.object, { force: known !== undefined }),
   );

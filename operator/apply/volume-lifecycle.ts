@@ -4,7 +4,7 @@
  */
 import { volumeSizes } from "../api/capacity.ts";
 import { persistentVolumeClaims } from "../kube/kinds.ts";
-import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
+import { idOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import { checkpointVolume, componentOf, gatewayName, requestedSizeAnnotation } from "../objects/names.ts";
 import { readClaim, readVolume } from "../objects/volume.ts";
 import { formatSize, howToWithdraw, parseSize, planResize, type WantedClaims } from "../plan/storage/resize.ts";
@@ -89,7 +89,7 @@ async function resizeClaims(
       metadata: { annotations: { [requestedSizeAnnotation]: storage } },
       spec: { resources: { requests: { storage } } },
     });
-    const result = trackWrite(writes, keyOf(swarm), persistentVolumeClaims, written);
+    const result = trackWrite(writes, idOf(swarm), persistentVolumeClaims, written);
     if (result.kind === "failed") return result;
     if (result.kind !== "refused") continue;
     const advice = wanted.size > capacity ? ` ${howToWithdraw(capacity)}` : "";

@@ -10,9 +10,9 @@ import type { ApiClient } from "../kube/api-client.ts";
 import type { Clock } from "../kube/clock.ts";
 import { secrets } from "../kube/kinds.ts";
 import {
+  idOf,
   type JsonRecord,
-  keyOf,
-  type ObjectKey,
+  type ObjectId,
   pathOf,
   readObject,
   type StoredObject,
@@ -35,7 +35,7 @@ export interface WrappingKeys {
     snapshot: Observed,
     writer: Writer,
   ) => Promise<WrappingKeySecret>;
-  readonly forget: (swarm: ObjectKey) => void;
+  readonly forget: (swarm: ObjectId) => void;
 }
 
 interface Access {
@@ -49,18 +49,18 @@ const recheckIntervalMs = 30_000;
 const deadlineMs = 10_000;
 
 export function createWrappingKeys(access: Access): WrappingKeys {
-  const lastReads = new Map<ObjectKey, { readonly state: string; readonly at: number; secret: WrappingKeySecret }>();
+  const lastReads = new Map<ObjectId, { readonly state: string; readonly at: number; secret: WrappingKeySecret }>();
   return {
     async ensure(swarm, spec, snapshot, writer) {
       const state = stateOf(swarm, snapshot);
       const at = access.clock.monotonic();
-      const last = lastReads.get(keyOf(swarm));
+      const last = lastReads.get(idOf(swarm));
       const isRecent = last?.state === state && at - last.at < recheckIntervalMs;
       // A voter is stopped only under this lock, and never on the word of an earlier read.
       const restarts = snapshot.lock?.purpose === "restart";
       if (isRecent && isAtRest(last.secret, snapshot) && !restarts) return last.secret;
       const secret = await ensureSecret(access, swarm, spec, snapshot, writer);
-      lastReads.set(keyOf(swarm), { state, at, secret });
+      lastReads.set(idOf(swarm), { state, at, secret });
       return secret;
     },
     forget: (swarm) => void lastReads.delete(swarm),

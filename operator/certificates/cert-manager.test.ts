@@ -4,7 +4,7 @@ import { statusError } from "../../devnet/api-server/responses.ts";
 import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
 import { readQuickstart, storedSwarm } from "../api/testing/quickstart.ts";
 import { systemClock } from "../kube/clock.ts";
-import { keyOf, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
+import { idOf, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import { createFixture, type Fixture } from "../kube/testing/fixture.ts";
 import { createWriter } from "../kube/writer.ts";
 import { createCertificates } from "./swarm-certificates.ts";
@@ -88,7 +88,7 @@ test("requests all certificates, including the operator's, from the spec's issue
   const before = fixture.server.requests.length;
   const { certificates, result } = ensure();
   expect(await result).toEqual({ kind: "ensured" });
-  expect(certificates.credentials(keyOf(swarm))).toEqual(files);
+  expect(certificates.credentials(idOf(swarm))).toEqual(files);
   expect(certificates.credentials("bank/another")).toEqual({});
   // Existing Certificates are not written again, and the operator creates no authority of its own.
   expect(fixture.server.requests.slice(before).map(({ verb }) => verb)).toEqual(Array(6).fill("get"));
@@ -122,5 +122,5 @@ test("an edited Certificate is restored; issued certificates stay in use after c
   removeCertManager();
   const { certificates, result } = ensure();
   expect(await result).toMatchObject({ kind: "refused" });
-  expect(certificates.credentials(keyOf(swarm))).toEqual(files);
+  expect(certificates.credentials(idOf(swarm))).toEqual(files);
 });

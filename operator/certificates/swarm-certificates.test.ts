@@ -10,9 +10,9 @@ import type { ApiResponse } from "../kube/api-client.ts";
 import { type Clock, systemClock } from "../kube/clock.ts";
 import { secrets, validatorSwarms } from "../kube/kinds.ts";
 import {
+  idOf,
   type JsonRecord,
   type Kind,
-  keyOf,
   pathOf,
   readObject,
   type StoredObject,
@@ -98,10 +98,10 @@ async function tryHandshake(
 
 test("the certificate authenticates a swarm's pods to the operator, and has no other names", async () => {
   const certificates = operator();
-  expect(certificates.credentials(keyOf(swarm))).toEqual({});
+  expect(certificates.credentials(idOf(swarm))).toEqual({});
   expect(await certificates.ensure(swarm, spec, writer())).toEqual({ kind: "ensured" });
   const pod = await secret("quickstart-tls");
-  const own = certificates.credentials(keyOf(swarm));
+  const own = certificates.credentials(idOf(swarm));
   expect(await tryHandshake(pod, own, "quickstart-eu-west-0-g1.quickstart-peers.default.svc")).toBe(
     `hello ${operatorSubject}`,
   );
@@ -143,8 +143,8 @@ test("after two thirds of its life it is renewed, by the same authority, also by
   // Pods that have not reloaded their Secret and an operator with the former authority certificate still trust each
   // other.
   const mixed = { ...first, "ca.crt": second["ca.crt"] ?? "" };
-  expect(await tryHandshake(mixed, next.credentials(keyOf(swarm)))).toContain("hello");
-  expect(await tryHandshake(second, { ...next.credentials(keyOf(swarm)), ca: first["ca.crt"] })).toContain("hello");
+  expect(await tryHandshake(mixed, next.credentials(idOf(swarm)))).toContain("hello");
+  expect(await tryHandshake(second, { ...next.credentials(idOf(swarm)), ca: first["ca.crt"] })).toContain("hello");
 });
 
 test("a user-provided Secret is left alone; a deleted one is recreated", async () => {
@@ -176,7 +176,7 @@ test("of two operators that begin at once, both end with one authority", async (
   expect(results).toEqual([{ kind: "ensured" }, { kind: "ensured" }]);
   const pod = await secret("quickstart-tls");
   for (const each of operators) {
-    expect(await tryHandshake(pod, each.credentials(keyOf(swarm)))).toContain("hello");
+    expect(await tryHandshake(pod, each.credentials(idOf(swarm)))).toContain("hello");
   }
 });
 

@@ -12,9 +12,9 @@ import type { ApiClient } from "../kube/api-client.ts";
 import type { Clock } from "../kube/clock.ts";
 import { secrets } from "../kube/kinds.ts";
 import {
+  idOf,
   type KubeObject,
-  keyOf,
-  type ObjectKey,
+  type ObjectId,
   pathOf,
   readObject,
   type StoredObject,
@@ -45,9 +45,9 @@ import { type DesiredCertificate, ensureCertificates } from "./cert-manager.ts";
 export interface Certificates {
   /** Ensures that the swarm has certificates that are not about to expire. Rarely calls the API. */
   readonly ensure: (swarm: StoredObject, spec: ValidatorSwarmSpec, writer: Writer) => Promise<EnsureResult>;
-  readonly forget: (swarm: ObjectKey) => void;
+  readonly forget: (swarm: ObjectId) => void;
   /** The operator's client credentials for a swarm's validators; empty until the first certificate was issued. */
-  readonly credentials: (swarm: ObjectKey) => ReturnType<Credentials>;
+  readonly credentials: (swarm: ObjectId) => ReturnType<Credentials>;
 }
 
 export interface CertificateOptions {
@@ -78,9 +78,9 @@ const authoritySubject = "CN=validator-swarm-authority";
 export function createCertificates(options: CertificateOptions): Certificates {
   const { api, clock, signal, files } = options;
   /** When each swarm's Secrets are due for the next check, and the request that the last check was for. */
-  const lastChecks = new Map<ObjectKey, { readonly uid: string; readonly request: string; readonly until: number }>();
+  const lastChecks = new Map<ObjectId, { readonly uid: string; readonly request: string; readonly until: number }>();
   /** The operator's client credentials for swarms with an issuer of their own. */
-  const issued = new Map<ObjectKey, TlsPems>();
+  const issued = new Map<ObjectId, TlsPems>();
   let authority: Authority | undefined;
   let own: TlsPems | undefined;
 
@@ -98,13 +98,13 @@ export function createCertificates(options: CertificateOptions): Certificates {
 
   return {
     async ensure(swarm, spec, writer) {
-      const key = keyOf(swarm);
+      const id = idOf(swarm);
       const { name, namespace = "default", uid } = swarm.metadata;
       const validMs = (spec.tls.selfManaged?.validityDays ?? defaultValidityDays) * dayMs;
       const wanted = desiredCertificates(name, namespace, spec).map((each) => withExtraNames(each, options));
       const { issuerRef } = spec.tls;
       const request = JSON.stringify([wanted, validMs, issuerRef, spec.inheritedMetadata]);
-      const before = lastChecks.get(key);
+      const before = lastChecks.get(id);
       const now = clock.wall();
       const isOwnGood = issuerRef !== undefined || files !== undefined || (own && !needsRenewal(own.cert, now));
       if (before?.uid === uid && before.request === request && now < before.until && isOwnGood) return ensured;
@@ -112,10 +112,10 @@ export function createCertificates(options: CertificateOptions): Certificates {
       const { own: client, outcome } = issuerRef
         ? await ensureCertificates({ api, signal, writer }, swarm, issuerRef, wanted)
         : { own: undefined, outcome: await issueAll(wanted, { swarm, validMs, now }, writer) };
-      if (client) issued.set(key, client);
-      else if (!issuerRef) issued.delete(key);
+      if (client) issued.set(id, client);
+      else if (!issuerRef) issued.delete(id);
       if (outcome.kind !== "ensured") return outcome;
-      lastChecks.set(key, { uid, request, until: now + recheckIntervalMs });
+      lastChecks.set(id, { uid, request, until: now + recheckIntervalMs });
       return ensured;
     },
     forget(swarm) {

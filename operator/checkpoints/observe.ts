@@ -6,7 +6,7 @@ import { checkSwarmCheckpoint, readCheckpointStatus, type SwarmCheckpoint } from
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import { persistentVolumeClaims, pods, swarmCheckpoints } from "../kube/kinds.ts";
-import { keyOf, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
+import { idOf, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import { isAbandoned, readTermination } from "../objects/checkpoint-job-pod.ts";
 import { checkpointLabel, scheduledLabel } from "../objects/names.ts";
 import { podProgress, type Surroundings } from "../objects/workload-progress.ts";
@@ -34,13 +34,11 @@ export function observeCheckpoints(
   objects: ObjectCache,
   { now, warningOf }: Pick<Surroundings, "now" | "warningOf">,
 ): ObservedCheckpoints {
-  const key = keyOf(swarm);
-  const checkpoints = objects
-    .childrenOf(swarmCheckpoints, key)
-    .flatMap((object) => parseCheckpoint(object, spec) ?? []);
+  const id = idOf(swarm);
+  const checkpoints = objects.childrenOf(swarmCheckpoints, id).flatMap((object) => parseCheckpoint(object, spec) ?? []);
   const names = new Map(checkpoints.map(({ object }) => [object.metadata.uid, object.metadata.name]));
-  const around = { claims: objects.childrenOf(persistentVolumeClaims, key), now, warningOf };
-  const runs = objects.childrenOf(pods, key).flatMap((pod) => readRun(pod, names, around) ?? []);
+  const around = { claims: objects.childrenOf(persistentVolumeClaims, id), now, warningOf };
+  const runs = objects.childrenOf(pods, id).flatMap((pod) => readRun(pod, names, around) ?? []);
   return { checkpoints, runs };
 }
 

@@ -13,7 +13,7 @@ import { trackWrite } from "../apply/pending-write-expectations.ts";
 import { removeObject } from "../apply/remove-object.ts";
 import type { EventRecorder } from "../kube/event-recorder.ts";
 import { configMaps, persistentVolumeClaims, pods, swarmCheckpoints } from "../kube/kinds.ts";
-import { type Kind, type KubeObject, keyOf, objectKey, type StoredObject } from "../kube/object-types-and-accessors.ts";
+import { idOf, type Kind, type KubeObject, objectId, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { WriteResult, Writer } from "../kube/writer.ts";
 import { isAbandoned, runName, runObjects } from "../objects/checkpoint-job-pod.ts";
 import { anchorName, checkpointLabel, checkpointVolume, requestedSizeAnnotation } from "../objects/names.ts";
@@ -136,7 +136,7 @@ export async function reconcileCheckpoints(context: CheckpointsContext): Promise
 
   async function start(action: StartAction): Promise<EnsureResult> {
     for (const { kind, object } of buildRunObjects(context, action)) {
-      const known = objects.get(kind, keyOf(object));
+      const known = objects.get(kind, idOf(object));
       if (known && contains(known, object)) continue;
       const result =
         kind === pods
@@ -154,7 +154,7 @@ export async function reconcileCheckpoints(context: CheckpointsContext): Promise
   }
 
   async function remove(kind: Kind, name: string, uid: string): Promise<EnsureResult> {
-    const found = objects.get(kind, objectKey(swarm.metadata.namespace, name));
+    const found = objects.get(kind, objectId(swarm.metadata.namespace, name));
     if (found?.metadata.uid !== uid) return ensured;
     const options = { propagation: "Background", ...(isAbandoned(found) && { gracePeriodSeconds: 0 }) } as const;
     return removeObject(context, kind, found, options);
@@ -163,7 +163,7 @@ export async function reconcileCheckpoints(context: CheckpointsContext): Promise
   function handleWrite(kind: Kind, result: WriteResult): EnsureResult {
     // The object changed or was deleted since it was read, so the next reconcile starts from fresh objects.
     if (result.kind === "conflict" || result.kind === "gone") return { kind: "failed", retryAfterMs: 0 };
-    const tracked = trackWrite(writes, keyOf(swarm), kind, result);
+    const tracked = trackWrite(writes, idOf(swarm), kind, result);
     return tracked.kind === "refused" ? { ...tracked, message: `${kind.kind}: ${tracked.message}` } : tracked;
   }
 }
@@ -181,7 +181,7 @@ function buildRunObjects(context: CheckpointsContext, { checkpoint: name, comman
   const retention = spec.checkpoints?.retention ?? 0;
   const published = context.objects.get(
     configMaps,
-    objectKey(swarm.metadata.namespace, anchorName(swarm.metadata.name)),
+    objectId(swarm.metadata.namespace, anchorName(swarm.metadata.name)),
   );
   const anchor = readAnchor(published);
   const run = {

@@ -4,7 +4,7 @@ import { status } from "../api/status.ts";
 import { createExpectations } from "../apply/pending-write-expectations.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
 import type { ObjectCache } from "../kube/informers.ts";
-import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
+import { idOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RemoveOptions, RemoveResult, Writer } from "../kube/writer.ts";
 import { restoreLabel } from "../objects/names.ts";
 import { reconcileRestore, restoreTargets, withRestoreObstacle } from "./restore.ts";
@@ -27,7 +27,7 @@ async function reconcileOnce(pod: StoredObject, remove: Writer["remove"]) {
   const spec = {} as Parameters<typeof reconcileRestore>[0]["spec"];
   const input = { swarm, spec, objects, genesis: undefined, waiting: [], now };
   const outcome = await reconcileRestore({ ...input, platform: clusterPlatform("image", "operators"), writer, writes });
-  return { outcome, isSatisfied: writes.areSatisfied(keyOf(swarm), objects) };
+  return { outcome, isSatisfied: writes.areSatisfied(idOf(swarm), objects) };
 }
 
 test.each([

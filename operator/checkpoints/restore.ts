@@ -15,7 +15,7 @@ import { removeObject } from "../apply/remove-object.ts";
 import { replaceProgress } from "../apply/replace-progress.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import { configMaps, persistentVolumeClaims, pods, swarmCheckpoints, validatorSwarms } from "../kube/kinds.ts";
-import { keyOf, objectKey, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
+import { idOf, objectId, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import { isAbandoned, readTermination, runName, runObjects } from "../objects/checkpoint-job-pod.ts";
 import { checkpointVolume, restoreLabel } from "../objects/names.ts";
 import { historyOf } from "../objects/pod.ts";
@@ -79,7 +79,7 @@ function obstacleOf(
   const run = runOf(swarm, objects);
   if (!run || waiting.length === 0) return undefined;
   const end = readTermination(run);
-  const claims = objects.childrenOf(persistentVolumeClaims, keyOf(swarm));
+  const claims = objects.childrenOf(persistentVolumeClaims, idOf(swarm));
   if (!end) return historyOf(run).started ? undefined : podProgress(run, { claims, now, warningOf });
   const { failure } = parseRunResult(end.message);
   const hasLasted = now - unreadySince >= patienceMs.infrastructure;
@@ -88,7 +88,7 @@ function obstacleOf(
 
 export async function reconcileRestore(context: ApplyContext & RestoreInput): Promise<EnsureResult> {
   const { swarm, spec, objects, genesis, waiting, now, platform, writer, writes } = context;
-  const key = keyOf(swarm);
+  const id = idOf(swarm);
   const run = runOf(swarm, objects);
   if (run) {
     if (isAbandoned(run)) return removeObject(context, pods, run, { gracePeriodSeconds: 0 });
@@ -129,7 +129,7 @@ export async function reconcileRestore(context: ApplyContext & RestoreInput): Pr
   for (const { kind, object } of objectsOfRun) {
     const written =
       kind === configMaps ? await writer.apply(kind, object, { force: true }) : await writer.create(kind, object);
-    if (written.kind === "applied" || written.kind === "unchanged") writes.expectWrite(key, kind, written.object);
+    if (written.kind === "applied" || written.kind === "unchanged") writes.expectWrite(id, kind, written.object);
     else if (written.kind === "unavailable") return { kind: "failed", retryAfterMs: written.retryAfterMs };
     else if (written.kind !== "conflict") return { kind: "refused", message: written.message };
   }
@@ -140,7 +140,7 @@ const isStuck = ({ metadata, status }: StoredObject, now: number) =>
   textAt(status, "phase") === "Pending" && now >= Date.parse(metadata.creationTimestamp ?? "") + startTimeoutMs;
 
 function runOf(swarm: StoredObject, objects: ObjectCache): StoredObject | undefined {
-  return objects.childrenOf(pods, keyOf(swarm)).find(({ metadata }) => metadata.labels?.[restoreLabel] === "true");
+  return objects.childrenOf(pods, idOf(swarm)).find(({ metadata }) => metadata.labels?.[restoreLabel] === "true");
 }
 
 /** The checkpoint that the genesis document restores; undefined when it restores none. */
@@ -168,14 +168,14 @@ function sourceOf(
     return { manifest, manifestDigest: undefined, destination: { s3: bucket }, claim: "" };
   }
   const { namespace } = swarm.metadata;
-  const keyed = (of: string) => objectKey(namespace, of);
-  const object = objects.get(swarmCheckpoints, keyed(name ?? ""));
+  const idFor = (of: string) => objectId(namespace, of);
+  const object = objects.get(swarmCheckpoints, idFor(name ?? ""));
   const parsed = object && checkSwarmCheckpoint(object, true);
   if (parsed?.kind !== "ok") return `spec.restoreFrom.checkpoint: there is no SwarmCheckpoint ${name}.`;
   const status = readCheckpointStatus(object?.["status"]);
   if (status?.manifest === undefined) return `spec.restoreFrom.checkpoint: ${name} was never written.`;
   const { swarm: of, destination: own } = parsed.checkpoint.spec;
-  const author = of === swarm.metadata.name ? spec : specOf(objects.get(validatorSwarms, keyed(of)));
+  const author = of === swarm.metadata.name ? spec : specOf(objects.get(validatorSwarms, idFor(of)));
   const destination = own ?? (author && checkpointDestination(author));
   if (!destination) return `spec.restoreFrom.checkpoint: neither ${name} nor a swarm ${of} says where it was written.`;
   return { manifest: status.manifest, manifestDigest: status.manifestDigest, destination, claim: checkpointVolume(of) };

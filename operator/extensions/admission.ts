@@ -5,16 +5,16 @@
 import { failed, type Progress } from "../api/progress.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import { deployments, extensionKinds, persistentVolumeClaims, validatorSwarms } from "../kube/kinds.ts";
-import { isRecord, type ObjectKey, objectKey, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
+import { isRecord, type ObjectId, objectId, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import { controllerOf } from "../kube/owner-reference.ts";
 import { authoritySecret, isSecretOf } from "../objects/names.ts";
 
 /** Uids of the objects that control a Deployment of the swarm. */
-export const incumbentsOf = (objects: ObjectCache, swarm: ObjectKey): ReadonlySet<string | undefined> =>
+export const incumbentsOf = (objects: ObjectCache, swarm: ObjectId): ReadonlySet<string | undefined> =>
   new Set(objects.childrenOf(deployments, swarm).map((deployment) => controllerOf(deployment)?.uid));
 
 /** The extensions of a swarm that have a Deployment. */
-export function runningExtensions(objects: ObjectCache, swarm: ObjectKey): readonly StoredObject[] {
+export function runningExtensions(objects: ObjectCache, swarm: ObjectId): readonly StoredObject[] {
   const incumbents = incumbentsOf(objects, swarm);
   const all = extensionKinds.flatMap((kind) => objects.childrenOf(kind, swarm));
   return all.filter(({ metadata }) => incumbents.has(metadata.uid));
@@ -71,7 +71,7 @@ export function refuseReferences(
   namespace: string | undefined,
   { secret, claim }: { readonly secret?: string | undefined; readonly claim?: string | undefined },
 ): Progress | undefined {
-  if (claim !== undefined && objects.get(persistentVolumeClaims, objectKey(namespace, claim)))
+  if (claim !== undefined && objects.get(persistentVolumeClaims, objectId(namespace, claim)))
     return failed("ReferenceForbidden", `PersistentVolumeClaim ${claim} belongs to a swarm. Name one of your own.`);
   if (secret === undefined) return undefined;
   const swarm = objects

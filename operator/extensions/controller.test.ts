@@ -30,7 +30,7 @@ const maxExports = swarmExportApi.maxPerSwarm;
 const namespace = "bank";
 const agentName = "quickstart-netting-retail";
 const metrics = createMetrics();
-const validators = createModelValidators((key) => operator.enqueue(key));
+const validators = createModelValidators((id) => operator.enqueue(id));
 let fixture: Fixture;
 let operator: ReturnType<typeof runOperator>;
 

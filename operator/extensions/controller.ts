@@ -1,6 +1,6 @@
 /**
- * The controller of extensions, such as exports. Those of one swarm share a key in the operator's queue, because they
- * compete for its places. It is not the swarm's own key, so neither can delay the other. They have no finalizer: the
+ * The controller of extensions, such as exports. Those of one swarm share an id in the operator's queue, because they
+ * compete for its places. It is not the swarm's own id, so neither can delay the other. They have no finalizer: the
  * garbage collector removes what they own, and no deletion waits for the operator.
  */
 import type { ExtensionSpec, ExtensionStatus } from "../api/extension.ts";
@@ -9,7 +9,7 @@ import type { Finding } from "../apply/status-writer.ts";
 import type { Clock } from "../kube/clock.ts";
 import type { Run } from "../kube/controller-runtime.ts";
 import { extensionKinds } from "../kube/kinds.ts";
-import type { ObjectKey, StoredObject } from "../kube/object-types-and-accessors.ts";
+import type { ObjectId, StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
 import { namedSwarmOf } from "../objects/names.ts";
 import type { Platform } from "../objects/platform-interface.ts";
@@ -28,11 +28,11 @@ const maxStatusWritesPerKind = 16;
 const staleCacheRequeueMs = 1_000;
 
 export interface ExtensionController {
-  /** Keys to queue after a change of an extension. */
-  readonly keysOf: (object: StoredObject) => readonly ObjectKey[];
-  /** Keys to queue after a change of a swarm or of its objects; none for a swarm without extensions. */
-  readonly keysOfSwarm: (swarm: ObjectKey) => readonly ObjectKey[];
-  readonly isOwn: (key: ObjectKey) => boolean;
+  /** Ids to queue after a change of an extension. */
+  readonly idsOf: (object: StoredObject) => readonly ObjectId[];
+  /** Ids to queue after a change of a swarm or of its objects; none for a swarm without extensions. */
+  readonly idsOfSwarm: (swarm: ObjectId) => readonly ObjectId[];
+  readonly isOwn: (id: ObjectId) => boolean;
   readonly reconcile: (run: Run) => Promise<RunResult>;
 }
 
@@ -41,7 +41,7 @@ interface ExtensionControllerOptions {
   readonly clock: Clock;
   readonly warningOf?: WarningLookup;
   /** Receives an error that ended a reconcile. */
-  readonly onProblem?: (key: ObjectKey, problem: Finding) => void;
+  readonly onProblem?: (id: ObjectId, problem: Finding) => void;
 }
 
 export function createExtensionController({
@@ -51,7 +51,7 @@ export function createExtensionController({
   onProblem = () => {},
 }: ExtensionControllerOptions): ExtensionController {
   /** Swarms that an extension names. */
-  const extended = new Set<ObjectKey>();
+  const extended = new Set<ObjectId>();
   let writes = createExpectations();
   /** Writer of the current leadership term. */
   let writer: Run["writer"] | undefined;
@@ -60,28 +60,28 @@ export function createExtensionController({
     // Each term starts with fresh lists, which may never show an earlier write.
     if (run.writer !== writer) writes = createExpectations();
     writer = run.writer;
-    const key = run.key.slice(0, -suffix.length);
-    if (extensionKinds.every((kind) => run.objects.childrenOf(kind, key).length === 0)) {
-      extended.delete(key);
-      writes.forget(key);
+    const id = run.id.slice(0, -suffix.length);
+    if (extensionKinds.every((kind) => run.objects.childrenOf(kind, id).length === 0)) {
+      extended.delete(id);
+      writes.forget(id);
       return { kind: "done" };
     }
-    if (!writes.areSatisfied(key, run.objects)) return { kind: "again", afterMs: staleCacheRequeueMs };
-    const context = { run, writes, platform, warningOf, swarm: viewSwarm(run, key), now: clock.wall() };
-    for (const type of extensionTypes) await reconcileKind(context, type, key);
+    if (!writes.areSatisfied(id, run.objects)) return { kind: "again", afterMs: staleCacheRequeueMs };
+    const context = { run, writes, platform, warningOf, swarm: viewSwarm(run, id), now: clock.wall() };
+    for (const type of extensionTypes) await reconcileKind(context, type, id);
     return { kind: "again", afterMs: pollMs };
   }
 
   return {
-    keysOf(object) {
+    idsOf(object) {
       extended.add(namedSwarmOf(object));
       return [`${namedSwarmOf(object)}${suffix}`];
     },
-    keysOfSwarm: (swarm) => (extended.has(swarm) ? [`${swarm}${suffix}`] : []),
-    isOwn: (key) => key.split("/").length === 3,
+    idsOfSwarm: (swarm) => (extended.has(swarm) ? [`${swarm}${suffix}`] : []),
+    isOwn: (id) => id.split("/").length === 3,
     reconcile: (run) =>
       reconcile(run).catch((error: unknown) => {
-        onProblem(run.key, {
+        onProblem(run.id, {
           reason: "InternalError",
           message: (error instanceof Error && error.stack) || String(error),
         });
@@ -93,7 +93,7 @@ export function createExtensionController({
 async function reconcileKind<Spec extends ExtensionSpec, Status extends ExtensionStatus>(
   context: ExtensionContext,
   type: ExtensionType<Spec, Status>,
-  swarm: ObjectKey,
+  swarm: ObjectId,
 ): Promise<void> {
   const { objects } = context.run;
   const live = objects.childrenOf(type.kind, swarm).filter(({ metadata }) => metadata.deletionTimestamp === undefined);

@@ -2,7 +2,7 @@
 import type { Progress } from "../api/progress.ts";
 import { exportStates, type SwarmExportSpec, type SwarmExportStatus, swarmExportApi } from "../api/swarm-export.ts";
 import { swarmExports } from "../kube/kinds.ts";
-import { keyOf, textAt } from "../kube/object-types-and-accessors.ts";
+import { idOf, textAt } from "../kube/object-types-and-accessors.ts";
 import { exporterObjects } from "../objects/exporter.ts";
 import { exportLabel } from "../objects/names.ts";
 import { createExportMonitor } from "./export-monitor.ts";
@@ -19,7 +19,7 @@ export const exportType: ExtensionType<SwarmExportSpec, SwarmExportStatus> = {
   metricName: "operator_export_state",
   setMetric(metrics, swarm, { metadata, status }) {
     const state = exportStates.find((each) => each === textAt(status, "state")) ?? "Unknown";
-    metrics.set("operator_export_state", { swarm: keyOf(swarm), export: metadata.name, state }, 1);
+    metrics.set("operator_export_state", { swarm: idOf(swarm), export: metadata.name, state }, 1);
   },
   report(swarm, { object, spec }, workload, pods) {
     if (workload.state !== "Current") return { progress: workload, details: { state: "Unknown" } };

@@ -2,7 +2,7 @@
 import type { ObjectCache } from "../kube/informers.ts";
 import { validatorSwarms } from "../kube/kinds.ts";
 import type { Metrics } from "../kube/metrics.ts";
-import { keyOf } from "../kube/object-types-and-accessors.ts";
+import { idOf } from "../kube/object-types-and-accessors.ts";
 import { assignPlaces, incumbentsOf } from "./admission.ts";
 import { extensionTypes } from "./types.ts";
 
@@ -11,9 +11,9 @@ export const extensionMetricNames = extensionTypes.map(({ metricName }) => metri
 export function updateExtensionMetrics(metrics: Metrics, objects: ObjectCache): void {
   for (const swarm of objects.list(validatorSwarms)) {
     if (swarm.metadata.deletionTimestamp !== undefined) continue;
-    const incumbents = incumbentsOf(objects, keyOf(swarm));
+    const incumbents = incumbentsOf(objects, idOf(swarm));
     for (const type of extensionTypes)
-      for (const { object, refusal } of assignPlaces(objects.childrenOf(type.kind, keyOf(swarm)), incumbents, type))
+      for (const { object, refusal } of assignPlaces(objects.childrenOf(type.kind, idOf(swarm)), incumbents, type))
         if (!refusal) type.setMetric(metrics, swarm, object);
   }
 }

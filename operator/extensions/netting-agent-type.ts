@@ -2,7 +2,7 @@
 import { type NettingAgentSpec, type NettingAgentStatus, nettingAgentApi } from "../api/netting-agent.ts";
 import { current } from "../api/progress.ts";
 import { nettingAgents } from "../kube/kinds.ts";
-import { isRecord, keyOf, textAt } from "../kube/object-types-and-accessors.ts";
+import { idOf, isRecord, textAt } from "../kube/object-types-and-accessors.ts";
 import { nettingAgentName, nettingAgentObjects } from "../objects/netting/agent.ts";
 import { type ExtensionType, hibernating } from "./extension-type.ts";
 
@@ -16,7 +16,7 @@ export const nettingAgentType: ExtensionType<NettingAgentSpec, NettingAgentStatu
   setMetric(metrics, swarm, { spec }) {
     const hibernates = isRecord(swarm["spec"]) && swarm["spec"]["hibernate"] === true;
     if (hibernates || textAt(swarm["status"], "chainId") === "") return;
-    metrics.set("operator_netting_agent", { swarm: keyOf(swarm), group: textAt(spec, "group") }, 1);
+    metrics.set("operator_netting_agent", { swarm: idOf(swarm), group: textAt(spec, "group") }, 1);
   },
   report(swarm, { spec }, workload) {
     const details = { service: nettingAgentName(spec) };

@@ -16,9 +16,9 @@ import type { Run } from "../kube/controller-runtime.ts";
 import { deployments, persistentVolumeClaims, pods } from "../kube/kinds.ts";
 import {
   arrayAt,
+  idOf,
   type JsonRecord,
   type Kind,
-  keyOf,
   numberAt,
   type StoredObject,
   textAt,
@@ -73,16 +73,16 @@ export async function reconcileExtension<Spec extends ExtensionSpec, Status exte
   const origin = { operator: platform.image, owner: object };
   const wanted = type.objects(swarm, extension, platform).map(({ kind, object: built }) => ({
     kind,
-    object: withRunningTemplate(run.objects.get(kind, keyOf(built)), built, origin),
+    object: withRunningTemplate(run.objects.get(kind, idOf(built)), built, origin),
   }));
   const applied = await applyWorkload(workload, swarm, wanted);
   if (applied.kind === "unknown") return undefined;
 
-  const key = namedSwarmOf(object);
-  const deployment = run.objects.get(deployments, keyOf(wanted.at(-1)!.object));
+  const id = namedSwarmOf(object);
+  const deployment = run.objects.get(deployments, idOf(wanted.at(-1)!.object));
   const around = {
-    pods: run.objects.childrenOf(pods, key),
-    claims: run.objects.childrenOf(persistentVolumeClaims, key),
+    pods: run.objects.childrenOf(pods, id),
+    claims: run.objects.childrenOf(persistentVolumeClaims, id),
     now,
     warningOf,
   };

@@ -4,7 +4,7 @@ import { readStatus } from "../api/status.ts";
 import { checkValidatorSwarm } from "../api/validator-swarm.ts";
 import type { Run } from "../kube/controller-runtime.ts";
 import { configMaps, persistentVolumeClaims, validatorSwarms } from "../kube/kinds.ts";
-import { type ObjectKey, objectKey } from "../kube/object-types-and-accessors.ts";
+import { type ObjectId, objectId } from "../kube/object-types-and-accessors.ts";
 import type { FollowerInput } from "../objects/archiver.ts";
 import { genesisName } from "../objects/names.ts";
 import { type ClientInput, identitiesOf, showsNewestEpoch } from "../objects/validator-list.ts";
@@ -26,15 +26,15 @@ export type SwarmView =
   /** It exists, but nothing can be built from it. */
   | { readonly kind: "unusable"; readonly progress: Progress };
 
-export function viewSwarm(run: Run, key: ObjectKey): SwarmView {
+export function viewSwarm(run: Run, id: ObjectId): SwarmView {
   const { objects } = run;
-  const swarm = objects.get(validatorSwarms, key);
+  const swarm = objects.get(validatorSwarms, id);
   if (!swarm || swarm.metadata.deletionTimestamp !== undefined) return { kind: "absent" };
   const { name, namespace } = swarm.metadata;
   const { status: written, ...document } = swarm;
   const checked = checkValidatorSwarm(document, true);
   const read = readStatus(written);
-  const genesis = readGenesis(objects.get(configMaps, objectKey(namespace, genesisName(name))), name);
+  const genesis = readGenesis(objects.get(configMaps, objectId(namespace, genesisName(name))), name);
   if (checked.kind === "invalid" || read.kind === "damaged" || genesis.kind === "damaged") {
     const message = `The operator cannot work on swarm ${name}, whose conditions say why.`;
     return { kind: "unusable", progress: failed("SwarmInvalid", message) };
@@ -42,7 +42,7 @@ export function viewSwarm(run: Run, key: ObjectKey): SwarmView {
   if (genesis.kind === "none" || !read.status?.chainId)
     return { kind: "unusable", progress: inProgress("AwaitingChain", `The chain of swarm ${name} has not started.`) };
   const { spec } = checked.swarm;
-  const volumes = objects.childrenOf(persistentVolumeClaims, key).flatMap((claim) => readVolume(claim) ?? []);
+  const volumes = objects.childrenOf(persistentVolumeClaims, id).flatMap((claim) => readVolume(claim) ?? []);
   return {
     kind: "running",
     swarm,

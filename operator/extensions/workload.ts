@@ -6,7 +6,7 @@ import { type Expectations, trackWrite } from "../apply/pending-write-expectatio
 import { resizeStoreVolume } from "../apply/volume-lifecycle.ts";
 import type { Run } from "../kube/controller-runtime.ts";
 import { configMaps, deployments, persistentVolumeClaims, services } from "../kube/kinds.ts";
-import { type KubeObject, keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
+import { idOf, type KubeObject, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import { controllerOf } from "../kube/owner-reference.ts";
 import type { WriteFailure } from "../kube/writer.ts";
 import type { WantedObject } from "../objects/extension.ts";
@@ -38,7 +38,7 @@ export async function applyWorkload(
   const { run, writes, owner } = context;
   let obstacle: Progress | undefined;
   for (const { kind, object } of wanted) {
-    const known = run.objects.get(kind, keyOf(object));
+    const known = run.objects.get(kind, idOf(object));
     const foreign = known && whyForeign(owner, known, object);
     if (foreign) return { kind: "known", obstacle: foreign };
     if (known && contains(known, object) && hasSameController(known, object)) continue;
@@ -62,7 +62,7 @@ export async function applyWorkload(
       obstacle ??= refusalOf(object, result);
       continue;
     }
-    writes.expectWrite(keyOf(swarm), kind, result.object);
+    writes.expectWrite(idOf(swarm), kind, result.object);
     if (kind === deployments && result.object.metadata.generation !== known?.metadata.generation)
       obstacle ??= inProgress("Updating", `${titleOf(object)} has been written, and its pod is to follow.`);
   }
@@ -80,7 +80,7 @@ async function fitClaim(
   const metadata = { ownerReferences: wanted.metadata.ownerReferences ?? null };
   return trackWrite(
     writes,
-    keyOf(swarm),
+    idOf(swarm),
     persistentVolumeClaims,
     await writer.merge(persistentVolumeClaims, known, { metadata }),
   );

@@ -5,7 +5,7 @@ import type { ApiResponse } from "./api-client.ts";
 import { systemClock, waitForAbort } from "./clock.ts";
 import { type ControllerObservation, type ControllerOptions, type Run, runController } from "./controller-runtime.ts";
 import { createMetrics, type Metrics } from "./metrics.ts";
-import { keyOf } from "./object-types-and-accessors.ts";
+import { idOf } from "./object-types-and-accessors.ts";
 import { configMap, configMaps, createFixture, type Fixture, pathOfMap, putConfigMap } from "./testing/fixture.ts";
 import { until } from "./testing/until.ts";
 import type { RunResult } from "./work-queue.ts";
@@ -28,7 +28,7 @@ function start(name: string, reconcile: (run: Run) => Promise<RunResult>, option
     clock: systemClock,
     random: Math.random,
     scope: { kind: "namespaces", namespaces: ["swarm"] },
-    kinds: [{ kind: configMaps, keys: (object) => [keyOf(object)] }],
+    kinds: [{ kind: configMaps, ids: (object) => [idOf(object)] }],
     reconcile,
     metrics,
     signal: AbortSignal.any([stop.signal, fixture.stop.signal]),
@@ -47,20 +47,20 @@ function start(name: string, reconcile: (run: Run) => Promise<RunResult>, option
   return { controller, stop, metrics, leads };
 }
 
-/** Builds a reconciler that only appends its keys to `seen`. */
-const recordKeys = (seen: string[]) => async (run: Run) => {
-  seen.push(run.key);
+/** Builds a reconciler that only appends its ids to `seen`. */
+const recordIds = (seen: string[]) => async (run: Run) => {
+  seen.push(run.id);
   return done;
 };
 
 const holder = () =>
   (fixture.server.objects.get(lease).body["spec"] as { readonly holderIdentity?: string }).holderIdentity;
 
-test("reconciles every existing key, then changed ones, and writes under its own field manager", async () => {
+test("reconciles every existing id, then changed ones, and writes under its own field manager", async () => {
   putConfigMap(fixture, "a", { desired: "1" });
-  const { controller, stop } = start("ann", async ({ key, objects, writer }) => {
-    const name = key.split("/")[1] ?? "";
-    const desired = objects.get(configMaps, key)?.["data"] as { readonly desired?: string } | undefined;
+  const { controller, stop } = start("ann", async ({ id, objects, writer }) => {
+    const name = id.split("/")[1] ?? "";
+    const desired = objects.get(configMaps, id)?.["data"] as { readonly desired?: string } | undefined;
     if (name.endsWith("-copy") || desired?.desired === undefined) return done;
     const result = await writer.apply(configMaps, configMap(`${name}-copy`, { was: desired.desired }));
     return result.kind === "applied" ? done : { kind: "retry" };
@@ -84,7 +84,7 @@ test("a deleted namespace that can no longer be listed does not block the others
   const forbidden: ApiResponse = { kind: "failed", failure: { kind: "refused", status: 403, ...causes } };
   const request: typeof api.request = async (asked) => (asked.path.includes("/gone/") ? forbidden : api.request(asked));
   const seen: string[] = [];
-  const work = recordKeys(seen);
+  const work = recordIds(seen);
   start("ann", work, { api: { ...api, request }, scope: { kind: "namespaces", namespaces: ["gone", "swarm"] } });
   await until(() => seen.length > 0);
   expect(seen).toEqual(["swarm/a"]);
@@ -95,8 +95,8 @@ test("shutdown lets a run finish as leader, then releases the lease", async () =
   const { promise: begun, resolve: begin } = Promise.withResolvers<void>();
   const { promise: signalled, resolve: sendSignal } = Promise.withResolvers<void>();
   const results: string[] = [];
-  const ann = start("ann", async ({ key, writer }) => {
-    if (key !== "swarm/a") return done;
+  const ann = start("ann", async ({ id, writer }) => {
+    if (id !== "swarm/a") return done;
     begin();
     await signalled;
     results.push((await writer.create(configMaps, configMap("last-words"))).kind);
@@ -118,7 +118,7 @@ test("a follower is ready but idle, and reconciles existing objects once it lead
   const seen: string[] = [];
   const ann = start("ann", async () => done);
   await until(ann.leads);
-  const bob = start("bob", recordKeys(seen));
+  const bob = start("bob", recordIds(seen));
   await until(() => bob.controller.ready() === "");
   putConfigMap(fixture, "b", {});
   fixture.server.objects.remove(pathOfMap("a"));
@@ -184,7 +184,7 @@ test("an exception ends the controller, and the probes say why", async () => {
 
 test("goes on while the server fails in every way", async () => {
   const seen: string[] = [];
-  const ann = start("ann", recordKeys(seen), { tuning: { backoff: { initialMs: 2, maxMs: 10, floorMs: 1 } } });
+  const ann = start("ann", recordIds(seen), { tuning: { backoff: { initialMs: 2, maxMs: 10, floorMs: 1 } } });
   await until(ann.leads);
   for (const [i, fault] of (["reset", "garbled", "cut", "end"] as const).entries()) {
     fixture.server.inject("watch", fault === "reset" ? { kind: fault } : { kind: fault, afterLines: 0 });

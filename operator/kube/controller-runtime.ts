@@ -1,6 +1,6 @@
 /**
- * Controller runtime: watches resources, queues the keys of changed objects and, while this process leads, runs
- * `reconcile` for each key. When its signal is aborted, running work may finish within `graceMs`; then the lease is
+ * Controller runtime: watches resources, queues the ids of changed objects and, while this process leads, runs
+ * `reconcile` for each id. When its signal is aborted, running work may finish within `graceMs`; then the lease is
  * released.
  */
 import { sleep, waitForAbort } from "./clock.ts";
@@ -9,13 +9,13 @@ import { type InformerOptions, type Informers, type ObjectCache, startInformers 
 import { type ElectionEvent, type ElectionTimes, type Leadership, runElection } from "./leader-election.ts";
 import type { Observation } from "./list-watch.ts";
 import type { Metrics } from "./metrics.ts";
-import type { Kind, ObjectKey } from "./object-types-and-accessors.ts";
+import type { Kind, ObjectId } from "./object-types-and-accessors.ts";
 import { createWorkQueue, type QueueLimits, type RunResult, type WorkQueue } from "./work-queue.ts";
 import { createWriter, type Writer } from "./writer.ts";
 
 /** Input and tools of one run of `reconcile`. All writes go through `writer`, which stops when the leadership ends. */
 export interface Run {
-  readonly key: ObjectKey;
+  readonly id: ObjectId;
   readonly objects: ObjectCache;
   readonly writer: Writer;
   readonly events: EventRecorder;
@@ -23,9 +23,9 @@ export interface Run {
   readonly signal: AbortSignal;
 }
 
-export interface ControllerOptions extends Omit<InformerOptions, "onKey" | "onObservation"> {
+export interface ControllerOptions extends Omit<InformerOptions, "onId" | "onObservation"> {
   /**
-   * Reconciles the object of a key, whatever has changed (level-triggered). An exception is a bug and ends the
+   * Reconciles the object of an id, whatever has changed (level-triggered). An exception is a bug and ends the
    * controller.
    */
   readonly reconcile: (run: Run) => Promise<RunResult>;
@@ -36,7 +36,7 @@ export interface ControllerOptions extends Omit<InformerOptions, "onKey" | "onOb
   readonly identity: string;
   readonly lease: { readonly namespace: string; readonly name: string; readonly times?: Partial<ElectionTimes> };
   readonly uniqueId: () => string;
-  /** Number of keys worked on at the same time; 4 by default. */
+  /** Number of ids worked on at the same time; 4 by default. */
   readonly concurrency?: number;
   /**
    * Time in ms that running work gets after the signal, 20 s by default. It must be below the pod's termination grace
@@ -60,8 +60,8 @@ export type ControllerEnd = { readonly kind: "stopped" } | { readonly kind: "stu
 
 export interface Controller {
   readonly done: Promise<ControllerEnd>;
-  /** Queues a key because something outside the watched objects has changed. */
-  readonly enqueue: (key: ObjectKey) => void;
+  /** Queues an id because something outside the watched objects has changed. */
+  readonly enqueue: (id: ObjectId) => void;
   /** Returns why the process should be restarted, or "". */
   readonly alive: () => string;
   /** Returns why the process cannot work everywhere yet, or "". */
@@ -96,11 +96,11 @@ export function runController(options: ControllerOptions): Controller {
   const queue = createWorkQueue({
     clock,
     concurrency,
-    work: async (key, runSignal) => {
+    work: async (id, runSignal) => {
       // The queue runs only during a term, so this is just a safeguard.
       if (!term) return { kind: "retry" };
-      if (!term.isFresh(key)) return { kind: "done" };
-      return options.reconcile({ key, objects: watched.objects, writer: term.writer, events, signal: runSignal });
+      if (!term.isFresh(id)) return { kind: "done" };
+      return options.reconcile({ id, objects: watched.objects, writer: term.writer, events, signal: runSignal });
     },
     ...(options.limits ? { limits: options.limits } : {}),
     onStarted: (_, waitedMs) => metrics.record("operator_queue_wait_seconds", {}, waitedMs / 1_000),
@@ -112,8 +112,8 @@ export function runController(options: ControllerOptions): Controller {
   const watched = startInformers({
     ...options,
     signal: halt.signal,
-    // A term starts with all keys, so a follower does not need to queue any.
-    onKey: (key) => term && queue.add(key),
+    // A term starts with all ids, so a follower does not need to queue any.
+    onId: (id) => term && queue.add(id),
     onObservation: (kind, observation) => {
       observeCollection(metrics, kind, observation);
       onObservation({ about: "collection", kind, observation });
@@ -190,8 +190,8 @@ export function runController(options: ControllerOptions): Controller {
 
 interface Term {
   readonly writer: Writer;
-  /** Returns whether the key may be worked on; if not, it is queued again once it may. */
-  readonly isFresh: (key: ObjectKey) => boolean;
+  /** Returns whether the id may be worked on; if not, it is queued again once it may. */
+  readonly isFresh: (id: ObjectId) => boolean;
 }
 
 /**
@@ -199,12 +199,12 @@ interface Term {
  */
 function beginTerm(watched: Informers, writer: Writer, termSignal: AbortSignal, queue: WorkQueue): Term {
   const fresh = new Set<string | undefined>();
-  watched.refresh((namespace, keys) => {
+  watched.refresh((namespace, ids) => {
     if (termSignal.aborted) return;
     fresh.add(namespace);
-    for (const key of keys) queue.add(key);
+    for (const id of ids) queue.add(id);
   });
-  return { writer, isFresh: (key) => fresh.has(undefined) || fresh.has(key.split("/")[0]) };
+  return { writer, isFresh: (id) => fresh.has(undefined) || fresh.has(id.split("/")[0]) };
 }
 
 function readBeforeScrape(metrics: Metrics, queue: WorkQueue, events: EventRecorder, countObjects: () => void): void {

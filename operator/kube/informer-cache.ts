@@ -1,11 +1,11 @@
-/** Store of a collection's objects by key, which returns the changes of each update. */
-import { keyOf, type ObjectKey, type StoredObject } from "./object-types-and-accessors.ts";
+/** Store of a collection's objects by id, which returns the changes of each update. */
+import { idOf, type ObjectId, type StoredObject } from "./object-types-and-accessors.ts";
 
 /**
  * Change of one object. An `updated` object keeps its uid; one that was replaced under the same name is `deleted`, then
  * `added`.
  */
-export type Change = { readonly key: ObjectKey; readonly object: StoredObject } & (
+export type Change = { readonly id: ObjectId; readonly object: StoredObject } & (
   | { readonly kind: "added" }
   | { readonly kind: "updated"; readonly previous: StoredObject }
   /** `object` is the last known state. */
@@ -14,7 +14,7 @@ export type Change = { readonly key: ObjectKey; readonly object: StoredObject } 
 
 /** Read access to a store. The objects are shared and must not be changed. */
 export interface Store {
-  readonly get: (key: ObjectKey) => StoredObject | undefined;
+  readonly get: (id: ObjectId) => StoredObject | undefined;
   readonly list: () => readonly StoredObject[];
   readonly size: () => number;
 }
@@ -28,34 +28,34 @@ export interface MutableStore extends Store {
 }
 
 export function createStore(): MutableStore {
-  const objects = new Map<ObjectKey, StoredObject>();
+  const objects = new Map<ObjectId, StoredObject>();
 
   function put(object: StoredObject): readonly Change[] {
-    const key = keyOf(object);
-    const changes = diffStates(key, objects.get(key), object);
+    const id = idOf(object);
+    const changes = diffStates(id, objects.get(id), object);
     // Without a change the store keeps the old object, so equal states stay the same JavaScript object.
-    if (changes.length > 0) objects.set(key, object);
+    if (changes.length > 0) objects.set(id, object);
     return changes;
   }
 
   return {
-    get: (key) => objects.get(key),
+    get: (id) => objects.get(id),
     list: () => [...objects.values()],
     size: () => objects.size,
     put,
     remove(object) {
-      const key = keyOf(object);
-      const previous = objects.get(key);
+      const id = idOf(object);
+      const previous = objects.get(id);
       if (!previous) return [];
-      objects.delete(key);
-      return [{ kind: "deleted", key, object: { ...previous, ...object } }];
+      objects.delete(id);
+      return [{ kind: "deleted", id, object: { ...previous, ...object } }];
     },
     replace(list) {
-      const next = new Map(list.map((object) => [keyOf(object), object]));
+      const next = new Map(list.map((object) => [idOf(object), object]));
       const changes = [...objects]
-        .filter(([key]) => !next.has(key))
-        .map(([key, object]): Change => ({ kind: "deleted", key, object }));
-      for (const { key } of changes) objects.delete(key);
+        .filter(([id]) => !next.has(id))
+        .map(([id, object]): Change => ({ kind: "deleted", id, object }));
+      for (const { id } of changes) objects.delete(id);
       for (const object of next.values()) changes.push(...put(object));
       return changes;
     },
@@ -66,13 +66,13 @@ export function createStore(): MutableStore {
  * Returns the changes from one state to the next; none when the resourceVersion is the same, because servers repeat
  * events.
  */
-function diffStates(key: ObjectKey, previous: StoredObject | undefined, object: StoredObject): readonly Change[] {
-  if (!previous) return [{ kind: "added", key, object }];
+function diffStates(id: ObjectId, previous: StoredObject | undefined, object: StoredObject): readonly Change[] {
+  if (!previous) return [{ kind: "added", id, object }];
   if (previous.metadata.uid !== object.metadata.uid)
     return [
-      { kind: "deleted", key, object: previous },
-      { kind: "added", key, object },
+      { kind: "deleted", id, object: previous },
+      { kind: "added", id, object },
     ];
   if (previous.metadata.resourceVersion === object.metadata.resourceVersion) return [];
-  return [{ kind: "updated", key, object, previous }];
+  return [{ kind: "updated", id, object, previous }];
 }

@@ -4,36 +4,36 @@ import type { Clock } from "./clock.ts";
 import type { Change } from "./informer-cache.ts";
 import { type ListWatch, type ListWatchTuning, type Observation, startListWatch } from "./list-watch.ts";
 import { collectionsOf, type Scope } from "./namespace-scope.ts";
-import type { Kind, ObjectKey, StoredObject } from "./object-types-and-accessors.ts";
+import type { Kind, ObjectId, StoredObject } from "./object-types-and-accessors.ts";
 import { createParentIndex } from "./parent-index.ts";
 
-/** Kind to watch, and the mapping from its objects to the keys to reconcile. */
+/** Kind to watch, and the mapping from its objects to the ids to reconcile. */
 export interface WatchedKind {
   readonly kind: Kind;
   readonly labelSelector?: string;
-  /** Returns the keys to reconcile after a change, e.g. the object's own or its controller's. */
-  readonly keys: (object: StoredObject) => readonly ObjectKey[];
-  /** Returns the key of this object's parent, from the object alone. `ObjectCache.childrenOf` uses it as an index. */
-  readonly part?: (object: StoredObject) => ObjectKey | undefined;
+  /** Returns the ids to reconcile after a change, e.g. the object's own or its controller's. */
+  readonly ids: (object: StoredObject) => readonly ObjectId[];
+  /** Returns the id of this object's parent, from the object alone. `ObjectCache.childrenOf` uses it as an index. */
+  readonly part?: (object: StoredObject) => ObjectId | undefined;
 }
 
 /** Read access to the watched objects, by kind, over all namespaces of the scope. */
 export interface ObjectCache {
-  readonly get: (kind: Kind, key: ObjectKey) => StoredObject | undefined;
+  readonly get: (kind: Kind, id: ObjectId) => StoredObject | undefined;
   readonly list: (kind: Kind) => readonly StoredObject[];
-  /** Returns the objects whose `part` is the key, by an index; none for a kind without `part`. */
-  readonly childrenOf: (kind: Kind, key: ObjectKey) => readonly StoredObject[];
-  /** Returns whether the store of the key's namespace shows this resourceVersion or a later one. */
-  readonly hasReached: (kind: Kind, key: ObjectKey, version: string) => boolean;
+  /** Returns the objects whose `part` is the id, by an index; none for a kind without `part`. */
+  readonly childrenOf: (kind: Kind, id: ObjectId) => readonly StoredObject[];
+  /** Returns whether the store of the id's namespace shows this resourceVersion or a later one. */
+  readonly hasReached: (kind: Kind, id: ObjectId, version: string) => boolean;
 }
 
 export interface Informers {
   readonly objects: ObjectCache;
   /**
    * Lists everything again. `onFresh` gets each namespace (undefined: the whole cluster) once its stores are at least
-   * as new as the call, and the keys to reconcile for the objects in them.
+   * as new as the call, and the ids to reconcile for the objects in them.
    */
-  readonly refresh: (onFresh: (namespace: string | undefined, keys: ReadonlySet<ObjectKey>) => void) => void;
+  readonly refresh: (onFresh: (namespace: string | undefined, ids: ReadonlySet<ObjectId>) => void) => void;
   /** Resolves when every store has been filled once. */
   readonly synced: Promise<SyncResult>;
   /** Resolves when every store of a namespace has been filled, whichever is the first. */
@@ -50,13 +50,13 @@ export interface InformerOptions {
   readonly scope: Scope;
   readonly kinds: readonly WatchedKind[];
   readonly signal: AbortSignal;
-  readonly onKey: (key: ObjectKey) => void;
+  readonly onId: (id: ObjectId) => void;
   readonly onObservation: (kind: Kind, observation: Observation) => void;
   readonly tuning?: Partial<ListWatchTuning>;
 }
 
 export function startInformers(options: InformerOptions): Informers {
-  const { api, clock, random, scope, kinds, signal, onKey, onObservation, tuning } = options;
+  const { api, clock, random, scope, kinds, signal, onId, onObservation, tuning } = options;
   const watches = kinds.flatMap((watched) =>
     collectionsOf(watched.kind, scope).map((namespace) => {
       const parts = createParentIndex(watched);
@@ -72,7 +72,7 @@ export function startInformers(options: InformerOptions): Informers {
         },
         onChange: (change) => {
           parts.update(change);
-          for (const key of keysOf(watched, change)) onKey(key);
+          for (const id of idsOf(watched, change)) onId(id);
         },
         onObservation: (observation) => onObservation(watched.kind, observation),
         ...(tuning ? { tuning } : {}),
@@ -92,24 +92,24 @@ export function startInformers(options: InformerOptions): Informers {
 
   return {
     objects: {
-      get: (kind, key) => {
+      get: (kind, id) => {
         for (const { listWatch } of of(kind)) {
-          const found = listWatch.store.get(key);
+          const found = listWatch.store.get(id);
           if (found) return found;
         }
         return undefined;
       },
       list: (kind) => of(kind).flatMap(({ listWatch }) => listWatch.store.list()),
-      childrenOf: (kind, key) => of(kind).flatMap(({ parts }) => parts.of(key)),
-      hasReached: (kind, key, version) =>
+      childrenOf: (kind, id) => of(kind).flatMap(({ parts }) => parts.of(id)),
+      hasReached: (kind, id, version) =>
         of(kind)
-          .filter(({ namespace }) => namespace === undefined || key.startsWith(`${namespace}/`))
+          .filter(({ namespace }) => namespace === undefined || id.startsWith(`${namespace}/`))
           .every(({ listWatch }) => listWatch.hasReached(version)),
     },
     refresh(onFresh) {
-      for (const { namespace, all, keys } of spaces)
+      for (const { namespace, all, ids } of spaces)
         void all((listWatch) => listWatch.refresh()).then((end) => {
-          if (end === "synced") onFresh(namespace, keys());
+          if (end === "synced") onFresh(namespace, ids());
         });
     },
     synced: first,
@@ -141,16 +141,16 @@ function groupByNamespace(scope: Scope, collections: readonly Collection[]) {
         const ends = await Promise.all(inside.map(({ listWatch }) => each(listWatch)));
         return ends.includes("stopped") ? "stopped" : "synced";
       },
-      keys: () => new Set(inside.flatMap(({ watched, listWatch }) => listWatch.store.list().flatMap(watched.keys))),
+      ids: () => new Set(inside.flatMap(({ watched, listWatch }) => listWatch.store.list().flatMap(watched.ids))),
     };
   });
 }
 
 /**
- * Returns the keys to reconcile after a change. An update can move an object from one controller to another, so both
- * keys are included.
+ * Returns the ids to reconcile after a change. An update can move an object from one controller to another, so both
+ * ids are included.
  */
-function keysOf(watched: WatchedKind, change: Change): ReadonlySet<ObjectKey> {
-  const before = change.kind === "updated" ? watched.keys(change.previous) : [];
-  return new Set([...before, ...watched.keys(change.object)]);
+function idsOf(watched: WatchedKind, change: Change): ReadonlySet<ObjectId> {
+  const before = change.kind === "updated" ? watched.ids(change.previous) : [];
+  return new Set([...before, ...watched.ids(change.object)]);
 }

@@ -129,7 +129,7 @@ async function perform(
  * back in time.
  */
 function follow(replica: Map<string, StoredObject>, change: Change): void {
-  const known = replica.get(change.key);
+  const known = replica.get(change.id);
   if (change.kind === "added") expect(known).toBeUndefined();
   else expect(known).toBeDefined();
   if (change.kind === "updated") {
@@ -137,8 +137,8 @@ function follow(replica: Map<string, StoredObject>, change: Change): void {
     expect(change.object.metadata.uid).toBe(known?.metadata.uid);
     expect(Number(change.object.metadata.resourceVersion)).toBeGreaterThan(Number(known?.metadata.resourceVersion));
   }
-  if (change.kind === "deleted") replica.delete(change.key);
-  else replica.set(change.key, change.object);
+  if (change.kind === "deleted") replica.delete(change.id);
+  else replica.set(change.id, change.object);
 }
 
 const versionOf = ({ metadata }: StoredObject) => `${metadata.name}@${metadata.resourceVersion}`;

@@ -40,7 +40,7 @@ function start(options: Partial<ListWatchOptions> = {}) {
     ...options,
     tuning: { ...quick, ...options.tuning },
   });
-  const history = () => changes.map(({ kind, key }) => `${kind} ${key}`);
+  const history = () => changes.map(({ kind, id }) => `${kind} ${id}`);
   return { listWatch, changes, observed, history };
 }
 

@@ -5,7 +5,7 @@ import { directions, linkStates } from "../../client/relay-status.ts";
 import { describeLabels, type MetricDefinition } from "../../lib/service/metrics.ts";
 
 export interface MetricRow extends MetricDefinition {
-  readonly unit: "seconds" | "events" | "objects" | "keys" | "power" | "";
+  readonly unit: "seconds" | "events" | "objects" | "power" | "";
 }
 
 /** Buckets from 1 ms to 60 s. */
@@ -32,12 +32,12 @@ export const metricTable = {
     help: "Time that an object waited for its reconciliation.",
     buckets: workBuckets,
   },
-  operator_queue_depth: { type: "gauge", labels: {}, unit: "keys", help: "Objects that wait for a reconciliation." },
-  operator_queue_running: { type: "gauge", labels: {}, unit: "keys", help: "Objects that are being reconciled." },
+  operator_queue_depth: { type: "gauge", labels: {}, unit: "objects", help: "Objects that wait for a reconciliation." },
+  operator_queue_running: { type: "gauge", labels: {}, unit: "objects", help: "Objects that are being reconciled." },
   operator_queue_delayed: {
     type: "gauge",
     labels: {},
-    unit: "keys",
+    unit: "objects",
     help: "Objects whose next reconciliation is at a later time.",
   },
   operator_retries_total: {

@@ -59,14 +59,14 @@ export interface StoredObject extends KubeObject {
   readonly metadata: ObjectMeta & { readonly uid: string; readonly resourceVersion: string };
 }
 
-/** `namespace/name`, or `name` for cluster-scoped objects; the key of stores and queues. */
-export type ObjectKey = string;
+/** `namespace/name`, or `name` for cluster-scoped objects; it identifies an object in stores and queues. */
+export type ObjectId = string;
 
-export const objectKey = (namespace: string | undefined, name: string): ObjectKey =>
+export const objectId = (namespace: string | undefined, name: string): ObjectId =>
   namespace === undefined ? name : `${namespace}/${name}`;
 
-export function keyOf({ metadata }: { readonly metadata: Pick<ObjectMeta, "name" | "namespace"> }): ObjectKey {
-  return objectKey(metadata.namespace, metadata.name);
+export function idOf({ metadata }: { readonly metadata: Pick<ObjectMeta, "name" | "namespace"> }): ObjectId {
+  return objectId(metadata.namespace, metadata.name);
 }
 
 export function apiVersionOf({ group, version }: Kind): string {

@@ -5,7 +5,7 @@ import { until } from "./testing/until.ts";
 import { createWorkQueue, type QueueLimits, type RunResult } from "./work-queue.ts";
 
 interface Run {
-  readonly key: string;
+  readonly id: string;
   readonly signal: AbortSignal;
   readonly end: (outcome: RunResult) => void;
   readonly crash: (error: Error) => void;
@@ -22,12 +22,12 @@ function create(concurrency = 1, limits: Partial<QueueLimits> = {}) {
     clock,
     concurrency,
     limits,
-    work: (key, signal) => {
+    work: (id, signal) => {
       const { promise, resolve, reject } = Promise.withResolvers<RunResult>();
-      runs.push({ key, signal, end: resolve, crash: reject });
+      runs.push({ id, signal, end: resolve, crash: reject });
       return promise;
     },
-    onEnded: (key) => ended.push(key),
+    onEnded: (id) => ended.push(id),
   });
   /** Ends a run and waits until the queue has noticed. */
   async function end(at: number, outcome: RunResult = done): Promise<void> {
@@ -35,7 +35,7 @@ function create(concurrency = 1, limits: Partial<QueueLimits> = {}) {
     runs[at]?.end(outcome);
     await until(() => ended.length > before);
   }
-  return { time, clock, queue, runs, end, keys: () => runs.map(({ key }) => key) };
+  return { time, clock, queue, runs, end, ids: () => runs.map(({ id }) => id) };
 }
 
 function startQueue(...options: Parameters<typeof create>) {
@@ -44,34 +44,34 @@ function startQueue(...options: Parameters<typeof create>) {
   return created;
 }
 
-test("a key waits once, runs once at a time, and runs again when it was added meanwhile", async () => {
-  const { queue, keys, end } = create(4);
-  for (const key of ["a", "b", "a", "a"]) queue.add(key);
+test("an id waits once, runs once at a time, and runs again when it was added meanwhile", async () => {
+  const { queue, ids, end } = create(4);
+  for (const id of ["a", "b", "a", "a"]) queue.add(id);
   queue.start();
-  expect(keys()).toEqual(["a", "b"]);
+  expect(ids()).toEqual(["a", "b"]);
   queue.add("a");
   queue.add("a");
   expect(queue.running()).toBe(2);
   await end(0);
-  await until(() => keys().length === 3);
-  expect(keys()).toEqual(["a", "b", "a"]);
+  await until(() => ids().length === 3);
+  expect(ids()).toEqual(["a", "b", "a"]);
   await end(2);
   await until(() => queue.running() === 1);
   expect(queue.depth()).toBe(0);
 });
 
-test("a key that is added all the time does not hold up the others", async () => {
-  const { queue, keys, end } = startQueue(1);
-  for (const key of ["busy", "b", "c"]) queue.add(key);
+test("an id that is added all the time does not hold up the others", async () => {
+  const { queue, ids, end } = startQueue(1);
+  for (const id of ["busy", "b", "c"]) queue.add(id);
   for (let i = 0; i < 4; i++) {
     queue.add("busy");
     await end(i);
-    await until(() => keys().length === i + 2);
+    await until(() => ids().length === i + 2);
   }
-  expect(keys()).toEqual(["busy", "b", "c", "busy", "busy"]);
+  expect(ids()).toEqual(["busy", "b", "c", "busy", "busy"]);
 });
 
-test("failures of a key wait twice as long each time, up to a bound, and success forgets them", async () => {
+test("failures of an id wait twice as long each time, up to a bound, and success forgets them", async () => {
   const { queue, clock, time, end, runs } = startQueue(1, { initialMs: 100, maxMs: 350 });
   queue.add("a");
   for (const [i, wait] of [100, 200, 350, 350].entries()) {
@@ -105,14 +105,14 @@ test.each([0, 7_000])("a run can limit its backoff, but not below a Retry-After 
 
 test("all retries together share one rate", async () => {
   const { queue, clock, end, runs } = startQueue(10, { initialMs: 1, retries: { perSecond: 2, burst: 2 } });
-  for (let i = 0; i < 6; i++) queue.add(`key-${i}`);
+  for (let i = 0; i < 6; i++) queue.add(`id-${i}`);
   await until(() => runs.length === 6);
   for (let i = 0; i < 6; i++) await end(i, { kind: "retry" });
   await until(() => queue.delayed() === 6);
   expect(clock.waiting()).toEqual([1, 1, 500, 1_000, 1_500, 2_000]);
 });
 
-test("a key that fails again before its retry takes no second share of the rate", async () => {
+test("an id that fails again before its retry takes no second share of the rate", async () => {
   const { queue, clock, end, runs } = startQueue(10, { initialMs: 1, retries: { perSecond: 2, burst: 1 } });
   for (let i = 0; i < 5; i++) {
     queue.add("woken");
@@ -144,7 +144,7 @@ test.each<[string, RunResult]>([
   await until(() => runs.length === 3);
 });
 
-test("a key that failed after a success does not wait for the retry from before", async () => {
+test("an id that failed after a success does not wait for the retry from before", async () => {
   const { queue, clock, end, runs } = startQueue(10, { initialMs: 100, retries: { perSecond: 1, burst: 2 } });
   queue.add("a");
   await end(0, { kind: "retry", atLeastMs: 30_000 });
@@ -170,7 +170,7 @@ test("the earliest delayed add wins, and none is lost to an early run", async ()
 });
 
 test("halt aborts what runs, forgets the rest, and a new start begins from nothing", async () => {
-  const { queue, clock, runs, end, keys } = startQueue(1);
+  const { queue, clock, runs, end, ids } = startQueue(1);
   queue.add("a");
   queue.add("b");
   queue.add("a");
@@ -181,9 +181,9 @@ test("halt aborts what runs, forgets the rest, and a new start begins from nothi
   await halted;
   expect([queue.depth(), queue.delayed(), queue.running(), clock.waiting().length]).toEqual([0, 0, 0, 0]);
   queue.add("d");
-  expect(keys()).toEqual(["a"]);
+  expect(ids()).toEqual(["a"]);
   queue.start();
-  expect(keys()).toEqual(["a", "d"]);
+  expect(ids()).toEqual(["a", "d"]);
   expect(runs[1]?.signal.aborted).toBe(false);
 });
 
@@ -219,10 +219,10 @@ test("an exception is handed to the owner", async () => {
   await expect(queue.failed).rejects.toThrow("a bug");
 });
 
-const keyName = fc.constantFrom("a", "b", "c", "d");
+const idName = fc.constantFrom("a", "b", "c", "d");
 const command = fc.oneof(
-  { weight: 5, arbitrary: fc.record({ kind: fc.constant("add" as const), key: keyName }) },
-  { weight: 2, arbitrary: fc.record({ kind: fc.constant("after" as const), key: keyName, ms: fc.nat(50) }) },
+  { weight: 5, arbitrary: fc.record({ kind: fc.constant("add" as const), id: idName }) },
+  { weight: 2, arbitrary: fc.record({ kind: fc.constant("after" as const), id: idName, ms: fc.nat(50) }) },
   {
     weight: 5,
     arbitrary: fc.record({
@@ -242,15 +242,15 @@ test("whatever is added is worked on afterwards, never twice at a time, never ab
   await fc.assert(
     fc.asyncProperty(fc.integer({ min: 1, max: 3 }), fc.array(command, { maxLength: 60 }), async (limit, commands) => {
       const { queue, runs, time, end } = startQueue(limit, { initialMs: 10, maxMs: 40 });
-      /** Keys that must still get a run, with the number of runs started before the key was added. */
+      /** Ids that must still get a run, with the number of runs started before the id was added. */
       const owed = new Map<string, number>();
       const finished = new Set<Run>();
       const open = () => runs.filter((run) => !finished.has(run));
       function check(): void {
-        const keys = open().map(({ key }) => key);
-        expect(keys.length).toBeLessThanOrEqual(limit);
-        expect(new Set(keys).size).toBe(keys.length);
-        for (const [key, from] of owed) if (runs.slice(from).some((run) => run.key === key)) owed.delete(key);
+        const ids = open().map(({ id }) => id);
+        expect(ids.length).toBeLessThanOrEqual(limit);
+        expect(new Set(ids).size).toBe(ids.length);
+        for (const [id, from] of owed) if (runs.slice(from).some((run) => run.id === id)) owed.delete(id);
       }
       async function finish(run: Run, outcome: RunResult): Promise<void> {
         finished.add(run);
@@ -258,9 +258,9 @@ test("whatever is added is worked on afterwards, never twice at a time, never ab
         await until(() => queue.running() === open().length);
       }
       for (const one of commands) {
-        if (one.kind === "add" || (one.kind === "after" && one.ms === 0)) owed.set(one.key, runs.length);
-        if (one.kind === "add") queue.add(one.key);
-        else if (one.kind === "after") queue.addAfter(one.key, one.ms);
+        if (one.kind === "add" || (one.kind === "after" && one.ms === 0)) owed.set(one.id, runs.length);
+        if (one.kind === "add") queue.add(one.id);
+        else if (one.kind === "after") queue.addAfter(one.id, one.ms);
         else if (one.kind === "advance") time.advance(one.ms);
         else {
           const run = open()[one.at];

@@ -6,7 +6,7 @@ import { ensureComponent } from "../apply/followers.ts";
 import { viewSwarm } from "../extensions/swarm-view.ts";
 import type { Run } from "../kube/controller-runtime.ts";
 import { configMaps } from "../kube/kinds.ts";
-import { arrayAt, keyOf, objectKey, textAt } from "../kube/object-types-and-accessors.ts";
+import { arrayAt, idOf, objectId, textAt } from "../kube/object-types-and-accessors.ts";
 import { archiveEndpoints } from "../objects/archiver.ts";
 import { gatewayName } from "../objects/names.ts";
 import { relayerObjects } from "../objects/relayer.ts";
@@ -25,7 +25,7 @@ export async function ensureRelayer(
   const found = findHub(objects, swarm, link);
   if (spec.hibernate || (found.kind === "obstacle" && found.reason !== "HubNotReady"))
     return ensureComponent(context, "relayer", []);
-  const hub = found.kind === "found" ? viewSwarm(run, found.key) : undefined;
+  const hub = found.kind === "found" ? viewSwarm(run, found.id) : undefined;
   if (hub?.kind !== "running" || hub.hold?.reason === "AwaitingValidators") return ensured;
   return ensureComponent(context, "relayer", relayerObjects({ swarm, spec, validators }, link, hub, platform));
 }
@@ -34,11 +34,11 @@ export async function ensureRelayer(
 export function gatewayShards(run: Run, { swarm, platform, objects }: ApplyContext): readonly unknown[] {
   const { name: hub, namespace } = swarm.metadata;
   function present(name: string): readonly unknown[] {
-    const text = textAt(objects.get(configMaps, objectKey(namespace, gatewayName(hub)))?.["data"], "config.json");
+    const text = textAt(objects.get(configMaps, objectId(namespace, gatewayName(hub)))?.["data"], "config.json");
     return arrayAt(tryParseJson(text), "shards").filter((entry) => textAt(entry, "name") === name);
   }
-  return [...shardsOf(objects, keyOf(swarm))].flatMap(([name, shard]) => {
-    const view = viewSwarm(run, keyOf(shard));
+  return [...shardsOf(objects, idOf(swarm))].flatMap(([name, shard]) => {
+    const view = viewSwarm(run, idOf(shard));
     if (view.kind !== "running" || view.hold?.reason === "AwaitingValidators") return present(name);
     const seats = validatorsOf(view, platform);
     if (seats.validators.length === 0) return present(name);

@@ -9,7 +9,7 @@ import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { createPodMonitor } from "../extensions/export-monitor.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import { pods } from "../kube/kinds.ts";
-import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
+import { idOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import { componentOf } from "../objects/names.ts";
 import { findHub, shardsOf, statusOf } from "../observe/hub-and-shards.ts";
 import { conditionOf } from "../plan/checkpoints/status.ts";
@@ -56,7 +56,7 @@ function reportShard({ objects, swarm, spec, before, now }: LinkInput, wanted: L
   if (hub.kind === "obstacle") return withoutRelayer({ status: "False", reason: hub.reason, message: hub.message });
   if (spec.hibernate)
     return withoutRelayer({ status: "False", reason: "Hibernating", message: "The shard hibernates." });
-  const answer = askRelayer(objects.childrenOf(pods, keyOf(swarm)).filter((pod) => componentOf(pod) === "relayer"));
+  const answer = askRelayer(objects.childrenOf(pods, idOf(swarm)).filter((pod) => componentOf(pod) === "relayer"));
   if (typeof answer === "string") {
     const was = before?.conditions.find(({ type, status }) => type === "Linked" && status === "Unknown");
     const isStale = was && now >= Date.parse(was.lastTransitionTime) + 1_000 * staleSeconds;
@@ -70,7 +70,7 @@ function reportShard({ objects, swarm, spec, before, now }: LinkInput, wanted: L
 }
 
 function reportHub({ objects, swarm, before }: LinkInput) {
-  const swarms = shardsOf(objects, keyOf(swarm));
+  const swarms = shardsOf(objects, idOf(swarm));
   const opened = before?.shards?.filter((each) => each.opened) ?? [];
   const present = [...swarms].map(([name, shard]) => {
     const link = statusOf(shard)?.link;

@@ -1,8 +1,8 @@
 /** Names and labels of a swarm's objects, and how to find an object's swarm, seat and generation from them. */
 import {
   type KubeObject,
-  type ObjectKey,
-  objectKey,
+  type ObjectId,
+  objectId,
   type StoredObject,
   textAt,
 } from "../kube/object-types-and-accessors.ts";
@@ -174,9 +174,9 @@ export function swarmOf({ metadata }: KubeObject): string | undefined {
   return labels?.[managedByLabel] === operatorName ? labels[instanceLabel] : undefined;
 }
 
-/** Key of the swarm that a checkpoint, an export or a netting agent names in its spec. */
-export const namedSwarmOf = ({ metadata, spec }: StoredObject): ObjectKey =>
-  objectKey(metadata.namespace, textAt(spec, "swarm"));
+/** Id of the swarm that a checkpoint, an export or a netting agent names in its spec. */
+export const namedSwarmOf = ({ metadata, spec }: StoredObject): ObjectId =>
+  objectId(metadata.namespace, textAt(spec, "swarm"));
 
 /** Component that an object belongs to, from its label. */
 export const componentOf = ({ metadata }: KubeObject): string | undefined => metadata.labels?.[componentLabel];

@@ -17,7 +17,7 @@ import {
   statefulSets,
   validatorSwarms,
 } from "../kube/kinds.ts";
-import { type Kind, keyOf, objectKey, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
+import { idOf, type Kind, objectId, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import { archiverHosts } from "../objects/archiver.ts";
 import { readBudget } from "../objects/disruption-budget.ts";
 import { readGateways } from "../objects/gateway-status.ts";
@@ -106,8 +106,8 @@ export function observeSwarm(options: ObserveOptions): Observation {
     return { kind: "invalid", problems: [{ field: "metadata.name", message }] };
   }
 
-  const own = (kind: Kind) => objects.childrenOf(kind, keyOf(object));
-  const named = (kind: Kind, wanted: string) => objects.get(kind, objectKey(namespace, wanted));
+  const own = (kind: Kind) => objects.childrenOf(kind, idOf(object));
+  const named = (kind: Kind, wanted: string) => objects.get(kind, objectId(namespace, wanted));
   const genesisMap = named(configMaps, genesisName(name));
   const genesis = genesisOf(object, genesisMap, status);
   if (genesis.kind === "damaged" && !deleting) return genesis;
@@ -231,7 +231,7 @@ function genesisOf({ metadata }: StoredObject, found: StoredObject | undefined, 
 function findNameCollision({ metadata }: StoredObject, objects: ObjectCache): string | undefined {
   const { name, namespace, creationTimestamp: made = "" } = metadata;
   return collidingNames(name).find((other) => {
-    const found = objects.get(validatorSwarms, objectKey(namespace, other));
+    const found = objects.get(validatorSwarms, objectId(namespace, other));
     return found !== undefined && `${found.metadata.creationTimestamp} ${other}` < `${made} ${name}`;
   });
 }

@@ -33,7 +33,7 @@ import {
 import { submitToAll } from "./reports/submit-governance.ts";
 
 const signerOf = (fill: number) => ed25519Signer(new Uint8Array(32).fill(fill));
-const keyOf = (fill: number) => bytesToHex(signerOf(fill).publicKey);
+const idOf = (fill: number) => bytesToHex(signerOf(fill).publicKey);
 const hexOf = (byte: number, length: number) => byte.toString(16).padStart(2, "0").repeat(length);
 const operator = 1;
 const unauthorized = 9;
@@ -60,8 +60,8 @@ function chain(options: ChainOptions = {}): LightClient & { readonly genesis: Ge
         peerKey: hexOf(i + 1, 32),
         proofOfPossession: hexOf(i + 1, 96),
       })),
-      options.governance ?? { threshold: 1, keys: [keyOf(8), keyOf(operator)] },
-      (i) => options.sites?.[i] ?? { name: "seat", operator: keyOf(operator) },
+      options.governance ?? { threshold: 1, keys: [idOf(8), idOf(operator)] },
+      (i) => options.sites?.[i] ?? { name: "seat", operator: idOf(operator) },
     ),
     learners: options.learners ?? [],
   });
@@ -105,7 +105,7 @@ const rotation = transactionOf(rotate);
 
 function sign(known: LightClient, transaction: Transaction, who = operator) {
   const { sign: signBytes } = signerOf(who);
-  return signTransaction(transaction, known, { site: "seat", key: keyOf(who), sign: signBytes });
+  return signTransaction(transaction, known, { site: "seat", key: idOf(who), sign: signBytes });
 }
 
 /** The transaction as the chain parses it, with the chain's verdict on its signatures. */
@@ -120,7 +120,7 @@ function read(known: LightClient & { readonly genesis: Genesis }, signed: Signed
 
 describe("signing authority", () => {
   test("signs as its site's operator, although another site names its key", () => {
-    const known = chain({ sites: [{ name: "hostile", operator: keyOf(operator) }] });
+    const known = chain({ sites: [{ name: "hostile", operator: idOf(operator) }] });
     expect(read(known, sign(known, rotation))).toMatchObject({
       authority: "site",
       refusal: "",
@@ -243,7 +243,7 @@ describe("the governance client", () => {
 
   test("reports a refusal to the planner only while it lacks the keys to sign", async () => {
     let key = unauthorized;
-    const { governor } = createClient(() => chain({ sites: Array(4).fill({ name: "seat", operator: keyOf(key) }) }), 1);
+    const { governor } = createClient(() => chain({ sites: Array(4).fill({ name: "seat", operator: idOf(key) }) }), 1);
     const outcomes = () =>
       governor.withLocalOutcomes([{ outcomes: { kind: "verified", value: [] } } as unknown as Report]);
     await governor.submit(rotation);
@@ -309,7 +309,7 @@ describe("a user-signed transaction", () => {
   const { chainId } = chain();
   const proposal = { action: { ...funded, amount: 100 }, expiresAt: 1, nonce: 0 };
   const approvalOf = (who: number) =>
-    buildProposalTransaction(chainId, "approval", proposal, [{ key: keyOf(who), sign: signerOf(who).sign }]).bytes;
+    buildProposalTransaction(chainId, "approval", proposal, [{ key: idOf(who), sign: signerOf(who).sign }]).bytes;
   const order = buildInstitutionTransaction(
     chainId,
     { kind: "delegate-institution", bic: "QSWADEFFXXX" },
@@ -336,7 +336,7 @@ describe("a user-signed transaction", () => {
 
   test("an approval has the outcome of its proposal, whichever transaction decided it", async () => {
     const id = proposalId(chainId, proposal);
-    const proposals = [{ ...proposal, id, opener: keyOf(8), approvals: [{ key: keyOf(8), signature: "" }] }];
+    const proposals = [{ ...proposal, id, opener: idOf(8), approvals: [{ key: idOf(8), signature: "" }] }];
     const decision = { id, expiresAt: 1, granted: false, transaction: hexOf(7, 32) };
     let known = chain();
     const { relay } = createClient(() => known, 0, [supersededReason]);
@@ -345,7 +345,7 @@ describe("a user-signed transaction", () => {
       [{ proposals, threshold: 2 }, "Recorded"],
       [{ proposals }, "Pending"],
       [{ keys: [], decisions: [{ ...decision, granted: true }] }, "Granted"],
-      [{ withdrawals: [{ id: id.slice(0, 40), key: keyOf(8), expiresAt: 1 }] }, "Refused"],
+      [{ withdrawals: [{ id: id.slice(0, 40), key: idOf(8), expiresAt: 1 }] }, "Refused"],
       [{ decisions: [{ id, expiresAt: 1, granted: false, reason: "cancelled" }] }, "Refused"],
       [{ decisions: [decision] }, "Pending"],
     ] as const) {

@@ -9,19 +9,19 @@ import { readStatus } from "../api/status.ts";
 import { checkValidatorSwarm, type ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import { validatorSwarms } from "../kube/kinds.ts";
-import { keyOf, type ObjectKey, objectKey, type StoredObject } from "../kube/object-types-and-accessors.ts";
+import { idOf, type ObjectId, objectId, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { Validators } from "./validator-client-interface.ts";
 
 /** Undefined for a swarm that is no shard. */
-export function hubKeyOf(swarm: StoredObject): ObjectKey | undefined {
+export function hubIdOf(swarm: StoredObject): ObjectId | undefined {
   const link = linkOf(swarm);
-  return link && objectKey(swarm.metadata.namespace, link.hub.swarm);
+  return link && objectId(swarm.metadata.namespace, link.hub.swarm);
 }
 
 const seniority = ({ metadata }: StoredObject) => `${metadata.creationTimestamp} ${metadata.name}`;
 
 /** Returns the swarms by their links' names, oldest first. Of two with one name, the older has it. */
-export function shardsOf(objects: ObjectCache, hub: ObjectKey): ReadonlyMap<string, StoredObject> {
+export function shardsOf(objects: ObjectCache, hub: ObjectId): ReadonlyMap<string, StoredObject> {
   const swarms = objects
     .childrenOf(validatorSwarms, hub)
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
@@ -39,14 +39,14 @@ const obstacle = (reason: string, message: string) => ({ kind: "obstacle", reaso
 
 /** Returns a shard's hub, or why it cannot be linked. */
 export function findHub(objects: ObjectCache, shard: StoredObject, { name, hub: { swarm } }: LinkSpec) {
-  const key = objectKey(shard.metadata.namespace, swarm);
-  const hub = objects.get(validatorSwarms, key);
+  const id = objectId(shard.metadata.namespace, swarm);
+  const hub = objects.get(validatorSwarms, id);
   if (!hub || hub.metadata.deletionTimestamp !== undefined)
     return obstacle("HubMissing", `The hub ${swarm} does not exist in this namespace. Create or restore it.`);
   if (linkOf(hub)) return obstacle("HubIsShard", `${swarm} is a shard, and cannot be a hub.`);
-  const holder = shardsOf(objects, key).get(name);
+  const holder = shardsOf(objects, id).get(name);
   if (!holder) return obstacle("TooManyShards", `The hub ${swarm} has ${maxLinks} shards already.`);
-  if (keyOf(holder) !== keyOf(shard))
+  if (idOf(holder) !== idOf(shard))
     return obstacle(
       "LinkNameTaken",
       `Swarm ${holder.metadata.name} is the shard ${name} of ${swarm}. Delete it if this one replaces it.`,
@@ -57,15 +57,15 @@ export function findHub(objects: ObjectCache, shard: StoredObject, { name, hub: 
     return obstacle("HubNotReady", `The hub ${swarm} has no running chain. Its conditions say why.`);
   if (status.governance?.keys.length === 0)
     return obstacle("HubUngoverned", `The hub ${swarm} has no governance keys, so nobody can open a link.`);
-  return { kind: "found", key, spec: checked.swarm.spec, status } as const;
+  return { kind: "found", id, spec: checked.swarm.spec, status } as const;
 }
 
 type Archive = NonNullable<ValidatorSwarmSpec["archive"]>;
 
 /** Adds the hub's erasures to a shard's own: a bank's personal data is in the archive of each home that it has had. */
 export function withErasuresOfHub(objects: ObjectCache, swarm: StoredObject, archive: Archive): Archive {
-  const key = hubKeyOf(swarm);
-  const hub = key && objects.get(validatorSwarms, key);
+  const id = hubIdOf(swarm);
+  const hub = id && objects.get(validatorSwarms, id);
   const checked = hub ? checkValidatorSwarm(hub, true) : undefined;
   if (!checked || checked.kind === "invalid") return archive;
   const erasures = [...archive.personalData.erasures, ...(checked.swarm.spec.archive?.personalData.erasures ?? [])];
@@ -83,11 +83,11 @@ interface FoundingContext {
 export function inheritFromHub({ objects, swarm, spec, validators }: FoundingContext, link: LinkSpec, now: number) {
   const hub = findHub(objects, swarm, link);
   if (hub.kind === "obstacle") return { kind: "missing", reason: hub.message } as const;
-  const names = [...shardsOf(objects, hub.key).keys()];
+  const names = [...shardsOf(objects, hub.id).keys()];
   const noRoom = checkRoomForShards(names.slice(0, names.indexOf(link.name) + 1), hub.spec.gateway.institutions);
   if (noRoom)
     return { kind: "missing", reason: `The gateways of ${link.hub.swarm} have no room for it: ${noRoom}` } as const;
-  const { anchor } = trustAnchorFile(validators.anchor(hub.key)) ?? {};
+  const { anchor } = trustAnchorFile(validators.anchor(hub.id)) ?? {};
   const { governance, chainId } = hub.status;
   if (!governance || anchor?.config.chainId !== chainId || checkExpiry(anchor, { now }))
     return { kind: "missing", reason: `The hub ${link.hub.swarm} has not proven its present validators yet.` } as const;

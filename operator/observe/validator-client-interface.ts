@@ -1,7 +1,7 @@
 import type { ProvableState } from "../../protocol/ledger/state/chain-state.ts";
 import type { Submission } from "../api/governance-status.ts";
 import type { GovernanceStatus } from "../api/status.ts";
-import type { ObjectKey } from "../kube/object-types-and-accessors.ts";
+import type { ObjectId } from "../kube/object-types-and-accessors.ts";
 import type { Transaction } from "../plan/governance-transaction-types.ts";
 import type { RemoteView, Report, Samples } from "../plan/observed-state-types.ts";
 import type { SamplingRequest } from "../plan/rollout/canary.ts";
@@ -70,30 +70,30 @@ export interface ForkCheck {
 
 export interface Validators {
   /** Keeps a connection to each target, and closes those to other validators of the swarm. */
-  readonly follow: (swarm: ObjectKey, subscription: Subscription) => void;
+  readonly follow: (swarm: ObjectId, subscription: Subscription) => void;
   /** The newest report of each validator that answers, or did until a few seconds ago. */
-  readonly reports: (swarm: ObjectKey) => readonly Report[];
+  readonly reports: (swarm: ObjectId) => readonly Report[];
   /** Why the identity's pod cannot be queried; "" when no error is known. */
-  readonly lastError: (swarm: ObjectKey, identity: string) => string;
+  readonly lastError: (swarm: ObjectId, identity: string) => string;
   /** Measurements of the seats, while the subscription requests them. */
-  readonly samples: (swarm: ObjectKey) => Samples;
-  readonly provideGenesis: (swarm: ObjectKey, identity: string, document: Uint8Array) => Promise<CallResult>;
+  readonly samples: (swarm: ObjectId) => Samples;
+  readonly provideGenesis: (swarm: ObjectId, identity: string, document: Uint8Array) => Promise<CallResult>;
   /** Signs the transaction with the given key and submits it to validators that follow the chain. */
-  readonly submit: (swarm: ObjectKey, transaction: Transaction) => Promise<CallResult>;
+  readonly submit: (swarm: ObjectId, transaction: Transaction) => Promise<CallResult>;
   /** Relays user-signed transactions until they have outcomes. */
-  readonly govern: (swarm: ObjectKey, submissions: readonly Submission[]) => Promise<GovernanceResult>;
+  readonly govern: (swarm: ObjectId, submissions: readonly Submission[]) => Promise<GovernanceResult>;
   /** Records a user command in the audit trails of the validators that respond. */
-  readonly recordCommand: (swarm: ObjectKey, order: AuditedCommand) => Promise<CallResult>;
+  readonly recordCommand: (swarm: ObjectId, order: AuditedCommand) => Promise<CallResult>;
   /** Confirms a date, ISO 8601, to the validators that wait for one. */
-  readonly confirmDate: (swarm: ObjectKey, date: string) => Promise<CallResult>;
+  readonly confirmDate: (swarm: ObjectId, date: string) => Promise<CallResult>;
   /** Text of an anchor file with the newest proven validator set; "" before genesis. */
-  readonly anchor: (swarm: ObjectKey) => string;
+  readonly anchor: (swarm: ObjectId) => string;
   /** The newest proven sites; undefined until a report has proven them. */
-  readonly directory?: (swarm: ObjectKey) => Directory | undefined;
+  readonly directory?: (swarm: ObjectId) => Directory | undefined;
   /** What other sites have proven; undefined if there are none, or a validator here follows the chain. */
-  readonly remote?: (swarm: ObjectKey) => RemoteView | undefined;
-  readonly forkCheck: (swarm: ObjectKey) => ForkCheck;
+  readonly remote?: (swarm: ObjectId) => RemoteView | undefined;
+  readonly forkCheck: (swarm: ObjectId) => ForkCheck;
   /** Seats with an identity that has reported a corrupt volume in the last minutes. */
-  readonly corruptSeats?: (swarm: ObjectKey) => readonly string[];
-  readonly forget: (swarm: ObjectKey) => void;
+  readonly corruptSeats?: (swarm: ObjectId) => readonly string[];
+  readonly forget: (swarm: ObjectId) => void;
 }

@@ -6,7 +6,7 @@
 import { hybridSigner } from "../../lib/keys/hybrid.ts";
 import type { Submission } from "../api/governance-status.ts";
 import { type Clock, systemClock } from "../kube/clock.ts";
-import type { ObjectKey } from "../kube/object-types-and-accessors.ts";
+import type { ObjectId } from "../kube/object-types-and-accessors.ts";
 import { directoryOf } from "../sites/directory.ts";
 import { type CorruptSeats, createCorruptSeats } from "./corrupt-seats.ts";
 import { createForkWatch, type ForkWatch } from "./fork/periodic-fork-check.ts";
@@ -32,9 +32,9 @@ import type {
 
 export interface ValidatorClientsOptions extends Omit<ReportCollectorOptions, "site" | "onChange" | "credentials"> {
   /** Called when a swarm's reports have changed in a way that the planner acts on. */
-  readonly onChange: (swarm: ObjectKey) => void;
+  readonly onChange: (swarm: ObjectId) => void;
   /** Credentials for connections to other machines. */
-  readonly credentials?: ((swarm: ObjectKey) => ReturnType<Credentials>) | undefined;
+  readonly credentials?: ((swarm: ObjectId) => ReturnType<Credentials>) | undefined;
 }
 
 export interface ValidatorClients extends Validators {
@@ -55,11 +55,11 @@ interface SwarmClients {
 
 export function createValidatorClients(options: ValidatorClientsOptions): ValidatorClients {
   const { onChange, clock = systemClock, credentials, ...shared } = options;
-  const swarms = new Map<ObjectKey, SwarmClients>();
-  const credentialsOf = (swarm: ObjectKey) => credentials && (() => credentials(swarm));
+  const swarms = new Map<ObjectId, SwarmClients>();
+  const credentialsOf = (swarm: ObjectId) => credentials && (() => credentials(swarm));
   const closings = new Set<Promise<void>>();
 
-  function forget(swarm: ObjectKey): void {
+  function forget(swarm: ObjectId): void {
     const followed = swarms.get(swarm);
     if (!followed) return;
     swarms.delete(swarm);
@@ -69,7 +69,7 @@ export function createValidatorClients(options: ValidatorClientsOptions): Valida
     closings.add(closing);
   }
 
-  function getOrCreateClients(swarm: ObjectKey, { key }: Subscription): SwarmClients {
+  function getOrCreateClients(swarm: ObjectId, { key }: Subscription): SwarmClients {
     const known = swarms.get(swarm);
     if (known?.key === key.publicKey) return known;
     // The governance client holds the key, so a changed key starts over.
@@ -162,7 +162,7 @@ function toCallResult(result: Awaited<ReturnType<GovernanceClient["submit"]>>): 
   }
 }
 
-const nameOf = (swarm: ObjectKey) => swarm.slice(swarm.indexOf("/") + 1);
+const nameOf = (swarm: ObjectId) => swarm.slice(swarm.indexOf("/") + 1);
 
 function provenDirectory(collector: ReportCollector | undefined) {
   const known = collector?.lightClient();

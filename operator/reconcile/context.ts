@@ -10,7 +10,7 @@ import type { WrappingKeys } from "../apply/wrapping-key-secret.ts";
 import type { Certificates } from "../certificates/swarm-certificates.ts";
 import type { Clock } from "../kube/clock.ts";
 import type { Run } from "../kube/controller-runtime.ts";
-import type { ObjectKey, StoredObject } from "../kube/object-types-and-accessors.ts";
+import type { ObjectId, StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
 import type { Platform } from "../objects/platform-interface.ts";
 import type { Validators } from "../observe/validator-client-interface.ts";
@@ -29,9 +29,9 @@ export interface ReconcileOptions {
   readonly wrappingKeys?: WrappingKeys;
   readonly warningOf?: WarningLookup;
   /** Receives every action with its result, for the log. */
-  readonly onAction?: (swarm: ObjectKey, action: Action, result: ActionResult) => void;
+  readonly onAction?: (swarm: ObjectId, action: Action, result: ActionResult) => void;
   /** Receives the reason why a reconcile ended without a plan or before its actions. */
-  readonly onProblem?: (swarm: ObjectKey, problem: Finding) => void;
+  readonly onProblem?: (swarm: ObjectId, problem: Finding) => void;
 }
 
 export interface ReconcileContext {
@@ -45,7 +45,7 @@ export interface ReconcileContext {
   /** Generation of the spec whose objects this process has last applied; undefined before it has. */
   readonly appliedGeneration: number | undefined;
   readonly statusWriter: StatusWriter;
-  readonly onProblem: (swarm: ObjectKey, problem: Finding) => void;
+  readonly onProblem: (swarm: ObjectId, problem: Finding) => void;
 }
 
 export function applyContextOf({ options, run, object, writes }: ReconcileContext, spec: ValidatorSwarmSpec) {
@@ -64,7 +64,7 @@ export async function reportBlocked(
   finding: Finding,
   patienceMs = 0,
 ): Promise<RunResult> {
-  onProblem(run.key, finding);
+  onProblem(run.id, finding);
   const result = await statusWriter.report(finding, patienceMs);
   return result.kind === "done" ? { kind: "done" } : retryAfter(result);
 }

@@ -81,7 +81,7 @@ async function relayDate(
 ): Promise<void> {
   const date = dateToConfirm(snapshot.reports, { named: object.metadata.annotations?.[dateAnnotation], wokenAt }, now);
   if (date === undefined) return;
-  const result = await options.validators.confirmDate(run.key, date);
+  const result = await options.validators.confirmDate(run.id, date);
   const event =
     result.kind === "done"
       ? ({ type: "Normal", reason: "DateConfirmed", note: `Block time may advance to ${date}.` } as const)

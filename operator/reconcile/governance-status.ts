@@ -8,7 +8,7 @@ import { isUrgentAction } from "../../protocol/ledger/state/governance/urgency.t
 import { powerIn, regionsOf, type Site, seatsOfSite, weightOf } from "../../protocol/ledger/state/membership/site.ts";
 import { maxListedProposals, maxOutcomes, parseSubmissions } from "../api/governance-status.ts";
 import type { GovernanceStatus } from "../api/status.ts";
-import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
+import { idOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import { governanceAnnotation } from "../objects/names.ts";
 import type { Validators } from "../observe/validator-client-interface.ts";
 
@@ -24,7 +24,7 @@ export async function reconcileGovernance(
   const ended = before?.transactions?.filter(({ outcome }) => outcome !== "Pending") ?? [];
   const given = parseSubmissions(swarm.metadata.annotations?.[governanceAnnotation]);
   const { proven, transactions } = await validators.govern(
-    keyOf(swarm),
+    idOf(swarm),
     given.filter(({ id }) => !ended.some((each) => each.id === id)),
   );
   const described = proven ? describeGovernance(proven) : before;

@@ -30,10 +30,10 @@ export async function observeAndPlan(
   isNamespaceTerminating: boolean,
 ): Promise<ObservedState | { readonly kind: "unclear"; readonly finding: Finding }> {
   const { options, run, object, now } = context;
-  const { objects, key } = run;
+  const { objects, id } = run;
   const { validators, seesNodes, warningOf } = options;
-  const reports = validators.reports(key);
-  const samples = validators.samples(key);
+  const reports = validators.reports(id);
+  const samples = validators.samples(id);
   const defaultImage = options.platform.image;
   const observed = observeSwarm({ object, objects, seesNodes, reports, samples, defaultImage, now, warningOf });
   if (observed.kind === "invalid") return { kind: "unclear", finding: invalidSpecFinding(observed.problems) };
@@ -44,8 +44,8 @@ export async function observeAndPlan(
   const chainId = observed.directory ? before?.chainId || observed.directory.chainId : "";
   const height = Math.max(0, ...reports.flatMap(({ height }) => (height.kind === "verified" ? [height.value] : [])));
   const held = whyHeld(desired, observed.snapshot, genesis !== undefined);
-  const refused = context.refusals.of(key).find(({ reason }) => reason === "CheckpointsRefused");
-  const refusal = refused && refusalProgress([refused], context.refusals.ageOf(key));
+  const refused = context.refusals.of(id).find(({ reason }) => reason === "CheckpointsRefused");
+  const refusal = refused && refusalProgress([refused], context.refusals.ageOf(id));
   const checkpoints = planSwarmCheckpoints(
     { swarm: object, spec, objects, chainId, height, held, before, refusal, warningOf },
     now,
@@ -55,7 +55,7 @@ export async function observeAndPlan(
     isNamespaceTerminating,
     checkpoints: spec.checkpoints && checkpoints.plan.standing,
     recordedSites: observed.directory?.sites,
-    remote: validators.remote?.(key),
+    remote: validators.remote?.(id),
     connectivity: connectivityOf(context, observed),
     isJoinRequested: joinRecord.read(object, objects) !== undefined,
   };

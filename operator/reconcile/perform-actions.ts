@@ -40,7 +40,7 @@ export async function performActions(context: ReconcileContext, input: RoundInpu
       continue;
     }
     const result = await performAction(action, perform);
-    options.onAction?.(run.key, action, result);
+    options.onAction?.(run.id, action, result);
     if (result.kind === "done") {
       recordActionEvent(context, "Normal", action, action.message);
       continue;

@@ -2,7 +2,7 @@
 import { afterAll, expect, test } from "vitest";
 import { createSwarmFixture } from "../apply/testing/swarm-fixture.ts";
 import { configMaps } from "../kube/kinds.ts";
-import { keyOf } from "../kube/object-types-and-accessors.ts";
+import { idOf } from "../kube/object-types-and-accessors.ts";
 import type { ReconcileContext } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
 import { ensurePrerequisites, type OperatorKeys } from "./prerequisites.ts";
@@ -17,7 +17,7 @@ afterAll(() => fixture[Symbol.asyncDispose]());
 function prepared(genesis: Uint8Array | undefined, error = "") {
   const context = {
     object: swarm,
-    run: { key: keyOf(swarm), objects, writer },
+    run: { id: idOf(swarm), objects, writer },
     writes,
     onProblem: () => {},
     statusWriter: { report: async () => ({ kind: "done", object: swarm }) },

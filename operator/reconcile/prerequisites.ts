@@ -6,7 +6,7 @@ import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
 import type { KeyResult, Keys } from "../apply/read-key-secrets.ts";
 import { recordRevision } from "../apply/revisions.ts";
 import type { Finding } from "../apply/status-writer.ts";
-import type { ObjectKey, StoredObject } from "../kube/object-types-and-accessors.ts";
+import type { ObjectId, StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
 import type { SampleWatch } from "../observe/validator-client-interface.ts";
 import type { SamplingRequest } from "../plan/rollout/canary.ts";
@@ -31,23 +31,23 @@ export interface Prerequisites {
 
 export interface OperatorKeys {
   /** Returns the operator's key; reads it again when it is to sign, because Secrets are not watched. */
-  readonly of: (key: ObjectKey, swarm: StoredObject, spec: ValidatorSwarmSpec, signs: boolean) => Promise<KeyResult>;
-  readonly forget: (key: ObjectKey) => void;
+  readonly of: (id: ObjectId, swarm: StoredObject, spec: ValidatorSwarmSpec, signs: boolean) => Promise<KeyResult>;
+  readonly forget: (id: ObjectId) => void;
 }
 
 /** Caches the key that was last read for each swarm. */
 export function createOperatorKeys(keys: Keys): OperatorKeys {
-  const known = new Map<ObjectKey, { readonly uid: string; readonly result: KeyResult }>();
+  const known = new Map<ObjectId, { readonly uid: string; readonly result: KeyResult }>();
   return {
-    async of(key, swarm, spec, signs) {
+    async of(id, swarm, spec, signs) {
       const { uid } = swarm.metadata;
-      const before = known.get(key);
+      const before = known.get(id);
       if (!signs && before?.uid === uid && before.result.kind === "ok") return before.result;
       const result = await keys.operator(swarm, spec);
-      known.set(key, { uid, result });
+      known.set(id, { uid, result });
       return result;
     },
-    forget: (key) => void known.delete(key),
+    forget: (id) => void known.delete(id),
   };
 }
 
@@ -57,13 +57,13 @@ export async function ensurePrerequisites(
   keys: OperatorKeys,
 ): Promise<Prerequisites | RunResult> {
   const { options, run, object } = context;
-  const { key, writer } = run;
+  const { id, writer } = run;
   const { spec } = observed.swarm;
   const { deleting } = observed.snapshot.swarm;
   const signs =
     observed.planned.card !== undefined ||
     observed.planned.actions.some(({ kind }) => kind === "write-genesis" || kind === "submit-governance");
-  const operatorKey = await keys.of(key, object, spec, signs);
+  const operatorKey = await keys.of(id, object, spec, signs);
   const missing: Finding[] = [];
   // Deleting a swarm needs no signature.
   if (operatorKey.kind === "missing" && !deleting) missing.push({ reason: "KeyMissing", message: operatorKey.reason });
@@ -95,7 +95,7 @@ export async function ensurePrerequisites(
 function diagnoseUnreachable({ options, run }: ReconcileContext, { snapshot }: ObservedState): Finding | undefined {
   if (snapshot.reports.length > 0) return undefined;
   const errors = snapshot.pods.flatMap(({ name, ready }) => {
-    const error = ready ? options.validators.lastError(run.key, name) : "";
+    const error = ready ? options.validators.lastError(run.id, name) : "";
     return error === "" ? [] : [`${name}: ${error}.`];
   });
   if (!errors[0]) return undefined;
@@ -116,7 +116,7 @@ function subscribe(
 ): void {
   const { lock } = observed.snapshot;
   const { watch } = observed.planned;
-  options.validators.follow(run.key, {
+  options.validators.follow(run.id, {
     targets: observed.targets,
     genesis: observed.genesis,
     directory: observed.directory,

@@ -11,7 +11,7 @@ import type { ReconcileContext } from "./context.ts";
 /** An anchor lasts for days, so a failed write is left to the next reconcile. */
 export async function publishAnchor(context: ReconcileContext, isSite: boolean): Promise<void> {
   const { options, run, object } = context;
-  const proven = options.validators.anchor(run.key);
+  const proven = options.validators.anchor(run.id);
   // An invitation needs the anchor and the sites of one epoch.
   if (supersedes(proven, publishedAnchor(context), isSite))
     await run.writer.apply(configMaps, anchorObject(object, proven), { force: true });

@@ -2,7 +2,7 @@
 import { afterAll, expect, test } from "vitest";
 import { createSwarmFixture } from "../apply/testing/swarm-fixture.ts";
 import { configMaps, validatorSwarms } from "../kube/kinds.ts";
-import { keyOf, readObject, type StoredObject } from "../kube/object-types-and-accessors.ts";
+import { idOf, readObject, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import { orderedByAnnotation, rolloutAnnotation } from "../objects/names.ts";
 import type { AuditedCommand } from "../observe/reports/connection.ts";
 import { auditUserCommands } from "./record-user-commands.ts";
@@ -20,7 +20,7 @@ async function reconcileOnce(localUser?: string, answers: (order: AuditedCommand
   const recorded: AuditedCommand[] = [];
   await auditUserCommands({
     object,
-    run: { key: keyOf(object), writer, objects: { ...objects, list: () => [] } },
+    run: { id: idOf(object), writer, objects: { ...objects, list: () => [] } },
     writes: { expectWrite: () => {} },
     options: {
       platform: localUser === undefined ? {} : { localUser },

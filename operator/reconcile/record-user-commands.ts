@@ -3,7 +3,7 @@ import type { Expectations } from "../apply/pending-write-expectations.ts";
 import { runningExtensions } from "../extensions/admission.ts";
 import type { Run } from "../kube/controller-runtime.ts";
 import { configMaps, swarmCheckpoints, validatorSwarms } from "../kube/kinds.ts";
-import { isRecord, objectKey, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
+import { isRecord, objectId, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import type { Writer } from "../kube/writer.ts";
 import { auditedCommandsName, orderedByAnnotation } from "../objects/names.ts";
 import type { Platform } from "../objects/platform-interface.ts";
@@ -17,7 +17,7 @@ interface AuditContext {
     readonly platform: Pick<Platform, "localUser">;
     readonly validators: Pick<Validators, "recordCommand">;
   };
-  readonly run: Pick<Run, "key" | "objects" | "writer">;
+  readonly run: Pick<Run, "id" | "objects" | "writer">;
   readonly object: StoredObject;
   readonly writes: Pick<Expectations, "expectWrite">;
 }
@@ -27,13 +27,13 @@ interface AuditContext {
  * left to the next reconcile; none is delayed by this.
  */
 export async function auditUserCommands({ options, run, object, writes }: AuditContext): Promise<void> {
-  const { key, objects, writer } = run;
+  const { id, objects, writer } = run;
   const { name, namespace } = object.metadata;
   const checkpoints = objects
     .list(swarmCheckpoints)
     .filter((each) => each.metadata.namespace === namespace && textAt(each["spec"], "swarm") === name);
-  const commands = readUserCommands(object, checkpoints, runningExtensions(objects, key));
-  const record = objects.get(configMaps, objectKey(namespace, auditedCommandsName(name)));
+  const commands = readUserCommands(object, checkpoints, runningExtensions(objects, id));
+  const record = objects.get(configMaps, objectId(namespace, auditedCommandsName(name)));
   const audited = new Map(Object.entries(isRecord(record?.["data"]) ? record["data"] : {}));
   const fresh = commands.filter(({ kind, text }) => audited.get(kind) !== text);
   if (fresh.length === 0) return;
@@ -42,7 +42,7 @@ export async function auditUserCommands({ options, run, object, writes }: AuditC
   if (isStamped === undefined) return;
   for (const command of fresh) {
     const author = localUser === undefined ? authorOf(command, isStamped) : { by: localUser, source: "local user" };
-    const result = await options.validators.recordCommand(key, { order: command.text, ...author });
+    const result = await options.validators.recordCommand(id, { order: command.text, ...author });
     if (result.kind !== "done") break;
     audited.set(command.kind, command.text);
   }
@@ -51,7 +51,7 @@ export async function auditUserCommands({ options, run, object, writes }: AuditC
   const written = await writer.apply(configMaps, auditedCommandsObject(object, Object.fromEntries(present)), {
     force: true,
   });
-  if (written.kind === "applied" || written.kind === "unchanged") writes.expectWrite(key, configMaps, written.object);
+  if (written.kind === "applied" || written.kind === "unchanged") writes.expectWrite(id, configMaps, written.object);
 }
 
 /**

@@ -6,7 +6,7 @@ import { trackWrite } from "../apply/pending-write-expectations.ts";
 import type { PerformContext } from "../apply/perform-action.ts";
 import { siteAuthorities, siteSubjects } from "../certificates/site-identity.ts";
 import { configMaps, services } from "../kube/kinds.ts";
-import { type KubeObject, keyOf } from "../kube/object-types-and-accessors.ts";
+import { idOf, type KubeObject } from "../kube/object-types-and-accessors.ts";
 import { seatEndpoints } from "../objects/seat-endpoints.ts";
 import type { Observed } from "../observe/build-swarm-snapshot.ts";
 import type { Snapshot } from "../plan/observed-state-types.ts";
@@ -26,11 +26,11 @@ export function connectivityOf(
   const site = directory?.sites.find((each) => each.name === name) ?? cardRecord.read(object, run.objects)?.card?.site;
   const held = directory?.members.filter((member) => member.site === name) ?? [];
   const seats = [...new Set([...snapshot.volumes.map(({ seat }) => seat), ...held.map(({ id }) => id)])].sort();
-  const current = seatEndpoints(spec, seats, run.objects.childrenOf(services, run.key));
+  const current = seatEndpoints(spec, seats, run.objects.childrenOf(services, run.id));
   const known = [...current, ...(site?.profile.endpoints ?? [])];
   return {
     endpoints: seats.flatMap((id) => known.find(({ seat }) => seat === id) ?? []),
-    authorities: siteAuthorities(options.certificates?.credentials(run.key) ?? {}, site?.profile.authorities),
+    authorities: siteAuthorities(options.certificates?.credentials(run.id) ?? {}, site?.profile.authorities),
     subjects: siteSubjects(name, namespace, spec),
   };
 }
@@ -57,7 +57,7 @@ export async function publishCard(
 
 /** Records the newest proven sites. A failed write is left to the next reconcile. */
 export async function publishDirectory(context: ReconcileContext, { swarm, directory }: Observed): Promise<void> {
-  const proven = context.options.validators.directory?.(context.run.key);
+  const proven = context.options.validators.directory?.(context.run.id);
   if (!directory || !proven || newestDirectory(directory, proven) !== proven) return;
   const hasOthers = [...proven.members, ...directory.members].some(({ site }) => site !== context.object.metadata.name);
   if (swarm.spec.site || hasOthers || proven.sites.length > 1 || directory.sites.length > 1)
@@ -65,6 +65,6 @@ export async function publishDirectory(context: ReconcileContext, { swarm, direc
 }
 
 async function write({ run, writes }: ReconcileContext, record: KubeObject): Promise<EnsureResult> {
-  if (contains(run.objects.get(configMaps, keyOf(record)), record)) return ensured;
-  return trackWrite(writes, run.key, configMaps, await run.writer.apply(configMaps, record, { force: true }));
+  if (contains(run.objects.get(configMaps, idOf(record)), record)) return ensured;
+  return trackWrite(writes, run.id, configMaps, await run.writer.apply(configMaps, record, { force: true }));
 }

@@ -10,7 +10,7 @@ import { createStatusWriter, type Finding } from "../apply/status-writer.ts";
 import { withCheckpoints } from "../checkpoints/reconcile.ts";
 import { withRestoreObstacle } from "../checkpoints/restore.ts";
 import { configMaps } from "../kube/kinds.ts";
-import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
+import { idOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
 import { withLinks } from "../links/status.ts";
 import { releaseOf } from "../objects/image-release.ts";
@@ -56,7 +56,7 @@ export async function updateStatus(
   };
   const last = before?.governance;
   const governance = deleting ? last : await reconcileGovernance(object, last, options.validators);
-  const lastRefused = refusals.of(run.key);
+  const lastRefused = refusals.of(run.id);
   const volumes = volumesInUse(observed.claims, observed.swarm.spec);
   const sized = withCapacity(next, { spec: observed.swarm.spec, volumes, reports: snapshot.reports, before, now });
   const platformKey = options.platform.auditorKey;
@@ -71,7 +71,7 @@ export async function updateStatus(
   const unrefused = untilApplied(context, whole, before);
   // The change may be what ends the refusals.
   const isNewSpec = whole.observedGeneration !== before?.observedGeneration;
-  const refused = { refused: lastRefused, ageMs: isNewSpec ? 0 : refusals.ageOf(run.key) };
+  const refused = { refused: lastRefused, ageMs: isNewSpec ? 0 : refusals.ageOf(run.id) };
   const status = { ...statusWithRefusals(unrefused, refused, before, now), ...(governance ? { governance } : {}) };
   const written = await statusWriter.write(status, before);
   if (written.kind === "failed") return retryAfter(written);
@@ -98,7 +98,7 @@ function untilApplied(
   const isNew = generation !== before?.observedGeneration;
   const was = progressIn(before?.conditions ?? []);
   const is = progressIn(status.conditions);
-  const isUntried = appliedGeneration !== generation && refusals.of(run.key).length === 0;
+  const isUntried = appliedGeneration !== generation && refusals.of(run.id).length === 0;
   const isInDoubt = was?.reason === applying.reason || (is?.state === "Current" && was?.state !== "Current");
   const isSettled = is?.state !== "InProgress";
   return (isNew || (isUntried && isInDoubt)) && isSettled ? replaceProgress(status, applying, before, now) : status;
@@ -111,7 +111,7 @@ async function writeExplanation(
   refused: readonly Finding[],
 ): Promise<void> {
   const explanation = explanationObject(object, explanationWithRefusals(explanationOf(planned), refused));
-  const known = run.objects.get(configMaps, keyOf(explanation));
+  const known = run.objects.get(configMaps, idOf(explanation));
   if (!known || !contains(known, explanation)) await run.writer.apply(configMaps, explanation, { force: true });
 }
 
@@ -160,13 +160,13 @@ export function createRefusalCollector(
     addResult(result, reason, action) {
       if (result.kind !== "refused") return;
       const { message } = result;
-      onProblem(run.key, { reason, message });
+      onProblem(run.id, { reason, message });
       refused.push({ reason, message });
       run.events.report(object, { type: "Warning", reason, action, note: message });
     },
     async flush() {
-      if (!refusals.record(run.key, refused)) return;
-      const ageMs = refusals.ageOf(run.key);
+      if (!refusals.record(run.id, refused)) return;
+      const ageMs = refusals.ageOf(run.id);
       const { conditions } = statusWithRefusals(updated.unrefused, { refused, ageMs }, observed.status, now);
       const latest = createStatusWriter({ run, object: updated.object, writes, now, onProblem });
       await latest.write({ ...updated.status, conditions }, updated.status);

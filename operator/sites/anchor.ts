@@ -6,7 +6,7 @@ import { trustAnchorFile } from "../../client/trusted-chain.ts";
 import { fingerprintOf } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import type { Run } from "../kube/controller-runtime.ts";
 import { configMaps } from "../kube/kinds.ts";
-import { objectKey, type StoredObject } from "../kube/object-types-and-accessors.ts";
+import { objectId, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import { anchorName } from "../objects/names.ts";
 import { readAnchor } from "../objects/state-config-maps.ts";
 import { joinRecord } from "./records.ts";
@@ -22,7 +22,7 @@ interface CachedSwarm {
 
 /** Returns the published text; "" if there is none. */
 export function publishedAnchor({ run, object: { metadata } }: CachedSwarm): string {
-  return readAnchor(run.objects.get(configMaps, objectKey(metadata.namespace, anchorName(metadata.name))));
+  return readAnchor(run.objects.get(configMaps, objectId(metadata.namespace, anchorName(metadata.name))));
 }
 
 /** Returns whether the first anchor file is worth writing over the second. */

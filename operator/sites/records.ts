@@ -4,7 +4,7 @@ import { tryParseJson } from "../../lib/json.ts";
 import { canonicalJson } from "../../protocol/ledger/canonical-json.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import { configMaps } from "../kube/kinds.ts";
-import { type KubeObject, objectKey, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
+import { type KubeObject, objectId, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import { ownedMetadata } from "../objects/metadata.ts";
 import { genesisName, swarmLabels } from "../objects/names.ts";
@@ -28,7 +28,7 @@ function defineRecord<Value>(suffix: string, schema: z.ZodType<Value>) {
     name,
     parse,
     read: (swarm: StoredObject, objects: Pick<ObjectCache, "get">) =>
-      parse(objects.get(configMaps, objectKey(swarm.metadata.namespace, name(swarm)))),
+      parse(objects.get(configMaps, objectId(swarm.metadata.namespace, name(swarm)))),
     build: (swarm: StoredObject, value: Value): KubeObject =>
       buildManifest("ConfigMap", {
         metadata: ownedMetadata(swarm, name(swarm), swarmLabels(swarm.metadata.name, "validator")),
@@ -48,7 +48,7 @@ export const directoryRecord = defineRecord("sites", directorySchema);
 /** Returns the last proven sites, else those of the invitation or the genesis; undefined before genesis. */
 export function readDirectory(swarm: StoredObject, objects: Pick<ObjectCache, "get">): Directory | undefined {
   const { namespace, name } = swarm.metadata;
-  const genesis = readGenesis(objects.get(configMaps, objectKey(namespace, genesisName(name))), name);
+  const genesis = readGenesis(objects.get(configMaps, objectId(namespace, genesisName(name))), name);
   if (genesis.kind !== "found") return undefined;
   const invited = joinRecord.read(swarm, objects)?.invitation?.directory;
   return newestDirectory(genesis.value.directory, invited, directoryRecord.read(swarm, objects));

@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { blsSigner } from "../../protocol/crypto/bls.ts";
 import { provePeerKey } from "../../protocol/ledger/state/membership/peer-proof.ts";
-import type { ObjectKey } from "../kube/object-types-and-accessors.ts";
+import type { ObjectId } from "../kube/object-types-and-accessors.ts";
 import { seatOfIdentity } from "../objects/names.ts";
 import type { CallResult, OperatorKey, Validators, ValidatorTarget } from "../observe/validator-client-interface.ts";
 import type { PublicKeys, Transaction } from "../plan/governance-transaction-types.ts";
@@ -15,9 +15,9 @@ import type { Report, SetMember, ValidatorSet } from "../plan/observed-state-typ
 
 export interface ModelValidators extends Validators {
   /** The set in force in a swarm; undefined before genesis. */
-  readonly set: (swarm: ObjectKey) => ValidatorSet | undefined;
+  readonly set: (swarm: ObjectId) => ValidatorSet | undefined;
   /** Makes an identity follow without voting from now on. */
-  readonly silence: (swarm: ObjectKey, identity: string) => void;
+  readonly silence: (swarm: ObjectId, identity: string) => void;
 }
 
 /** Executes a swarm's transactions. */
@@ -41,7 +41,7 @@ export const modelKey: OperatorKey = { seed, publicKey: Buffer.from(ed25519Signe
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
 
 /** Derives the keys of an identity from its name, so that they never change. */
-function keysOf(identity: string, swarm: ObjectKey, chainName?: string): PublicKeys {
+function keysOf(identity: string, swarm: ObjectId, chainName?: string): PublicKeys {
   const seed = createHash("sha256").update(identity).digest();
   const peer = ed25519Signer(seed).publicKey;
   const bls = blsSigner(seed);
@@ -68,58 +68,58 @@ const stubs: Pick<Validators, "govern" | "recordCommand" | "confirmDate" | "last
 
 /** `wake` is called when reports change, as with real validators. `chainName`: by default each swarm's name. */
 export function createModelValidators(
-  wake: (swarm: ObjectKey) => void,
+  wake: (swarm: ObjectId) => void,
   startChain = grantAll,
   chainName?: string,
 ): ModelValidators {
-  const swarms = new Map<ObjectKey, ModelSwarm>();
+  const swarms = new Map<ObjectId, ModelSwarm>();
   const keys = new Map<string, PublicKeys>();
-  const swarmAt = (key: ObjectKey) => {
-    const known: ModelSwarm = swarms.get(key) ?? { targets: [], started: new Set(), silent: new Set(), height: 0 };
-    swarms.set(key, known);
+  const swarmAt = (id: ObjectId) => {
+    const known: ModelSwarm = swarms.get(id) ?? { targets: [], started: new Set(), silent: new Set(), height: 0 };
+    swarms.set(id, known);
     return known;
   };
-  const keysAt = (key: ObjectKey, identity: string) => {
-    const known = keys.get(identity) ?? keysOf(identity, key, chainName);
+  const keysAt = (id: ObjectId, identity: string) => {
+    const known = keys.get(identity) ?? keysOf(identity, id, chainName);
     keys.set(identity, known);
     return known;
   };
 
   return {
-    set: (key) => swarms.get(key)?.chain?.set(),
-    silence(key, identity) {
-      swarmAt(key).silent.add(identity);
-      queueMicrotask(() => wake(key));
+    set: (id) => swarms.get(id)?.chain?.set(),
+    silence(id, identity) {
+      swarmAt(id).silent.add(identity);
+      queueMicrotask(() => wake(id));
     },
     forkCheck: () => ({}),
     anchor: () => "",
-    forget: (key) => void swarms.delete(key),
-    follow(key, { targets }) {
-      const swarm = swarmAt(key);
+    forget: (id) => void swarms.delete(id),
+    follow(id, { targets }) {
+      const swarm = swarmAt(id);
       const shape = (all: readonly ValidatorTarget[]) =>
         all.map(({ podUid, address }) => `${podUid} ${address}`).join();
       if (shape(swarm.targets) === shape(targets)) return;
       swarm.targets = targets;
-      queueMicrotask(() => wake(key));
+      queueMicrotask(() => wake(id));
     },
     samples: () => ({ windows: [], problem: "" }),
-    reports(key) {
-      const { targets, started, silent, chain, height } = swarmAt(key);
+    reports(id) {
+      const { targets, started, silent, chain, height } = swarmAt(id);
       const set = chain?.set();
       const members = new Set(set?.members.map(({ blsKey }) => blsKey));
       const signs = (identity: string) => started.has(identity) && !silent.has(identity);
-      const signing = new Set(targets.flatMap(({ identity }) => (signs(identity) ? keysAt(key, identity).blsKey : [])));
+      const signing = new Set(targets.flatMap(({ identity }) => (signs(identity) ? keysAt(id, identity).blsKey : [])));
       const liveMembers = set?.members.filter(({ blsKey }) => signing.has(blsKey)).map(({ id }) => id);
       return targets.map(({ identity, podUid }): Report => {
         const follows = set !== undefined && started.has(identity);
-        const votes = follows && members.has(keysAt(key, identity).blsKey);
+        const votes = follows && members.has(keysAt(id, identity).blsKey);
         const claim = <T>(value: T) =>
           follows ? ({ kind: "verified", value } as const) : ({ kind: "absent" } as const);
         return {
           identity,
           podUid,
           observedAt: Date.now(),
-          keys: { kind: "verified", value: keysAt(key, identity) },
+          keys: { kind: "verified", value: keysAt(id, identity) },
           role: votes ? "validator" : follows ? "learner" : "waiting",
           voting: votes && signs(identity),
           epoch: set?.epoch ?? 0,
@@ -133,18 +133,18 @@ export function createModelValidators(
       });
     },
     ...stubs,
-    async provideGenesis(key, identity, document) {
-      const swarm = swarmAt(key);
+    async provideGenesis(id, identity, document) {
+      const swarm = swarmAt(id);
       swarm.started.add(identity);
       swarm.chain ??= startChain(Buffer.from(document).toString("utf8"));
-      queueMicrotask(() => wake(key));
+      queueMicrotask(() => wake(id));
       return { kind: "done" };
     },
-    async submit(key, transaction) {
-      const swarm = swarmAt(key);
+    async submit(id, transaction) {
+      const swarm = swarmAt(id);
       if (transaction.epoch !== swarm.chain?.set().epoch) return { kind: "refused", reason: "of another epoch" };
       swarm.height += 100;
-      queueMicrotask(() => wake(key));
+      queueMicrotask(() => wake(id));
       return swarm.chain.execute(transaction);
     },
   };

@@ -3,7 +3,7 @@
 import { rebroadcastFinalization } from "./certificate-handling.ts";
 import { isVouchedFor, recordActivity } from "./member-activity.ts";
 import { namesSeveral, regionBitmap, regionsIn } from "./regions/bitmap.ts";
-import { isRegionPresent, regionBallots, regionKey, regionVoteResendMs } from "./regions/coverage.ts";
+import { isRegionPresent, regionBallots, regionSlotName, regionVoteResendMs } from "./regions/coverage.ts";
 import { type Draft, ignoreInput, maySign, newestExecuted, type State } from "./state.ts";
 import type { CoverageState, Input, RegionBallot, RegionVote, SeatIndex } from "./types.ts";
 import { view } from "./types.ts";
@@ -32,7 +32,7 @@ export function castRegionBallots(draft: Draft): void {
   const current = newestExecuted(state)?.coverage;
   if (!current || !maySign(state)) return;
   for (const ballot of dueBallots(state, current)) {
-    const key = regionKey(ballot);
+    const key = regionSlotName(ballot);
     const sentAt = state.coverage.cast.get(key);
     if (sentAt !== undefined && time.monotonic - sentAt < regionVoteResendMs * state.pacemaker.slowdown) continue;
     state.coverage = { ...state.coverage, cast: new Map(state.coverage.cast).set(key, time.monotonic) };
@@ -65,7 +65,7 @@ function receiveRegionVote(draft: Draft, from: SeatIndex, vote: RegionVote): voi
   const regions = regionsIn(state.config, vote.regions);
   if (regions.length === 0) return ignoreInput(draft, "region-unknown");
   if (vote.kind === "suspect") refuteSuspicion(draft, regions);
-  const key = regionKey(vote);
+  const key = regionSlotName(vote);
   const slot = new Map(state.coverage.slots.get(key));
   if (slot.has(vote.signer)) return ignoreInput(draft, "vote-duplicate");
   if (regions.length > 1) dropEarlierList(draft, vote);
@@ -106,8 +106,8 @@ function refuteSuspicion(draft: Draft, regions: readonly string[]): void {
 
 function assembleRegionBallot(draft: Draft, { kind, epoch, modeSeq, regions }: RegionBallot): void {
   const ballot = { kind, epoch, modeSeq, regions };
-  if (draft.state.coverage.proven.some((proof) => regionKey(proof) === regionKey(ballot))) return;
-  const votes = [...(draft.state.coverage.slots.get(regionKey(ballot))?.values() ?? [])];
+  if (draft.state.coverage.proven.some((proof) => regionSlotName(proof) === regionSlotName(ballot))) return;
+  const votes = [...(draft.state.coverage.slots.get(regionSlotName(ballot))?.values() ?? [])];
   votes.sort((a, b) => a.signer - b.signer);
   draft.effects.push({ kind: "assemble-region", ballot, votes });
 }
@@ -115,7 +115,7 @@ function assembleRegionBallot(draft: Draft, { kind, epoch, modeSeq, regions }: R
 /** Drops votes with bad signatures. Hands the rest to the verifier again if they are still a quorum. */
 function dropRegionVotes(draft: Draft, ballot: RegionBallot, bad: readonly SeatIndex[]): void {
   const { state } = draft;
-  const key = regionKey(ballot);
+  const key = regionSlotName(ballot);
   const slot = new Map(state.coverage.slots.get(key));
   for (const signer of bad) slot.delete(signer);
   state.coverage = { ...state.coverage, slots: new Map(state.coverage.slots).set(key, slot) };

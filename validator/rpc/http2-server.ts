@@ -90,7 +90,7 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
   const logRefusal = (reason: string) => log("rpc-connection-refused", { reason });
   const budget = createBudget(options.limits.inFlightBytes);
   const shutdown = new AbortController();
-  const quotaKeyOf = (caller: Caller) => (options.knows(caller) ? partyOf(caller) : "");
+  const partyNameOf = (caller: Caller) => (options.knows(caller) ? partyOf(caller) : "");
   const callers = createSessionCallers(options, options.tls?.ca);
   const sessions = callers.open;
   const sockets = new Set<Socket>();
@@ -107,7 +107,7 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
     if (request.stream.destroyed) return;
     if (!handler) return refuse(request, response, constants.HTTP_STATUS_NOT_FOUND);
     if (!caller) return refuse(request, response, constants.HTTP_STATUS_SERVICE_UNAVAILABLE);
-    const lease = budget.lease(quotaKeyOf(caller));
+    const lease = budget.lease(partyNameOf(caller));
     const values = createContextValues().set(callerKey, caller).set(streamKey, request.stream);
     limitTime(request, handler.method.methodKind === "unary");
     request.stream.once("close", lease.release);
@@ -151,8 +151,8 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
       session.destroy();
       return false;
     }
-    const party = quotaKeyOf(client.caller);
-    const same = [...sessions.values()].filter(({ caller }) => quotaKeyOf(caller) === party);
+    const party = partyNameOf(client.caller);
+    const same = [...sessions.values()].filter(({ caller }) => partyNameOf(caller) === party);
     if (client.caller.kind === "certificate" && same.length >= maxPerCertificate) {
       logRefusal(`${party || "an unknown caller"} has ${maxPerCertificate} connections already`);
       // Its connection stays, without answers: a client cut off at once returns at once, and handshakes delay the others.

@@ -323,8 +323,8 @@ function createStore(parts: Parts): Store {
     reportArchive: (report) => parts.archive.record(report).finally(() => pruneMutex(history.trim)),
     backfill: ({ block: past, finalization, outcome, batches, privates }) => {
       async function* parts() {
-        for (const { digest, bytes } of batches) yield { key: digest, bytes };
-        for (const { message, content } of privates) yield { key: message, bytes: vault.seal(message, content) };
+        for (const { digest, bytes } of batches) yield { name: digest, bytes };
+        for (const { message, content } of privates) yield { name: message, bytes: vault.seal(message, content) };
       }
       const bytes = { block: writeBlock(past), finalization: encodeCertificate(finalization), outcome };
       return history.add({ height: past.header.height, ...bytes }, parts(), -1);

@@ -45,7 +45,7 @@ const sources: VolumeSources = {
     name === "key"
       ? object("Secret", { data: { seed: Buffer.from("s3cret").toString("base64"), "../up": "eA==" } })
       : undefined,
-  claim: () => ({ kind: "bound", key: "default/data", directory: join(directory, "volume") }),
+  claim: () => ({ kind: "bound", id: "default/data", directory: join(directory, "volume") }),
 };
 
 describe("the files of a pod", () => {

@@ -88,7 +88,7 @@ export function createPodLauncher(options: PodLauncherOptions) {
       return setWaiting(run, "RunContainerError", `port ${occupied} is taken by another program`, portRetryMs);
 
     // The state may have changed while waiting. Nothing is awaited from here to the start, so these checks hold.
-    const now = current.pod(run.key);
+    const now = current.pod(run.id);
     if (isClosing() || run.termination || now?.metadata.uid !== uid || now.metadata.deletionTimestamp !== undefined)
       return 0;
     if (overrides?.isHeld(name)) return setWaiting(run, "ContainerCreating", "a test holds it", heldRetryMs);
@@ -121,7 +121,7 @@ export function createPodLauncher(options: PodLauncherOptions) {
   /** True when the pod has ended for good by its restart policy. */
   function isFinal(run: PodState): boolean {
     if (run.state.kind !== "terminated") return false;
-    const pod = current.pod(run.key);
+    const pod = current.pod(run.id);
     const reading = pod && readPod(pod);
     const policy = reading?.kind === "pod" ? reading.plan.restartPolicy : "Never";
     const final =

@@ -11,7 +11,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
-import { isRecord, type ObjectKey, type StoredObject } from "../../../operator/kube/object-types-and-accessors.ts";
+import { isRecord, type ObjectId, type StoredObject } from "../../../operator/kube/object-types-and-accessors.ts";
 import type { PodLayout } from "../directory-layout.ts";
 import { type ContainerSpec, fileName, type PodPlan, secretsOf, type VolumeSpec } from "./spec.ts";
 
@@ -24,7 +24,7 @@ export interface VolumeSources {
 }
 
 export type ClaimResult =
-  | { readonly kind: "bound"; readonly key: ObjectKey; readonly directory: string }
+  | { readonly kind: "bound"; readonly id: ObjectId; readonly directory: string }
   /** `lost` means that the claim will never be usable again. */
   | { readonly kind: "unusable"; readonly message: string; readonly lost: boolean };
 
@@ -51,7 +51,7 @@ export function clearPod({ directory }: Pick<PodLayout, "directory">): void {
 }
 
 /** Removes directories of pods that were deleted while no kubelet ran: they may contain files of secrets. */
-export function sweepPods(pods: string, exists: (key: ObjectKey) => boolean): void {
+export function sweepPods(pods: string, exists: (id: ObjectId) => boolean): void {
   const folders = (directory: string) =>
     existsSync(directory) ? readdirSync(directory, { withFileTypes: true }).filter((entry) => entry.isDirectory()) : [];
   for (const { name: namespace } of folders(pods))

@@ -51,7 +51,7 @@ export function createProcesses(options: ProcessesOptions) {
         run.state = { kind: "terminated", end: run.lastEnd };
         run.crashedAt = now;
         stopProbes(run);
-        onDue(run.key);
+        onDue(run.id);
       }
   });
 
@@ -68,7 +68,7 @@ export function createProcesses(options: ProcessesOptions) {
       run.termination = { graceMs, complete: true };
       run.final = true;
       holders.release(run.uid);
-      onDue(run.key);
+      onDue(run.id);
     };
     if (runtime.observe(run.process) === undefined) onTerminated();
     else void runtime.remove(run.process, graceMs).then(onTerminated);
@@ -108,7 +108,7 @@ export function createProcesses(options: ProcessesOptions) {
       onReady: (ready, why) => {
         run.ready = ready;
         run.unreadyWhy = ready ? "" : why;
-        onDue(run.key);
+        onDue(run.id);
       },
       onDead: () => kill(run),
     });

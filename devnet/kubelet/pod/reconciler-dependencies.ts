@@ -1,6 +1,6 @@
 /** Dependencies that the pod reconciler shares with its launcher and its process supervisor. */
 import type { Clock } from "../../../operator/kube/clock.ts";
-import type { ObjectKey, StoredObject } from "../../../operator/kube/object-types-and-accessors.ts";
+import type { ObjectId, StoredObject } from "../../../operator/kube/object-types-and-accessors.ts";
 import type { ProcessRuntime } from "../../process-runtime.ts";
 import type { Backoff } from "../../restart-backoff.ts";
 import type { KubeletWriter } from "../api-writer.ts";
@@ -11,7 +11,7 @@ import type { PodPlan } from "./spec.ts";
 
 /** Current objects from the API. */
 export interface CurrentObjects {
-  readonly pod: (key: ObjectKey) => StoredObject | undefined;
+  readonly pod: (id: ObjectId) => StoredObject | undefined;
   readonly configMap: (namespace: string, name: string) => StoredObject | undefined;
   readonly secret: (namespace: string, name: string) => StoredObject | undefined;
   readonly claim: (namespace: string, name: string) => ClaimResult;
@@ -45,9 +45,9 @@ export interface PodsOptions {
   readonly writes: KubeletWriter;
   readonly clock: Clock;
   /** Called when the pod must be reconciled. */
-  readonly onDue: (key: ObjectKey) => void;
+  readonly onDue: (id: ObjectId) => void;
   /** Called when no pod has this claim any more. */
-  readonly onReleased: (claim: ObjectKey) => void;
+  readonly onReleased: (claim: ObjectId) => void;
   readonly backoff?: Backoff | undefined;
   readonly overrides?: PodOverrides | undefined;
 }

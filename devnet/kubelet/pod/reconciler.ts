@@ -1,11 +1,11 @@
 /**
  * Runs pods as processes. `reconcile` moves one pod a step closer to its spec and writes its status. It never waits for
- * a process: an exit, a probe change or a timer requeues the pod's key. Only one pod at a time holds a volume, from
+ * a process: an exit, a probe change or a timer requeues the pod's id. Only one pod at a time holds a volume, from
  * before its process starts until after it exits.
  */
 
 import { pods as podKind } from "../../../operator/kube/kinds.ts";
-import type { ObjectKey, StoredObject } from "../../../operator/kube/object-types-and-accessors.ts";
+import type { ObjectId, StoredObject } from "../../../operator/kube/object-types-and-accessors.ts";
 import type { RunResult } from "../../../operator/kube/work-queue.ts";
 import { defaultBackoff } from "../../restart-backoff.ts";
 import { isSafeName } from "../labels.ts";
@@ -19,8 +19,8 @@ import { adoptPod, type PodState } from "./state.ts";
 import { buildPodStatus } from "./status.ts";
 
 export interface Pods {
-  readonly reconcile: (key: ObjectKey) => Promise<RunResult>;
-  readonly isHeld: (claim: ObjectKey) => boolean;
+  readonly reconcile: (id: ObjectId) => Promise<RunResult>;
+  readonly isHeld: (claim: ObjectId) => boolean;
   /** Ends every process, and starts no more. */
   readonly close: (graceMs?: number) => Promise<void>;
 }
@@ -36,9 +36,9 @@ export function createPods(options: PodsOptions): Pods {
   let closing = false;
   const launcher = createPodLauncher({ ...options, backoff, holders, processes, isClosing: () => closing });
 
-  /** Terminates processes of earlier pods with this key; true when none is left. */
-  function terminatePredecessors(key: ObjectKey, uid: string | undefined): boolean {
-    const predecessors = [...runs.values()].filter((run) => run.key === key && run.uid !== uid);
+  /** Terminates processes of earlier pods with this id; true when none is left. */
+  function terminatePredecessors(id: ObjectId, uid: string | undefined): boolean {
+    const predecessors = [...runs.values()].filter((run) => run.id === id && run.uid !== uid);
     for (const run of predecessors) {
       terminate(run, run.termination?.graceMs ?? orphanGraceMs);
       if (run.termination?.complete) runs.delete(run.uid);
@@ -46,12 +46,12 @@ export function createPods(options: PodsOptions): Pods {
     return predecessors.every((run) => run.termination?.complete);
   }
 
-  async function reconcile(key: ObjectKey): Promise<RunResult> {
+  async function reconcile(id: ObjectId): Promise<RunResult> {
     if (closing) return { kind: "done" };
-    const pod = current.pod(key);
-    const alone = terminatePredecessors(key, pod?.metadata.uid);
+    const pod = current.pod(id);
+    const alone = terminatePredecessors(id, pod?.metadata.uid);
     if (!pod) {
-      const [namespace = "", name = ""] = key.split("/");
+      const [namespace = "", name = ""] = id.split("/");
       if (alone && isSafeName(name)) clearPod(layout.podOf(namespace, name));
       return { kind: "done" };
     }

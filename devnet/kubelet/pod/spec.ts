@@ -1,11 +1,6 @@
 /** The fields of a Pod that the kubelet reads; it ignores all others. */
 import { z } from "zod";
-import {
-  keyOf,
-  numberAt,
-  type ObjectKey,
-  type StoredObject,
-} from "../../../operator/kube/object-types-and-accessors.ts";
+import { idOf, numberAt, type ObjectId, type StoredObject } from "../../../operator/kube/object-types-and-accessors.ts";
 import { isSafeName } from "../labels.ts";
 
 const name = z.string().min(1).max(253);
@@ -156,9 +151,9 @@ export function deletionGraceMs(pod: StoredObject, plan: PodPlan): number {
 
 /** Names of the objects that a pod uses, by kind. */
 export interface References {
-  readonly claims: readonly ObjectKey[];
-  readonly configMaps: readonly ObjectKey[];
-  readonly secrets: readonly ObjectKey[];
+  readonly claims: readonly ObjectId[];
+  readonly configMaps: readonly ObjectId[];
+  readonly secrets: readonly ObjectId[];
 }
 
 const none: References = { claims: [], configMaps: [], secrets: [] };
@@ -168,17 +163,17 @@ export function referencesOf(pod: StoredObject): References {
   if (reading.kind === "invalid") return none;
   const { volumes, container: main } = reading.plan;
   const { namespace } = pod.metadata;
-  const key = (object: string) =>
-    keyOf({ metadata: { name: object, ...(namespace === undefined ? {} : { namespace }) } });
+  const id = (object: string) =>
+    idOf({ metadata: { name: object, ...(namespace === undefined ? {} : { namespace }) } });
   return {
-    claims: volumes.flatMap(({ persistentVolumeClaim: claim }) => (claim ? [key(claim.claimName)] : [])),
+    claims: volumes.flatMap(({ persistentVolumeClaim: claim }) => (claim ? [id(claim.claimName)] : [])),
     configMaps: [
-      ...volumes.flatMap(({ configMap }) => (configMap ? [key(configMap.name)] : [])),
-      ...main.env.flatMap(({ valueFrom }) => (valueFrom?.configMapKeyRef ? [key(valueFrom.configMapKeyRef.name)] : [])),
+      ...volumes.flatMap(({ configMap }) => (configMap ? [id(configMap.name)] : [])),
+      ...main.env.flatMap(({ valueFrom }) => (valueFrom?.configMapKeyRef ? [id(valueFrom.configMapKeyRef.name)] : [])),
     ],
     secrets: [
-      ...volumes.flatMap(secretsOf).map((secret) => key(secret.name)),
-      ...main.env.flatMap(({ valueFrom }) => (valueFrom?.secretKeyRef ? [key(valueFrom.secretKeyRef.name)] : [])),
+      ...volumes.flatMap(secretsOf).map((secret) => id(secret.name)),
+      ...main.env.flatMap(({ valueFrom }) => (valueFrom?.secretKeyRef ? [id(valueFrom.secretKeyRef.name)] : [])),
     ],
   };
 }

@@ -1,11 +1,11 @@
 /** The kubelet's state of one pod, from first sight to deletion. */
 
 import {
+  idOf,
   isRecord,
   type JsonRecord,
-  keyOf,
   numberAt,
-  type ObjectKey,
+  type ObjectId,
   type StoredObject,
 } from "../../../operator/kube/object-types-and-accessors.ts";
 import { mainContainerStatus } from "../../../operator/objects/containers.ts";
@@ -15,7 +15,7 @@ import { type ContainerState, isTerminal } from "./status.ts";
 
 export interface PodState {
   readonly uid: string;
-  readonly key: ObjectKey;
+  readonly id: ObjectId;
   /** Name in the process runtime. Pods of the same name share it, since they never run at the same time. */
   readonly process: string;
   readonly log: string;
@@ -61,7 +61,7 @@ export function adoptPod(pod: StoredObject, log: string): PodState {
     : (final ?? (isRecord(lastState) ? readTerminated(lastState["terminated"]) : undefined));
   return {
     uid,
-    key: keyOf(pod),
+    id: idOf(pod),
     process: `${namespace ?? ""}.${name}`,
     log,
     state: isTerminal(pod["status"])

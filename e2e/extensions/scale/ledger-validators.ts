@@ -2,7 +2,7 @@
 
 import { ed25519Signer, verifyEd25519 } from "../../../lib/keys/ed25519.ts";
 import { verifySignature } from "../../../lib/keys/hybrid.ts";
-import type { ObjectKey } from "../../../operator/kube/object-types-and-accessors.ts";
+import type { ObjectId } from "../../../operator/kube/object-types-and-accessors.ts";
 import { signTransaction } from "../../../operator/observe/governance-client.ts";
 import { plannerSetOf } from "../../../operator/plan/set-conversion.ts";
 import {
@@ -24,7 +24,7 @@ const newestSet = ({ ledger, chainId, genesis, blocks }: TestChain) =>
   trustedSetOf(ledger.state.set, { chainId, height: blocks.length, time: genesis.time });
 
 /** Serves one swarm, of this name. `granted` lists its transactions. */
-export function createLedgerValidators(site: string, wake: (swarm: ObjectKey) => void) {
+export function createLedgerValidators(site: string, wake: (swarm: ObjectId) => void) {
   const operator = { site, key: modelKey.publicKey, sign: ed25519Signer(modelKey.seed).sign };
   const granted: { readonly kind: string; readonly bytes: number }[] = [];
   let started: TestChain | undefined;

@@ -10,7 +10,7 @@ import { runController } from "../../../operator/kube/controller-runtime.ts";
 import { configMaps } from "../../../operator/kube/kinds.ts";
 import { configOfFile } from "../../../operator/kube/kube-config.ts";
 import { createMetrics } from "../../../operator/kube/metrics.ts";
-import { keyOf } from "../../../operator/kube/object-types-and-accessors.ts";
+import { idOf } from "../../../operator/kube/object-types-and-accessors.ts";
 import { electionConfig } from "./election-config.ts";
 
 const name = process.argv[2] ?? "";
@@ -30,8 +30,8 @@ const controller = runController({
   clock: systemClock,
   random: Math.random,
   scope: { kind: "namespaces", namespaces: [electionConfig.namespace] },
-  kinds: [{ kind: configMaps, labelSelector: electionConfig.label, keys: (object) => [keyOf(object)] }],
-  reconcile: async ({ key, writer }) => {
+  kinds: [{ kind: configMaps, labelSelector: electionConfig.label, ids: (object) => [idOf(object)] }],
+  reconcile: async ({ id, writer }) => {
     const object = {
       apiVersion: "v1",
       kind: "ConfigMap",
@@ -42,7 +42,7 @@ const controller = runController({
       },
       data: { by: name, term: String(term), at: String(process.hrtime.bigint()) },
     };
-    if (key !== `${electionConfig.namespace}/${electionConfig.object}`) return { kind: "done" };
+    if (id !== `${electionConfig.namespace}/${electionConfig.object}`) return { kind: "done" };
     if (shouldSuspend) process.kill(process.pid, "SIGSTOP");
     shouldSuspend = false;
     const result = await writer.apply(configMaps, object, { force: true });

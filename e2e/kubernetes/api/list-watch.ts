@@ -217,11 +217,11 @@ async function mutateObject(suite: Suite, i: number): Promise<number> {
 /** Checks that the versions of each object only grow: no old version was reported after a new one. */
 function assertVersionsIncrease(changes: readonly Change[]): void {
   const last = new Map<string, bigint>();
-  for (const { kind, key, object } of changes) {
+  for (const { kind, id, object } of changes) {
     if (kind === "deleted") continue;
     const version = BigInt(object.metadata.resourceVersion);
-    assert(version > (last.get(key) ?? 0n), `${key} went back to ${version} from ${last.get(key)}`);
-    last.set(key, version);
+    assert(version > (last.get(id) ?? 0n), `${id} went back to ${version} from ${last.get(id)}`);
+    last.set(id, version);
   }
 }
 

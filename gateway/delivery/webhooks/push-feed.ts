@@ -15,7 +15,7 @@ import type { FeedSources } from "../feed-page.ts";
 import type { Places } from "../linked-cursor.ts";
 import { Backlog, type SenderQueue } from "./backlog.ts";
 import { postEntry, type Receiver, type Refusals, type WrittenEntry } from "./event.ts";
-import { type Records, recordKey, type WebhookError, type WebhookRecord } from "./records.ts";
+import { type Records, recordName, type WebhookError, type WebhookRecord } from "./records.ts";
 import { createSlots } from "./slots.ts";
 
 export type PushedFeed = Exclude<FeedName, "reports" | "requests">;
@@ -57,7 +57,7 @@ export const createPushSlots = () => createSlots<"first" | "retry">(SLOTS.count,
 export async function pushFeed(options: PushOptions): Promise<void> {
   const { receiver, name, shard, records, scopeOf, startHeight, metrics, log, signal } = options;
   const { bic } = receiver;
-  const key = recordKey(bic, name, shard);
+  const key = recordName(bic, name, shard);
   if (!records.has(key)) {
     const cursor = formatCursor(scopeOf(0).directory, {
       cursor: startHeight === undefined ? 0n : lastCursorOfBlock(startHeight),
@@ -269,7 +269,7 @@ class Pusher {
   /** Updates the record and the metrics, or stops if a replay has replaced the record. */
   private publish(): void {
     const { receiver, name, shard, records, scopeOf, recent, metrics } = this.options;
-    const key = recordKey(receiver.bic, name, shard);
+    const key = recordName(receiver.bic, name, shard);
     const before = records.get(key)!;
     if (before.epoch !== this.epoch) return void this.replaced.abort();
     const resume = this.backlog.resume();

@@ -35,19 +35,19 @@ const recordSchema = z.object({
 });
 export type WebhookRecord = z.infer<typeof recordSchema>;
 
-/** By `recordKey`. */
+/** By `recordName`. */
 export type Records = Map<string, WebhookRecord>;
 
 /** `shard`: "" or `hub` for the hub. */
-export const recordKey = (bic: string, feed: string, shard: string): string =>
+export const recordName = (bic: string, feed: string, shard: string): string =>
   shard === "" || shard === hubName ? `${bic}/${feed}` : `${bic}/${feed}/${shard}`;
 
 /** Leaves out whatever is no valid record. */
 export function decodeRecords(text = ""): Records {
   const records: Records = new Map();
-  for (const [key, value] of Object.entries(tryParseJson(text) ?? {})) {
+  for (const [name, value] of Object.entries(tryParseJson(text) ?? {})) {
     const { data } = recordSchema.safeParse(value);
-    if (data) records.set(key, data);
+    if (data) records.set(name, data);
   }
   return records;
 }
@@ -58,29 +58,29 @@ export function encodeRecords(records: Records, maxLength = Number.POSITIVE_INFI
   const lengthOf = (value: object) => JSON.stringify(value).length;
   let excess = lengthOf(all) - maxLength;
   const longestFirst = excess > 0 ? [...records].sort(([, a], [, b]) => lengthOf(b) - lengthOf(a)) : [];
-  for (const [key, record] of longestFirst) {
+  for (const [name, record] of longestFirst) {
     if (excess <= 0) break;
-    all[key] = { cursor: withoutLanes(record.cursor), epoch: record.epoch, revision: record.revision };
-    excess -= lengthOf(record) - lengthOf(all[key]);
+    all[name] = { cursor: withoutLanes(record.cursor), epoch: record.epoch, revision: record.revision };
+    excess -= lengthOf(record) - lengthOf(all[name]);
   }
   return JSON.stringify(all);
 }
 
 export function mergeRecords(own: Records, others: Records): void {
-  for (const [key, other] of others) {
-    const known = own.get(key);
-    if (!known || (other.epoch - known.epoch || other.revision - known.revision) > 0) own.set(key, other);
+  for (const [name, other] of others) {
+    const known = own.get(name);
+    if (!known || (other.epoch - known.epoch || other.revision - known.revision) > 0) own.set(name, other);
   }
 }
 
-export function forgetStatus(records: Records, key: string): void {
-  const record = records.get(key);
-  if (record?.status) records.set(key, { ...record, status: undefined, revision: record.revision + 1 });
+export function forgetStatus(records: Records, name: string): void {
+  const record = records.get(name);
+  if (record?.status) records.set(name, { ...record, status: undefined, revision: record.revision + 1 });
 }
 
 /** True if `copy` has this record's replay or start, or a later one. */
-export const hasEpoch = (copy: Records, key: string, { epoch }: WebhookRecord): boolean =>
-  (copy.get(key)?.epoch ?? Number.NEGATIVE_INFINITY) >= epoch;
+export const hasEpoch = (copy: Records, name: string, { epoch }: WebhookRecord): boolean =>
+  (copy.get(name)?.epoch ?? Number.NEGATIVE_INFINITY) >= epoch;
 
 /** Records on the own volume. They are not in the store, which a restore of the chain replaces. */
 export class RecordFile {
@@ -105,7 +105,7 @@ export class RecordFile {
 
   /** Calls must not overlap. */
   async save(): Promise<void> {
-    if (this.records.entries().every(([key, record]) => this.stored.get(key) === record)) return;
+    if (this.records.entries().every(([name, record]) => this.stored.get(name) === record)) return;
     const copy = new Map(this.records);
     try {
       await replaceFile(this.path, encodeRecords(copy));

@@ -18,7 +18,7 @@ import {
   hasEpoch,
   RecordFile,
   type Records,
-  recordKey,
+  recordName,
   type WebhookError,
   type WebhookRecord,
 } from "./records.ts";
@@ -129,7 +129,7 @@ export class Webhooks {
     const { records } = this.shared;
     const acknowledged = placesOf(this.recordsOf(records, bic, name));
     const written = Array.from(places, ([chain, cursor]) => {
-      const key = recordKey(bic, name, chain);
+      const key = recordName(bic, name, chain);
       const before = records.get(key);
       const epoch = Math.max(Date.now(), (before?.epoch ?? 0) + 1);
       const skip =
@@ -156,7 +156,7 @@ export class Webhooks {
   }
 
   private recordsOf(records: Records, bic: string, name: PushedFeed): ChainRecords {
-    return this.options.chainNames().map((chain) => [chain, records.get(recordKey(bic, name, chain))]);
+    return this.options.chainNames().map((chain) => [chain, records.get(recordName(bic, name, chain))]);
   }
 
   /** Runs the work on every chain, also on those that are added later, until the signal aborts. */
@@ -188,7 +188,7 @@ export class Webhooks {
       return this.onEachChain(AbortSignal.any([until]), async (chain) => {
         const startHeight = own.length === 0 ? chain.startHeight : 0;
         await runAsInstitution(`${receiver.bic} feeds`, () => pushFeed({ ...chain, ...feed, startHeight }));
-        if (!until.aborted) forgetStatus(records, recordKey(receiver.bic, name, chain.name));
+        if (!until.aborted) forgetStatus(records, recordName(receiver.bic, name, chain.name));
       });
     };
     return Promise.all(receivers.flatMap((receiver) => names.map((name) => pushOne(receiver, name))));

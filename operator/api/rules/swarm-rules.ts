@@ -2,7 +2,7 @@
 
 import { flagSettings, mapAmounts, mapLimits } from "../../../protocol/ledger/state/accounts/settings.ts";
 import { isSumRepresentable } from "../spec/amounts.ts";
-import { accountKey } from "../spec/genesis.ts";
+import { accountId } from "../spec/genesis.ts";
 import type { ValidatorSwarmSpec } from "../spec/spec.ts";
 import type { Problem } from "../validation-errors.ts";
 import { linkRules } from "./link-rules.ts";
@@ -199,7 +199,7 @@ export const plannerRules: readonly PlannerRule[] = [
     });
   },
   function accountsAreDistinct({ spec: { genesis } }) {
-    const names = [...genesis.accounts.map(accountKey), ...genesis.accounts.flatMap(({ iban }) => iban ?? [])];
+    const names = [...genesis.accounts.map(accountId), ...genesis.accounts.flatMap(({ iban }) => iban ?? [])];
     return [...Map.groupBy(names, (name) => name)]
       .filter(([, same]) => same.length > 1)
       .map(([twice]) => ({

@@ -160,7 +160,7 @@ const keyApproval = z
 export type Account = z.infer<typeof accountSchema>;
 
 /** Returns the text that is unique among a chain's accounts. */
-export const accountKey = ({
+export const accountId = ({
   institution,
   currency,
   name = "",
@@ -168,7 +168,7 @@ export const accountKey = ({
   `${institution} ${currency} ${name}`.trimEnd();
 
 /** Returns the accounts in the order of a genesis document. */
-export const sortAccounts = (accounts: readonly Account[]) => accounts.toSorted(by(accountKey));
+export const sortAccounts = (accounts: readonly Account[]) => accounts.toSorted(by(accountId));
 
 /** `spec.genesis`. The lists are limited because an object on an API server holds about a megabyte. */
 export const genesis = z.strictObject({

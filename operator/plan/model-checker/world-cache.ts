@@ -2,7 +2,7 @@
 import { hash } from "node:crypto";
 import type { Plan } from "../plan.ts";
 import { planFor } from "./operator.ts";
-import { canonicalKey, rolesOf, type Scenario, type World } from "./world.ts";
+import { canonicalForm, rolesOf, type Scenario, type World } from "./world.ts";
 
 export interface WorldCache {
   readonly scenario: Scenario;
@@ -25,7 +25,7 @@ export function createWorldCache(scenario: Scenario): WorldCache {
   };
   return {
     scenario,
-    key: memoize((world) => hash("sha1", canonicalKey(world, roles), "base64")),
+    key: memoize((world) => hash("sha1", canonicalForm(world, roles), "base64")),
     plan: memoize((world) => planFor(world, scenario)),
   };
 }

@@ -299,7 +299,7 @@ export function quorumOf(world: World, scenario: Scenario): number {
  * Serializes a world so that worlds which differ only by exchanging equal regions give the same string: regions are
  * sorted by their content and the references to them, then renamed by position.
  */
-export function canonicalKey(world: World, roles: ReadonlyMap<string, string>): string {
+export function canonicalForm(world: World, roles: ReadonlyMap<string, string>): string {
   const { regions, chain, memory, lock, ...rest } = world;
   const { seats = [], lost = [], rollout, failedRollout, ...remembered } = memory ?? {};
   const { seats: pairs = [], caughtUp = [], unhealthy = [] } = rollout ?? {};

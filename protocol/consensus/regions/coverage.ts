@@ -274,7 +274,7 @@ function hasRecovered({ times, began, signed, signedAt }: Outage, blocks: number
 }
 
 /** Returns the key under which a `suspect` or `sight` ballot is stored. */
-export function regionKey({ kind, modeSeq, regions }: Pick<RegionBallot, "kind" | "modeSeq" | "regions">): string {
+export function regionSlotName({ kind, modeSeq, regions }: Pick<RegionBallot, "kind" | "modeSeq" | "regions">): string {
   return `${kind} ${modeSeq} ${regions}`;
 }
 
@@ -291,7 +291,7 @@ function withdrawSuspicions(tracker: CoverageTracker, config: EpochConfig): Cove
   return {
     ...tracker,
     slots: new Map([...slots].filter(([key]) => stands(key))),
-    proven: proven.filter((certificate) => stands(regionKey(certificate))),
+    proven: proven.filter((certificate) => stands(regionSlotName(certificate))),
     cast: new Map([...cast].filter(([key]) => stands(key))),
   };
 }

@@ -20,7 +20,7 @@ import {
 } from "../testing/single-member-harness.ts";
 import { type Block, type Effect, height, type Input, type RegionVote, type SeatIndex, view } from "../types.ts";
 import { regionBitmap } from "./bitmap.ts";
-import { regionKey } from "./coverage.ts";
+import { regionSlotName } from "./coverage.ts";
 
 const [a, b, c] = others as [SeatIndex, SeatIndex, SeatIndex];
 const first = block(1);
@@ -107,7 +107,7 @@ describe("suspicions", () => {
     one.feed(certified("finalize", 1, first, [b, c, self]));
     for (const seat of [b, c]) one.feed(suspect(seat, a));
     const last = finalize(one, first, 1, [a, b, c, self].sort());
-    expect(one.state().coverage.slots.get(regionKey(suspicion(b, a)))).toBeUndefined();
+    expect(one.state().coverage.slots.get(regionSlotName(suspicion(b, a)))).toBeUndefined();
     const { signer: _, ...ballot } = suspicion(b, a);
     const change = {
       kind: "degrade-region",

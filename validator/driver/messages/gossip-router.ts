@@ -42,7 +42,7 @@ export function createGossipRouter(options: GossipRouterOptions): GossipRouter {
       yield;
       work();
     };
-    return options.runCooperatively(schedulerKeyOf(from), steps());
+    return options.runCooperatively(schedulerNameOf(from), steps());
   }
 
   async function route(from: PeerName, message: Gossip, bytes: Uint8Array): Promise<void> {
@@ -96,7 +96,7 @@ export function createGossipRouter(options: GossipRouterOptions): GossipRouter {
 }
 
 /** Returns the scheduler key of a peer's gossip. The peer's batches have a separate share. */
-const schedulerKeyOf = (from: PeerName) => ({ sender: `gossip ${from}` });
+const schedulerNameOf = (from: PeerName) => ({ sender: `gossip ${from}` });
 
 type GossipOf<Kind extends Gossip["kind"]> = Extract<Gossip, { kind: Kind }>;
 
@@ -160,7 +160,7 @@ async function handleProposal(
     return equivocationDetector.receiveRelayed(from, statementOfProposal(received));
   const work = measureSteps(clock, observe, "bls-verify", verifyProposal(keys(), received, options.ledger()));
   const begun = work.next();
-  const check = begun.done === true ? begun.value : await options.runCooperatively(schedulerKeyOf(from), work);
+  const check = begun.done === true ? begun.value : await options.runCooperatively(schedulerNameOf(from), work);
   if (check.kind === "forged") return penalize(from, check.reason);
   // The epoch may have ended meanwhile.
   if (header.epoch !== membership().config.epoch) return;

@@ -16,9 +16,9 @@ export interface ArchivedBlock {
   readonly outcome: Uint8Array;
 }
 
-/** A batch, keyed by its digest, or a sealed private payload, keyed by the hash of its message (hexadecimal). */
+/** A batch, named by its digest, or a sealed private payload, named by the hash of its message (hexadecimal). */
 export interface Part {
-  readonly key: string;
+  readonly name: string;
   readonly bytes: Uint8Array;
 }
 
@@ -114,8 +114,8 @@ export async function beginRun(disk: Disk, directory: string, first: number, ste
       const rows: Uint8Array[] = [];
       let chunks: Uint8Array[] = [];
       let waiting = 0;
-      for await (const { key, bytes } of parts) {
-        rows.push(encodePart(key, end, bytes));
+      for await (const { name, bytes } of parts) {
+        rows.push(encodePart(name, end, bytes));
         chunks.push(bytes);
         end += bytes.length;
         waiting += bytes.length;
@@ -175,8 +175,8 @@ export async function readHead(disk: Disk, run: Run, height: number): Promise<He
 }
 
 /** Returns undefined if the block has no such part, or if its bytes are damaged. */
-export async function readPart(disk: Disk, run: Run, head: Head, key: string): Promise<Uint8Array | undefined> {
-  const part = head.parts.get(key);
+export async function readPart(disk: Disk, run: Run, head: Head, name: string): Promise<Uint8Array | undefined> {
+  const part = head.parts.get(name);
   if (!part) return undefined;
   const bytes = await readAt(disk, run.path + blocksSuffix, part.offset, part.length);
   return bytes.length === part.length && crc32(bytes) === part.checksum ? bytes : undefined;
@@ -209,9 +209,9 @@ function decodeEntry(bytes: Buffer, row: number, slot: number) {
   return { offset, length: entry.readUInt32LE(4), checksum: entry.readUInt32LE(8) };
 }
 
-function encodePart(key: string, offset: number, bytes: Uint8Array): Uint8Array {
+function encodePart(name: string, offset: number, bytes: Uint8Array): Uint8Array {
   const row = Buffer.alloc(partBytes);
-  row.write(key, 0, 32, "hex");
+  row.write(name, 0, 32, "hex");
   row.writeUInt32LE(offset, 32);
   row.writeUInt32LE(bytes.length, 36);
   row.writeUInt32LE(crc32(bytes), 40);

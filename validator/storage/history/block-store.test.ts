@@ -152,7 +152,7 @@ test("older blocks are added below, in any order of the two ends, and go on afte
   const none = new Uint8Array(0);
   const block = (at: number) => ({ height: at, block: none, finalization: none, outcome: Buffer.from(`${at}`) });
   async function* parts() {
-    yield { key: digestOf("a part"), bytes: Uint8Array.of(1) };
+    yield { name: digestOf("a part"), bytes: Uint8Array.of(1) };
   }
   let history = await openHistory(disk, "/h", options);
   for (let at = 0; at < 20; at++) {
@@ -183,7 +183,7 @@ test("leaves outlive their blocks up to an eighth of the bound, and yield when t
   for (const end of ends) await history.saveLeaves(end, Uint8Array.of(end));
   const none = new Uint8Array(0);
   async function* parts() {
-    yield { key: digestOf("a part"), bytes: new Uint8Array(1 << 18) };
+    yield { name: digestOf("a part"), bytes: new Uint8Array(1 << 18) };
   }
   for (let at = 1; at <= 14; at++)
     await history.add({ height: at, block: none, finalization: none, outcome: none }, parts(), 1);

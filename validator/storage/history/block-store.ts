@@ -37,7 +37,7 @@ export interface History {
   readonly isFull: boolean;
   block(height: number): Promise<ArchivedBlock | undefined>;
   /** Returns a batch or sealed private payload of the block at this height. */
-  part(height: number, key: string): Promise<Uint8Array | undefined>;
+  part(height: number, name: string): Promise<Uint8Array | undefined>;
   /**
    * Adds a block. Durable after `flush`. `step`: 1 if newer blocks follow, -1 if older ones do. Each direction must
    * have only one caller. Rejects with `StorageFaultError`.
@@ -241,10 +241,10 @@ export async function openHistory(disk: Disk, directory: string, options: Histor
       return bytes() > fullShare * maxBytes();
     },
     block: (height) => read(height, async (_, head) => head),
-    async part(height, key) {
+    async part(height, name) {
       const found = await read(height, async (run, head) => {
-        if (!head.parts.has(key)) return "absent";
-        return readPart(disk, run, head, key);
+        if (!head.parts.has(name)) return "absent";
+        return readPart(disk, run, head, name);
       });
       return found === "absent" ? undefined : found;
     },

@@ -46,7 +46,7 @@ const maxBufferedBytes = 4 << 20;
  */
 async function* readParts(log: Log, contents: LogIndex, row: SettledRow, outcome: Uint8Array): AsyncGenerator<Part> {
   for (const { digest, location } of row.batches)
-    yield { key: digest, bytes: (await log.read(location, recordKind.batch)).subarray(batchPrefix) };
+    yield { name: digest, bytes: (await log.read(location, recordKind.batch)).subarray(batchPrefix) };
   const read = decodeOutcome(outcome, "none");
   const decided = read.kind === "ok" ? decidedMessages(read.value) : [];
   const privates = decided.flatMap((message) => {
@@ -61,7 +61,7 @@ async function* readParts(log: Log, contents: LogIndex, row: SettledRow, outcome
     });
     const next = privates.splice(0, rest < 0 ? privates.length : Math.max(1, rest));
     const payloads = await log.readAll(next);
-    for (const [i, { message }] of next.entries()) yield { key: message, bytes: payloads[i]!.subarray(privatePrefix) };
+    for (const [i, { message }] of next.entries()) yield { name: message, bytes: payloads[i]!.subarray(privatePrefix) };
   }
 }
 

@@ -276,6 +276,8 @@ describe("pure cores", () => {
       "client/relay-status.ts",
       "protocol/codec",
       "protocol/schemes",
+      "protocol/bank-settings.ts",
+      "protocol/ledger/state/accounts/settings.ts",
       ...ledger,
     ];
     const files = selectSources(["operator/api"], ["operator/api/crd"]);

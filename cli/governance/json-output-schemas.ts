@@ -1,5 +1,6 @@
 /** JSON output of `swarm governance` and `swarm key`. */
 import { z } from "zod";
+import { transaction } from "../../operator/api/governance-status.ts";
 import { text } from "../output/schema-fields.ts";
 
 export const governResultSchema = z.object({
@@ -7,7 +8,7 @@ export const governResultSchema = z.object({
   namespace: text("Namespace of the swarm."),
   transaction: text("SHA-256 of the signed transaction, hexadecimal."),
   proposal: text("ID of the proposal; empty for an order."),
-  outcome: z.enum(["Granted", "Recorded", "Refused", "Superseded", "Pending"]).meta({
+  outcome: transaction.shape.outcome.meta({
     description:
       "Answer of the chain. `Recorded`: the proposal needs more approvals. `Superseded`: a later order was executed first. `Pending`: no answer in time.",
   }),

@@ -1,8 +1,8 @@
 /** JSON output of the commands that send and check files. */
 import { z } from "zod";
-import { reason } from "../client/gateway-responses.ts";
 import { amount, count, flag, text } from "../output/schema-fields.ts";
 
+const reason = z.object({ code: text("ISO 20022 reason, e.g. `AM04`."), message: text("Reason in words.") });
 export const submitResultSchema = z.object({
   messageId: text("MsgId of the file."),
   status: text(

@@ -1,5 +1,6 @@
 /** JSON output of the commands on swarms. That of `swarm status` is in `status-schema.ts`. */
 import { z } from "zod";
+import { explanationSchema } from "../../operator/api/plan-explanation-config-map.ts";
 import { amount, count, flag, text } from "../output/schema-fields.ts";
 
 const problem = z.object({
@@ -80,35 +81,7 @@ export const explainResultSchema = z.object({
   namespace: text("Namespace of the swarm."),
   observed: flag("Whether the explanation is about the newest spec."),
   notReady: text("Why the swarm is not ready; empty if it is."),
-  generation: count("Generation of the spec that the plan was made for."),
-  epoch: count("Epoch of the current validator set."),
-  power: z
-    .object({
-      total: count("Total voting power (W) of the current validator set; 0 before genesis."),
-      available: count("Voting power that is seen voting."),
-      fault: count("F: maximum voting power that may fail."),
-      budgetLeft: count("Voting power that may still fail, or be taken down, without stopping the swarm."),
-    })
-    .meta({ description: "Voting power." }),
-  underWay: text("Disruption for which the lock is held; empty while it is free."),
-  next: z
-    .array(
-      z.object({
-        what: text("What the operator will do."),
-        reason: text("Reason, one word."),
-        message: text("Reason, in a sentence."),
-      }),
-    )
-    .meta({ description: "Next actions, in order; may be empty." }),
-  waits: z
-    .array(
-      z.object({
-        topic: text("What the decision is about."),
-        reason: text("Reason, one word."),
-        message: text("What blocks the decision, in a sentence."),
-      }),
-    )
-    .meta({ description: "Decisions that wait." }),
+  ...explanationSchema.shape,
 });
 /** JSON output of `swarm explain`. */
 export type ExplainResult = Readonly<z.infer<typeof explainResultSchema>>;

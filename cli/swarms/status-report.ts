@@ -3,7 +3,6 @@
  */
 
 import { z } from "zod";
-import { unreachablePeers } from "../../operator/api/status.ts";
 import {
   arrayAt,
   isRecord,
@@ -14,13 +13,7 @@ import {
 import { mainContainerStatus } from "../../operator/objects/containers.ts";
 import { isReady, podsOf, readinessOf } from "../cluster/pods.ts";
 import type { LiveMetrics } from "./live-metrics.ts";
-import {
-  archiveStateSchema,
-  type RegionReport,
-  type SeatReport,
-  type SwarmReport,
-  statusParts,
-} from "./status-schema.ts";
+import { type RegionReport, type SeatReport, type SwarmReport, statusParts } from "./status-schema.ts";
 
 const count = z.int().min(0);
 const specPart = z.object({
@@ -31,19 +24,7 @@ const specPart = z.object({
     .default({ coverage: {} }),
 });
 
-const seatPart = z.object({
-  name: z.string(),
-  region: z.string(),
-  power: count,
-  role: z.string(),
-  voting: z.string(),
-  identity: z.string(),
-  generation: count,
-  reputation: z.object({ score: count, reason: z.string(), demoted: z.boolean() }).optional(),
-  replacedAt: z.string().optional(),
-  runBy: z.string().optional(),
-});
-type Seat = z.infer<typeof seatPart>;
+type Seat = z.infer<typeof statusParts.seat>;
 
 /** A list that drops its invalid entries. */
 const lenientArray = <T extends z.ZodType>(entry: T) =>
@@ -60,19 +41,16 @@ const statusPart = z.object({
   chainId: z.string().catch(""),
   epoch: count.catch(0),
   power: statusParts.power.nullable().catch(null),
-  seats: lenientArray(seatPart),
+  seats: lenientArray(statusParts.seat),
   sites: lenientArray(statusParts.site),
-  requiredRegions: z
-    .array(z.object({ name: z.string(), power: count }))
-    .optional()
-    .catch(undefined),
-  roles: statusParts.roles.optional().catch(undefined),
+  requiredRegions: statusParts.requiredRegions.catch(undefined),
+  roles: statusParts.roles.catch(undefined),
   disruptionLock: statusParts.disruptionLock.nullable().catch(null),
   membershipChange: statusParts.membershipChange.nullable().catch(null),
   rollout: statusParts.rollout.nullable().catch(null),
   canary: statusParts.canary.nullable().catch(null),
-  archive: archiveStateSchema.catch(undefined),
-  unreachablePeers: unreachablePeers.catch(undefined),
+  archive: statusParts.archive.catch(undefined),
+  unreachablePeers: statusParts.unreachablePeers.catch(undefined),
   lastCheckpoint: statusParts.checkpoint.nullable().catch(null),
 });
 

@@ -23,7 +23,8 @@ import { homesOf, ownerOf, type SearchScope } from "../search/known-payment.ts";
 import { findOnAnyChain } from "../search/originals.ts";
 import { withFields, withPayloads } from "../search/scan.ts";
 import type { PaymentQuery } from "../store/file-record.ts";
-import { type ReviewDecision, readReviewDecision, submitReviewDecision } from "../submission/review-decisions.ts";
+import type { ReviewDecision } from "../submission/review-decision-schema.ts";
+import { readReviewDecision, submitReviewDecision } from "../submission/review-decisions.ts";
 import { describePending } from "./pending-payments-handler.ts";
 
 const UNKNOWN = retryLater(503, 1_000, "the answer is not known yet: repeat the request");

@@ -1,36 +1,7 @@
 /** Parameters and responses of the compliance desk's operations. */
 import { z } from "zod";
-import { reviewDecision } from "../submission/review-decisions.ts";
-import { describeProblem, describeResponse, lookupErrors, pendingPayment, time, wholeNumber } from "./schemas.ts";
-
-const result = z
-  .object({
-    verdict: z.enum(["clear", "refuse", "hold", "outage"]),
-    listVersion: z.string().optional(),
-    caseReference: z.string().optional(),
-    reasonCode: z.string().optional(),
-  })
-  .meta({ id: "ScreeningResult" });
-
-const verdict = result.extend({ uetr: z.string().optional(), time }).meta({ id: "PaymentVerdict" });
-const hit = result.extend({ bic: z.string(), lei: z.string().optional() }).meta({ id: "ParticipantHit" });
-
-const hold = pendingPayment
-  .extend({
-    messageId: z.string().optional(),
-    details: z.string().optional().describe("XML of parties and remittance; absent while no validator serves it"),
-    originalDetails: z.string().optional().describe("The same of the payment that a return sends back"),
-    screening: result.optional().describe("What the service answers now"),
-  })
-  .meta({ id: "Hold" });
-
-const decision = reviewDecision
-  .extend({
-    pendingId: z.string(),
-    height: z.int(),
-    outcome: z.string().optional().describe("The payment's receipt now, such as settled, queued or review-rejected"),
-  })
-  .meta({ id: "HoldDecision" });
+import { hold, holdDecision, paymentVerdict, screenedParticipants } from "./response-bodies.ts";
+import { describeProblem, describeResponse, lookupErrors, wholeNumber } from "./schemas.ts";
 
 const operation = (operationId: string, summary: string, body: z.ZodType, errors = {}) => ({
   operationId,
@@ -53,7 +24,7 @@ export const listHolds = {
 };
 
 const onHold = (operationId: string, summary: string, errors = {}) => ({
-  ...operation(operationId, summary, decision, {
+  ...operation(operationId, summary, holdDecision, {
     ...errors,
     410: describeProblem("It was decided in a block that is no longer kept"),
   }),
@@ -76,7 +47,7 @@ export const listVerdicts = {
   ...operation(
     "listVerdicts",
     "Up to 1,000 verdicts on a file that this replica has recorded, newest first",
-    z.object({ verdicts: z.array(verdict) }).meta({ id: "VerdictList" }),
+    z.object({ verdicts: z.array(paymentVerdict) }).meta({ id: "VerdictList" }),
   ),
   querystring: z.object({ messageId: z.string().max(140), uetr: z.string().max(36).optional() }),
 };
@@ -84,11 +55,5 @@ export const listVerdicts = {
 export const getParticipants = operation(
   "getScreenedParticipants",
   "The participants that the last complete run did not clear",
-  z
-    .object({
-      screenedAt: time.optional(),
-      overdue: z.boolean().describe("True without a complete run in the last 24 hours"),
-      hits: z.array(hit).optional(),
-    })
-    .meta({ id: "ScreenedParticipants" }),
+  screenedParticipants,
 );

@@ -130,7 +130,7 @@ const statusReport = z
   })
   .meta({ id: "StatusReport" });
 
-const account = z
+export const account = z
   .object({
     currency: text("ISO 4217"),
     name: text("Absent for the main account in the currency").optional(),
@@ -148,7 +148,7 @@ const account = z
   })
   .meta({ id: "Account", description: "`available` is `balance` plus `debitCap` minus `held` and `inTransit`" });
 
-const shareUse = z
+export const shareUse = z
   .object({ resource: z.enum(resources), used: z.int(), share: z.int() })
   .meta({ id: "ShareUse", description: "What the bank uses of the ledger. At its share, it is told to retry" });
 
@@ -371,6 +371,10 @@ export const getNettedProof = {
   },
 };
 
+export const accountList = z
+  .object({ shard, height: z.int(), time, accounts: z.array(account), shares: z.array(shareUse) })
+  .meta({ id: "AccountList" });
+
 export const listAccounts = {
   operationId: "listAccounts",
   tags: ["Accounts"],
@@ -378,9 +382,7 @@ export const listAccounts = {
   response: {
     ...errors,
     200: describeResponse("Accounts", {
-      [JSON_TYPE]: z
-        .object({ shard, height: z.int(), time, accounts: z.array(account), shares: z.array(shareUse) })
-        .meta({ id: "AccountList" }),
+      [JSON_TYPE]: accountList,
     }),
   },
 };

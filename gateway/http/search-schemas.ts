@@ -1,39 +1,8 @@
 /** The operation that finds a bank's payments. */
 import { z } from "zod";
 import { splitPlaces } from "../delivery/linked-cursor.ts";
-import {
-  amount,
-  date,
-  describeResponse,
-  followUps,
-  lookupErrors,
-  paymentStatus,
-  shard,
-  text,
-  wholeNumber,
-} from "./schemas.ts";
-
-const foundPayment = paymentStatus
-  .omit({ note: true, resolution: true })
-  .extend({
-    direction: z.enum(["sent", "received"]),
-    type: text("The message, such as pacs.008"),
-    uetr: text("The id in the ledger: the UETR of a pacs.008, else derived"),
-    statedUetr: text("The UETR that statements and exports show").optional(),
-    messageId: text("MsgId of its sender's file").optional(),
-    deliveryId: text("MsgId under which you received it").optional(),
-    from: text("BIC"),
-    to: text("BIC; absent if it was refused before it had a receiver").optional(),
-    amount: amount.optional(),
-    currency: text("ISO 4217").optional(),
-    date: date.optional().describe("Business date of its status"),
-    height: z.int().optional(),
-    shard,
-    original: text("For a return or notice: the id of the payment that it follows up").optional(),
-    returnReason: text("ExternalReturnReason1Code").optional(),
-    followUps,
-  })
-  .meta({ id: "FoundPayment" });
+import { searchPage } from "./response-bodies.ts";
+import { describeResponse, lookupErrors, wholeNumber } from "./schemas.ts";
 
 /** Where a search continues on one chain: a height, and perhaps a position in its block. */
 export const SEARCH_PLACE = /^\d{1,15}(\.\d{1,15})?$/;
@@ -69,13 +38,7 @@ export const findPayments = {
   response: {
     ...lookupErrors,
     200: describeResponse("One page", {
-      "application/json": z
-        .object({
-          payments: z.array(foundPayment),
-          next: text("Absent on the last page. A page may be empty and still have a next one").optional(),
-          note: text("Present if older payments that may match are no longer kept").optional(),
-        })
-        .meta({ id: "SearchPage" }),
+      "application/json": searchPage,
     }),
   },
 };

@@ -2,9 +2,9 @@
 
 import { z } from "zod";
 import { PUBLIC_FEEDS } from "../delivery/block-places.ts";
-import { webhookError } from "../delivery/webhooks/records.ts";
 import { screeningAnswer, screeningRequest } from "../screening/schema.ts";
-import { cursorGone, describeResponse, feedEntry, lookupErrors, text, time } from "./schemas.ts";
+import { webhookReplay, webhookStatus } from "./response-bodies.ts";
+import { cursorGone, describeResponse, feedEntry, lookupErrors, text } from "./schemas.ts";
 
 const XML = { "application/xml": { schema: { type: "string", format: "binary" } } };
 const tags = ["Webhooks"];
@@ -17,34 +17,15 @@ const feedErrors = {
   410: describeResponse("The feed cannot continue from this cursor", { "application/problem+json": cursorGone }),
 };
 
-const error = webhookError.extend({ time }).meta({ id: "WebhookError" });
-const backlog = z
-  .object({
-    entries: z.int().describe("Read from the feed, and not acknowledged"),
-    blocks: z.int().describe("Since the oldest entry that may be unacknowledged"),
-    since: time.optional().describe("When the oldest of the entries settled"),
-  })
-  .meta({ id: "WebhookBacklog" });
-const pushedFeed = z
-  .object({
-    feed: text("Its name, or `local-reports`: this gateway's reports on messages in no block"),
-    state: z.enum(["current", "behind", "failing", "unknown"]).describe("`unknown`: no gateway is known to send it"),
-    cursor: text("All entries up to here are acknowledged").optional(),
-    backlog: backlog.optional(),
-    lastError: error.optional(),
-  })
-  .meta({ id: "WebhookFeed" });
-const status = z
-  .object({ maxEntryBytes: z.int(), feeds: z.array(pushedFeed), lastRequestError: error.optional() })
-  .meta({ id: "WebhookStatus" });
-const replay = z.object({ feed: z.string(), cursor: z.string() }).meta({ id: "WebhookReplay" });
-
 export const getWebhook = {
   operationId: "getWebhook",
   tags: ["Feeds"],
   summary: "Your webhook's backlog and last errors",
   params,
-  response: { ...lookupErrors, 200: describeJson("Some seconds old at most. Errors stay after a recovery", status) },
+  response: {
+    ...lookupErrors,
+    200: describeJson("Some seconds old at most. Errors stay after a recovery", webhookStatus),
+  },
 };
 
 export const replayWebhook = {
@@ -56,7 +37,10 @@ export const replayWebhook = {
     feed: z.enum(PUBLIC_FEEDS).exclude(["requests"]).default("feed"),
     from: text("A cursor of that feed, or 0 for its oldest entry. One ahead of the webhook skips entries"),
   }),
-  response: { ...feedErrors, 202: describeJson("The cursor is stored, and the replay begins within seconds", replay) },
+  response: {
+    ...feedErrors,
+    202: describeJson("The cursor is stored, and the replay begins within seconds", webhookReplay),
+  },
 };
 
 export const getEntry = {

@@ -4,7 +4,6 @@
  */
 import { randomBytes } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
-import { z } from "zod";
 import { tryParseJson } from "../../lib/json.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { decisionRecord } from "../../protocol/codec/decision-record.ts";
@@ -28,13 +27,7 @@ import { signMessage, zoneIndex } from "../chain/signed-message-builder.ts";
 import { submitWithFailover } from "../chain/validator-client.ts";
 import { type ClientInstitution, signingKeysOf } from "./attempt.ts";
 import { validatorsFor } from "./message-tracking.ts";
-
-export const reviewDecision = z.object({
-  action: z.enum(["release", "reject"]),
-  officer: z.string().describe("Subject of the officer's certificate"),
-  time: z.string().meta({ format: "date-time" }),
-});
-export type ReviewDecision = z.infer<typeof reviewDecision>;
+import { type ReviewDecision, reviewDecision } from "./review-decision-schema.ts";
 
 /** How long a decision may wait for its block, ms. */
 const LIFETIME_MS = 30_000;

@@ -35,7 +35,7 @@ const proposal = z.strictObject({
   document: text(65_536, "The proposal as JSON. Unset if the status has no room for it.").optional(),
 });
 
-const transaction = z.strictObject({
+export const transaction = z.strictObject({
   id: text(64, "ID that its submitter chose."),
   outcome: z.enum(["Pending", "Recorded", "Granted", "Refused", "Superseded"]).meta({
     description:

@@ -6,23 +6,37 @@ import { z } from "zod";
 
 const count = z.int().min(0);
 const sentence = z.string().max(32_768);
+const reason = z.string().max(1_024).describe("Reason, one word.");
+
+const power = z.object({
+  total: count.describe("Total voting power (W) of the current validator set; 0 before genesis."),
+  available: count.describe("Voting power that is seen voting."),
+  fault: count.describe("F: maximum voting power that may fail."),
+  budgetLeft: count.describe("Voting power that may still fail, or be taken down, without stopping the swarm."),
+});
+const action = z.object({
+  what: sentence.describe("What the operator will do."),
+  reason,
+  message: sentence.describe("Reason, in a sentence."),
+});
+const wait = z.object({
+  topic: z.string().max(63).describe("What the decision is about."),
+  reason,
+  message: sentence.describe("What blocks the decision, in a sentence."),
+});
 
 /** Unknown fields are ignored, because a newer operator may write more. */
-const schema = z.object({
-  /** Generation of the spec that the plan was made for. */
-  generation: count,
-  epoch: count,
-  power: z.object({ total: count, available: count, fault: count, budgetLeft: count }),
-  /** The disruption that holds the disruption lock; "" when the lock is free. */
-  underWay: z.string().max(1_024),
-  /** The next actions, in order. */
-  next: z.array(z.object({ what: sentence, reason: z.string().max(1_024), message: sentence })).max(10_000),
-  /** Decisions that wait, and what blocks them. */
-  waits: z.array(z.object({ topic: z.string().max(63), reason: z.string().max(1_024), message: sentence })).max(10_000),
+export const explanationSchema = z.object({
+  generation: count.describe("Generation of the spec that the plan was made for."),
+  epoch: count.describe("Epoch of the current validator set."),
+  power: power.describe("Voting power."),
+  underWay: z.string().max(1_024).describe("Disruption for which the lock is held; empty while it is free."),
+  next: z.array(action).max(10_000).describe("Next actions, in order; may be empty."),
+  waits: z.array(wait).max(10_000).describe("Decisions that wait."),
 });
 
 /** Explanation of a plan, without its time, so that equal plans have equal explanations. */
-export type Explanation = z.infer<typeof schema>;
+export type Explanation = z.infer<typeof explanationSchema>;
 
 const key = "plan.json";
 
@@ -38,7 +52,7 @@ export const explanationData = (explanation: Explanation): Readonly<Record<strin
 export function readExplanation(data: unknown): Explanation | undefined {
   const parsed = z.object({ [key]: z.string() }).safeParse(data);
   try {
-    return schema.safeParse(JSON.parse(parsed.data?.[key] ?? "")).data;
+    return explanationSchema.safeParse(JSON.parse(parsed.data?.[key] ?? "")).data;
   } catch {
     return undefined;
   }

@@ -14,8 +14,9 @@ import type { FeedEntry } from "../feed-entry-builder.ts";
 import type { FeedSources } from "../feed-page.ts";
 import type { Places } from "../linked-cursor.ts";
 import { Backlog, type SenderQueue } from "./backlog.ts";
+import type { WebhookError } from "./error-schema.ts";
 import { postEntry, type Receiver, type Refusals, type WrittenEntry } from "./event.ts";
-import { type Records, recordName, type WebhookError, type WebhookRecord } from "./records.ts";
+import { type Records, recordName, type WebhookRecord } from "./records.ts";
 import { createSlots } from "./slots.ts";
 
 export type PushedFeed = Exclude<FeedName, "reports" | "requests">;

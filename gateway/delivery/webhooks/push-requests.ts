@@ -7,8 +7,8 @@ import { runCooperatively } from "../../runtime/fair-cpu-scheduler.ts";
 import type { ReadFeed } from "../feed.ts";
 import type { FeedEntry } from "../feed-entry-builder.ts";
 import type { FeedSources } from "../feed-page.ts";
+import type { WebhookError } from "./error-schema.ts";
 import { postEntry, type Receiver, sizeOf, type WrittenEntry, writeOut } from "./event.ts";
-import type { WebhookError } from "./records.ts";
 import type { WithSlot } from "./slots.ts";
 
 export interface RequestPushOptions extends Pick<FeedSources, "scopeOf" | "recent" | "metrics" | "tracing"> {

@@ -9,16 +9,9 @@ import { replaceFile } from "../../../lib/fs/durable-files.ts";
 import { tryParseJson } from "../../../lib/json.ts";
 import { hubName } from "../../../protocol/ledger/state/links/peer.ts";
 import { CURSOR_FORM, withoutLanes } from "../feed-cursor.ts";
+import { webhookError } from "./error-schema.ts";
 
 const time = z.iso.datetime();
-
-export const webhookError = z.object({
-  time,
-  reason: z.string().max(200).describe("Such as `HTTP 413` or `ECONNREFUSED`"),
-  from: z.string().max(11).optional().describe("BIC of the entry's sender"),
-  messageId: z.string().max(35).optional().describe("MsgId of the entry"),
-});
-export type WebhookError = z.infer<typeof webhookError>;
 
 const recordSchema = z.object({
   cursor: z.string().regex(CURSOR_FORM),

@@ -10,18 +10,11 @@ import { createLeaseClient } from "../../runtime/lease-client.ts";
 import { isAheadOf, withoutLanes } from "../feed-cursor.ts";
 import type { FeedSources } from "../feed-page.ts";
 import { joinPlaces, type Places } from "../linked-cursor.ts";
+import type { WebhookError } from "./error-schema.ts";
 import { WebhookLease } from "./lease.ts";
 import { createPushSlots, type PushedFeed, type PushOptions, pushFeed } from "./push-feed.ts";
 import { pushRequests, type RequestPushOptions } from "./push-requests.ts";
-import {
-  forgetStatus,
-  hasEpoch,
-  RecordFile,
-  type Records,
-  recordName,
-  type WebhookError,
-  type WebhookRecord,
-} from "./records.ts";
+import { forgetStatus, hasEpoch, RecordFile, type Records, recordName, type WebhookRecord } from "./records.ts";
 import { createSlots } from "./slots.ts";
 
 /** A chain whose directory is known. `signal` aborts when it is no longer followed. */

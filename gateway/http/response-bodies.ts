@@ -1,0 +1,101 @@
+/**
+ * Bodies of the responses on searches, webhooks and the compliance desk. The CLI derives its output from them, so they
+ * stand apart from their operations, whose modules would load the gateway's clients of validators into it.
+ */
+import { z } from "zod";
+import { webhookError } from "../delivery/webhooks/error-schema.ts";
+import { reviewDecision } from "../submission/review-decision-schema.ts";
+import { amount, date, followUps, paymentStatus, pendingPayment, shard, text, time } from "./schemas.ts";
+
+export const foundPayment = paymentStatus
+  .omit({ note: true, resolution: true })
+  .extend({
+    direction: z.enum(["sent", "received"]),
+    type: text("The message, such as pacs.008"),
+    uetr: text("The id in the ledger: the UETR of a pacs.008, else derived"),
+    statedUetr: text("The UETR that statements and exports show").optional(),
+    messageId: text("MsgId of its sender's file").optional(),
+    deliveryId: text("MsgId under which you received it").optional(),
+    from: text("BIC"),
+    to: text("BIC; absent if it was refused before it had a receiver").optional(),
+    amount: amount.optional(),
+    currency: text("ISO 4217").optional(),
+    date: date.optional().describe("Business date of its status"),
+    height: z.int().optional(),
+    shard,
+    original: text("For a return or notice: the id of the payment that it follows up").optional(),
+    returnReason: text("ExternalReturnReason1Code").optional(),
+    followUps,
+  })
+  .meta({ id: "FoundPayment" });
+
+export const searchPage = z
+  .object({
+    payments: z.array(foundPayment),
+    next: text("Absent on the last page. A page may be empty and still have a next one").optional(),
+    note: text("Present if older payments that may match are no longer kept").optional(),
+  })
+  .meta({ id: "SearchPage" });
+
+const error = webhookError.extend({ time }).meta({ id: "WebhookError" });
+const backlog = z
+  .object({
+    entries: z.int().describe("Read from the feed, and not acknowledged"),
+    blocks: z.int().describe("Since the oldest entry that may be unacknowledged"),
+    since: time.optional().describe("When the oldest of the entries settled"),
+  })
+  .meta({ id: "WebhookBacklog" });
+export const pushedFeed = z
+  .object({
+    feed: text("Its name, or `local-reports`: this gateway's reports on messages in no block"),
+    state: z.enum(["current", "behind", "failing", "unknown"]).describe("`unknown`: no gateway is known to send it"),
+    cursor: text("All entries up to here are acknowledged").optional(),
+    backlog: backlog.optional(),
+    lastError: error.optional(),
+  })
+  .meta({ id: "WebhookFeed" });
+export const webhookStatus = z
+  .object({ maxEntryBytes: z.int(), feeds: z.array(pushedFeed), lastRequestError: error.optional() })
+  .meta({ id: "WebhookStatus" });
+export const webhookReplay = z.object({ feed: z.string(), cursor: z.string() }).meta({ id: "WebhookReplay" });
+
+export const screeningResult = z
+  .object({
+    verdict: z.enum(["clear", "refuse", "hold", "outage"]),
+    listVersion: z.string().optional(),
+    caseReference: z.string().optional(),
+    reasonCode: z.string().optional(),
+  })
+  .meta({ id: "ScreeningResult" });
+
+export const paymentVerdict = screeningResult
+  .extend({ uetr: z.string().optional(), time })
+  .meta({ id: "PaymentVerdict" });
+export const participantHit = screeningResult
+  .extend({ bic: z.string(), lei: z.string().optional() })
+  .meta({ id: "ParticipantHit" });
+
+export const hold = pendingPayment
+  .extend({
+    messageId: z.string().optional(),
+    details: z.string().optional().describe("XML of parties and remittance; absent while no validator serves it"),
+    originalDetails: z.string().optional().describe("The same of the payment that a return sends back"),
+    screening: screeningResult.optional().describe("What the service answers now"),
+  })
+  .meta({ id: "Hold" });
+
+export const holdDecision = reviewDecision
+  .extend({
+    pendingId: z.string(),
+    height: z.int(),
+    outcome: z.string().optional().describe("The payment's receipt now, such as settled, queued or review-rejected"),
+  })
+  .meta({ id: "HoldDecision" });
+
+export const screenedParticipants = z
+  .object({
+    screenedAt: time.optional(),
+    overdue: z.boolean().describe("True without a complete run in the last 24 hours"),
+    hits: z.array(participantHit).optional(),
+  })
+  .meta({ id: "ScreenedParticipants" });

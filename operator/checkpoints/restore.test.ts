@@ -1,13 +1,16 @@
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { progressIn } from "../api/progress.ts";
+import { spec as specSchema } from "../api/spec/spec.ts";
 import { status } from "../api/status.ts";
+import { readQuickstart } from "../api/testing/quickstart.ts";
 import { createExpectations } from "../apply/pending-write-expectations.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
 import type { ObjectCache } from "../kube/informers.ts";
+import { swarmCheckpoints } from "../kube/kinds.ts";
 import { idOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RemoveOptions, RemoveResult, Writer } from "../kube/writer.ts";
 import { restoreLabel } from "../objects/names.ts";
-import { reconcileRestore, restoreTargets, withRestoreObstacle } from "./restore.ts";
+import { findRestoreSource, reconcileRestore, restoreTargets, withRestoreObstacle } from "./restore.ts";
 
 const minute = 60_000;
 const now = Date.UTC(2030, 0, 1);
@@ -106,4 +109,43 @@ test.each([
   const { conditions } = withRestoreObstacle(unready, undefined, input, undefined);
   expect(progressIn(conditions)).toMatchObject({ state: verdict, message: expect.stringContaining(quoted) });
   expect(conditions.find(({ type }) => type === "Ready")?.message).toContain(quoted);
+});
+
+describe("a restore finds its bucket", () => {
+  const quickstart = readQuickstart();
+  /** Every swarm here calls its store `backup`. */
+  const writingTo = (bucket: string) =>
+    specSchema.parse({
+      ...quickstart.spec,
+      objectStores: [{ name: "backup", bucket, region: "here", credentialsSecret: "store", objectLock: { days: 1 } }],
+      checkpoints: { everyBlocks: 1_000, destination: { objectStore: "backup" } },
+    });
+  const { apiVersion } = quickstart;
+  const former = { ...object("ValidatorSwarm", "former"), apiVersion, spec: writingTo("former-bucket") };
+  const checkpoint = {
+    ...object("SwarmCheckpoint", "last"),
+    apiVersion,
+    spec: { swarm: "former" },
+    status: { manifest: "last.json" },
+  };
+  const objects: ObjectCache = {
+    get: (kind) => (kind === swarmCheckpoints ? checkpoint : former),
+    list: () => [],
+    childrenOf: () => [],
+    hasReached: () => true,
+  };
+  const input = { swarm, spec: writingTo("own-bucket"), objects };
+
+  test("by the name of a store, without that store's lock", () => {
+    const source = findRestoreSource(input, { objectStore: "backup", manifest: "m.json" });
+    expect(source).toMatchObject({ manifest: "m.json", destination: { s3: { bucket: "own-bucket" } } });
+    expect(source).not.toHaveProperty("destination.s3.objectLock");
+  });
+
+  test("among the stores of the swarm that wrote the checkpoint, although its own has the same name", () => {
+    expect(findRestoreSource(input, { checkpoint: "last" })).toMatchObject({
+      manifest: "last.json",
+      destination: { s3: { bucket: "former-bucket" } },
+    });
+  });
 });

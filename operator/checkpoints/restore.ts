@@ -102,7 +102,7 @@ export async function reconcileRestore(context: ApplyContext & RestoreInput): Pr
   const point = genesis && restoredOf(genesis);
   if (!point) return ensured;
   const recovery = joinRecord.read(swarm, objects)?.recovery ?? "";
-  const source = sourceOf(context, spec.restoreFrom);
+  const source = findRestoreSource(context, spec.restoreFrom);
   if (typeof source === "string") return { kind: "refused", message: source };
   const { chainId, height, stateRoot } = point;
   const { manifest, manifestDigest, destination, claim } = source;
@@ -158,8 +158,8 @@ interface RestoreSource {
 }
 
 /** Finds the checkpoint's location, or says in a sentence what is missing. */
-function sourceOf(
-  { swarm, spec, objects }: RestoreInput,
+export function findRestoreSource(
+  { swarm, spec, objects }: Pick<RestoreInput, "swarm" | "spec" | "objects">,
   { checkpoint: name, objectStore, manifest }: NonNullable<ValidatorSwarmSpec["restoreFrom"]>,
 ): RestoreSource | string {
   if (objectStore !== undefined && manifest !== undefined) {

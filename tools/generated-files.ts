@@ -51,7 +51,7 @@ function parametersPage(): GeneratedFile {
 
 *Local*: one validator may differ from the others, through its configuration. *Rolling*: differs harmlessly while it is being changed, one validator after the other. *Governed*: chain state, changed by a governance transaction, equal on all.
 
-A ValidatorSwarm sets them under \`spec.consensus\`, most of them in its group \`advanced\`. [Its reference](validatorswarm.md#spec) gives the path of each.
+A ValidatorSwarm sets them under \`spec.consensus\`, most of them in its group \`advanced\`. \`kubectl explain vsw.spec.consensus\` shows where each one is.
 
 | name | default | range | unit | scope | meaning |
 |---|---|---|---|---|---|

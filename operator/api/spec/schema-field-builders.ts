@@ -8,7 +8,7 @@ import { satisfies } from "../cel/evaluate.ts";
 import { maxQuantityLength, quantityPattern } from "../cel/quantities.ts";
 
 /** Metadata of a schema that the CRD generator reads. */
-export interface CrdMeta {
+interface CrdMeta {
   readonly "x-kubernetes-list-type"?: "map" | "set" | "atomic";
   readonly "x-kubernetes-list-map-keys"?: readonly string[];
   readonly "x-kubernetes-preserve-unknown-fields"?: true;

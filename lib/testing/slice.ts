@@ -14,6 +14,12 @@ export function parseSlice(text: string): Slice {
   return { number, count };
 }
 
-/** Deals the groups out in turn, so that each item is in exactly one slice, together with the rest of its group. */
-export const takeSlice = <Item>(items: readonly Item[], slice: Slice, groupOf: (item: Item) => string): Item[] =>
-  [...Map.groupBy(items, groupOf).values()].filter((_, index) => index % slice.count === slice.number - 1).flat();
+/**
+ * Deals the groups out in turn, so that each item is in exactly one slice, together with the rest of its group. The
+ * items keep their order.
+ */
+export function takeSlice<Item>(items: readonly Item[], slice: Slice, groupOf: (item: Item) => string): Item[] {
+  const groups = [...new Set(items.map(groupOf))];
+  const dealt = new Set(groups.filter((_, index) => index % slice.count === slice.number - 1));
+  return items.filter((item) => dealt.has(groupOf(item)));
+}

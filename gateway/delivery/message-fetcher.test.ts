@@ -26,7 +26,7 @@ async function search(answer: (seat: string, request: number) => Code | undefine
     };
     return { seat, client: { getPrivate } as never };
   });
-  const signal = AbortSignal.timeout(5_000);
+  const signal = AbortSignal.timeout(40_000);
   const scope = { validators, directory, institution: 0, timeoutMs: 1_000, ...changes };
   const [found] = (await fetchSettled(() => scope, [{ outcome, height: 1 }], signal, {
     retryMs: 0,

@@ -35,14 +35,14 @@ const elsewhere: Readonly<Record<string, string>> = {
   autoscaling: "operator/api/testing/invalid-field-combinations.ts: it bounds `replicas`.",
   "capacity.duplicateWindowDays": "operator/plan/capacity-status.test.ts: it changes only defaults.",
   "authority.keySecretName": "e2e/kubernetes/api/swarm-lifecycle-scenarios.ts",
-  inheritedMetadata: "operator/workloads.test.ts",
+  inheritedMetadata: "operator/workloads.io.test.ts",
   restoreFrom: "e2e/faults/restore.e2e.ts",
   "links[].name": "e2e/extensions/links/operator.e2e.ts",
   "objectStores[].name": "operator/api/testing/invalid-object-stores.ts: other fields refer to it.",
   "archive.zones[]": "operator/objects/archiver.test.ts",
   "monitoring.prometheus": "e2e/faults/rollouts/canary.e2e.ts",
-  "tls.issuerRef": "operator/certificates/cert-manager.test.ts",
-  "tls.selfManaged": "operator/certificates/swarm-certificates.test.ts",
+  "tls.issuerRef": "operator/certificates/cert-manager.io.test.ts",
+  "tls.selfManaged": "operator/certificates/swarm-certificates.io.test.ts",
   "disruption.allowSettlementPause": "operator/plan/disruption/lock.ts",
 };
 

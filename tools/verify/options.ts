@@ -104,7 +104,8 @@ export function selectFiles(paths: readonly string[], options: VerifyOptions): R
       entry.endsWith("/") ? tests.filter((test) => test.startsWith(entry)) : [entry],
     );
     const commands = Object.entries(gateCommands).map(([part, command]) => [command, part] as const);
-    return new Map([...commands, ...slow.map((test) => [test, "slow tests"] as const)]);
+    const io = tests.filter((test) => test.endsWith(".io.test.ts"));
+    return new Map([...commands, ...[...io, ...slow].map((test) => [test, "integration"] as const)]);
   }
   const order = Object.keys(suites);
   const selected = [...(options.pattern === "" ? [checkCommand] : []), ...tests]

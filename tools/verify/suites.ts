@@ -3,7 +3,7 @@
 /** What each covers, in the order in which they run. */
 export const suites: Readonly<Record<string, string>> = {
   unit: "npm run check, and every *.test.ts beside the code",
-  integration: "every *.slow.test.ts: real processes, fuzzing, npm start",
+  integration: "every *.io.test.ts and *.slow.test.ts: sockets, processes, fuzzing, npm start",
   models: "simulator, planner's model checker, mutants, TLA+ and Coq",
   payments: "schemes, resends, webhooks, schemas, other banks' clients",
   clients: "generated clients, the sample banks, a bank's proxy",
@@ -20,7 +20,7 @@ export const isEndToEnd = (path: string): boolean => path.endsWith(".e2e.ts");
 /** Takes a path from the root. Undefined if that is no test file. */
 export function suiteOf(path: string): string | undefined {
   if (isEndToEnd(path)) return path.split("/")[1];
-  if (path.endsWith(".slow.test.ts")) return "integration";
+  if (/\.(io|slow)\.test\.ts$/.test(path)) return "integration";
   return path.endsWith(".test.ts") ? "unit" : undefined;
 }
 

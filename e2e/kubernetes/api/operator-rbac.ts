@@ -50,7 +50,7 @@ export function findUnusedPermissions(suite: Suite<ControlPlane>): readonly stri
     // An apply that creates an object is logged as a patch, but needs `create`, and `delete` if the object has an owner
     // reference.
     used.has(permission) || used.has(permission.replace(/^(create|delete) /, "patch "));
-  // cert-manager is not installed here, so its permissions stay unused (operator/certificates/cert-manager.test.ts tests
+  // cert-manager is not installed here, so its permissions stay unused (operator/certificates/cert-manager.io.test.ts tests
   // them).
   return granted.filter((right) => !isUsed(right) && !right.includes(`${certificates.group}/`));
 }

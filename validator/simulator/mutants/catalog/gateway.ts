@@ -118,7 +118,7 @@ export const gatewayMutants: readonly Mutant[] = [
     name: "gateway reports an incoming payment as the outgoing one",
     breaks: "a received payment does not answer for a sent one",
     edits: [{ file: "gateway/api/status-query-handlers.ts", search: "isOwn || sent !== undefined", replace: "false" }],
-    test: { file: "gateway/api/pacs028-handler.test.ts", title: "a received payment does not answer" },
+    test: { file: "gateway/api/pacs028-handler.io.test.ts", title: "a received payment does not answer" },
   },
   {
     name: "forged outcome delivered",

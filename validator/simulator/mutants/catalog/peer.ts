@@ -231,7 +231,7 @@ export const peerMutants: readonly Mutant[] = [
     name: "gateway believes one validator's balances",
     breaks: "a read needs equal replies of more than F power",
     edits: [{ file: "client/quorum-read.ts", search: "isBelieved(trust, seats)", replace: "true" }],
-    test: { file: "gateway/http/account-balances-handler.test.ts", title: "despite one Byzantine validator" },
+    test: { file: "gateway/http/account-balances-handler.io.test.ts", title: "despite one Byzantine validator" },
   },
   {
     name: "gateway takes any private payload",

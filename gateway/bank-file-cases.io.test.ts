@@ -298,7 +298,7 @@ test("banks' files get the responses in the table, which marks those that are no
 
 const INTRODUCTION = `# Files as banks send them
 
-Situations of public bug reports, samples and rulebooks, with invented names and accounts; each stands for its kind. \`gateway/bank-file-cases.test.ts\` sends them and writes this table.
+Situations of public bug reports, samples and rulebooks, with invented names and accounts; each stands for its kind. \`gateway/bank-file-cases.io.test.ts\` sends them and writes this table.
 
 | file | situation | answer | right would be | is it |
 |---|---|---|---|---|

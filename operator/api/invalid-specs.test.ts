@@ -84,7 +84,9 @@ describe("the CRD's CEL rules give the same message", () => {
   test("every rule is broken by one of them", () => {
     const spec = schema.properties?.["spec"];
     const messages = [...(schema["x-kubernetes-validations"] ?? []), ...(spec?.["x-kubernetes-validations"] ?? [])];
-    const withoutCase = messages.filter(({ rule }) => !byRule.some((each) => breaks(rule, each)));
+    // Most rules are broken by the case with their message, so that one is tried first.
+    const casesFor = (message?: string) => [...byRule.filter((each) => each.message === message), ...byRule];
+    const withoutCase = messages.filter(({ rule, message }) => !casesFor(message).some((each) => breaks(rule, each)));
     expect(withoutCase.map(({ message }) => message)).toEqual([]);
   });
 

@@ -2,14 +2,15 @@
 import { checkCommand } from "./suites.ts";
 
 /**
- * The slow tests of the gate, as paths or folders. Together they may take ten minutes of CPU time. `npm run verify` runs
- * all others, and prints what each costs.
+ * The slow tests of the gate, as paths or folders; it also runs every `*.io.test.ts`. Together they may take ten minutes of
+ * CPU time. `npm run verify` runs all others, and prints what each costs.
  */
 export const gateFiles: readonly string[] = [
   // The programs work together: the operator, validators, gateways and the CLI as real processes.
   "e2e/integration/",
 
   // Money is conserved, a payment is made once, and no answer or proof says anything else.
+  "protocol/ledger/payments/bundle-execution.slow.test.ts",
   "protocol/ledger/payments/pending/execution.slow.test.ts",
   "protocol/ledger/proofs/settlement-proof.slow.test.ts",
   "gateway/outcomes/idempotency.slow.test.ts",
@@ -23,11 +24,17 @@ export const gateFiles: readonly string[] = [
   "validator/driver/conviction.slow.test.ts",
   "validator/driver/key-rotation.slow.test.ts",
 
+  // No site, governor or clock can stop the chain or take it over.
+  "protocol/ledger/governance/proposals.slow.test.ts",
+  "protocol/ledger/governance/sites/hostile-site.slow.test.ts",
+  "validator/driver/block-time.slow.test.ts",
+
   // What was durable survives a crash, and a validator or a whole chain comes back from a checkpoint.
   "validator/storage/store.slow.test.ts",
   "validator/storage/crash-recovery.slow.test.ts",
   "validator/storage/file-system-disk.slow.test.ts",
   "validator/driver/rejoin.slow.test.ts",
+  "validator/driver/catch-up/handover-transfer.slow.test.ts",
   "archive/checkpoint/write.slow.test.ts",
   "gateway/store/idempotency-store.slow.test.ts",
   "gateway/chain-restore.slow.test.ts",

@@ -104,7 +104,7 @@ export const ledgerMutants: readonly Mutant[] = [
         replace: "approvals.length < 1",
       },
     ],
-    test: { file: "protocol/ledger/governance/proposals.test.ts", title: "fewer keys than the threshold" },
+    test: { file: "protocol/ledger/governance/proposals.slow.test.ts", title: "fewer keys than the threshold" },
   },
   {
     name: "forged message executed",
@@ -128,7 +128,7 @@ export const ledgerMutants: readonly Mutant[] = [
         replace: "outcomes",
       },
     ],
-    test: { file: "protocol/ledger/payments/bundle-execution.test.ts", title: "a forged bundle" },
+    test: { file: "protocol/ledger/payments/bundle-execution.slow.test.ts", title: "a forged bundle" },
   },
   {
     name: "old bundle replayed",
@@ -136,7 +136,7 @@ export const ledgerMutants: readonly Mutant[] = [
     edits: [
       { file: "protocol/ledger/payments/bundle-execution.ts", search: " || signed.at < delegation.since", replace: "" },
     ],
-    test: { file: "protocol/ledger/payments/bundle-execution.test.ts", title: "that is named again" },
+    test: { file: "protocol/ledger/payments/bundle-execution.slow.test.ts", title: "that is named again" },
   },
   {
     name: "forged proof refreshed",

@@ -26,6 +26,6 @@ export const overloadMutants: readonly Mutant[] = [
     name: "overload: a slow view is given up",
     breaks: "Pacemaker: a view gets more time while answers are late",
     edits: [{ file: "protocol/consensus/view-timers.ts", search: " + allowanceMs(state)", replace: "" }],
-    test: { file: "validator/driver/block-time.test.ts", title: "longer than the longest timeout" },
+    test: { file: "validator/driver/block-time.slow.test.ts", title: "longer than the longest timeout" },
   },
 ];

@@ -8,7 +8,7 @@ export const singleMemberMutants: readonly Mutant[] = [
     edits: [
       { file: "protocol/consensus/clock-skew.ts", search: "return age > tolerance &&", replace: "return false &&" },
     ],
-    test: { file: "validator/driver/block-time.test.ts", title: "backdates its block" },
+    test: { file: "validator/driver/block-time.slow.test.ts", title: "backdates its block" },
   },
   {
     name: "postdated blocks",
@@ -20,7 +20,7 @@ export const singleMemberMutants: readonly Mutant[] = [
         replace: ": maxFollowAheadMs) + 5_000",
       },
     ],
-    test: { file: "validator/driver/block-time.test.ts", title: "dates its blocks ahead" },
+    test: { file: "validator/driver/block-time.slow.test.ts", title: "dates its blocks ahead" },
   },
   {
     name: "any date believed",
@@ -50,13 +50,13 @@ export const singleMemberMutants: readonly Mutant[] = [
     name: "timeouts never capped",
     breaks: "Pacemaker: a leader holds its block for a stretched timeout",
     edits: [{ file: "protocol/consensus/timeout-cap.ts", search: "timeout <= floor ||", replace: "true ||" }],
-    test: { file: "validator/driver/block-time.test.ts", title: "hold a timely block" },
+    test: { file: "validator/driver/block-time.slow.test.ts", title: "hold a timely block" },
   },
   {
     name: "timeouts always capped",
     breaks: "Pacemaker: a network that becomes slow stops payments",
     edits: [{ file: "protocol/consensus/timeout-cap.ts", search: " || mayBeTooShort(state)", replace: "" }],
-    test: { file: "validator/driver/block-time.test.ts", title: "after a calm time" },
+    test: { file: "validator/driver/block-time.slow.test.ts", title: "after a calm time" },
   },
   {
     name: "one late leader believed",
@@ -74,7 +74,7 @@ export const singleMemberMutants: readonly Mutant[] = [
         replace: "tolerance",
       },
     ],
-    test: { file: "validator/driver/block-time.test.ts", title: "while a member is down" },
+    test: { file: "validator/driver/block-time.slow.test.ts", title: "while a member is down" },
   },
   {
     name: "tolerated age never doubles",
@@ -86,7 +86,7 @@ export const singleMemberMutants: readonly Mutant[] = [
     name: "slow clock never sampled",
     breaks: "Block time: a fast and a slow clock stop payments",
     edits: [{ file: "protocol/consensus/clock-skew.ts", search: " || last < 0", replace: "" }],
-    test: { file: "validator/driver/block-time.test.ts", title: "fast and another slow" },
+    test: { file: "validator/driver/block-time.slow.test.ts", title: "fast and another slow" },
   },
   {
     name: "slow writes ignored",
@@ -94,7 +94,7 @@ export const singleMemberMutants: readonly Mutant[] = [
     edits: [
       { file: "validator/driver/voting/vote-signing-queue.ts", search: "if (isNew) feed", replace: "if (false) feed" },
     ],
-    test: { file: "validator/driver/block-time.test.ts", title: "every disk takes" },
+    test: { file: "validator/driver/block-time.slow.test.ts", title: "every disk takes" },
   },
   {
     name: "stuck parent awaited",
@@ -108,7 +108,7 @@ export const singleMemberMutants: readonly Mutant[] = [
     edits: [
       { file: "protocol/consensus/view-timers.ts", search: "state.gone.union(nullify)", replace: "nullify.keys()" },
     ],
-    test: { file: "validator/driver/block-time.test.ts", title: "30 s fast" },
+    test: { file: "validator/driver/block-time.slow.test.ts", title: "30 s fast" },
   },
   {
     name: "unsigned orders carried",

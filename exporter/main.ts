@@ -8,11 +8,23 @@ import { runService, type Service } from "../lib/service/run.ts";
 import { exportedChainOf } from "./chain.ts";
 import { type ExporterConfig, exporterProgram } from "./config.ts";
 import { connectSources } from "./connect-sources.ts";
-import { createSink } from "./create-sink.ts";
 import { runExporter } from "./exporter.ts";
 import { createMonitor, type Monitor } from "./monitor.ts";
 import { createRelayMonitor } from "./relay/monitor.ts";
 import { runRelayer } from "./relay/relayer.ts";
+import type { Sink } from "./sink.ts";
+
+/** Loads only the configured sink's library. Does not connect. */
+async function createSink(config: ExporterConfig): Promise<Sink> {
+  const { postgres } = config;
+  if (postgres) {
+    const { connectPostgres } = await import("./postgres/connect.ts");
+    return (await import("./postgres/sink.ts")).createPostgresSink(() => connectPostgres(postgres), postgres.schema);
+  }
+  if (config.kafka) return (await import("./kafka/sink.ts")).createKafkaSink(config.kafka);
+  if (config.fabric) return (await import("./fabric/sink.ts")).createFabricSink(config.fabric);
+  throw new Error(`export ${config.name} has no sink`);
+}
 
 /** Exports with one configuration until the signal aborts. */
 async function exportWith(config: ExporterConfig, monitor: Monitor, log: Logger, signal: AbortSignal): Promise<void> {

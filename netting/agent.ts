@@ -3,10 +3,13 @@ import { once } from "node:events";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { sleep } from "../lib/async/sleep.ts";
 import { listenHost } from "../lib/net/listen-host.ts";
+import { createTableMetrics } from "../lib/service/metrics.ts";
 import { lastCycle } from "../protocol/netting/group.ts";
+import { maxGroupMembers } from "../protocol/netting/journal.ts";
+import { sumOf } from "./admission.ts";
 import type { GroupView } from "./chain.ts";
 import { runCycles } from "./cycles.ts";
-import { createMonitor, type Monitor } from "./monitor.ts";
+import { metricTable } from "./metrics-table.ts";
 import { createAgentServer } from "./server.ts";
 import { createService } from "./service.ts";
 import { type AgentParts, type AgentState, createState } from "./state.ts";
@@ -74,4 +77,28 @@ export async function startAgent(parts: AgentParts, pollIntervalMs = pollMs) {
       state.notify();
     },
   };
+}
+
+type Monitor = ReturnType<typeof createMonitor>;
+
+/** Creates the agent's metrics, most of which are read from its state at each scrape. */
+function createMonitor(state: AgentState) {
+  const metrics = createTableMetrics(metricTable, { group: state.config.group });
+  metrics.beforeScrape(() => {
+    const { view, config } = state;
+    const held = Array.from({ length: maxGroupMembers }, (_, member) => state.journals.of(member));
+    const oldest = Math.min(...held.flatMap(([first]) => first?.acceptedAt ?? []));
+    const lacksProver = view?.group.verifyingKey !== undefined && !state.proverFor(view);
+    metrics.set("swarm_netting_following", {}, Number(state.isFollowing));
+    metrics.set("swarm_netting_prover_missing", {}, Number(lacksProver));
+    metrics.set("swarm_netting_unsettled_payments", {}, sumOf(held.flat(), "entries"));
+    metrics.set("swarm_netting_overdue_seconds", {}, Math.max(0, (Date.now() - oldest) / 1_000 - config.cycleSeconds));
+    metrics.set("swarm_netting_free_bytes", {}, state.store.headroom());
+    const leftOut = [...state.exclusions.list("absent"), ...state.exclusions.list("barred")];
+    for (const [member, { bic, retired }] of view?.group.members.entries() ?? []) {
+      metrics.set("swarm_netting_member_silent", { bic }, Number(!retired && state.isSilent(member)));
+      metrics.set("swarm_netting_member_left_out", { bic }, Number(!retired && leftOut.includes(member)));
+    }
+  });
+  return metrics;
 }

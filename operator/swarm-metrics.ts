@@ -2,7 +2,8 @@
 import { directions } from "../client/relay-status.ts";
 import { readStatus, type ValidatorSwarmStatus } from "./api/status.ts";
 import { readCheckpointStatus } from "./api/swarm-checkpoint.ts";
-import { extensionMetricNames, updateExtensionMetrics } from "./extensions/metrics.ts";
+import { assignPlaces, incumbentsOf } from "./extensions/admission.ts";
+import { extensionTypes } from "./extensions/types.ts";
 import type { ObjectCache } from "./kube/informers.ts";
 import { swarmCheckpoints, validatorSwarms } from "./kube/kinds.ts";
 import type { Metrics } from "./kube/metrics.ts";
@@ -11,6 +12,19 @@ import type { Validators } from "./observe/validator-client-interface.ts";
 import type { Report } from "./plan/observed-state-types.ts";
 import { byZone, powerOf } from "./plan/placement.ts";
 import { rolloutMetricNames, updateRolloutMetrics } from "./rollout-metrics.ts";
+
+const extensionMetricNames = extensionTypes.map(({ metricName }) => metricName);
+
+/** Only the extensions that have a place get a series, which bounds their number. */
+function updateExtensionMetrics(metrics: Metrics, objects: ObjectCache): void {
+  for (const swarm of objects.list(validatorSwarms)) {
+    if (swarm.metadata.deletionTimestamp !== undefined) continue;
+    const incumbents = incumbentsOf(objects, idOf(swarm));
+    for (const type of extensionTypes)
+      for (const { object, refusal } of assignPlaces(objects.childrenOf(type.kind, idOf(swarm)), incumbents, type))
+        if (!refusal) type.setMetric(metrics, swarm, object);
+  }
+}
 
 const swarmMetricNames = [
   "operator_swarm_power",

@@ -9,6 +9,7 @@ import {
 } from "../../protocol/audit/trail/anchor-check.ts";
 import {
   type AnchoredHead,
+  type CertifiedBlock,
   type ChainReader,
   collectAnchoredHeads,
   createChainReader,
@@ -17,11 +18,13 @@ import {
 import { type AuditRecord, createActionRecord, parseAction } from "../../protocol/audit/trail/record.ts";
 import type { RecordWithOrigin } from "../../protocol/audit/trail/record-reader.ts";
 import { parseVerifier } from "../../protocol/audit/trail/signed-checkpoint.ts";
+import { createUnconfirmedBlocks } from "../../protocol/audit/unconfirmed-blocks.ts";
 import type { TrustAnchor } from "../../protocol/ledger/proofs/settlement-proof.ts";
+import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import { tryReadFile } from "../client/read-file.ts";
-import { loadAnchorFile, loadGenesisFile, type TrustOptions } from "../cluster/trusted-chain.ts";
+import { loadAnchorFile, loadGenesisFile, remedies, type TrustOptions } from "../cluster/trusted-chain.ts";
 import type { Output } from "../output/output.ts";
-import { createConfirmation } from "./confirm-blocks.ts";
+import { yellow } from "../output/terminal-formatting.ts";
 import type { TrailsResult } from "./json-output-schemas.ts";
 import { listDirectory, openTrailFolder } from "./trail-folders.ts";
 
@@ -184,4 +187,30 @@ function* readVolumeHandovers(folder: string): Generator<AuditRecord> {
     const proof = tryReadFile(join(directory, name))?.subarray(4).toString("hex") ?? "";
     yield createActionRecord(0, "", { act: "handover", epoch: Number.parseInt(name, 10), proof });
   }
+}
+
+/**
+ * Checks the blocks that audit trails prove from genesis on against the validator set that is trusted today. `named` is
+ * the anchor of `--anchor`. Without one, genesis confirms every block until it expires, and then none.
+ */
+function createConfirmation(genesis: TrustAnchor, named: TrustAnchor | undefined, options: TrustOptions) {
+  const expired = checkExpiry(named ?? genesis, { trustingPeriod: options.trustingPeriod, now: Date.now() });
+  const unconfirmed = createUnconfirmedBlocks(expired ? undefined : named?.config);
+  return {
+    add(blocks: readonly CertifiedBlock[]): void {
+      if (named || expired) for (const block of blocks) unconfirmed.add(block);
+    },
+    /** Warns of blocks that retired keys could have forged, and returns their heights. */
+    report(output: Output) {
+      const heights = unconfirmed.heights();
+      if (!heights) return [];
+      const why = expired
+        ? `${expired.reason}. ${remedies["anchor-expired"]}`
+        : "no unbroken chain of blocks in these trails links them to the anchor's validator set.";
+      output.error(
+        `${yellow("UNCONFIRMED")}  retired keys could have forged blocks between ${heights.from} and ${heights.to}: ${why}`,
+      );
+      return [{ chainId: genesis.config.chainId, ...heights }];
+    },
+  };
 }

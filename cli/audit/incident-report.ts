@@ -1,5 +1,5 @@
 /** `swarm audit incident`: drafts an incident's report from the chain that trails show. */
-import { writeFileSync } from "node:fs";
+import { readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { formatMinorUnits } from "../../gateway/iso20022/money.ts";
 import { createIncidentAnalyzer, type Incident } from "../../protocol/audit/incident-analyzer.ts";
@@ -7,11 +7,11 @@ import { renderIncidentDraft } from "../../protocol/audit/incident-html.ts";
 import { createValuation, type Valuation } from "../../protocol/audit/payment-value-totals.ts";
 import { describeActor } from "../../protocol/audit/trail/record.ts";
 import { currencyByNumber } from "../../protocol/ledger/state/accounts/currencies.ts";
+import { tryReadFile } from "../client/read-file.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { money } from "../output/money.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import { bold, red, yellow } from "../output/terminal-formatting.ts";
-import { readBlockFilesSince } from "./block-files.ts";
 import type { IncidentOutput } from "./json-output-schemas.ts";
 import { readChains } from "./read-proven-blocks.ts";
 import { describeUnread } from "./trails.ts";
@@ -124,4 +124,36 @@ function formatIncident(shown: IncidentOutput, value: string): readonly string[]
       return `${time}  ${seat}: ${order}${party === "" ? "" : ` by ${describeActor(party, { ...act, act: `${name}` })}`}`;
     }),
   ];
+}
+
+/** Maximum clock skew at which files written since a given time are still found. */
+const maxClockSkewMs = 600_000;
+
+/**
+ * Yields the contents of the files of blocks that were written since this time (ms since the Unix epoch), oldest first.
+ * `volume` is a validator's data directory, or a copy of it. The validator may be running.
+ */
+function* readBlockFilesSince(volume: string, since: number): Generator<Uint8Array> {
+  // Blocks are copied to the history before the log drops them, so this order misses none.
+  for (const folder of ["log", "history"]) {
+    const files = listBlockFiles(join(volume, folder)).filter(({ time }) => time >= since - maxClockSkewMs);
+    for (const { path } of files.sort((a, b) => a.time - b.time)) {
+      const content = tryReadFile(path);
+      if (content) yield content;
+    }
+  }
+}
+
+function listBlockFiles(folder: string): readonly { readonly path: string; readonly time: number }[] {
+  try {
+    return readdirSync(folder)
+      .filter((name) => /\.(log|blocks)$/.test(name))
+      .flatMap((name) => {
+        const path = join(folder, name);
+        const time = statSync(path, { throwIfNoEntry: false })?.mtimeMs;
+        return time === undefined ? [] : [{ path, time }];
+      });
+  } catch {
+    return [];
+  }
 }

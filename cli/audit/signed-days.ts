@@ -15,11 +15,16 @@ import { dayKey, findCheckpointOfDay, listSignedDays } from "../../archive/check
 import { withOpenVolume } from "../../archive/checkpoint/restore-rehearsal.ts";
 import { openManifest, verifyStoredCheckpoint } from "../../archive/checkpoint/verify.ts";
 import { type ObjectStore, writeAndVerify } from "../../archive/stores/object-store.ts";
+import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { type AuditorKey, cosign, openCosigned, parseAuditorKeys } from "../../protocol/audit/auditor-cosignature.ts";
+import { createDayBlocks, type DayCounts } from "../../protocol/audit/daily/block-counts.ts";
 import { type Day, dayOrigin, decodeSignedDay, encodeDay } from "../../protocol/audit/daily/signed-day.ts";
 import { renderSignedDay } from "../../protocol/audit/daily/signed-day-html.ts";
 import { buildDailySnapshot, type DailySnapshot, verifyDailySnapshot } from "../../protocol/audit/daily/snapshot.ts";
+import { iterateRecordsBetween, readTrailMetadata } from "../../protocol/audit/trail/verification.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
+import { decodeHeader } from "../../protocol/codec/block.ts";
+import type { FinalityDocument } from "../../protocol/ledger/proofs/finality-proof.ts";
 import type { TrustAnchor } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
@@ -33,8 +38,8 @@ import { type Output, writeJson } from "../output/output.ts";
 import { bold, dim, green, red } from "../output/terminal-formatting.ts";
 import { openCheckpointLocation } from "../proofs/final-block-sources.ts";
 import { withSigners } from "./auditor-keys-command.ts";
-import { countDayBlocks } from "./daily-block-totals.ts";
 import type { DayResult } from "./json-output-schemas.ts";
+import { findTrailFolders, openTrailFolder } from "./trail-folders.ts";
 
 export interface SignDayOptions extends Pick<TrustOptions, "anchor" | "trustingPeriod"> {
   /** Folder with the auditor's keys; absent: the development auditor's. */
@@ -242,4 +247,37 @@ function formatSnapshot(snapshot: DailySnapshot): readonly string[] {
         `${bic}  used ${money(used, currency)} of its limit for ${of === "day" ? "a day" : "debt"}, ${money(limit, currency)}`,
     ),
   ];
+}
+
+/** Maximum validator clock skew at which the day's records are still found. */
+const maxClockSkewMs = 600_000;
+
+/**
+ * Finds the blocks of a day in audit trails, and counts what is in them. Returns an error message if no trail has all
+ * of them. `day` comes from `verifyDailySnapshot`.
+ */
+function countDayBlocks(day: DailySnapshot, location: string): DayCounts | string {
+  const [bytes = ""] = (day.finality as FinalityDocument).headers;
+  const certified = decodeHeader(Buffer.from(bytes, "hex"));
+  if (certified.kind === "refused") return certified.error.reason;
+  const blocks = createDayBlocks();
+  const since = Date.parse(day.day);
+  let failure = "there is no audit trail";
+  for (const folder of findTrailFolders(location)) {
+    const files = openTrailFolder(folder);
+    const frame = readTrailMetadata({ files, firstKey: undefined, verifySignature: verifyEd25519 });
+    if ("damage" in frame) {
+      failure = `${folder} is damaged: ${frame.damage.message}`;
+      continue;
+    }
+    const size = frame.checkpoint?.size ?? 0;
+    // The archive may go on for years after that day.
+    const until = certified.value.time + maxClockSkewMs;
+    for (const { record } of iterateRecordsBetween(files, size, since - maxClockSkewMs, until))
+      blocks.addRecord(record);
+    const counts = blocks.count(certified.value, day.height, since);
+    if (typeof counts !== "number") return counts;
+    failure = `no audit trail has block ${counts}`;
+  }
+  return failure;
 }

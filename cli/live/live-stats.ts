@@ -1,11 +1,11 @@
 /** Statistics of a running swarm, from its settled blocks and its validators' reports. */
 
+import { sleep } from "../../lib/async/sleep.ts";
 import { createEmitter } from "../../lib/emitter.ts";
 import { faultBudget } from "../../operator/api/validator-swarm.ts";
 import type { SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { LiveSwarm } from "./observer.ts";
 import type { SeatStatus } from "./seat-status.ts";
-import { followSettlements } from "./settlement-feed.ts";
 import type { ValidatorLink } from "./validator-status-stream.ts";
 
 /** Statistics at one point in time. */
@@ -132,4 +132,43 @@ function median(values: readonly number[]): number | undefined {
 
 function maximum(values: readonly number[]): number | undefined {
   return values.length === 0 ? undefined : Math.max(...values);
+}
+
+/** Asks for the messages of every institution (protocol/proto/validator/v1/validator.proto). */
+const allInstitutions = 0xffffffff;
+const retryMs = 250;
+
+/**
+ * Follows settled blocks through any validator that answers. Calls `onBlock` once for each from now on, ascending, until
+ * the returned function is called.
+ */
+function followSettlements(
+  links: () => readonly ValidatorLink[],
+  onBlock: (block: SettledBlock, link: ValidatorLink) => void,
+): () => Promise<void> {
+  const closing = new AbortController();
+  const { signal } = closing;
+  const follow = async () => {
+    let next = 0n;
+    for (let attempt = 0; !signal.aborted; attempt++) {
+      const all = links();
+      const link = all[attempt % all.length];
+      try {
+        const request = { fromHeight: next, institution: allInstitutions };
+        for await (const block of link?.settlement.watchSettlements(request, { signal }) ?? []) {
+          if (block.height < next) continue;
+          next = block.height + 1n;
+          if (link) onBlock(block, link);
+        }
+      } catch {
+        // The next validator continues where this one stopped.
+      }
+      await sleep(retryMs, signal);
+    }
+  };
+  const ended = follow();
+  return async () => {
+    closing.abort();
+    await ended;
+  };
 }

@@ -1,9 +1,8 @@
 /** `swarm status [NAME]` */
-import { pods, validatorSwarms } from "../../operator/kube/kinds.ts";
-import { getObject, listObjects } from "../cluster/api-reads.ts";
-import { listExtensions } from "../cluster/extensions.ts";
+import { extensionKinds, pods, validatorSwarms } from "../../operator/kube/kinds.ts";
+import { getObject, type ListResult, listObjects } from "../cluster/api-reads.ts";
 import { instanceLabel } from "../cluster/pods.ts";
-import type { ClusterAccess } from "../cluster/select-api-server.ts";
+import type { ApiAccess, ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import { scrapeValidators } from "./live-metrics.ts";
@@ -47,4 +46,11 @@ export async function showStatus(
   if (output.json) writeJson(output, { swarms: reports });
   else for (const line of statusLines(reports, name, cluster)) output.line(line);
   return reports.every(({ ready, observed }) => ready && observed) ? exitCodes.ok : exitCodes.failed;
+}
+
+/** Reads the extensions of a namespace, such as its exports. */
+async function listExtensions(cluster: ApiAccess): Promise<ListResult> {
+  const lists = await Promise.all(extensionKinds.map((kind) => listObjects(cluster, kind)));
+  const objects = lists.flatMap((list) => (list.kind === "listed" ? list.objects : []));
+  return lists.find(({ kind }) => kind === "failed") ?? { kind: "listed", objects };
 }

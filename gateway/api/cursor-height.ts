@@ -1,5 +1,7 @@
 /** The check of every cursor that a bank sends. Reading on from a block that does not exist would skip payments. */
-import { isBeyondChain } from "../chain/chain-head.ts";
+
+import { powerOf } from "../../client/trust.ts";
+import type { LookupScope } from "../chain/message-lookup.ts";
 import { type Refusal, refuse } from "./authentication.ts";
 import type { Exchange } from "./exchange.ts";
 
@@ -29,3 +31,22 @@ export const checkPageToken = (
   exchange: Pick<Exchange, "gateway" | "caller">,
   token = "",
 ): Promise<Refusal | undefined> => checkCursorHeight(exchange, Number.parseInt(token, 10) || 0);
+
+const QUERY_TIMEOUT_MS = 2_000;
+
+/**
+ * True if validators with all but F of the power are below this height, and none that answers has reached it. False
+ * proves nothing: one faulty validator can bring it about.
+ */
+async function isBeyondChain({ validators, directory, institution }: LookupScope, height: number) {
+  const replies = await Promise.allSettled(
+    validators.map(async ({ seat, client }) => {
+      const state = await client.getAccounts({ institution }, { timeoutMs: QUERY_TIMEOUT_MS });
+      return { seat, isBelow: state.height < height };
+    }),
+  );
+  const answers = replies.flatMap((reply) => (reply.status === "fulfilled" ? [reply.value] : []));
+  const seats = answers.map(({ seat }) => seat);
+  const silentPower = powerOf(directory, directory.powers.keys()) - powerOf(directory, seats);
+  return silentPower <= directory.faultPower && answers.every(({ isBelow }) => isBelow);
+}

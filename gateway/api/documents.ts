@@ -4,7 +4,10 @@ import { createHash, hash } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import type { SpanContext } from "@opentelemetry/api";
 import type { Logger } from "pino";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { pendingId } from "../../protocol/codec/pending-payment.ts";
 import { isUnavailable } from "../chain/chains.ts";
+import { HELD } from "../chain/message-outcome.ts";
 import { recipientOf } from "../chain/participant-directory.ts";
 import { pendingIdIn } from "../chain/pending-lookup.ts";
 import { withRecalled } from "../iso20022/messages/camt056.ts";
@@ -21,9 +24,10 @@ import {
 } from "../runtime/http-responses.ts";
 import { type Task, wait } from "../runtime/tasks.ts";
 import { StorageError } from "../store/database.ts";
+import { isDone } from "../store/message-state.ts";
 import { createParserFor, parseSlices } from "../submission/parse-from.ts";
 import type { FileResult } from "../submission/submission-results.ts";
-import { awaitOutcome } from "./await-outcome.ts";
+import type { Caller } from "./authentication.ts";
 import { answerDecisions } from "./decision-handler.ts";
 import type { Exchange } from "./exchange.ts";
 import type { GatewayContext } from "./handler-context.ts";
@@ -176,4 +180,21 @@ export function answerFailure(log: Logger, error: unknown): HttpResponse {
     return retryLater(503, 5_000, `${error.message}; send the same request to another gateway, or later`);
   log.error({ err: error }, "request failed");
   return problem(500, "the gateway failed; it is safe to send the same request again");
+}
+
+/** Resolves when each payment of the file has a receipt and none is held, or after the time. Queues are not awaited. */
+async function awaitOutcome({ store, recent }: GatewayContext, caller: Caller, messageId: string, timeoutMs: number) {
+  const signal = AbortSignal.timeout(timeoutMs);
+  const end = performance.now() + timeoutMs;
+  const file = await store.find(caller.index, messageId);
+  if (file === undefined) return;
+  while (!isDone(file.parts) && !signal.aborted) await recent.waitFor(recent.height + 1, signal);
+  for (const [part, state] of file.parts.entries()) {
+    // The holds of an older block may have ended before the recent ones.
+    if (state.kind !== "settled" || state.height < recent.first) continue;
+    const message = Buffer.from(state.adopted ?? file.messages[part]!.hash, "hex");
+    for (const [at, code] of state.reasons.entries())
+      if (code === HELD && !signal.aborted)
+        await recent.awaitResolution(toHex(pendingId(message, at)), Math.max(0, end - performance.now()));
+  }
 }

@@ -19,9 +19,9 @@ import { planPods, planReplacements, planRetirement } from "./membership/repair.
 import { planScale } from "./membership/scale.ts";
 import { planStorageMove } from "./membership/storage-move.ts";
 import type { Snapshot } from "./observed-state-types.ts";
+import { revisionInForce } from "./revision-for-pod.ts";
 import { planCanary, type SamplingRequest, samplingRequestOf } from "./rollout/canary.ts";
 import { planProtocol } from "./rollout/protocol-upgrade.ts";
-import { runningRevision } from "./rollout/release.ts";
 import { planRollout } from "./rollout/rolling-update.ts";
 import { planDeletion, planFinalizer, planHibernation, planReleases } from "./shutdown.ts";
 import { planProfile, planStanding, planUngranted } from "./site-profile.ts";
@@ -123,4 +123,18 @@ function requeueDelayMs(facts: Facts, decisions: readonly Decision[]): number {
   const isWaiting = decisions.length > 0 || keyObstacle(facts) !== undefined;
   const pace = decisions.some(({ kind }) => kind !== "wait") ? 1_000 : isWaiting ? 10_000 : 60_000;
   return Math.min(pace, samplingRequestOf(facts)?.every ?? pace, turnOf(facts)?.recheckMs ?? pace, ...ends);
+}
+
+/**
+ * The revision that every seat has started with; undefined while they differ. That of a promoted canary does not count
+ * until it is written into the spec. A swarm keeps this release until a rollout changes it, so the image of a spec that
+ * names none is the swarm's own, not that of whichever operator runs now.
+ */
+function runningRevision(facts: Facts): string | undefined {
+  const { seats, desired, memory } = facts;
+  const pods = seats.filter(({ plan }) => plan).map(({ holder, candidate }) => (holder ?? candidate)?.pod);
+  const isRunning = (revision: string | undefined) => pods.every((pod) => pod?.started && pod.revision === revision);
+  return pods.length === 0
+    ? undefined
+    : [desired.podRevision, revisionInForce(facts), memory.rollout?.to].find(isRunning);
 }

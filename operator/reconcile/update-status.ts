@@ -15,7 +15,7 @@ import type { RunResult } from "../kube/work-queue.ts";
 import { withLinks } from "../links/status.ts";
 import { releaseOf } from "../objects/image-release.ts";
 import { swarmLabels } from "../objects/names.ts";
-import { explanationObject } from "../objects/state-config-maps.ts";
+import { anchorObject, explanationObject } from "../objects/state-config-maps.ts";
 import { volumesInUse } from "../objects/volume.ts";
 import type { Action } from "../plan/actions.ts";
 import { toStatus } from "../plan/api-conversion.ts";
@@ -24,11 +24,11 @@ import { withAuditWarning } from "../plan/audit-status.ts";
 import { withCapacity } from "../plan/capacity-status.ts";
 import { explanationOf } from "../plan/explain.ts";
 import { summarizeDialErrors } from "../plan/unreachable-peers.ts";
+import { publishedAnchor, supersedes } from "../sites/anchor.ts";
 import { trackWaking } from "./confirm-date.ts";
 import { type ReconcileContext, retryAfter } from "./context.ts";
 import { reconcileGovernance } from "./governance-status.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
-import { publishAnchor } from "./publish-anchor.ts";
 import { publishDirectory } from "./site.ts";
 
 export interface StatusUpdate {
@@ -182,3 +182,16 @@ function selectorOf(swarm: string): string {
 }
 
 const camelCase = (words: string) => words.replaceAll(/(^|-)([a-z])/g, (_, __, letter: string) => letter.toUpperCase());
+
+/**
+ * Publishes the light client's trust anchor in the ConfigMap `<swarm>-anchor`. The next operator, checkpoint runs and
+ * `swarm proof verify` start from it instead of genesis. An anchor lasts for days, so a failed write is left to the next
+ * reconcile.
+ */
+async function publishAnchor(context: ReconcileContext, isSite: boolean): Promise<void> {
+  const { options, run, object } = context;
+  const proven = options.validators.anchor(run.id);
+  // An invitation needs the anchor and the sites of one epoch.
+  if (supersedes(proven, publishedAnchor(context), isSite))
+    await run.writer.apply(configMaps, anchorObject(object, proven), { force: true });
+}

@@ -1,10 +1,11 @@
 /** The one input queue of the pure core: takes an input, performs its effects in order, then takes the next. */
+
+import { stretchTimers } from "../../lib/async/slowdown.ts";
 import type { State } from "../../protocol/consensus/state.ts";
 import { step } from "../../protocol/consensus/state-machine-step.ts";
-import type { Effect, Input } from "../../protocol/consensus/types.ts";
+import type { Effect, Input, Timer, View } from "../../protocol/consensus/types.ts";
 import type { Clock } from "./io-interfaces.ts";
 import type { Observer } from "./service-interfaces.ts";
-import { createTimers, type Timers } from "./timers.ts";
 
 export interface CoreLoop {
   /** Throws before `start` or `replace` has set a state. */
@@ -92,6 +93,40 @@ export function createCoreLoop({ clock, observe }: { readonly clock: Clock; read
     stop() {
       stopped = true;
       timers.clearAll();
+    },
+  };
+}
+
+/** The core's timers on the clock port. Setting a timer again replaces it. */
+interface Timers {
+  set(timer: Timer, view: View, milliseconds: number): void;
+  clear(timer: Timer): void;
+  clearAll(): void;
+}
+
+/** These only send again what peers may have missed, so they wait while peers are merely slow. */
+const repeating: readonly Timer[] = ["resend", "share"];
+
+function createTimers(clock: Clock, slowdown: () => number, onFire: (timer: Timer, view: View) => void): Timers {
+  const stretched = stretchTimers(clock.after, slowdown);
+  const running = new Map<Timer, () => void>();
+  const clear = (timer: Timer) => {
+    running.get(timer)?.();
+    running.delete(timer);
+  };
+  return {
+    clear,
+    set(timer, view, milliseconds) {
+      clear(timer);
+      const after = repeating.includes(timer) ? stretched : clock.after;
+      const cancel = after(milliseconds, () => {
+        running.delete(timer);
+        onFire(timer, view);
+      });
+      running.set(timer, cancel);
+    },
+    clearAll() {
+      for (const timer of [...running.keys()]) clear(timer);
     },
   };
 }

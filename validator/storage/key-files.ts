@@ -6,9 +6,10 @@ import {
   wrappingOverhead,
   wrapSecret,
 } from "../../lib/keys/wrapping.ts";
-import { rewrapFirstKeys } from "./audit-trail/first-keys.ts";
+import { unwrapFirstKey, wrapFirstKey } from "../../protocol/audit/trail/wrapped-first-key.ts";
+import { listTrails, secretFileMode } from "./audit-trail/files.ts";
 import type { Disk } from "./disk-interface.ts";
-import { readChecksummed, writeChecksummed } from "./file-helpers.ts";
+import { readChecksummed, readFile, replaceFile, writeChecksummed } from "./file-helpers.ts";
 import { asStorageFault, type StorageFault } from "./storage-errors.ts";
 
 /** Paths in the data directory. */
@@ -87,5 +88,19 @@ export async function rewrapKeyFiles(
     return { kind: "ok" };
   } catch (error) {
     return { kind: "fault", fault: asStorageFault(error, directory).fault };
+  }
+}
+
+/**
+ * Wraps the first keys of audit trails without an auditor under the current wrapping key. One that does not open is left
+ * as it is, because the validator does not need it. Rejects with the disk's error.
+ */
+async function rewrapFirstKeys(disk: Disk, directory: string, keys: WrappingKeys): Promise<void> {
+  for (const trail of await listTrails(disk, directory)) {
+    const path = `${directory}/${trail}/first.key`;
+    const wrapped = await readFile(disk, path);
+    if (!wrapped || wrappedUnder(wrapped) === keys[0].id) continue;
+    const firstKey = unwrapFirstKey(keys, wrapped);
+    if (firstKey) await replaceFile(disk, path, [wrapFirstKey(keys[0], firstKey)], secretFileMode);
   }
 }

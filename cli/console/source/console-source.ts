@@ -1,5 +1,6 @@
 /** The console's data source for a running swarm. */
 
+import type { ValidatorSwarmStatus } from "../../../operator/api/status.ts";
 import { countTolerableFailures } from "../../../protocol/consensus/voting-power.ts";
 import type { SettledBlock } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { followLinkAges, type LinkAge } from "../../live/link-ages.ts";
@@ -13,6 +14,7 @@ import type {
   ConsoleLiquidity,
   ConsoleRollout,
   ConsoleSeat,
+  ConsoleSites,
   ConsoleSnapshot,
   ConsoleSource,
   ConsoleStats,
@@ -23,7 +25,6 @@ import { followLiquidity } from "./liquidity-view.ts";
 import { createPaymentHistory, type PaymentHistory } from "./payment-history.ts";
 import { explainProof, fetchProofBytes } from "./proof-view.ts";
 import { describeRollout, followShadows } from "./rollout-view.ts";
-import { describeSites } from "./sites-view.ts";
 
 /** Past events that a newly opened page still gets. */
 const historyLimits = { blocks: 48, stats: 600, payments: 12 };
@@ -245,5 +246,16 @@ function describeStats(swarmView: LiveSwarm, live: LiveStats): ConsoleStats {
     degradedRegions: stats.degradedRegions,
     agreedHeight: swarmView.state.agreedHeight(),
     divergedAt: swarmView.state.divergedAt() ?? null,
+  };
+}
+
+/** Returns the console's sites and proposals, from a ValidatorSwarm's status. */
+function describeSites(status: ValidatorSwarmStatus | undefined): ConsoleSites {
+  const { sites = [], turn, governance } = status ?? {};
+  return {
+    sites: sites.map((site) => ({ ...site, hasTurn: turn?.sites.includes(site.name) ?? false })),
+    proposals: (governance?.proposals ?? []).map(({ id, summary, expiresAt, approvals }) => {
+      return { id, summary, expiresAt, approvals: `${approvals.length} of ${governance?.threshold}` };
+    }),
   };
 }

@@ -3,7 +3,6 @@ import { z } from "zod";
 import { bankSettings } from "../../../protocol/bank-settings.ts";
 import { maxMembers } from "../../../protocol/ledger/state/membership/seat-limits.ts";
 import { schemeReleases } from "../../../protocol/schemes/releases.ts";
-import { nettingWriter } from "./netting-writer.ts";
 import { podTemplate } from "./pod-template.ts";
 import {
   annotations,
@@ -133,6 +132,25 @@ const gatewayInstitution = z.strictObject({
         "Pushes the institution's feeds, signed with `<BIC>.webhook` from the Secret `<swarm>-institutions`. Needs the objects in manifests/webhooks.yaml.",
     }),
 });
+
+/** `spec.gateway.netting` (docs/integration/netting.md). */
+const nettingWriter = z
+  .strictObject({
+    reconciledUntil: z
+      .string()
+      .max(20)
+      .regex(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/)
+      .optional()
+      .meta({
+        description:
+          "For recovery: the writer skips cycles up to this UTC time that it cannot rebuild, and then detects no duplicates of their payments.",
+      }),
+  })
+  .optional()
+  .meta({
+    description:
+      "Makes the first gateway the netting writer of the institutions that are in a netting group. Their payments then depend on that pod.",
+  });
 
 /** `spec.gateway`. */
 export const gateway = z

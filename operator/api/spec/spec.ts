@@ -3,20 +3,56 @@
 import { z } from "zod";
 import { maxMembers } from "../../../protocol/ledger/state/membership/seat-limits.ts";
 import { archive } from "./archive.ts";
-import { autoscaling, disruption } from "./autoscaling-and-disruption.ts";
 import { consensus } from "./consensus.ts";
 import { audit, exposure, gateway, monitoring, tls } from "./exposure-gateway-monitoring.ts";
 import { genesis } from "./genesis.ts";
 import { links } from "./links.ts";
 import { objectStores } from "./object-stores.ts";
-import { authority } from "./operator-chain-authority.ts";
 import { inheritedMetadata, validatorPodTemplate } from "./pod-template.ts";
 import { image, imagePullSecrets, security } from "./pods.ts";
 import { placement, regions } from "./regions.ts";
 import { canary, rollout } from "./rollout.ts";
-import { integer } from "./schema-field-builders.ts";
+import { integer, listMap, objectName } from "./schema-field-builders.ts";
 import { site } from "./site.ts";
-import { capacity, checkpoints, restoreFrom, storage } from "./storage.ts";
+import { capacity, checkpoints, cronSchedule, restoreFrom, storage } from "./storage.ts";
+
+/** `spec.authority`. It is not part of genesis, because keys are replaced during the life of a chain. */
+const authority = z
+  .strictObject({
+    keySecretName: objectName().optional().meta({
+      description:
+        "Secret whose `key` is the ed25519 seed with which the operator signs transactions. This key governs validators, never money. Default: `<swarm>-governance`.",
+    }),
+  })
+  .prefault({});
+
+/** `spec.autoscaling`. */
+const autoscaling = z.strictObject({
+  minSeats: integer(1, maxMembers).meta({ description: "Minimum that `replicas` may be set to." }),
+  maxSeats: integer(1, maxMembers).meta({ description: "Maximum that `replicas` may be set to." }),
+});
+
+const maintenanceWindow = z.strictObject({
+  schedule: cronSchedule().meta({ description: "When the window opens, as five cron fields in UTC." }),
+  durationSeconds: integer(600, 604_800).meta({ description: "How long the window is open, seconds." }),
+});
+
+/** `spec.disruption`. */
+const disruption = z
+  .strictObject({
+    allowSettlementPause: z.boolean().default(false).meta({
+      description:
+        "Whether the operator may leave a required region without a vote for a time. Settlement then waits until the region is back, or degraded on chain.",
+    }),
+    identityTimeoutSeconds: integer(30, 86_400).default(300).meta({
+      description: "How long an identity may be unreachable before the operator replaces it permanently, seconds.",
+    }),
+    maintenanceWindows: listMap(maintenanceWindow, ["schedule"], 7).default([]).meta({
+      description:
+        "When the operator may restart voting validators for a new revision, and move seats to a green fleet. Repairs, drains, scaling and commands issued with `swarm` do not wait for a window. If empty, at any time.",
+    }),
+  })
+  .prefault({});
 
 /** The schema of the spec; rules about several fields are in `rules/`. */
 export const spec = z.strictObject({

@@ -18,7 +18,6 @@ import { createNeededPayloads } from "./needed-payloads.ts";
 import { createRehearsal } from "./protocol-upgrade-rehearsal.ts";
 import { replayBlocks } from "./replay.ts";
 import { createSettlement, storeOutcome } from "./settled-block-tracker.ts";
-import { createSpaceWatch } from "./space-watch.ts";
 
 export interface ExecutionOptions {
   readonly messaging: Pick<Messaging, "guard" | "voting" | "shadow" | "governance">;
@@ -121,4 +120,28 @@ export async function createExecution(context: DriverContext, options: Execution
   }
 
   return { governanceOutcomes, neededPayloads, rehearsal, executor, replayed, settlement, checkpoints };
+}
+
+/** Least time between two attempts to reclaim space, ms. */
+const measureIntervalMs = 1_000;
+
+/**
+ * Tells the core when the volume reaches or leaves its reserve. Returns the function to call after each block. Blocks
+ * keep coming within the reserve, so it needs no timer.
+ */
+function createSpaceWatch({ store, clock, state, feed }: DriverContext): () => void {
+  let measuredAt = Number.NEGATIVE_INFINITY;
+  function report(): void {
+    const { left, reserve } = store.space;
+    const reserveOnly = left < reserve;
+    if (reserveOnly !== state().reserveOnly) feed({ kind: "space", reserveOnly });
+  }
+  return () => {
+    report();
+    const now = clock.now().monotonic;
+    if (now - measuredAt < measureIntervalMs) return;
+    measuredAt = now;
+    // Archived blocks give way, so that the reserve is really free. A failing disk is reported by the next write.
+    store.history.reclaimSpace(store.space.reserve).catch(() => {});
+  };
 }

@@ -6,7 +6,6 @@
 import { type Block, type Digest, type Height, height, zeroDigest } from "../../../protocol/consensus/types.ts";
 import { createRecoveryState, type RetainedEntry } from "../recovery-state.ts";
 import type { Recovered } from "../types.ts";
-import { LocationIndex } from "./entry-locations.ts";
 import type { DecodedRecord } from "./record-codec.ts";
 import type { Location } from "./writer.ts";
 
@@ -104,6 +103,39 @@ export interface LiveRecord {
   readonly location: Location;
   /** Records the new place. */
   readonly move: (to: Location) => void;
+}
+
+/** Locations of the log's entries of one kind, by key and by segment. */
+class LocationIndex<Key, Row extends { location: Location }> extends Map<Key, Row> {
+  readonly #segments = new Map<number, Key[]>();
+
+  put(key: Key, row: Row, location: Location): void {
+    this.set(key, row);
+    this.move(key, row, location);
+  }
+
+  /** Records the entry's new place. */
+  move(key: Key, row: Row, location: Location): void {
+    row.location = location;
+    const others = this.#segments.get(location.segment);
+    if (others) others.push(key);
+    else this.#segments.set(location.segment, [key]);
+  }
+
+  entriesInSegment(segment: number): readonly (readonly [Key, Row])[] {
+    // A key is listed twice if its entry was written twice in this segment. If the entry was rewritten elsewhere, its
+    // row names the other segment.
+    const keys = new Set(this.#segments.get(segment));
+    return [...keys].flatMap((key) => {
+      const row = this.get(key);
+      return row?.location.segment === segment ? [[key, row] as const] : [];
+    });
+  }
+
+  dropSegment(segment: number): void {
+    for (const [key] of this.entriesInSegment(segment)) this.delete(key);
+    this.#segments.delete(segment);
+  }
 }
 
 export function createLogIndex(): LogIndex {

@@ -18,7 +18,7 @@ export const overloadMutants: readonly Mutant[] = [
     replace: "maxSlowdown = 1",
   }),
   starved("votes are resent every second", "Liveness: messages are repeated less often while answers are late", {
-    file: "validator/driver/timers.ts",
+    file: "validator/driver/core-loop.ts",
     search: '["resend", "share"]',
     replace: "[]",
   }),

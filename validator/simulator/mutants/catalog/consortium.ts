@@ -2,9 +2,9 @@
 import type { Mutant } from "../types.ts";
 
 const inLedger = (file: string) => `protocol/ledger/${file}.ts`;
-const hostile = { file: inLedger("governance/sites/hostile-site.test"), title: "a hostile site" };
+const hostile = { file: inLedger("governance/sites/hostile-site.slow.test"), title: "a hostile site" };
 const sites = (title: string) => ({ file: inLedger("governance/sites/sites.test"), title });
-const proposals = (title: string) => ({ file: inLedger("governance/proposals.test"), title });
+const proposals = (title: string) => ({ file: inLedger("governance/proposals.slow.test"), title });
 const edit = (file: string, search: string, replace = "false") => [{ file: inLedger(file), search, replace }];
 
 export const consortiumMutants: readonly Mutant[] = [

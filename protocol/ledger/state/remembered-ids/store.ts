@@ -56,7 +56,7 @@ export interface ColumnIds {
 }
 
 /** Returns the ids of a message's payments, which the store looks up one by one if it has no faster way. */
-export function openIdColumn(ids: RememberedIds, column: IdColumn): ColumnIds {
+function openIdColumn(ids: RememberedIds, column: IdColumn): ColumnIds {
   const { kind, institutions, source, offset, stride } = column;
   const institution = (i: number) => institutions[i] as number;
   return (

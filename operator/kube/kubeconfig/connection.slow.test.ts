@@ -3,9 +3,12 @@ import { once } from "node:events";
 import { rmSync, writeFileSync } from "node:fs";
 import { createServer as createHttpServer } from "node:http";
 import { createServer, get } from "node:https";
+import { connect, createServer as createTcpServer } from "node:net";
 import { join } from "node:path";
+import { pipeline } from "node:stream";
 import { text } from "node:stream/consumers";
 import type { TLSSocket } from "node:tls";
+import { inspect } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
 import { listenLocally } from "../../../lib/testing/free-port.ts";
 import { temporaryFolder } from "../../../lib/testing/temporary-folder.ts";
@@ -57,4 +60,53 @@ test("a proxy is asked for an IPv6 address in brackets", async () => {
   const url = new URL(`http://127.0.0.1:${await listenLocally(proxy)}`);
   await expect(connectTo("https://[::1]:6443", {}, {}, url)()).rejects.toThrow("403");
   expect(targets).toEqual(["[::1]:6443"]);
+});
+
+/** Starts an API server that answers "ok", behind a proxy that speaks TLS and has only an address. */
+async function startBehindProxy() {
+  const authority = await createPlaneAuthority();
+  const { certificate: cert, key } = await issueServer(authority, "api", [], ["127.0.0.1"]);
+  const api = createServer({ cert, key }, (_, response) => response.end("ok"));
+  const port = await listenLocally(api);
+  const namesAskedFor: unknown[] = [];
+  const proxy = createServer({ cert, key }).on("connect", (_, client: TLSSocket) => {
+    namesAskedFor.push(client.servername);
+    client.write("HTTP/1.1 200 OK\r\n\r\n");
+    pipeline(client, connect(port, "127.0.0.1"), client, () => {});
+  });
+  onTestFinished(() => void [api.close(), proxy.close()]);
+  const url = new URL(`https://127.0.0.1:${await listenLocally(proxy)}`);
+  const cluster = { "certificate-authority-data": btoa(authority.certificate) };
+  const connectAs = (user: JsonRecord) => connectTo(`https://127.0.0.1:${port}`, cluster, user, url);
+  return { authority, namesAskedFor, connectAs };
+}
+
+test("behind a proxy, a key that does not fit its certificate fails the request and not the process", async () => {
+  const { authority, connectAs } = await startBehindProxy();
+  const [old, renewed] = await Promise.all([issueClient(authority, "ann"), issueClient(authority, "ann")]);
+  const folder = temporaryFolder();
+  const user = { "client-certificate": join(folder, "crt"), "client-key": join(folder, "key") };
+  const ask = connectAs(user);
+
+  writeFileSync(user["client-certificate"], renewed.certificate);
+  writeFileSync(user["client-key"], old.key);
+  await expect(ask()).rejects.toThrow("key values mismatch");
+  writeFileSync(user["client-key"], renewed.key);
+  expect(await ask()).toBe("ok");
+});
+
+test("a proxy's address is not sent as its name, which TLS forbids", async () => {
+  const { namesAskedFor, connectAs } = await startBehindProxy();
+  expect(await connectAs({})()).toBe("ok");
+  expect(namesAskedFor).toEqual([false]);
+});
+
+test.each(["http", "socks5"])("a failure of a proxy for %s names the proxy, but not its password", async (scheme) => {
+  const proxy = createTcpServer((client) => client.destroy());
+  onTestFinished(() => void proxy.close());
+  const host = `127.0.0.1:${await listenLocally(proxy)}`;
+  const ask = connectTo("https://api.example", {}, {}, new URL(`${scheme}://ann:secret@${host}`));
+  const error = await ask().catch((thrown: unknown) => inspect(thrown, { showHidden: true, depth: null }));
+  expect(error).toContain(`the proxy ${host} opens no tunnel: `);
+  expect(error).not.toContain("secret");
 });

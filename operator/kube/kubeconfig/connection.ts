@@ -2,10 +2,11 @@
  * Lets `@kubernetes/client-node` turn a cluster and a user into Node's request options. It reads certificates, tokens
  * and passwords, and connects directly or through a proxy. docs/decisions/operator.md lists what it leaves to us.
  */
-import { Agent } from "node:http";
+import { Agent, type ClientRequest } from "node:http";
 import type { RequestOptions } from "node:https";
 import { isIP } from "node:net";
-import { checkServerIdentity, getCACertificates, type PeerCertificate } from "node:tls";
+import type { Duplex } from "node:stream";
+import { checkServerIdentity, createSecureContext, getCACertificates, type PeerCertificate } from "node:tls";
 import type { KubeConfig, User } from "@kubernetes/client-node";
 import { loadFromLibrary } from "../client-library.ts";
 import { type JsonRecord, textAt } from "../object-types-and-accessors.ts";
@@ -26,8 +27,17 @@ export function openPlainConnection(): Connection {
   return { options: async () => ({ agent }), close: () => agent.destroy() };
 }
 
-/** The library's agent, with the fields that its classes for HTTP and SOCKS proxies add. */
-type LibraryAgent = Agent & { options: object; proxyRequestOptions?: RequestOptions; proxy?: { host: string } };
+/** The library's agent, with Node's undeclared members and the fields of its classes for HTTP and SOCKS proxies. */
+interface LibraryAgent extends Agent {
+  options: object;
+  createSocket(
+    request: ClientRequest,
+    options: Pick<RequestOptions, "cert" | "key">,
+    done: (error: NodeJS.ErrnoException | null, socket?: Duplex) => void,
+  ): void;
+  proxy: object;
+  proxyRequestOptions?: RequestOptions;
+}
 
 const tunnelTimeoutMs = 30_000;
 
@@ -57,13 +67,7 @@ export function openConnection(server: URL, selection: Selection, proxy: URL | u
       ...(serverName !== "" && { servername: isIP(serverName) ? "" : serverName }),
     };
     Object.assign(agent, { keepAlive: true });
-    if (proxy?.protocol.startsWith("socks")) agent.proxy!.host = hostOf(proxy);
-    else if (proxy) {
-      // kubectl verifies a proxy that speaks TLS as it does the server.
-      agent.proxyRequestOptions = { hostname: hostOf(proxy), ca: options.ca, rejectUnauthorized };
-      // The tunnel's target needs the brackets of an IPv6 address.
-      Object.assign(agent.options, { host: server.hostname, timeout: tunnelTimeoutMs });
-    }
+    if (proxy) adjustTunnels(agent, server, proxy, { ca: options.ca, rejectUnauthorized });
     return { ...options, agent };
   }
 
@@ -77,6 +81,34 @@ export function openConnection(server: URL, selection: Selection, proxy: URL | u
       return last;
     },
     close: () => last?.agent.destroy(),
+  };
+}
+
+/** kubectl verifies a proxy that speaks TLS as it does the server, so `trust` is the server's. */
+function adjustTunnels(agent: LibraryAgent, server: URL, proxy: URL, trust: RequestOptions): void {
+  const host = hostOf(proxy);
+  if (proxy.protocol.startsWith("socks")) {
+    Object.assign(agent.proxy, { host });
+    // For a WebSocket, the agent would otherwise guess from the call stack whether to encrypt.
+    Object.assign(agent.options, { secureEndpoint: server.protocol === "https:" });
+  } else {
+    // The agent asks for `proxy.hostname` in TLS, which allows no address there.
+    const { protocol, port, username, password } = proxy;
+    agent.proxy = { protocol, port, username, password, hostname: isIP(host) ? "" : host };
+    agent.proxyRequestOptions = { hostname: host, ...trust };
+    // The tunnel's target needs the brackets of an IPv6 address.
+    Object.assign(agent.options, { host: server.hostname, timeout: tunnelTimeoutMs });
+  }
+
+  const { createSocket }: LibraryAgent = Object.getPrototypeOf(agent);
+  agent.createSocket = (request, options, done) => {
+    // A key that does not fit its certificate must throw now, to the caller. The agent would notice it only once the
+    // tunnel is open, in an event handler, and so end the process.
+    createSecureContext({ cert: options.cert, key: options.key });
+    createSocket.call(agent, request, options, (error, socket) => {
+      // The agent's error would read like the API server's own, and that of SOCKS carries the password.
+      done(error && new Error(`the proxy ${proxy.host} opens no tunnel: ${error.message || error.code}`), socket);
+    });
   };
 }
 

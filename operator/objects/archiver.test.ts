@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
 import { archiverSchema } from "../../archive/archiver/config.ts";
@@ -30,8 +31,8 @@ const spare = ["spare", "spare-keys"].map((name) => ({
 }));
 
 /** The spec lists the spare stores too, which no archiver gets unless `archive` refers to them. */
-function objectOf(kind: string, host: string, archive = spec.archive!): KubeObject {
-  const objectStores = [...spec.objectStores, ...spare];
+function objectOf(kind: string, host: string, archive = spec.archive!, stores = spec.objectStores): KubeObject {
+  const objectStores = [...stores, ...spare];
   const input = {
     swarm,
     spec: { ...spec, objectStores, archive },
@@ -98,6 +99,32 @@ test("a second destination reaches only the archiver that names it, so a zone's 
   }
   for (const kind of ["ConfigMap", "Deployment"])
     expect(JSON.stringify(objectOf(kind, "eu-zone", archive))).not.toContain("spare");
+});
+
+/** Returns the archivers whose Deployment differs from the sample's. */
+const restartedBy = (archive: typeof spec.archive, stores: typeof spec.objectStores) =>
+  ["main", "eu-zone"].filter(
+    (host) => !isDeepStrictEqual(objectOf("Deployment", host, archive, stores), objectOf("Deployment", host)),
+  );
+
+const withStore = (name: string, changes: object) =>
+  spec.objectStores.map((store) => (store.name === name ? { ...store, ...changes } : store));
+
+test.each([
+  ["archive", "main"],
+  ["keys-2", "main"],
+  // The main archiver writes the audit trails there.
+  ["checkpoints", "main"],
+  ["keys-eu", "eu-zone"],
+  ["archive-eu-2", "eu-zone"],
+])("an edit of the store %s restarts only the archiver %s", (name, host) => {
+  for (const changes of [{ prefix: "other/" }, { credentialsSecret: "other" }])
+    expect(restartedBy(spec.archive, withStore(name, changes))).toEqual([host]);
+});
+
+test("renaming and reordering stores restarts no archiver", () => {
+  const stores = withStore("keys", { name: "renamed" }).toReversed();
+  expect(restartedBy({ ...spec.archive!, keyStore: "renamed" }, stores)).toEqual([]);
 });
 
 test("only an archiver with keys on its volume gets the wrapping key", () => {

@@ -20,7 +20,7 @@ jobs:
         # The beginnings of the bounds' names.
         suite: [components, integration, payments, faults, sites, retention, extensions, kubernetes]
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ inputs.long && 360 || 120 }}
+    timeout-minutes: ${{ inputs.long && 360 || 180 }}
     steps:
       - uses: actions/checkout@v5
         with:

@@ -74,7 +74,11 @@ export const bounds: Readonly<Record<string, Bound>> = {
   "faults/crash-noticed": atMost(10_000, "scaled ms", "the others report a dead validator's region as degraded"),
   "faults/scaling-commit-gap": atMost(2_000, "scaled ms", "between two commits while seats are added and removed"),
   "faults/region-commit-gap": atMost(5_000, "scaled ms", "between two commits while one of three regions is lost"),
-  "faults/load-settles": atMost(30_000, "scaled ms", "a load's last messages settle after a fault"),
+  "faults/load-settles": atMost(
+    30_000,
+    "scaled ms",
+    "a load's last messages settle after a fault, and reach each seat",
+  ),
   // A validator checks its volume each second, and earlier votes may still arrive.
   "faults/last-vote": atMost(5_000, "scaled ms", "an identity votes after it has lost its volume"),
   "faults/identity-replaced": recovery("a lost or stolen identity is replaced"),
@@ -109,6 +113,8 @@ export const bounds: Readonly<Record<string, Bound>> = {
   "sites/maintenance-gap": atMost(3_000, "ms", "between two blocks while four sites begin maintenance at once", {
     titles: /\bround \S+/,
   }),
+  // Sites take turns, and this is two cycles of five.
+  "sites/maintenance-turn": atMost(300_000, "scaled ms", "a site is reconciled after it has begun maintenance"),
 
   "retention/old-payment": atMost(2_000, "scaled ms", "an aged chain serves its first payment's status, proof or file"),
   "retention/cold-archive": below(2_000, "scaled ms", "a new archiver serves a 400 days old payment from a slow store"),

@@ -26,7 +26,9 @@ async function withoutLoss(swarm: Swarm, work: () => Promise<unknown>) {
   const { payer, messages, lastSettledMs } = figures;
   recordBound("faults/load-settles", lastSettledMs);
   for (const link of swarm.view.links)
-    await eventually(async () => expect(await findUnsettled(link, payer, messages)).toEqual([]));
+    await timeBound("faults/load-settles", () =>
+      eventually(async () => expect(await findUnsettled(link, payer, messages)).toEqual([])),
+    );
   return figures;
 }
 

@@ -2,7 +2,7 @@
 import { expect } from "vitest";
 import { findUnsettled } from "../../cli/live/load/load-generator.ts";
 import { textAt } from "../../operator/kube/object-types-and-accessors.ts";
-import { recordBound } from "../../testkit/bounds.ts";
+import { recordBound, timeBound } from "../../testkit/bounds.ts";
 import { underLoad, waitForBlocks } from "../../testkit/faults/load.ts";
 import { scenario, useSwarm } from "../../testkit/scenario.ts";
 import { waitUntilReconciled } from "../../testkit/swarm/changes.ts";
@@ -45,7 +45,9 @@ async function withoutLoss(swarm: Swarm, work: () => Promise<void>): Promise<str
   const { payer, messages, payments, commitGapMs, lastSettledMs, summary } = await underLoad(swarm, load, work);
   recordBound("faults/load-settles", lastSettledMs);
   for (const link of swarm.view.links)
-    await eventually(async () => expect(await findUnsettled(link, payer, messages)).toEqual([]));
+    await timeBound("faults/load-settles", () =>
+      eventually(async () => expect(await findUnsettled(link, payer, messages)).toEqual([])),
+    );
   expect((await settled()) - before).toBe(payments);
   recordBound("faults/region-commit-gap", commitGapMs);
   return summary;

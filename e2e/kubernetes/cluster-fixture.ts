@@ -1,7 +1,8 @@
 /** The cluster of the suite: one on this machine, or an existing one. */
 import { execSync } from "node:child_process";
 import { cpSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
+import { expect } from "vitest";
 import { useCleanup, useFailureCheck } from "../../testkit/scenario.ts";
 import { createSuite, type Suite } from "./api-clients-fixture.ts";
 import { type AnyCluster, type Cluster, startCluster } from "./cluster/cluster.ts";
@@ -21,7 +22,6 @@ const reset = process.env["E2E_RESET_COMMAND"];
 /** The last node is in the first one's region, so that one of them can be drained. */
 const sevenNodes = ["eu-west-1", "eu-north-1", "us-east-1", "ap-south-1", "eu-central-1", "eu-south-1", "eu-west-1"];
 const labels = { "bank.example/pool": "settlement" };
-const output = join(import.meta.dirname, "../output/kubernetes");
 
 export interface OpenCluster {
   readonly suite: Suite;
@@ -37,13 +37,14 @@ export interface OpenCluster {
 export function useCluster(regions = sevenNodes): () => Promise<OpenCluster> {
   const defer = useCleanup();
   const hasFailed = useFailureCheck();
+  const { testPath = "" } = expect.getState();
   return async () => {
     const began = performance.now();
     const { cluster, own } = await openCluster(regions);
     defer(() => cluster.stop());
     const suite = createSuite(cluster.plane);
     defer(() => suite.close());
-    defer(() => hasFailed() && saveDiagnostics(cluster, own));
+    defer(() => hasFailed() && saveDiagnostics(testPath, cluster, own));
     await loadReleases(cluster);
     console.log(`a cluster of ${cluster.nodes.length} nodes in ${((performance.now() - began) / 1_000).toFixed(1)} s`);
     return { suite, cluster, own };
@@ -60,8 +61,9 @@ async function openCluster(regions: readonly string[]): Promise<Omit<OpenCluster
   return { cluster: own, own };
 }
 
-/** Keeps objects and logs for the analysis of a failure. */
-async function saveDiagnostics(cluster: AnyCluster, own: Cluster | undefined): Promise<void> {
+/** Keeps objects and logs for the analysis of a failure, in a folder for each test file. */
+async function saveDiagnostics(testPath: string, cluster: AnyCluster, own: Cluster | undefined): Promise<void> {
+  const output = join(import.meta.dirname, "../output/kubernetes", basename(testPath, ".e2e.ts"));
   rmSync(output, { recursive: true, force: true });
   mkdirSync(output, { recursive: true });
   const dumps: Readonly<Record<string, readonly string[]>> = {

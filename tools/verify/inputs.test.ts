@@ -20,11 +20,12 @@ const project: Readonly<Record<string, string>> = {
   "testkit/swarm/swarm.ts": 'import { spawn } from "node:child_process"; import "../ledger/index.ts";',
   "docs/guide.md": guide,
   "docs/source.md": "",
+  "docs/figures.md": "",
   "docs/limits/one.md": "",
   "e2e/a/guide.e2e.ts": 'import "../../testkit/swarm/swarm.ts"; runDocCommands("guide.md#pay");',
   "e2e/a/forks.e2e.ts": 'import "../../testkit/swarm/swarm.ts"; fork(join(import.meta.dirname, "child.ts"));',
   "e2e/a/child.ts": 'import "./helper.ts";',
-  "e2e/a/helper.ts": "",
+  "e2e/a/helper.ts": 'run("tool --write docs/figures.md --fast");',
   "e2e/a/script.py": "",
   "e2e/b/limits.e2e.ts": `${opens} readFileSync(\`../../docs/limits/\${name}.md\`);`,
 };
@@ -57,6 +58,7 @@ test.each([
   ["e2e/a/script.py", "reads walks guide forks"],
   ["e2e/a/unused.ts", "reads walks guide forks"],
   ["docs/source.md", "reads walks guide"],
+  ["docs/figures.md", "reads walks forks"],
   ["docs/limits/one.md", "reads walks limits"],
   ["docs/limits/new.md", "reads walks limits"],
 ])("a change to %s runs: %s", (path, reruns) => {
@@ -71,6 +73,14 @@ test("a variable counts for the tests that read it, but the seed does not", () =
   expect(findReruns({}, { RUNS: "1" })).toBe("pure");
   expect(findReruns({}, { SEED: "1", OTHER: "1" })).toBe("");
 });
+
+test.each(['const { STORE = "" } = process.env;', 'const read = (env = process.env) => env["STORE"];'])(
+  "a variable counts if a test says %s",
+  (text) => {
+    const reading = { "ledger/rule.ts": text };
+    expect(fingerprints(reading, { STORE: "real" })[0]).not.toBe(fingerprints(reading)[0]);
+  },
+);
 
 describe("a page whose commands are run", () => {
   test.each([

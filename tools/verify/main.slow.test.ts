@@ -128,6 +128,7 @@ test("a skipped test is listed with its note, and is not counted as passed", asy
   const run = await verify("faults");
   expect(run).toMatchObject({ code: 0, files: ["not run e2e/faults/large.e2e.ts"], last: "0 passed, 0 failed" });
   expect(run.output).toContain("Not run\n  e2e/faults/large.e2e.ts: works: needs 4 cores");
+  expect(run.output).toMatch(/^faults +not run /m);
 });
 
 test("a pass is not kept if an input was written meanwhile, even with the same content", async () => {
@@ -135,6 +136,15 @@ test("a pass is not kept if an input was written meanwhile, even with the same c
   writeTest("writes.slow.test.ts", 'fs.writeFileSync("data.txt", "same");', fs);
   const run = await verify("integration");
   expect(run).toMatchObject({ code: 1, output: expect.stringContaining("not saved, because data.txt was written") });
+});
+
+test("without git, a pass is kept although the test writes files that git would ignore", async () => {
+  rmSync(join(cwd, ".git"), { recursive: true });
+  write(".gitignore", ".cache\nnode_modules\ndist/");
+  writeTest("builds.slow.test.ts", 'fs.mkdirSync("dist"); fs.writeFileSync("dist/image", "");', fs);
+  expect(await verify("integration")).toMatchObject({ code: 0, last: "1 passed, 0 failed" });
+  write("chart/.helmignore", "");
+  expect(await listDue("integration")).toEqual(["builds.slow.test.ts: chart/.helmignore has changed"]);
 });
 
 test("a file that crashes, leaks an error, is focused, or is unknown to vitest does not pass", async () => {

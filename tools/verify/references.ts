@@ -24,14 +24,15 @@ const commentLine = /^\s*(\/\/|\/\*|\*( |\/|$)).*$/gm;
  * A whole string, or the value of an option. A sentence that sends its reader to a page does not read it. In the path,
  * `*` and `${…}` stand for anything.
  */
-const pagePath = /(?<=["'`]|--[\w-]+ )(?:[\w./*-]|\$\{[^{}]*\})*\.md(?=["'`#]|$)/gm;
+const pagePath = /(?<=["'`]|--[\w-]+ )(?:[\w./*-]|\$\{[^{}]*\})*\.md(?=["'`#]| --|$)/gm;
 /** This tests the name of a file that was found in some other way. */
 const comparedName = /\.endsWith\("\w+\.md"\)/g;
 const codePath = /(?<![\w./-])(?!\.\w)[\w./-]*\w\.[cm]?[jt]s\b/g;
 const scriptInShell = /\bnpm (?:run )?(?:-\S+ )*(\w+)/g;
 const startedScript = /"npm",\s*\[\s*(?:"(?:run|-[^"]*)",\s*)*"(\w+)"/g;
 const computedScript = /"npm",\s*(?:\[\s*(?:"(?:run|-[^"]*)",\s*)*)?[\w.]/;
-const variable = /\bprocess\.env\["(\w+)"\]/g;
+const variable = /\benv(?:\["|\.)([A-Z]\w*)/g;
+const unpackedVariables = /\{([^{}]*)\} = process\.env\b/g;
 const opensFiles = [
   /"(node:)?(fs|child_process|cluster|module|sqlite|worker_threads)(\/promises)?"/,
   /"(esbuild|tar|vitest\/node)"/,
@@ -104,7 +105,7 @@ export function createReferenceFinder(tree: Tree): (path: string) => References 
         ...findScripts(code, path),
       ],
       executedPages: pages.filter(isExecuted).map((name) => join("docs", name)),
-      variables: matches(code, variable),
+      variables: [...matches(code, variable), ...matches(matches(code, unpackedVariables).join(), /\b[A-Z]\w*/g)],
       opensFiles: opensFiles.some((pattern) => pattern.test(code)),
       walksTree: walksFolders.test(code) && code.includes("import.meta"),
     };

@@ -99,7 +99,9 @@ function formatTable(rows: readonly Row[]): string {
   const lines = [...Map.groupBy(rows, ({ group }) => group)].map(([group, members]) => {
     const { passed, failed } = countTests(members.filter(({ run, flaky }) => run || flaky));
     const isComplete = members.every(({ run }) => run !== undefined);
-    const result = failed > 0 ? "FAILED" : isComplete ? "passed" : "unfinished";
+    const isSkipped = members.every(({ run }) => run && labelOf(run) === "not run");
+    const success = isSkipped ? "not run" : "passed";
+    const result = failed > 0 ? "FAILED" : isComplete ? success : "unfinished";
     const wall = minutes(members, (run) => run.wallSeconds);
     const cpu = minutes(members, (run) => run.cpuSeconds);
     return formatLine(group, result, members.length, passed, failed, wall, cpu);

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { patch } from "../../lib/testing/source-text-patch.ts";
 import { brokenReleases } from "../../testkit/releases/builds.ts";
+import { mutants } from "../../validator/simulator/mutants/mutants.ts";
 import { createReferenceFinder } from "./references.ts";
 import { describeSources } from "./sources.ts";
 import { isEndToEnd, suiteOf } from "./suites.ts";
@@ -52,6 +53,15 @@ test("a changed command in a guide runs the scenarios that execute that guide", 
   const reruns = findReruns(new Map([[page, read(page).replace("```sh\n", "```sh\nfalse\n")]]), scenarios);
   expect(reruns).toContain("e2e/kubernetes/install/crd-upgrade.e2e.ts");
   expect(reruns).not.toContain("e2e/payments/webhooks.e2e.ts");
+});
+
+test("the mutants run again when a test that must catch one of them changes", () => {
+  const inputs = new Set(sources.inputsOf("e2e/models/simulator/mutants-1.e2e.ts").files);
+  const catchers = mutants.flatMap((mutant) => ("test" in mutant ? mutant.test.file : []));
+  expect(
+    catchers.filter((file) => !inputs.has(file)),
+    "spell out their paths",
+  ).toEqual([]);
 });
 
 test("no scenario depends on another's file, so mending one runs no other", () => {

@@ -49,6 +49,9 @@ function listPaths(cwd: string): string[] {
   const args = ["ls-files", "-z", "--cached", "--others", "--exclude-standard"];
   const { status, stdout } = spawnSync("git", args, { cwd, encoding: "utf8", maxBuffer: 1 << 28 });
   if (status === 0 && stdout !== "") return stdout.split("\0").filter((path) => path !== "");
-  // An unpacked archive has no git. What tests write then counts as a change, which only causes more runs.
-  return globSync(["**", ".*", ".*/**"], { cwd, exclude: ["**/node_modules", ".cache", ".git"] });
+  // An unpacked archive has no git. What tests write must still be left out, or their passes would never be saved.
+  const ignored = readFileSync(join(cwd, ".gitignore"), "utf8").match(/^[^#\s].*/gm) ?? [];
+  const globOf = (line: string) => (line.includes("/") ? line.replace(/^\//, "") : `**/${line}`);
+  const exclude = [".git", ...ignored].map((line) => globOf(line.replace(/\/$/, "")));
+  return globSync(["**", "**/.*", ".*/**"], { cwd, exclude });
 }

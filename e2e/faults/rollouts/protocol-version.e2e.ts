@@ -2,7 +2,7 @@
 import { hash } from "node:crypto";
 import { expect } from "vitest";
 import { readSeed } from "../../../operator/apply/read-key-secrets.ts";
-import { recordBound } from "../../../testkit/bounds.ts";
+import { recordBound, timeBound } from "../../../testkit/bounds.ts";
 import { underLoad } from "../../../testkit/faults/load.ts";
 import { buildReleaseImage, laterRelease, release } from "../../../testkit/releases/builds.ts";
 import { scenario, useLogDirectory } from "../../../testkit/scenario.ts";
@@ -50,8 +50,11 @@ scenario("adjacent releases replace each other, then protocol version 2 gets new
     await change({ replicas: 5 });
   });
   recordBound("faults/load-settles", lastSettledMs);
-  await eventually(() => {
-    for (const { status } of swarm.view.state.seats()) expect(status?.settledPayments).toBeGreaterThanOrEqual(payments);
-  });
+  await timeBound("faults/load-settles", () =>
+    eventually(() => {
+      for (const { status } of swarm.view.state.seats())
+        expect(status?.settledPayments).toBeGreaterThanOrEqual(payments);
+    }),
+  );
   return summary;
 });

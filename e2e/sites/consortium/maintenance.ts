@@ -1,10 +1,11 @@
 /** What a site's platform team does to it, and a monitor of the effect on the chain. */
 import { expect } from "vitest";
+import { timeBound } from "../../../testkit/bounds.ts";
 import { requestBlocks } from "../../../testkit/faults/load.ts";
 import type { Site } from "../../../testkit/sites.ts";
 import { waitUntilReconciled } from "../../../testkit/swarm/changes.ts";
 
-/** Sites take turns: two cycles of five, in scaled time. */
+/** Sites take turns: two cycles of five. As a limit against hangs it allows for a busy host too. */
 export const twoCyclesMs = 300_000;
 const validators = "app.kubernetes.io/component=validator";
 const blueGreen = { strategy: "BlueGreen", shadow: { minBlocks: 20, minPayments: 10 }, rollbackWindowSeconds: 0 };
@@ -30,7 +31,7 @@ export async function maintain(site: Site, kind: Maintenance, round = 0): Promis
   const processes = () => site.pods("validator").map((pod) => pod.pid());
   const before = processes();
   await kinds[kind](site, round);
-  await waitUntilReconciled(site, twoCyclesMs);
+  await timeBound("sites/maintenance-turn", () => waitUntilReconciled(site, twoCyclesMs));
   await Promise.all(site.validators().map((validator) => validator.ready()));
   expect(processes(), `${kind} at ${site.name}`).not.toEqual(before);
 }

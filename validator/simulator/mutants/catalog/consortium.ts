@@ -1,11 +1,13 @@
 /** Mutants of the rules for sites and proposals. */
 import type { Mutant } from "../types.ts";
 
-const inLedger = (file: string) => `protocol/ledger/${file}.ts`;
-const hostile = { file: inLedger("governance/sites/hostile-site.slow.test"), title: "a hostile site" };
-const sites = (title: string) => ({ file: inLedger("governance/sites/sites.test"), title });
-const proposals = (title: string) => ({ file: inLedger("governance/proposals.slow.test"), title });
-const edit = (file: string, search: string, replace = "false") => [{ file: inLedger(file), search, replace }];
+const hostile = { file: "protocol/ledger/governance/sites/hostile-site.slow.test.ts", title: "a hostile site" };
+const sites = (title: string) => ({ file: "protocol/ledger/governance/sites/sites.test.ts", title });
+const proposals = (title: string) => ({ file: "protocol/ledger/governance/proposals.slow.test.ts", title });
+const accountability = "protocol/ledger/governance/membership/accountability.test.ts";
+const edit = (file: string, search: string, replace = "false") => [
+  { file: `protocol/ledger/${file}.ts`, search, replace },
+];
 
 export const consortiumMutants: readonly Mutant[] = [
   {
@@ -46,14 +48,14 @@ export const consortiumMutants: readonly Mutant[] = [
     name: "site outruns evidence",
     breaks: "a site answers for the power that a key held",
     edits: edit("governance/membership/accountability", "powerIn(liable) < liability.power"),
-    test: { file: inLedger("governance/membership/accountability.test"), title: "however it moves its weight" },
+    test: { file: accountability, title: "however it moves its weight" },
     failsWith: "Property failed",
   },
   {
     name: "site pushes out a misused key",
     breaks: "former keys are not forgotten early",
     edits: edit("governance/membership/accountability", "own.length > most"),
-    test: { file: inLedger("governance/membership/accountability.test"), title: "cannot push" },
+    test: { file: accountability, title: "cannot push" },
   },
   {
     name: "site sheds its demotion",
@@ -63,20 +65,20 @@ export const consortiumMutants: readonly Mutant[] = [
       "inheritStandings(to.reputation, from.set, set, isShared)",
       "to.reputation",
     ),
-    test: { file: inLedger("governance/membership/accountability.test"), title: "keeps its demotion" },
+    test: { file: accountability, title: "keeps its demotion" },
     failsWith: "Property failed",
   },
   {
     name: "operator rotates every seat unapproved",
     breaks: "more than F a day needs the owner",
     edits: edit("governance/sites/key-approval", "recent <= fault", "true"),
-    test: { file: inLedger("governance/sites/key-approval.test"), title: "at most F power in a day" },
+    test: { file: "protocol/ledger/governance/sites/key-approval.test.ts", title: "at most F power in a day" },
   },
   {
     name: "operator frames approved seats",
     breaks: "an unapproved key convicts only itself",
     edits: edit("governance/set-change-rules", "isApproved(sole.keyApproval, keys)", "true"),
-    test: { file: inLedger("governance/membership/accountability.test"), title: "framed by a thief" },
+    test: { file: accountability, title: "framed by a thief" },
   },
   {
     name: "site card replayed",

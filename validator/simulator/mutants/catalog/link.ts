@@ -2,7 +2,7 @@
 import type { Mutant } from "../types.ts";
 
 const folder = "protocol/ledger/links";
-const file = `${folder}/links.test.ts`;
+const file = "protocol/ledger/links/links.test.ts";
 
 export const linkMutants: readonly Mutant[] = [
   {

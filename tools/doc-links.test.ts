@@ -1,10 +1,10 @@
-import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
+import { readTree } from "./verify/tree.ts";
 
 const root = join(import.meta.dirname, "..");
-const files = execFileSync("git", ["ls-files"], { cwd: root, encoding: "utf8" }).split("\n");
+const files = [...readTree(root).keys()];
 const read = (file: string) => readFileSync(join(root, file), "utf8");
 
 /** The anchor that a link uses for a heading. */
@@ -22,7 +22,7 @@ function hasSection(page: string, section: string): boolean {
 
 test("links between pages lead to a page, and to a section that it has", () => {
   const broken = files
-    .filter((file) => file.endsWith(".md") && existsSync(join(root, file)))
+    .filter((file) => file.endsWith(".md"))
     .flatMap((file) =>
       [...read(file).matchAll(/\]\((?!\w+:)([^)#\s]*)(?:#([^)\s]+))?\)/g)]
         .filter(([, path = "", section]) => {
@@ -35,7 +35,7 @@ test("links between pages lead to a page, and to a section that it has", () => {
 });
 
 test("links lead from the README to every page", () => {
-  const pages = files.filter((file) => file.endsWith(".md") && existsSync(join(root, file)));
+  const pages = files.filter((file) => file.endsWith(".md"));
   const reached = new Set(["README.md"]);
   // The loop also visits the pages that it adds.
   for (const page of reached)
@@ -48,7 +48,7 @@ test("links lead from the README to every page", () => {
 
 test("pages that the code refers to exist", () => {
   const missing = files
-    .filter((file) => /\.(ts|proto)$/.test(file) && !file.endsWith(".test.ts") && existsSync(join(root, file)))
+    .filter((file) => /\.(ts|proto)$/.test(file) && !file.endsWith(".test.ts"))
     .flatMap((file) =>
       [...read(file).matchAll(/(?<![\w./-])[\w/-]+\.md\b/g)]
         .filter(([page]) => !["", "docs", dirname(file)].some((folder) => existsSync(join(root, folder, page))))

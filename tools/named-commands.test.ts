@@ -1,9 +1,9 @@
 /** A guide, an alert or an error message that tells people to run a command must name one that exists. */
-import { execFileSync } from "node:child_process";
 import { join, relative } from "node:path";
 import { expect, test } from "vitest";
 import { commandsOf, findCommand } from "../cli/parsing/command-tree.ts";
 import { createProgram } from "../cli/program.ts";
+import { readTree } from "./verify/tree.ts";
 
 const root = join(import.meta.dirname, "..");
 const { commands: program } = createProgram();
@@ -37,12 +37,10 @@ test.each([
 });
 
 test("every command that a page, a message or a script names exists", () => {
-  const search = ["grep", "-In", "swarm [a-z]", "--", ".", `:!${relative(root, import.meta.filename)}`];
-  const lines = execFileSync("git", search, { cwd: root, encoding: "utf8", maxBuffer: 64 << 20 }).split("\n");
+  const lines = [...readTree(root)]
+    .filter(([path]) => path !== relative(root, import.meta.filename))
+    .flatMap(([path, { text }]) => (text.match(/^.*swarm [a-z].*$/gm) ?? []).map((line) => ({ path, line })));
   expect(lines.length).toBeGreaterThan(500);
-  const unknown = lines.flatMap((line) => {
-    const [, place, text = ""] = /^([^:]+:\d+):(.*)/.exec(line) ?? [];
-    return findUnknownCommands(text).map((command) => `${place}: ${command}`);
-  });
+  const unknown = lines.flatMap(({ path, line }) => findUnknownCommands(line).map((command) => `${path}: ${command}`));
   expect(unknown).toEqual([]);
 });

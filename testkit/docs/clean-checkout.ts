@@ -1,16 +1,13 @@
 /** Copies the repository as a fresh clone would have it, without files left by earlier runs. */
 import { execFileSync } from "node:child_process";
-import { cpSync, lstatSync, mkdirSync, rmSync } from "node:fs";
+import { cpSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { readTree } from "../../tools/verify/tree.ts";
 
 const root = join(import.meta.dirname, "../..");
 
 /** Paths of the files that a clone would have if every change were committed. */
-export function listSources(): readonly string[] {
-  const files = execFileSync("git", ["ls-files", "-z", "--cached", "--others", "--exclude-standard"], { cwd: root });
-  const exists = (file: string) => file !== "" && lstatSync(join(root, file), { throwIfNoEntry: false }) !== undefined;
-  return files.toString().split("\0").filter(exists);
-}
+export const listSources = (): readonly string[] => [...readTree(root).keys()];
 
 /** Includes uncommitted changes. Returns the copy's directory, which is on the same disk. */
 export function copySources(): string {

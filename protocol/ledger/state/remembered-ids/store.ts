@@ -54,16 +54,3 @@ export interface ColumnIds {
   insert(index: number, height: number, position: number, detail: number): void;
   find(index: number): IdLocation | undefined;
 }
-
-/** Returns the ids of a message's payments, which the store looks up one by one if it has no faster way. */
-function openIdColumn(ids: RememberedIds, column: IdColumn): ColumnIds {
-  const { kind, institutions, source, offset, stride } = column;
-  const institution = (i: number) => institutions[i] as number;
-  return (
-    ids.column?.(column) ?? {
-      insert: (i, height, position, detail) =>
-        ids.add(kind, institution(i), source, offset + stride * i, height, position, detail),
-      find: (i) => ids.find(kind, institution(i), source, offset + stride * i),
-    }
-  );
-}

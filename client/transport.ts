@@ -1,6 +1,6 @@
 /**
- * Calls to validators in Connect's protocol. Connect's own client costs three times as much for a unary call, and decodes
- * whatever it receives.
+ * Calls to validators in Connect's protocol. Connect's own client takes much more CPU time for a unary call
+ * (docs/internals/detours-for-speed.md), and decodes whatever it receives.
  */
 import { type ClientHttp2Stream, constants, type IncomingHttpHeaders, type IncomingHttpStatusHeader } from "node:http2";
 import { create, toBinary } from "@bufbuild/protobuf";

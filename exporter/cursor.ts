@@ -83,7 +83,7 @@ export interface RangeResponse {
 export interface Advanced {
   readonly kind: "advanced";
   readonly after: Cursor;
-  /** Their keys are `after.chainId`, height and index. Their accounts are indexes into `after.accounts`. */
+  /** Each is identified by `after.chainId`, height and index. Their accounts are indexes into `after.accounts`. */
   readonly bookings: readonly Booking[];
   /** The newest height that the range's header proves, and the header's time in ms since the Unix epoch. */
   readonly head: { readonly height: number; readonly time: number };

@@ -96,7 +96,7 @@ export type PaymentState =
       /** Receipt code: 0 for settled, otherwise the reason for the rejection (`ledger/state/receipt-codes.ts`). */
       readonly code: number;
       readonly messageIdHash: Uint8Array;
-      /** The 80-byte record; empty, and the message id zeros, if its block is not kept here. */
+      /** The 80-byte record; empty, and `messageIdHash` zeros, if its block is not kept here. */
       readonly record: Uint8Array;
       /** Present if a resolution ended it. */
       readonly pending?: PendingPayment;
@@ -551,7 +551,7 @@ export interface ValidatorServices {
     saved: Pick<Proof, "height" | "history">,
     fromEpoch: number,
   ): Promise<(RangeProof & Pick<Proof, "handovers">) | undefined>;
-  /** Absent if this process has no seal id. */
+  /** Absent if this process has no seal key. */
   readonly seals?: SealServices | undefined;
   /** `height`: height of the block that has the message. Without it only recent blocks are searched. */
   privatePayload(messageHash: Uint8Array, height?: Height): Promise<PrivateResult>;

@@ -1,6 +1,7 @@
 /**
  * Answers unary calls as gateways make them, a POST with the request's bytes in Connect's protocol, without the
- * library, whose overhead is three times the call's cost. The library handles everything else that the protocols allow.
+ * library, which would take much more CPU time (docs/internals/detours-for-speed.md). The library handles everything
+ * else that the protocols allow.
  */
 import type { Http2ServerRequest, Http2ServerResponse, IncomingHttpHeaders } from "node:http2";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";

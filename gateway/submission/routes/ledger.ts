@@ -58,7 +58,8 @@ export function* signFile<Message>(
   const { record } = prepared;
   if (record === undefined && !options.store.hasRoomFor(institution))
     return unavailable("too many of your payments have no outcome yet: resend those first");
-  // Keys and verdicts may differ: the chain executes one message for each id, and the gateway adopts its outcome.
+  // A resend may have another signing key and other verdicts. That is safe, because the chain executes one message for
+  // each id, and the gateway adopts its outcome.
   if (record !== undefined && record.messages[0]?.fingerprint !== unsigned[0]?.fingerprint)
     return unavailable("the file differs from the first attempt: send the first file again, or use a new message id");
   const messages = new Array<Message>(unsigned.length);

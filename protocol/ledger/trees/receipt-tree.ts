@@ -59,7 +59,7 @@ export interface GovernanceReceipt {
   readonly granted: boolean;
   /** Why the transaction was refused; "" if it was granted. */
   readonly reason: string;
-  /** Public ids that authorized it, hexadecimal, for the audit trail. Absent if none did. */
+  /** Public keys that authorized it, hexadecimal, for the audit trail. Absent if none did. */
   readonly signers?: readonly string[];
 }
 

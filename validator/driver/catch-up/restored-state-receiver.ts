@@ -41,7 +41,7 @@ export interface StateReceiver {
 const refused = (reason: string) => ({ kind: "refused", reason }) as const;
 const more: StateReceiverResult = { kind: "more" };
 
-/** Governors that a correction names must sign as well: revoked ids do not suffice, and a mistyped one is noticed. */
+/** Governors that a correction names must sign as well: revoked keys do not suffice, and a mistyped one is noticed. */
 function signedFirstState(chain: Chain, content: SnapshotContent, recovery: Recovery): RestoredState {
   const fault = checkRecoveryStatement(recovery, chain.chainId, content.state.governance, verifySignature);
   if (fault !== "") return refused(fault);

@@ -22,7 +22,7 @@ function bundleFrom(first: number) {
   return { entries, batch: buildBatch(0, [read]) };
 }
 
-const keyOf = (id: number) => new Uint8Array(new Uint32Array([id, 0, 0, 0, 0, 0, 0, 0]).buffer);
+const idOf = (id: number) => new Uint8Array(new Uint32Array([id, 0, 0, 0, 0, 0, 0, 0]).buffer);
 
 test("the entries of many bundles are found until their bundle is removed", () => {
   const index = createMessageIndex();
@@ -30,15 +30,15 @@ test("the entries of many bundles are found until their bundle is removed", () =
   for (const { batch } of bundles) index.add(batch);
   const { entries, batch } = bundles[49]!;
   const last = { batch: batch.digest, hash: toHex(hashEntry(entries.subarray(-entryLength))) };
-  expect(index.find(1, keyOf(50 * maxBundleEntries - 1))).toEqual(last);
-  expect(index.find(2, keyOf(50 * maxBundleEntries - 1))).toBeUndefined();
+  expect(index.find(1, idOf(50 * maxBundleEntries - 1))).toEqual(last);
+  expect(index.find(2, idOf(50 * maxBundleEntries - 1))).toBeUndefined();
   const times = Array.from({ length: 20 }, () => {
     const began = performance.now();
-    expect(index.find(1, keyOf(50 * maxBundleEntries))).toBeUndefined();
+    expect(index.find(1, idOf(50 * maxBundleEntries))).toBeUndefined();
     return performance.now() - began;
   });
   // A busy host interrupts some of the searches.
   recordBound("components/bundle-search", Math.min(...times));
   index.remove(batch);
-  expect(index.find(1, keyOf(50 * maxBundleEntries - 1))).toBeUndefined();
+  expect(index.find(1, idOf(50 * maxBundleEntries - 1))).toBeUndefined();
 });

@@ -28,7 +28,7 @@ export interface MessageIndex {
 }
 
 export function createMessageIndex(): MessageIndex {
-  const byKey = new Map<string, HeldMessage>();
+  const byName = new Map<string, HeldMessage>();
   const held = new Set<Digest>();
   /**
    * Bundle entries arrive by the thousand and are rarely queried, so each batch has a compact index of its own instead
@@ -50,18 +50,18 @@ export function createMessageIndex(): MessageIndex {
       held.add(batch.digest);
       for (const [i, { header }] of batch.messages.entries()) {
         const hash = batch.hashes[i] as Uint8Array;
-        const key = submissionName(header.institution, messageIdOf(header, hash));
-        byKey.set(key, { batch: batch.digest, hash: toHex(hash) });
+        const name = submissionName(header.institution, messageIdOf(header, hash));
+        byName.set(name, { batch: batch.digest, hash: toHex(hash) });
       }
       const findEntry = createEntryFinder(batch);
       if (findEntry) entryFinders.set(batch.digest, findEntry);
     },
-    find: (institution, id) => byKey.get(submissionName(institution, id)) ?? findInBundles(institution, id),
+    find: (institution, id) => byName.get(submissionName(institution, id)) ?? findInBundles(institution, id),
     remove(batch) {
       if (!held.delete(batch.digest)) return;
       for (const [i, { header }] of batch.messages.entries()) {
-        const key = submissionName(header.institution, messageIdOf(header, batch.hashes[i] as Uint8Array));
-        if (byKey.get(key)?.batch === batch.digest) byKey.delete(key);
+        const name = submissionName(header.institution, messageIdOf(header, batch.hashes[i] as Uint8Array));
+        if (byName.get(name)?.batch === batch.digest) byName.delete(name);
       }
       entryFinders.delete(batch.digest);
     },

@@ -49,7 +49,7 @@ export function submissionName(institution: number, id: Uint8Array): string {
   return `${institution} ${toHex(id)}`;
 }
 
-const keyOf = ({ message: { header }, hash }: Submission) =>
+const nameOf = ({ message: { header }, hash }: Submission) =>
   submissionName(header.institution, messageIdOf(header, hash));
 const sizeOf = ({ message, private: part }: Submission) => message.bytes.length + (part?.content.length ?? 0);
 
@@ -124,7 +124,7 @@ export function createSubmissionQueue(
       const since = clock.now().monotonic;
       const leave = pacer.enter(sender, message.header.count);
       const entry = { submission, since, batch: undefined, acceptedAt: undefined, waiting: [], leave };
-      pending.set(keyOf(submission), entry);
+      pending.set(nameOf(submission), entry);
       byZone.set(zone, (byZone.get(zone) ?? new Set<PendingSubmission>()).add(entry));
       changed(payments.used, bytes.used);
       return entry;
@@ -134,10 +134,10 @@ export function createSubmissionQueue(
       for (const accept of entry.waiting.splice(0)) accept();
     },
     complete({ submission }) {
-      const key = keyOf(submission);
-      const entry = pending.get(key);
+      const name = nameOf(submission);
+      const entry = pending.get(name);
       if (!entry) return;
-      pending.delete(key);
+      pending.delete(name);
       entry.leave(clock.now().monotonic - entry.since);
       const { sender, message, zone } = entry.submission;
       byZone.get(zone)?.delete(entry);

@@ -133,6 +133,7 @@ const headerOf = ({ delegate, signedAt, ...fields }: BundleFields): MessageField
     institution: multipleInstitutions,
     atomic: false,
     expiry: signedAt,
+    // A bundle has no id, so this field holds the key that signs it.
     messageIdHash: delegate,
   };
   return { ...fields, ...header };

@@ -111,6 +111,7 @@ export function* transferEntries(
 ): Generator<void, void> {
   const { ids, keptIds, height, rules, meter } = context;
   const entry = recordWords(message);
+  // A bundle has no id, so this field of its header holds the key that signed it.
   const signer = toHex(message.header.messageIdHash);
   // The delegations' own string, so that each entry compares a reference instead of 64 characters.
   const by = context.delegations.find((each) => each?.key === signer)?.key ?? signer;

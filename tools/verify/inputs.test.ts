@@ -33,7 +33,7 @@ const tests = Object.keys(project).filter((path) => /\.(test|e2e)\.ts$/.test(pat
 
 function fingerprints(files: Readonly<Record<string, string | undefined>>, env = {}) {
   const entries = Object.entries({ ...project, ...files }).flatMap(([path, text]) =>
-    text === undefined ? [] : [[path, { text, digest: digestOf(text), stamp: "" }] as const],
+    text === undefined ? [] : [[path, { text, digest: digestOf(text), stamp: "", ctimeMs: 0 }] as const],
   );
   return tests.map(describeSources(new Map(entries), { env, limitMinutes: 10 }).fingerprintOf);
 }

@@ -138,6 +138,12 @@ test("a pass is not kept if an input was written meanwhile, even with the same c
   expect(run).toMatchObject({ code: 1, output: expect.stringContaining("not saved, because data.txt was written") });
 });
 
+test("a pass is kept if a script only gets the mode that it has, as from npx", async () => {
+  write("script.js", "");
+  writeTest("links.slow.test.ts", 'fs.chmodSync("script.js", fs.statSync("script.js").mode);', fs);
+  expect(await verify("integration")).toMatchObject({ code: 0, last: "1 passed, 0 failed" });
+});
+
 test("without git, a pass is kept although the test writes files that git would ignore", async () => {
   rmSync(join(cwd, ".git"), { recursive: true });
   write(".gitignore", ".cache\nnode_modules\ndist/");

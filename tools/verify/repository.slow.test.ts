@@ -16,7 +16,9 @@ const read = (path: string) => tree.get(path)!.text;
 const scenarios = [...tree.keys()].filter((path) => path.startsWith("e2e/") && /\.(e2e|slow\.test)\.ts$/.test(path));
 
 function findReruns(files: ReadonlyMap<string, string>, tests: readonly string[]): readonly string[] {
-  const changed = [...files].map(([path, text]) => [path, { text, digest: digestOf(text), stamp: "" }] as const);
+  const changed = [...files].map(
+    ([path, text]) => [path, { text, digest: digestOf(text), stamp: "", ctimeMs: 0 }] as const,
+  );
   const after = describeSources(new Map([...tree, ...changed]), conditions);
   return tests.filter((path) => after.fingerprintOf(path) !== sources.fingerprintOf(path));
 }

@@ -9,8 +9,13 @@ export interface TreeFile {
   readonly text: string;
   /** Covers the bytes, and whether the file is executable. */
   readonly digest: string;
-  /** Differs after every write, even one that restores the former content. */
+  /**
+   * Differs after every write, even one that restores the former content. Setting the mode that a file has already is no
+   * write: `npx swarm` does that to its script.
+   */
   readonly stamp: string;
+  /** When the content or the metadata last changed, ms. */
+  readonly ctimeMs: number;
 }
 
 /** By path from the root, in alphabetical order. */
@@ -26,7 +31,7 @@ export function readTree(root: string, earlier: Tree = new Map()): Tree {
     const stats = lstatSync(file, { throwIfNoEntry: false });
     if (stats === undefined || stats.isDirectory()) continue;
     const known = earlier.get(path);
-    tree.set(path, known?.stamp === stampOf(stats) ? known : readFile(file, stats));
+    tree.set(path, known?.ctimeMs === stats.ctimeMs ? known : readFile(file, stats));
   }
   return tree;
 }
@@ -37,12 +42,11 @@ export const findWrittenPaths = (before: Tree, after: Tree): readonly string[] =
     (path) => before.get(path)?.stamp !== after.get(path)?.stamp,
   );
 
-const stampOf = ({ ino, size, ctimeMs }: Stats) => `${ino} ${size} ${ctimeMs}`;
-
 function readFile(file: string, stats: Stats): TreeFile {
   const bytes = stats.isSymbolicLink() ? readlinkSync(file, "buffer") : readFileSync(file);
   const isExecutable = (stats.mode & 0o100) !== 0;
-  return { text: bytes.toString(), digest: `${digestOf(bytes)}${isExecutable ? "x" : ""}`, stamp: stampOf(stats) };
+  const digest = `${digestOf(bytes)}${isExecutable ? "x" : ""}`;
+  return { text: bytes.toString(), digest, stamp: `${stats.ino} ${stats.mtimeMs} ${digest}`, ctimeMs: stats.ctimeMs };
 }
 
 function listPaths(cwd: string): string[] {

@@ -17,7 +17,12 @@ test("an age has a unit", () => {
 });
 
 test("bounds are selected by the beginnings of their names", () => {
-  const boundNames = ["payments/late-reader", "payments/late-reader-backlog", "sites/maintenance-gap"];
+  const boundNames = [
+    "payments/late-reader",
+    "payments/late-reader-backlog",
+    "sites/maintenance-gap",
+    "sites/maintenance-turn",
+  ];
   expect(parse("--bounds sites payments/late")).toMatchObject({ options: { figure: "bounds", boundNames } });
 });
 

@@ -227,6 +227,7 @@ describe("pure cores", () => {
       allowed: [
         "lib/assert.ts",
         "lib/async/slowdown.ts",
+        "lib/memoize.ts",
         "protocol/codec",
         "protocol/netting",
         "@noble/hashes",
@@ -266,7 +267,9 @@ describe("pure cores", () => {
       (name) => `protocol/ledger/state/${name}.ts`,
     );
     const own = [
+      "lib/cache.ts",
       "lib/json.ts",
+      "lib/memoize.ts",
       "operator/api",
       "protocol/consensus",
       "protocol/ledger/state/membership/seat-limits.ts",

@@ -163,12 +163,6 @@ export interface ReadDocument {
 
 export const namespaceOf = (version: Version): string => `urn:iso:std:iso:20022:tech:xsd:${version}`;
 
-/** Computes a text once for each version, since every payment writes three documents. Only for versions that we write. */
-export function perVersion<Text extends string>(compute: (version: Version) => Text): (version: Version) => Text {
-  const known = new Map<Version, Text>();
-  return (version) => known.get(version) ?? known.set(version, compute(version)).get(version)!;
-}
-
 /** Returns a version's name, e.g. `pacs.008.001.08` for `pacs.008` and 8. */
 export const versionOf = (kind: string, number: number): Version => `${kind}.001.${String(number).padStart(2, "0")}`;
 

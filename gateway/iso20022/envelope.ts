@@ -1,7 +1,8 @@
 /** Puts a message's root element into its document and, where the recipient's profile has one, under a header. */
 import { hash } from "node:crypto";
+import { memoize } from "../../lib/memoize.ts";
 import type { Recipient } from "./bank-profiles.ts";
-import { namespaceOf, perVersion, type Version } from "./document.ts";
+import { namespaceOf, type Version } from "./document.ts";
 import { elementXml, escapeXml, optionalXml, xmlText } from "./escape.ts";
 import { formatTime } from "./field-validation.ts";
 
@@ -56,7 +57,7 @@ function messageXml(
   return Array.isArray(body) ? [start + body.join("") + end] : enclose(start, body, end);
 }
 
-const documentTagOf = perVersion((version) => `<Document xmlns="${namespaceOf(version)}">`);
+const documentTagOf = memoize((version: Version) => `<Document xmlns="${namespaceOf(version)}">`);
 
 function* enclose(start: string, pieces: Iterable<string>, end: string): Generator<string> {
   let text = start;

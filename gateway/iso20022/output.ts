@@ -1,7 +1,8 @@
 /** Chooses the messages in which a report or a delivery goes out: by the table of types and the recipient's profile. */
 
+import { memoize } from "../../lib/memoize.ts";
 import { type Recipient, USUAL_RECEIPT_VERSION } from "./bank-profiles.ts";
-import { perVersion, type Version, versionOf } from "./document.ts";
+import { type Version, versionOf } from "./document.ts";
 import { deriveMessageId, messageIdFor, type OutgoingMessage, writeBatch, writeMessage } from "./envelope.ts";
 import { orderTypeOf } from "./message-table.ts";
 import { pacs008 } from "./messages/pacs008.ts";
@@ -21,7 +22,7 @@ export interface Output {
   readonly xml: Iterable<string>;
 }
 
-const kindOf = perVersion((name): Output["kind"] => `${name.slice(0, 4)}.${name.slice(5, 8)}`);
+const kindOf = memoize((name: Version): Output["kind"] => `${name.slice(0, 4)}.${name.slice(5, 8)}`);
 
 function singleOutput(message: OutgoingMessage, to: Recipient | undefined): Output {
   const { version: name, messageId } = message;

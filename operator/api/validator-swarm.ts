@@ -4,6 +4,7 @@
  */
 import { parse, YAMLParseError } from "yaml";
 import { z } from "zod";
+import { createCache } from "../../lib/cache.ts";
 import { apiVersion, metadata, parseStored, withoutNulls } from "./common.ts";
 import { evaluateChangeRules, evaluateRules } from "./rules/rule.ts";
 import {
@@ -76,11 +77,26 @@ export function checkValidatorSwarm(document: unknown, isStored = false): ParseR
     : validatorSwarmSchema.safeParse(given, { reportInput: true });
   if (!parsed.success) return { kind: "invalid", problems: parsed.error.issues.flatMap(issueToProblems) };
   const { status: _, ...swarm } = parsed.data;
-  // As on an API server, rules see nothing of the metadata but the name.
-  const named = { metadata: { name: swarm.metadata.name }, spec: swarm.spec };
-  const refused = [...evaluateRules(objectRules, named, ""), ...evaluateRules(specRules, swarm.spec, "spec")];
+  const refused = findBrokenRules(swarm);
   const problems = refused.length > 0 ? refused : plannerRules.flatMap((check) => check(swarm));
   return problems.length > 0 ? { kind: "invalid", problems, swarm } : { kind: "ok", swarm };
+}
+
+/**
+ * The rules take a tenth of a second for 1,000 accounts, and the operator checks each swarm several times in every
+ * reconciliation. So their verdicts are kept by the text of what they have judged.
+ */
+const verdicts = createCache<string, readonly Problem[]>(8 * maxManifestBytes, (_, text) => text.length);
+
+function findBrokenRules(swarm: ValidatorSwarm): readonly Problem[] {
+  // As on an API server, rules see nothing of the metadata but the name.
+  const named = { metadata: { name: swarm.metadata.name }, spec: swarm.spec };
+  const text = JSON.stringify(named);
+  const known = verdicts.get(text);
+  if (known) return known;
+  const problems = [...evaluateRules(objectRules, named, ""), ...evaluateRules(specRules, swarm.spec, "spec")];
+  verdicts.set(text, problems);
+  return problems;
 }
 
 /** Problems for which the API refuses a change to a swarm. */

@@ -2,6 +2,7 @@
 import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { basename, join } from "node:path";
+import { memoize } from "../../lib/memoize.ts";
 import { exitWithUsage } from "../../lib/script-arguments.ts";
 import { hostSpeed } from "../../lib/testing/cpu-speed.ts";
 import { explain, forgetPass, type Result, standingRun } from "./history.ts";
@@ -11,7 +12,6 @@ import { startRecorder, watchSources } from "./recorder.ts";
 import { countTests, formatResult, formatSummary, type Row } from "./report.ts";
 import { runCommand } from "./run-command.ts";
 import { runFiles } from "./run-files.ts";
-import { memoize } from "./sources.ts";
 import { createRunFolder, openStore, readDigests } from "./store.ts";
 import { checkCommand, isEndToEnd, suiteOf } from "./suites.ts";
 

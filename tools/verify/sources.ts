@@ -1,5 +1,6 @@
 /** The repository at one moment, and the fingerprints under which results on it are kept. */
 import { availableParallelism } from "node:os";
+import { memoize } from "../../lib/memoize.ts";
 import { createInputFinder, type Digests, digestsOf, type Inputs, pathOfInput } from "./inputs.ts";
 import { digestOf, findWrittenPaths, type Tree } from "./tree.ts";
 
@@ -44,9 +45,4 @@ export function compareSources(before: Sources, after: Sources): (test: string) 
   if (written.size === 0) return () => undefined;
   return (test) =>
     [...before.inputsOf(test).files, ...after.inputsOf(test).files].map(pathOfInput).find((path) => written.has(path));
-}
-
-export function memoize<Argument, Value>(compute: (argument: Argument) => Value): (argument: Argument) => Value {
-  const known = new Map<Argument, Value>();
-  return (argument) => known.get(argument) ?? known.set(argument, compute(argument)).get(argument)!;
 }

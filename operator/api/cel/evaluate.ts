@@ -4,6 +4,7 @@
  * the suite `kubernetes` checks that a real server gives the same answers.
  */
 import { Environment } from "@marcbachmann/cel-js";
+import { memoize } from "../../../lib/memoize.ts";
 import { compareQuantities, toMillionths } from "./quantities.ts";
 
 /** The type `Quantity` of the Kubernetes CEL library. */
@@ -47,16 +48,14 @@ function formatCelValue(value: unknown): string {
 }
 
 /** Expressions come only from our source code, so this cache is bounded. */
-const parsed = new Map<string, ReturnType<Environment["parse"]>>();
+const parse = memoize((expression: string) => environment.parse(expression));
 
 /**
  * Evaluates an expression. Convert the variables with `toCel` first. Throws if the expression is malformed or reads an
  * absent field, which is a bug in the expression.
  */
 export function evaluate(expression: string, variables: Readonly<Record<string, unknown>>): unknown {
-  const known = parsed.get(expression) ?? environment.parse(expression);
-  parsed.set(expression, known);
-  return known(variables);
+  return parse(expression)(variables);
 }
 
 /** Whether a condition over `self` is true of a JSON value. */

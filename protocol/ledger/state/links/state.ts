@@ -1,6 +1,7 @@
 /** The section of chain state that a hub or a shard has, and its place under the state root (docs/internals/links.md). */
 import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { z } from "zod";
+import { memoizeWeakly } from "../../../../lib/memoize.ts";
 import { concat } from "../../../codec/binary-reader-writer.ts";
 import { flatHash } from "../../../codec/flat-hash.ts";
 import { buildMerkleTree, hashChunks, type MerkleTree, mixedRoot, treeRoot } from "../../../codec/merkle.ts";
@@ -119,22 +120,17 @@ export function withLink(links: Links, link: Link): Links {
 
 export const encodeJson = (value: unknown): Uint8Array => utf8ToBytes(canonicalJson(value));
 
-function memoize<Key extends object, Value>(compute: (key: Key) => Value): (key: Key) => Value {
-  const known = new WeakMap<Key, Value>();
-  return (key) => known.get(key) ?? known.set(key, compute(key)).get(key)!;
-}
-
-export const outboxHash = memoize((outbox: Outbox) => flatHash(encodeJson(outbox)));
+export const outboxHash = memoizeWeakly((outbox: Outbox) => flatHash(encodeJson(outbox)));
 
 /** A packet discloses no more than this hash of the link's other fields. */
-export const privateHash = memoize((link: Link) => flatHash(encodeJson({ ...link, outbox: undefined })));
+export const privateHash = memoizeWeakly((link: Link) => flatHash(encodeJson({ ...link, outbox: undefined })));
 
 export const linkLeaf = (outbox: Uint8Array, rest: Uint8Array): Uint8Array => hashChunks(concat(outbox, rest));
 
-const leafOf = memoize((link: Link) => linkLeaf(outboxHash(link.outbox), privateHash(link)));
+const leafOf = memoizeWeakly((link: Link) => linkLeaf(outboxHash(link.outbox), privateHash(link)));
 
 /** Returns the tree with a leaf for each link, and a last one for the section's other fields. */
-export const linksTree: (links: Links) => MerkleTree = memoize((links: Links) =>
+export const linksTree: (links: Links) => MerkleTree = memoizeWeakly((links: Links) =>
   buildMerkleTree(concat(...links.all.map(leafOf), flatHash(encodeJson({ ...links, all: undefined })))),
 );
 

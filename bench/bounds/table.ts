@@ -95,6 +95,7 @@ export const bounds: Readonly<Record<string, Bound>> = {
   "faults/canary-rate": rate("during a canary"),
   "faults/wrong-root-commit-gap": rolloutGap("while a release computes wrong roots"),
   "faults/wrong-root-rate": rate("while a release computes wrong roots"),
+  "faults/rollout-load-settles": atMost(120_000, "scaled ms", "a load's last messages settle after a rollout"),
   "faults/rollback": atMost(60_000, "scaled ms", "a faulty release is rolled back"),
   "faults/killed-operator-commit-gap": rolloutGap("of a rollout whose operator keeps dying"),
   "faults/chaos-commit-gap": chaos("the commit gap"),
@@ -114,7 +115,7 @@ export const bounds: Readonly<Record<string, Bound>> = {
     titles: /\bround \S+/,
   }),
   // Sites take turns, and this is two cycles of five.
-  "sites/maintenance-turn": atMost(300_000, "scaled ms", "a site is reconciled after it has begun maintenance"),
+  "sites/maintenance-turn": atMost(300_000, "scaled ms", "a change that waits for its site's turn is done"),
 
   "retention/old-payment": atMost(2_000, "scaled ms", "an aged chain serves its first payment's status, proof or file"),
   "retention/cold-archive": below(2_000, "scaled ms", "a new archiver serves a 400 days old payment from a slow store"),

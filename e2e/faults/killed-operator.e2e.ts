@@ -99,14 +99,19 @@ scenario("the operator is killed again and again through a promotion and its rol
   });
   const { image } = await buildReleaseImage(nextRelease, swarm.directory);
   let deaths = 0;
-  const { commitGapMs, summary } = await underLoad(swarm, { intervalMs: 800, paymentsPerMessage: 1_000 }, async () => {
-    await swarm.patchSpec({ image });
-    deaths += await crashUntil(swarm, operator, ({ operatorState }) => operatorState?.rollout?.stage === "Promoted");
-    await orderRollback(swarm);
-    deaths += await crashUntil(swarm, operator, ({ operatorState }) => operatorState?.rollout === undefined);
-    await Promise.race([operator.run(), swarm.waitForStatus("nothing is left to do", isSteady, 60_000)]);
-  });
+  const { commitGapMs, summary, lastSettledMs } = await underLoad(
+    swarm,
+    { intervalMs: 800, paymentsPerMessage: 1_000 },
+    async () => {
+      await swarm.patchSpec({ image });
+      deaths += await crashUntil(swarm, operator, ({ operatorState }) => operatorState?.rollout?.stage === "Promoted");
+      await orderRollback(swarm);
+      deaths += await crashUntil(swarm, operator, ({ operatorState }) => operatorState?.rollout === undefined);
+      await Promise.race([operator.run(), swarm.waitForStatus("nothing is left to do", isSteady, 60_000)]);
+    },
+  );
   expect(findDoubleVotes(swarm.logs())).toEqual([]);
+  recordBound("faults/rollout-load-settles", lastSettledMs);
   recordBound("faults/killed-operator-commit-gap", commitGapMs);
   return `killed ${deaths} times; ${summary}`;
 });

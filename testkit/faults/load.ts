@@ -5,6 +5,7 @@ import { type Load, startLoad } from "../../cli/live/load/load-generator.ts";
 import type { Payer } from "../../cli/live/load/payer.ts";
 import { assertAllSettled } from "../../cli/live/load/settlement-check.ts";
 import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
+import { timeBound } from "../bounds.ts";
 import type { Swarm } from "../swarm/swarm.ts";
 import { eventually } from "../wait.ts";
 
@@ -70,7 +71,7 @@ export async function underLoad(
   const stoppedAt = scaledNow();
   await assertAllSettled(swarm, load, new Set(), 360_000);
   const lastSettledMs = scaledNow() - stoppedAt;
-  await assertSeatsAgree(swarm);
+  await timeBound("faults/load-settles", () => assertSeatsAgree(swarm));
   const summary = `${payments} payments settled at ${paymentsPerSecond}/s; commit gap ${commitGapMs} ms, settlement gap ${settlementGapMs} ms`;
   const messages = [...load.acknowledged.values()];
   return { payments, messages, payer: load.payer, paymentsPerSecond, commitGapMs, lastSettledMs, summary };

@@ -46,7 +46,7 @@ scenario("blue-green: a release is promoted under load, and rolled back on reque
   const rollout = { strategy: "BlueGreen", shadow, rollbackWindowSeconds: 600 };
   await using swarm = await startSwarm("quickstart", { ...validatorsOnly, ...logVotes, replicas: seats, rollout });
   const { image } = await buildReleaseImage(nextRelease, swarm.directory);
-  const { commitGapMs, paymentsPerSecond, summary } = await underLoad(swarm, load, async () => {
+  const { commitGapMs, paymentsPerSecond, summary, lastSettledMs } = await underLoad(swarm, load, async () => {
     await swarm.patchSpec({ image });
     await swarm.waitForStatus("every seat is green's", inStage("Promoted"), rolloutTimeoutMs);
     expect(swarm.status()?.rollout?.updatedSeats).toBe(seats);
@@ -57,6 +57,7 @@ scenario("blue-green: a release is promoted under load, and rolled back on reque
   });
   await expectSealedFromGenesis(swarm);
   expect(findDoubleVotes(swarm.logs())).toEqual([]);
+  recordBound("faults/rollout-load-settles", lastSettledMs);
   recordBound("faults/blue-green-commit-gap", commitGapMs);
   recordBound("faults/blue-green-rate", paymentsPerSecond);
   return summary;

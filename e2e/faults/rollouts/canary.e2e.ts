@@ -34,13 +34,14 @@ async function runTrial(swarm: Swarm, distanceMs: number, settings: object, verd
   const overrides = { logLevel: "info", tracingPercent: 1, ...settings };
   const canary = () => swarm.status()?.canary;
   const hasVerdict = () => ["Promoted", "Aborted", "Inconclusive"].includes(canary()?.stage ?? "");
-  const { paymentsPerSecond } = await underLoad(swarm, load, async () => {
+  const { paymentsPerSecond, lastSettledMs } = await underLoad(swarm, load, async () => {
     await swarm.patchSpec({ canary: { seats: 1, durationSeconds, overrides, analysis } });
     await swarm.waitForStatus("it is watched", () => canary()?.stage === "Watching", verdictTimeoutMs);
     await swarm.waitForStatus("it has a verdict", hasVerdict, verdictTimeoutMs);
     expect(canary()?.stage, canary()?.message).toBe(verdict);
     await waitForOutcome(swarm, `Canary${verdict}`);
   });
+  recordBound("faults/rollout-load-settles", lastSettledMs);
   recordBound("faults/canary-rate", paymentsPerSecond);
   return canary()!;
 }

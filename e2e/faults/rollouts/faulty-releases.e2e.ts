@@ -54,6 +54,7 @@ for (const { release, when, diagnosis } of faults)
       expect(swarm.status()?.operatorState?.rollout?.failure?.moved).toBeLessThanOrEqual(when.maxMovedSeats);
       await timeBound("faults/rollback", () => swarm.waitForStatus("the release is gone", isIdle));
     });
+    recordBound("faults/rollout-load-settles", figures.lastSettledMs);
     if (diverges) {
       recordBound("faults/wrong-root-commit-gap", figures.commitGapMs);
       recordBound("faults/wrong-root-rate", figures.paymentsPerSecond);
@@ -68,12 +69,13 @@ scenario("a faulty release dies on every seat at once, and the former one contin
   await swarm.patchSpec({ image, rollout: { shadow: { minBlocks: 50, minPayments: 1_000 } } });
   // The greens keep the seats, and could not look up messages from before they followed the chain.
   await swarm.waitForStatus("it is shadowed", inStage("Shadowing"));
-  const { summary } = await underLoad(swarm, load, async () => {
+  const { lastSettledMs, summary } = await underLoad(swarm, load, async () => {
     await swarm.waitForStatus("every seat is a green's", inStage("Promoted"));
     writeFileSync(trigger, "");
     await swarm.waitForStatus("all of them died", inStage("Recovering"));
     expect(diagnosisOf(swarm)).toMatch(/^GreenFleetCrashed:/);
     await timeBound("faults/rollback", () => swarm.waitForStatus("the former release votes", isIdle));
   });
+  recordBound("faults/rollout-load-settles", lastSettledMs);
   return summary;
 });

@@ -9,7 +9,7 @@ import type { Site } from "../../../testkit/sites.ts";
 import { sized } from "../../../testkit/size.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { banksOf, govern, useConsortium } from "./consortium.ts";
-import { type Maintenance, maintain, monitorChain, twoCyclesMs } from "./maintenance.ts";
+import { awaitTurn, type Maintenance, maintain, monitorChain } from "./maintenance.ts";
 
 const { found } = useConsortium();
 
@@ -64,10 +64,12 @@ scenario("one control plane is killed, and the others pay, repair a site's only 
     await expect(frankfurt.run("kubectl get pods")).rejects.toThrow("refused");
     const lost = newYork.validator(0).name;
     await newYork.run(`kubectl delete pvc,pod ${lost} --wait=false`);
-    await newYork.waitForStatus(
-      "another identity votes",
-      ({ seats }) => seats.some(({ identity, voting }) => identity !== "" && identity !== lost && voting === "yes"),
-      twoCyclesMs,
+    await awaitTurn((ms) =>
+      newYork.waitForStatus(
+        "another identity votes",
+        ({ seats }) => seats.some(({ identity, voting }) => identity !== "" && identity !== lost && voting === "yes"),
+        ms,
+      ),
     );
   });
 
@@ -87,7 +89,9 @@ scenario("one control plane is killed, and the others pay, repair a site's only 
   await eventually(async () => expect(await shownBalance()).toContain(funded.toFixed(2)));
 
   await frankfurt.plane!.startApiServer();
-  await frankfurt.waitForStatus("it is up to date", ({ epoch }) => epoch >= stockholm.status()!.epoch, twoCyclesMs);
+  await awaitTurn((ms) =>
+    frankfurt.waitForStatus("it is up to date", ({ epoch }) => epoch >= stockholm.status()!.epoch, ms),
+  );
   for (const site of founders)
     await site.waitForStatus("its archive is current", ({ archive }) => archive?.state === "Current");
 });

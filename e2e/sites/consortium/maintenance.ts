@@ -5,8 +5,10 @@ import { requestBlocks } from "../../../testkit/faults/load.ts";
 import type { Site } from "../../../testkit/sites.ts";
 import { waitUntilReconciled } from "../../../testkit/swarm/changes.ts";
 
-/** Sites take turns: two cycles of five. As a limit against hangs it allows for a busy host too. */
-export const twoCyclesMs = 300_000;
+/** Times a wait for something that a site may do only in its turn. `wait` is given a limit against hangs. */
+export const awaitTurn = (wait: (limitMs: number) => Promise<unknown>): Promise<unknown> =>
+  timeBound("sites/maintenance-turn", () => wait(300_000));
+
 const validators = "app.kubernetes.io/component=validator";
 const blueGreen = { strategy: "BlueGreen", shadow: { minBlocks: 20, minPayments: 10 }, rollbackWindowSeconds: 0 };
 
@@ -31,7 +33,7 @@ export async function maintain(site: Site, kind: Maintenance, round = 0): Promis
   const processes = () => site.pods("validator").map((pod) => pod.pid());
   const before = processes();
   await kinds[kind](site, round);
-  await timeBound("sites/maintenance-turn", () => waitUntilReconciled(site, twoCyclesMs));
+  await awaitTurn((ms) => waitUntilReconciled(site, ms));
   await Promise.all(site.validators().map((validator) => validator.ready()));
   expect(processes(), `${kind} at ${site.name}`).not.toEqual(before);
 }

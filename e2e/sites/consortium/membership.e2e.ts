@@ -8,7 +8,7 @@ import { type Site, writeCard } from "../../../testkit/sites.ts";
 import { waitUntilReconciled } from "../../../testkit/swarm/changes.ts";
 import { findCondition } from "../../../testkit/swarm/status.ts";
 import { banksOf, govern, useConsortium } from "./consortium.ts";
-import { maintain, twoCyclesMs } from "./maintenance.ts";
+import { awaitTurn, maintain } from "./maintenance.ts";
 
 const { directory, launchBank, found } = useConsortium();
 
@@ -16,7 +16,9 @@ const { directory, launchBank, found } = useConsortium();
 async function expel(site: Site, remaining: readonly Site[]): Promise<void> {
   await govern(`expel ${site.name}`, remaining[0]!, ...remaining.slice(1));
   for (const { waitForStatus } of remaining)
-    await waitForStatus(`${site.name} is gone`, ({ power }) => power?.total === 12 * remaining.length, twoCyclesMs);
+    await awaitTurn((ms) =>
+      waitForStatus(`${site.name} is gone`, ({ power }) => power?.total === 12 * remaining.length, ms),
+    );
 }
 
 const admitToronto = lazy(async () => {
@@ -31,9 +33,9 @@ const admitToronto = lazy(async () => {
     await govern(`admit toronto.card --account ${toronto.ownBank.bic}:EUR:100000000.00`, newYork, stockholm, frankfurt);
     await newYork.run("swarm site invite newyork > invitation.json");
     await toronto.run("swarm site join toronto invitation.json --yes");
-    await toronto.waitForStatus("it votes", ({ power }) => power?.available === 60, twoCyclesMs);
+    await awaitTurn((ms) => toronto.waitForStatus("it votes", ({ power }) => power?.available === 60, ms));
   });
-  await waitUntilReconciled(toronto, twoCyclesMs);
+  await awaitTurn((ms) => waitUntilReconciled(toronto, ms));
   await payEachOther(banksOf([...founders, toronto]));
   expect(processes()).toEqual(before);
   return toronto;
@@ -45,10 +47,12 @@ const expelSingapore = lazy(async () => {
   const remaining = [await admitToronto(), frankfurt, stockholm, newYork];
   await whilePaying(banksOf(remaining), async () => {
     await singapore.patchSpec({ hibernate: true });
-    await newYork.waitForStatus(
-      "singapore is absent",
-      ({ sites = [] }) => sites.some(({ name, voting }) => name === "singapore" && voting === "no"),
-      twoCyclesMs,
+    await awaitTurn((ms) =>
+      newYork.waitForStatus(
+        "singapore is absent",
+        ({ sites = [] }) => sites.some(({ name, voting }) => name === "singapore" && voting === "no"),
+        ms,
+      ),
     );
     const blocked = findCondition(newYork.status()!, "EvictionAllowed");
     expect(blocked).toMatchObject({ status: "False", message: expect.stringContaining("singapore") });

@@ -2842,7 +2842,7 @@ spec:
                                   maxLength: 4096
                                 x-kubernetes-list-type: atomic
                           maxEntryBytes:
-                            description: "Largest feed entry and webhook body that the institution takes, in bytes of JSON, the same at all its gateways. A single larger payment is whole in a feed, and a webhook is told where to fetch it. Default: 100000."
+                            description: "Largest feed entry and webhook body that the institution takes, in bytes of JSON, the same at all its gateways. If one payment alone is larger, the feed still delivers it whole, and a webhook is told where to fetch it. Default: 100000."
                             type: integer
                             format: int32
                             minimum: 16000

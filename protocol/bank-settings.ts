@@ -16,7 +16,7 @@ export const signatureForms = [
 ] as const;
 export type SignatureFormName = (typeof signatureForms)[number];
 
-/** Passes the 100 kB of Express, and so the 1 MiB of nginx. */
+/** Fits within the default limits on a request's body: 100 kB in Express, and 1 MiB in nginx. */
 export const defaultEntryBytes = 100_000;
 
 /** All are optional, because a bank that only the genesis names is served without an entry of its own. */
@@ -50,7 +50,7 @@ export const bankSettings = z.strictObject({
     .max(3 * 2 ** 20)
     .optional()
     .describe(
-      `Largest feed entry and webhook body that the institution takes, in bytes of JSON, the same at all its gateways. A single larger payment is whole in a feed, and a webhook is told where to fetch it. Default: ${defaultEntryBytes}.`,
+      `Largest feed entry and webhook body that the institution takes, in bytes of JSON, the same at all its gateways. If one payment alone is larger, the feed still delivers it whole, and a webhook is told where to fetch it. Default: ${defaultEntryBytes}.`,
     ),
 });
 

@@ -32,7 +32,7 @@ export interface History {
   readonly passes: readonly Run[];
   /** Failures whose seed has not passed since, on any sources. */
   readonly failures: readonly Run[];
-  /** Failures whose seed has passed on other sources. They count again if those changes are undone. */
+  /** Failures whose seed has since run on other sources. A later pass with the same seed and sources is flaky. */
   readonly mended: readonly Run[];
   /** A failure that passed when it was repeated unchanged. It stays through all changes, until `explain`. */
   readonly flaky?: Run | undefined;
@@ -48,6 +48,10 @@ export const maxEntries = 10;
 const append = <Entry>(list: readonly Entry[], ...entries: readonly Entry[]) =>
   [...list, ...entries].slice(-maxEntries);
 
+/**
+ * A run replaces the pass with its fingerprint and, unless its outcome is unknown, the failure with its seed. A pass
+ * with both the seed and the fingerprint of an earlier failure marks the file as flaky.
+ */
 export function addRun(history: History, run: Run): History {
   const { passes } = forgetPass(history, run.fingerprint);
   if (run.outcome === "unknown") return { ...history, passes };

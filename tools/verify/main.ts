@@ -49,7 +49,7 @@ function plan(): readonly Job[] {
     defaultSeed: new Date().toISOString().slice(0, 10).replaceAll("-", ""),
   });
   if (!options.isGate) return jobs;
-  // The gate's parts keep their order, from the cheapest to the costliest.
+  // The gate's parts keep their order, cheapest first, so earlier failures neither lead nor get a process of their own.
   const order = [...selected.keys()];
   return jobs
     .map((job) => ({ ...job, hasFailed: false }))
@@ -105,7 +105,7 @@ async function runGroupOfJobs(jobs: readonly Job[], folder: string, number: numb
     results.set(name, { ...result, seed, log });
     // Some of a file's tests can show that it fails, but not that it passes.
     const speaksForFile = !isFiltered || result.outcome === "failed";
-    // Only the gate runs its other commands, and it never reads a result.
+    // Commands other than `check` run only in the gate, which always runs afresh, so their results are not saved.
     if (speaksForFile && (suiteOf(name) !== undefined || name === checkCommand)) recorder.add(job, result);
     logProgress(`  ${formatResult(name, result)}`);
   }

@@ -16,7 +16,10 @@ import type { Selection } from "./selection.ts";
 
 /** A pool of connections to one API server. */
 export interface Connection {
-  /** Returns the options of the next request. Files are read again, and keep their last content while they are gone. */
+  /**
+   * Returns the options of the next request. Files are read again, and keep their last content while they are gone. The
+   * library reads a pod's own token only once a minute.
+   */
   readonly options: () => Promise<RequestOptions>;
   readonly close: () => void;
 }

@@ -90,7 +90,7 @@ export const validator: Dashboard = {
       },
       {
         title: "Memory",
-        description: "Resident memory. It grows with the record of executed payments.",
+        description: "Resident memory. It grows with the number of remembered ids.",
         view: "lines",
         unit: "bytes",
         queries: bySeat(`max by (seat) (${of("process_resident_memory_bytes")})`),

@@ -11,6 +11,11 @@ import { install } from "../../testkit/programs/programs.ts";
 import { scenario } from "../../testkit/scenario.ts";
 
 const root = join(import.meta.dirname, "../..");
+const tokenTests = [
+  "lib/keys/softhsm.io.test.ts",
+  "cli/governance/softhsm.io.test.ts",
+  "gateway/chain/softhsm.io.test.ts",
+];
 
 beforeAll(() => void install("softhsm"));
 
@@ -27,7 +32,7 @@ scenario("the tests that need a token pass", async () => {
   const options = { cwd: root, env: { ...process.env, NO_COLOR: "1" } };
   const { code, stdout, stderr } = await runProcess(
     join(root, "node_modules/.bin/vitest"),
-    ["run", "softhsm"],
+    ["run", ...tokenTests],
     options,
   );
   expect(code, stdout + stderr).toBe(0);

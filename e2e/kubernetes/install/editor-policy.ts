@@ -28,17 +28,17 @@ export async function testEditorPolicy(
   namespace: string,
   upgrade: (value: string) => Promise<unknown>,
 ): Promise<string> {
-  const apply = async (changes: object, of = object) => {
+  const apply = async (changes: object, of = object, ...flags: string[]) => {
     const text = stringify({ ...of, spec: { ...Object(of["spec"]), ...changes } });
-    const { code, stderr } = await plane.kubectl(["apply", "-n", namespace, "-f", "-"], text);
+    const { code, stderr } = await plane.kubectl(["apply", "-n", namespace, "-f", "-", ...flags], text);
     return code === 0 ? "" : stderr;
   };
-  // The server enforces a new policy after a moment.
-  await pollUntil("a foreign image is refused", 30_000, async () => {
-    const refusal = await apply({ image });
-    if (refusal === "") await kubectl(["delete", "-n", namespace, "vsw/quickstart"]);
-    return refusal.includes("an image runs with the keys of the swarm");
-  });
+  // The server enforces a new policy only after a moment. An image that it stored meanwhile would be exempt for good.
+  const isRefused = async (candidate: string) =>
+    (await apply({ image: candidate }, object, "--dry-run=server")).includes(
+      "an image runs with the keys of the swarm",
+    );
+  await pollUntil("a foreign image is refused", 30_000, () => isRefused(image));
   for (const [list, changes] of Object.entries(disallowed)) {
     const refusal = await apply({ ...own, ...changes });
     assert(refusal.includes(`.${list}.`), `${list}: ${refusal || "accepted"}`);
@@ -53,7 +53,7 @@ export async function testEditorPolicy(
   assert(warnings === "", warnings);
 
   await upgrade("imagePolicy.repositories={registry.bank.example/swarm}");
-  await pollUntil("the policy has changed", 30_000, async () => (await apply({ image: `${own.image}-1` })) !== "");
+  await pollUntil("the policy has changed", 30_000, () => isRefused(`${own.image}-1`));
   assert((await apply(own)) === "", "a swarm cannot keep its image");
   await upgrade("imagePolicy.enabled=false");
   await pollUntil("any image is allowed", 30_000, async () => (await apply({ image })) === "");

@@ -57,12 +57,29 @@ test.each([
   ["e2e/a/helper.ts", "reads walks forks"],
   ["e2e/a/script.py", "reads walks guide forks"],
   ["e2e/a/unused.ts", "reads walks guide forks"],
+  ["e2e/a/java/Client.java", "reads walks guide forks"],
+  ["findings/surprise.sh", "reads walks"],
   ["docs/source.md", "reads walks guide"],
   ["docs/figures.md", "reads walks forks"],
   ["docs/limits/one.md", "reads walks limits"],
   ["docs/limits/new.md", "reads walks limits"],
 ])("a change to %s runs: %s", (path, reruns) => {
   expect(findReruns({ [path]: `${project[path]}\nchanged` })).toBe(reruns);
+});
+
+test.each([
+  ["imports code beside it", 'import "./alerts/rules.ts";', true],
+  ["has its name", 'join(folder, "cases.yaml");', true],
+  ["only shares its suite", "", false],
+])("a fixture changes, and a scenario %s", (_, helper, runsAgain) => {
+  const files = {
+    "e2e/a/helper.ts": helper,
+    "e2e/a/alerts/alerts.e2e.ts": 'import "./rules.ts";',
+    "e2e/a/alerts/rules.ts": "",
+  };
+  const fingerprintWith = (cases: string) =>
+    fingerprints({ ...files, "e2e/a/alerts/data/cases.yaml": cases })[tests.indexOf("e2e/a/forks.e2e.ts")];
+  expect(fingerprintWith("one") !== fingerprintWith("another")).toBe(runsAgain);
 });
 
 test("removing a file is a change", () => {

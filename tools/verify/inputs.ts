@@ -5,12 +5,16 @@
  * 1. If neither a test nor anything that it imports can open a file or start a process, it depends on its imports.
  * 2. Any other unit test depends on every file, because running it again is cheap. So does a slow test that walks
  *    through the repository's folders.
- * 3. Any other test depends on every file except pages, other tests and `e2e/`. That covers every program, manifest and
- *    fixture, however it is found. Of the exceptions, it depends on those that it imports or names, directly or through
- *    other files, and on whatever in its own suite's folder no test imports or names.
+ * 3. Any other test depends on every file except pages, findings, other tests and `e2e/`. That covers every program and
+ *    manifest, however it is found. Of the exceptions, it depends on those that it imports or names, directly or
+ *    through other files.
+ * 4. What no test imports or names in `e2e/` is a fixture, such as a Java client. It belongs to the nearest folder with
+ *    TypeScript. A test of its suite depends on it if it uses code in that folder, or code with the fixture's name in it.
  *
  * Every test also depends on the lock file, and on vitest's configuration with its setup files.
  */
+import { basename, dirname } from "node:path/posix";
+import { memoize } from "../../lib/memoize.ts";
 import { commandsOf, createReferenceFinder, isPage, isShared } from "./references.ts";
 import { configOf, suiteOf } from "./suites.ts";
 import { digestOf, type Tree } from "./tree.ts";
@@ -57,10 +61,13 @@ export function createInputFinder(tree: Tree): (test: string) => Inputs {
 
   const endToEnd = paths.filter((path) => path.startsWith("e2e/") && !isPage(path));
   const claimed = reach(endToEnd.filter(suiteOf), usesOf);
-  const unclaimed = endToEnd.filter((path) => !claimed.has(path));
-  /** No suite imports from another's folder, which tools/import-rules.test.ts checks. */
-  const unclaimedFor = (test: string) =>
-    unclaimed.filter((path) => suiteFolderOf(path) === undefined || suiteFolderOf(path) === suiteFolderOf(test));
+  const fixtures = endToEnd.filter((path) => !claimed.has(path));
+  const codeFolders = new Set([...claimed].filter((path) => path.endsWith(".ts")).map(dirname));
+  const homeOf = (path: string): string => (path === "e2e" || codeFolders.has(path) ? path : homeOf(dirname(path)));
+  const fixturesOf = memoize((input: string) => {
+    const text = tree.get(pathOfInput(input))?.text ?? "";
+    return fixtures.filter((path) => input.startsWith(`${homeOf(path)}/`) || text.includes(basename(path)));
+  });
 
   function setupOf(config: string): readonly string[] {
     const setupFiles = referencesOf(config).named.filter((path) => suiteOf(path) === undefined);
@@ -73,7 +80,10 @@ export function createInputFinder(tree: Tree): (test: string) => Inputs {
     if (!opensFiles) return [...new Set([...setup, ...imported])];
     if (suiteOf(test) === "unit") return paths;
     if (suiteOf(test) === "integration" && referencesOf(test).walksTree) return paths;
-    const used = new Set([...setup, ...reach([test, ...unclaimedFor(test)], usesOf)]);
+    // No suite imports from another's folder, which tools/import-rules.test.ts checks.
+    const isInReach = (fixture: string) => [undefined, suiteFolderOf(test)].includes(suiteFolderOf(fixture));
+    const next = (input: string) => [...usesOf(input), ...fixturesOf(input).filter(isInReach)];
+    const used = new Set([...setup, ...reach([test], next)]);
     return [...shared, ...[...used].filter((input) => !isShared(pathOfInput(input)))];
   }
 

@@ -1,5 +1,6 @@
 /** What one file's text refers to. It is read with patterns, not parsed, and each pattern errs towards finding more. */
 import { dirname, join } from "node:path/posix";
+import { memoize } from "../../lib/memoize.ts";
 import { suiteOf } from "./suites.ts";
 import type { Tree } from "./tree.ts";
 
@@ -43,9 +44,9 @@ const walksFolders = /\bglob(Sync)?\(|\breaddir.*\brecursive\b|\bls-files\b|\bre
 
 export const isPage = (path: string): boolean => path.endsWith(".md");
 
-/** Whether programs may be made of the file, or read it: it is no page, no test, and not in `e2e/`. */
+/** Whether programs may be made of the file, or read it: it is no page, test or finding, and not in `e2e/`. */
 export const isShared = (path: string): boolean =>
-  !isPage(path) && suiteOf(path) === undefined && !path.startsWith("e2e/");
+  !isPage(path) && suiteOf(path) === undefined && !/^(e2e|findings)\//.test(path);
 
 /** A page's headings and fenced blocks, which is all that running its commands depends on. */
 export function commandsOf(page: string): string {
@@ -111,8 +112,7 @@ export function createReferenceFinder(tree: Tree): (path: string) => References 
     };
   }
 
-  const found = new Map<string, References>();
-  return (path) => found.get(path) ?? found.set(path, find(path)).get(path)!;
+  return memoize(find);
 }
 
 /** The distinct matches, or their first groups if the pattern has one. */

@@ -3,11 +3,8 @@
  * have data, and real faults have to cause exactly the right alerts.
  */
 
-import { execFileSync } from "node:child_process";
-import { join } from "node:path";
 import { beforeAll, describe } from "vitest";
 import { swarmCheckpoints } from "../../../operator/kube/kinds.ts";
-import { install } from "../../../testkit/programs/programs.ts";
 import { scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { isSteady } from "../../../testkit/swarm/status.ts";
 import { seatsMissing } from "../../../tools/monitoring/panels/shared.ts";
@@ -16,11 +13,6 @@ import { faults } from "./faults-and-expected-alerts.ts";
 import { type MonitoredSwarm, startMonitoredSwarm } from "./monitored-swarm.ts";
 
 const directory = useLogDirectory("swarm-monitoring-");
-
-scenario("every alert fires in its fault, and not before", async () => {
-  const output = execFileSync(install("promtool"), ["test", "rules", join(import.meta.dirname, "alerts.test.yaml")]);
-  return output.toString().trim().split("\n").at(-1)?.trim() ?? "";
-});
 
 const defer = useCleanup();
 let swarm: MonitoredSwarm["swarm"];

@@ -1,21 +1,24 @@
 /** Finds the test files that measure each bound, so that no list has to follow when a file is moved or split. */
 import { globSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { memoize } from "../../lib/memoize.ts";
 
 export const root = join(import.meta.dirname, "../..");
 
+const read = memoize((file: string) => readFileSync(join(root, file), "utf8"));
+
 const matchesOf = (text: string, pattern: RegExp) => Array.from(text.matchAll(pattern), ([, match]) => match!);
 
-/** Returns the text of a test file, and of the helpers in `e2e/` that it imports, directly or not. */
+/** Returns the text of a test file, and of the code in `e2e/` and `testkit/` that it imports, directly or not. */
 export function readScenarios(testFile: string): string {
   const files = new Set([testFile]);
   let all = "";
   for (const file of files) {
-    const text = readFileSync(join(root, file), "utf8");
+    const text = read(file);
     all += text;
     for (const name of matchesOf(text, /^(?:import (?!type)|\}).*from "(\.[^"]+\.ts)";$/gm)) {
       const imported = join(dirname(file), name);
-      if (imported.startsWith("e2e/")) files.add(imported);
+      if (/^(e2e|testkit)\//.test(imported)) files.add(imported);
     }
   }
   return all;

@@ -11,6 +11,12 @@ test("scenarios record exactly the table's bounds", () => {
   expect([...filesByName.keys()].sort()).toEqual(Object.keys(bounds).sort());
 });
 
+test("a bound that the test kit records counts for each scenario that uses that part of the kit", () => {
+  const files = filesByName.get("faults/load-settles");
+  expect(files).toContain("e2e/faults/rollouts/canary.e2e.ts");
+  expect(files).not.toContain("e2e/faults/restore.e2e.ts");
+});
+
 test("the titles that a bound selects occur in its files", () => {
   const stale = Object.entries(bounds).filter(
     ([name, { titles }]) => titles && !filesByName.get(name)?.some((file) => titles.test(readScenarios(file))),

@@ -2,7 +2,7 @@
 import { expect } from "vitest";
 import { persistentVolumeClaims } from "../../operator/kube/kinds.ts";
 import { timeBound } from "../../testkit/bounds.ts";
-import { waitForBlocks } from "../../testkit/faults/load.ts";
+import { waitForBlocks } from "../../testkit/faults/blocks.ts";
 import { waitUntilReconciled } from "../../testkit/swarm/changes.ts";
 import type { Validator } from "../../testkit/swarm/pods.ts";
 import type { Swarm } from "../../testkit/swarm/swarm.ts";

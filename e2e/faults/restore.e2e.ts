@@ -9,7 +9,7 @@ import { trustGenesis, verifyOffline } from "../../client/trusted-chain.ts";
 import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
 import { chunkKey, decodeManifest, maxManifestBytes } from "../../protocol/checkpoint/manifest.ts";
 import { recordBound } from "../../testkit/bounds.ts";
-import { waitForBlocks } from "../../testkit/faults/load.ts";
+import { waitForBlocks } from "../../testkit/faults/blocks.ts";
 import { scenario, useLogDirectory } from "../../testkit/scenario.ts";
 import { type ObjectStoreServer, startObjectStore } from "../../testkit/servers/s3.ts";
 import { waitUntilReconciled } from "../../testkit/swarm/changes.ts";

@@ -29,8 +29,8 @@ import { dayMs } from "../../../protocol/ledger/state/remembered-ids/duplicate-w
 import { eraBlocks } from "../../../protocol/ledger/trees/receipt-history-tree.ts";
 import { paymentFile } from "../../../testkit/bank/payments.ts";
 import { recordBound } from "../../../testkit/bounds.ts";
+import { waitForBlocks } from "../../../testkit/faults/blocks.ts";
 import { searchDisks } from "../../../testkit/faults/disk-search.ts";
-import { waitForBlocks } from "../../../testkit/faults/load.ts";
 import { readWrappingKeys } from "../../../testkit/faults/stolen-key.ts";
 import { scenario, step, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { isLong, sized } from "../../../testkit/size.ts";

@@ -4,6 +4,7 @@ import { globSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, test } from "vitest";
+import { recordBound } from "../../../testkit/bounds.ts";
 import { underLoad } from "../../../testkit/faults/load.ts";
 import { isLong } from "../../../testkit/size.ts";
 import { startSwarm } from "../../../testkit/swarm/swarm.ts";
@@ -16,7 +17,9 @@ const load = { intervalMs: 16, paymentsPerMessage: 1, sleep: delay };
 // Even the smallest trail takes minutes to fill.
 test.runIf(isLong)("the archived trails have no gap at the highest block rate", async () => {
   await using swarm = await startSwarm("quickstart", { gateway: { replicas: 0 } }, { configure: smallestTrails });
-  await underLoad(swarm, load, () => eventually(() => assert(swarm.validators().every(hasWrapped)), 600_000));
+  const fillTrails = () => eventually(() => assert(swarm.validators().every(hasWrapped)), 600_000);
+  const { lastSettledMs } = await underLoad(swarm, load, fillTrails);
+  recordBound("faults/load-settles", lastSettledMs);
   const [trails = ""] = globSync(join(swarm.pod("quickstart-archive-main-0").volume(), "**/audit"));
   await copyFiledTrails(swarm, trails, join(swarm.directory, "trails"), Date.now());
   const { genesis } = swarm.view.layout;

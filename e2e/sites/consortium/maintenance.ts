@@ -1,7 +1,7 @@
 /** What a site's platform team does to it, and a monitor of the effect on the chain. */
 import { expect } from "vitest";
 import { timeBound } from "../../../testkit/bounds.ts";
-import { requestBlocks } from "../../../testkit/faults/load.ts";
+import { requestBlocks } from "../../../testkit/faults/blocks.ts";
 import type { Site } from "../../../testkit/sites.ts";
 import { waitUntilReconciled } from "../../../testkit/swarm/changes.ts";
 

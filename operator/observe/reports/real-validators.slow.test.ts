@@ -8,7 +8,7 @@ import { hybridSigner } from "../../../lib/keys/hybrid.ts";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { buildInstitutionTransaction } from "../../../protocol/ledger/state/governance/transaction.ts";
 import { provePeerKey } from "../../../protocol/ledger/state/membership/peer-proof.ts";
-import { waitForBlocks } from "../../../testkit/faults/load.ts";
+import { waitForBlocks } from "../../../testkit/faults/blocks.ts";
 import { useSwarm } from "../../../testkit/scenario.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { operatorSubject } from "../../objects/names.ts";

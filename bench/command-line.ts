@@ -1,16 +1,18 @@
 /** Parses the command line. */
 import { parseArgs } from "node:util";
 import { maxLinks } from "../protocol/ledger/state/links/state.ts";
-import { bounds } from "./bounds/table.ts";
+import { bounds } from "../testkit/bound-table.ts";
 import { loadNames, programs, scenarioNames } from "./names.ts";
 import { type FigureName, type Options, schema } from "./options.ts";
 
 export const usage = `npm run bench -- [--figure NAME] [options]
-npm run bench -- --bounds [NAME…] [--long] [--json FILE] [--directory DIR]
+npm run bench -- --bounds [NAME…] [--again] [--long] [--json FILE] [--directory DIR]
 
 --bounds
-  Runs the scenarios that measure a duration or a rate, and lists each bound as met, missed or not run. All take hours.
+  Lists each bound on a duration or a rate as met, missed or not run. It takes the measurements that npm run verify has
+  kept for these sources, and runs the scenarios that have none. Without any, that takes hours.
   NAME…             only the bounds whose names begin so, such as faults or payments/late-reader
+  --again           also run the scenarios that have been measured
   --long            with the scenarios' nightly sizes
 
 documents (the default)
@@ -95,7 +97,7 @@ const saturation: Settings = { seconds: 10, warmup: 20, takes: ["window", "peer"
 
 const settings: Readonly<Record<FigureName, Settings>> = {
   documents: { seconds: 5, warmup: 20, takes: ["scenario", "window", "rate", "peer", "sweep", "write", "profile"] },
-  bounds: { seconds: 0, warmup: 0, takes: ["long"] },
+  bounds: { seconds: 0, warmup: 0, takes: ["again", "long"] },
   cost: { seconds: 0, warmup: 0, takes: ["load", "record", "sites", "profile"] },
   start: { seconds: 0, warmup: 0, takes: ["peer"] },
   singles: saturation,
@@ -153,6 +155,6 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
 function readArguments(args: readonly string[]) {
   const texts = Object.fromEntries(Object.keys(schema.shape).map((name) => [name, { type: "string" } as const]));
   const flag = { type: "boolean" } as const;
-  const options = { ...texts, bounds: flag, long: flag, honest: flag, record: flag, help: flag };
+  const options = { ...texts, bounds: flag, again: flag, long: flag, honest: flag, record: flag, help: flag };
   return parseArgs({ args: [...args], options, allowPositionals: args.includes("--bounds") });
 }

@@ -49,6 +49,7 @@ export const schema = z.object({
   load: list.pipe(z.array(z.enum(loadNames))).prefault(loadNames.join()),
   record: z.boolean().default(false),
   sites: z.enum(programs).optional(),
+  again: z.boolean().default(false),
   long: z.boolean().default(false),
   honest: z.boolean().default(false),
   age: ageSeconds.prefault("1h"),
@@ -61,7 +62,7 @@ export const schema = z.object({
 
 /** Paths are absolute. `age` is in seconds, and `soak` in minutes. */
 export interface Options extends Omit<z.output<typeof schema>, "seconds" | "warmup"> {
-  /** The selected names of `bounds/table.ts`. */
+  /** The selected names of `testkit/bound-table.ts`. */
   readonly boundNames: readonly string[];
   readonly warmupMs: number;
   readonly measureMs: number;

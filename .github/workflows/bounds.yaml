@@ -44,7 +44,7 @@ jobs:
         with:
           name: bounds-${{ matrix.suite }}
           path: |
-            .bench/bounds
+            .cache/verify/runs
             e2e/output
             /tmp/swarm-*/**/logs/*.log
           include-hidden-files: true

@@ -1,11 +1,11 @@
-/** `--bounds`: runs the scenarios that measure durations and rates, and lists each bound as met, missed or not run. */
+/** `--bounds`: lists each bound on a duration or rate as met, missed or not run, by what its scenarios measure. */
 import { hostSpeed } from "../../lib/testing/cpu-speed.ts";
+import { type Bound, bounds } from "../../testkit/bound-table.ts";
 import { formatMarkdownTable, formatNumber } from "../markdown.ts";
 import type { Context } from "../options.ts";
 import { describeBuildAndHost, saveJson } from "../report.ts";
-import { runFile } from "./run-file.ts";
+import { measureFile } from "./run-file.ts";
 import { findScenarioFiles } from "./scenario-files.ts";
-import { type Bound, bounds } from "./table.ts";
 import { type FileRun, judge, type Verdict } from "./verdict.ts";
 
 interface Row {
@@ -27,12 +27,12 @@ export async function measureBounds(context: Context): Promise<void> {
   const runs = new Map<string, FileRun>();
   // One file at a time, so that it has the host to itself.
   for (const file of new Set(selected.flatMap(({ files }) => files))) {
-    const wanted = selected.filter(({ files }) => files.includes(file)).map(({ bound }) => bound);
-    runs.set(file, await runFile(file, wanted, context));
+    const isLong = context.long || selected.some(({ bound, files }) => bound.isLong && files.includes(file));
+    runs.set(file, await measureFile(file, isLong, context));
   }
 
   const rows = selected.map(({ name, bound, files }): Row => {
-    const ownRuns = files.map((file) => runs.get(file)!);
+    const ownRuns = files.map((file) => runs.get(file));
     return { name, bound, verdict: judge(name, bound, ownRuns) };
   });
   saveJson(context, { caption, hostSpeed: hostSpeed(), bounds: rows });

@@ -2,8 +2,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
+import { bounds } from "../../testkit/bound-table.ts";
 import { findScenarioFiles, readScenarios, root } from "./scenario-files.ts";
-import { bounds } from "./table.ts";
 
 const filesByName = findScenarioFiles();
 

@@ -1,21 +1,10 @@
 /** Judges a bound by what its scenarios did. */
-import type { Measurement } from "../../testkit/bounds.ts";
-import type { Bound } from "./table.ts";
+import type { Bound } from "../../testkit/bound-table.ts";
+import { needsLong } from "../../testkit/size.ts";
+import type { Result } from "../../tools/verify/history.ts";
 
-export interface ScenarioResult {
-  readonly title: string;
-  /** `skipped`: it has said in `note` what this host lacks. Scenarios that were not selected have no result. */
-  readonly state: "passed" | "failed" | "skipped";
-  readonly note?: string | undefined;
-}
-
-/** What one test file did. */
-export interface FileRun {
-  readonly scenarios: readonly ScenarioResult[];
-  readonly measurements: readonly Measurement[];
-  /** A failure outside of any scenario, such as that of a hook. */
-  readonly failure?: string;
-}
+/** What one test file did. Undefined if it left no result. */
+export type FileRun = Pick<Result, "errors" | "notRun" | "measurements"> | undefined;
 
 /**
  * `failed` and `skipped` are both shown as "not run", because part of the bound is unknown. `worst` is the worst of the
@@ -29,18 +18,18 @@ function holds({ is, limit }: Bound, value: number): boolean {
   return { "<": value < limit, "≤": value <= limit, "≥": value >= limit, ">": value > limit }[is];
 }
 
-/** `runs` are those of all files that record the bound. It is met only if each of its scenarios has passed. */
+/** `runs` are those of all files that record the bound. It is met only if each of those files has passed. */
 export function judge(name: string, bound: Bound, runs: readonly FileRun[]): Verdict {
-  const measurements = runs.flatMap((run) => run.measurements).filter((measurement) => measurement.name === name);
+  const measurements = runs.flatMap((run) => run?.measurements ?? []).filter((each) => each.name === name);
   const values = measurements.map(({ value }) => value).sort((a, b) => a - b);
   const worst = bound.is === "<" || bound.is === "≤" ? values.at(-1) : values[0];
   if (worst !== undefined && !holds(bound, worst)) return { kind: "missed", worst };
 
-  const scenarios = runs.flatMap((run) => run.scenarios).filter(({ title }) => bound.titles?.test(title) ?? true);
-  const failed = scenarios.find(({ state }) => state === "failed");
-  const failure = failed ? `"${failed.title}" failed` : runs.find((run) => run.failure)?.failure;
-  if (failure) return { kind: "failed", worst, reason: failure };
-  const skipped = scenarios.find(({ state }) => state === "skipped");
-  if (skipped) return { kind: "skipped", worst, reason: skipped.note ?? "skipped" };
+  const [failure] = runs.flatMap((run) => run?.errors ?? ["one of its files left no result"]);
+  if (failure !== undefined) return { kind: "failed", worst, reason: failure };
+  // A scenario of the nightly sizes is no part of the usual ones, so it is not missing from them.
+  const lacking = runs.flatMap((run) => run?.notRun ?? []).filter((test) => !test.endsWith(needsLong));
+  const skipped = lacking.find((test) => bound.titles?.test(test) ?? true);
+  if (skipped !== undefined) return { kind: "skipped", worst, reason: skipped };
   return worst === undefined ? { kind: "failed", worst, reason: "no scenario measured it" } : { kind: "met", worst };
 }

@@ -1,6 +1,6 @@
 /** `npm run verify` as a user runs it, with the real vitest, on a small project. */
 import { execFileSync } from "node:child_process";
-import { mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
 import { runProcess } from "../../lib/testing/run-process.ts";
@@ -68,6 +68,20 @@ async function verify(args = "", variables = {}) {
 }
 
 const listDue = async (args = "") => (await verify(`${args} --dry-run`)).output.split("\n").slice(0, -2);
+
+test("a file's result has its measurements only if it ran alone", async () => {
+  const writer = `import { writeMeasurement } from "${join(import.meta.dirname, "measurements.ts")}";`;
+  for (const file of ["a.test.ts", "b.test.ts", "e2e/faults/crash.e2e.ts"])
+    writeTest(file, `writeMeasurement({ name: "${file}", value: 7 });`, writer);
+  const measurementsOf = (file: string) =>
+    JSON.parse(readFileSync(join(cwd, `.cache/verify/results/${file}.json`), "utf8")).passes.at(-1).measurements;
+
+  await verify();
+  expect(measurementsOf("e2e/faults/crash.e2e.ts")).toEqual([{ name: "e2e/faults/crash.e2e.ts", value: 7 }]);
+  expect(measurementsOf("a.test.ts")).toBeUndefined();
+  await verify("--again --file a.test.ts");
+  expect(measurementsOf("a.test.ts")).toEqual([{ name: "a.test.ts", value: 7 }]);
+});
 
 test("only files whose inputs have changed run again, and an earlier failure comes first", async () => {
   write("rule.ts", "export const limit = 1;");

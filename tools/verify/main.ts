@@ -1,17 +1,19 @@
 /** `npm run verify`: runs the test files that have no passing result. Ends with `N passed, N failed`, which counts tests. */
 import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { basename, join } from "node:path";
+import { basename, join, resolve } from "node:path";
 import { memoize } from "../../lib/memoize.ts";
 import { exitWithUsage } from "../../lib/script-arguments.ts";
 import { hostSpeed } from "../../lib/testing/cpu-speed.ts";
 import { explain, forgetPass, type Result, standingRun } from "./history.ts";
+import { measuringInto, readMeasurements } from "./measurements.ts";
 import { parseOptions, selectFiles } from "./options.ts";
 import { groupJobs, type Job, planJobs } from "./plan.ts";
 import { startRecorder, watchSources } from "./recorder.ts";
 import { countTests, formatResult, formatSummary, type Row } from "./report.ts";
 import { runCommand } from "./run-command.ts";
 import { runFiles } from "./run-files.ts";
+import { conditionsOf } from "./sources.ts";
 import { createRunFolder, openStore, readDigests } from "./store.ts";
 import { checkCommand, isEndToEnd, suiteOf } from "./suites.ts";
 
@@ -21,9 +23,9 @@ const tailLines = 80;
 const began = performance.now();
 const options = parseOptions();
 const isFiltered = options.pattern !== "";
-const sizes = { VERIFY_LONG: options.isLong ? "1" : "0" };
+const conditions = conditionsOf(options);
 // Paths are relative, because npm runs scripts in the repository's root.
-const currentSources = watchSources({ env: { ...process.env, ...sizes }, limitMinutes: options.limitMinutes });
+const currentSources = watchSources(conditions);
 const store = openStore(options.isLong);
 const selected = select();
 /** The results of this run, whether or not they could be saved. */
@@ -99,9 +101,13 @@ async function runGroupOfJobs(jobs: readonly Job[], folder: string, number: numb
   const onDiscarded = (name: string, path: string) => logProgress(`  not saved, because ${path} was written: ${name}`);
   const recorder = startRecorder({ store, currentSources, folder, log, onDiscarded });
 
-  function onResult(name: string, result: Result): void {
+  const isAlone = jobs.length === 1;
+  const measured = resolve(folder, `${number}-measurements.jsonl`);
+
+  function onResult(name: string, reported: Result): void {
     const job = jobs.find((each) => each.name === name);
     if (job === undefined) return;
+    const result = isAlone ? { ...reported, measurements: readMeasurements(measured) } : reported;
     results.set(name, { ...result, seed, log });
     // Some of a file's tests can show that it fails, but not that it passes.
     const speaksForFile = !isFiltered || result.outcome === "failed";
@@ -115,8 +121,8 @@ async function runGroupOfJobs(jobs: readonly Job[], folder: string, number: numb
   }
 
   const running = {
-    env: { ...sizes, SEED: seed },
-    limitMinutes: options.limitMinutes,
+    env: { ...conditions.env, ...measuringInto(measured), SEED: seed },
+    limitMinutes: conditions.limitMinutes,
     onLine,
     signal: stopping.signal,
   };

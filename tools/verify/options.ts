@@ -1,6 +1,7 @@
 /** The command line of `npm run verify`, and the files that it selects. */
 import { Command, InvalidArgumentError, Option } from "commander";
 import { gateCommands, gateFiles } from "./gate.ts";
+import { usualLimitMinutes } from "./sources.ts";
 import { checkCommand, suiteOf, suites } from "./suites.ts";
 
 export interface VerifyOptions {
@@ -16,14 +17,11 @@ export interface VerifyOptions {
   readonly isDryRun: boolean;
   /** Why the selected flaky file failed. */
   readonly cause: string | undefined;
-  readonly limitMinutes: number;
+  /** Replaces the usual time that one file may take. */
+  readonly limitMinutes: number | undefined;
   /** The seed for every file, if there is one. */
   readonly seed: string | undefined;
 }
-
-const usualLimitMinutes = 10;
-/** The long sizes have no budget, so this only ends a file that hangs. */
-const longLimitMinutes = 360;
 
 const epilogue = `
 Suites:
@@ -83,7 +81,7 @@ export function parseOptions(): VerifyOptions {
     isAgain: flags.again === true,
     isDryRun: flags.dryRun === true,
     cause: flags.cause,
-    limitMinutes: flags.maxMinutes ?? (flags.long ? longLimitMinutes : usualLimitMinutes),
+    limitMinutes: flags.maxMinutes,
     // With a fixed seed, only the change under test can fail the gate.
     seed: process.env["SEED"] || (flags.gate ? "1" : undefined),
   };

@@ -8,7 +8,7 @@ const killAfterMs = 30_000;
 
 export interface GroupOptions {
   /** Added to this process's environment. */
-  readonly env: Readonly<Record<string, string>>;
+  readonly env: Readonly<NodeJS.ProcessEnv>;
   /** Receives each line of output, without colours. */
   readonly onLine: (line: string) => void;
   /** Receives what a Node program passes to `process.send`. */

@@ -5,7 +5,7 @@ import { runGroup } from "./process-group.ts";
 import type { VitestEvent } from "./vitest-process.ts";
 
 export interface RunOptions {
-  readonly env: Readonly<Record<string, string>>;
+  readonly env: Readonly<NodeJS.ProcessEnv>;
   readonly limitMinutes: number;
   /** Receives each line of output. */
   readonly onLine: (line: string) => void;

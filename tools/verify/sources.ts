@@ -11,6 +11,21 @@ export interface Conditions {
   readonly limitMinutes: number;
 }
 
+export const usualLimitMinutes = 10;
+/** The long sizes have no budget, so this only ends a file that hangs. */
+const longLimitMinutes = 360;
+
+/** The conditions of a run that this process starts. Its tests get `env`. */
+export function conditionsOf(run: {
+  readonly isLong: boolean;
+  readonly limitMinutes?: number | undefined;
+}): Conditions {
+  return {
+    env: { ...process.env, VERIFY_LONG: run.isLong ? "1" : "0" },
+    limitMinutes: run.limitMinutes ?? (run.isLong ? longLimitMinutes : usualLimitMinutes),
+  };
+}
+
 export interface Sources {
   readonly tree: Tree;
   readonly digests: Digests;
@@ -20,7 +35,7 @@ export interface Sources {
 }
 
 /** These differ between two runs of one command. A failure's seed is kept with the failure instead. */
-const ignoredVariables = ["SEED", "HOST_SPEED", "PATH"];
+const ignoredVariables = ["SEED", "HOST_SPEED", "PATH", "VERIFY_MEASUREMENTS"];
 
 export function describeSources(tree: Tree, { env, limitMinutes }: Conditions): Sources {
   const digests = digestsOf(tree);

@@ -8,13 +8,14 @@ import { createHome } from "../../../cli/testing/run-cli-process.ts";
 import { openProver } from "../../../netting/prover-process.ts";
 import { sampleCycle } from "../../../netting/testing/sample-cycle.ts";
 import { loadProofVerifier, verifyCycleProof } from "../../../protocol/netting/groth16.ts";
-import { isLong } from "../../../testkit/size.ts";
+import { isLong, needsLong } from "../../../testkit/size.ts";
 import { collectProver } from "../../../tools/image/prover.ts";
 
 const beacon = "ab".repeat(32);
 
 // Even the smallest circuit takes minutes to enter the second phase, and again to verify.
-test.runIf(isLong)("two parties create keys that prove a cycle, and neither can drop the other's part", async () => {
+test("two parties create keys that prove a cycle, and neither can drop the other's part", async ({ skip }) => {
+  skip(!isLong, needsLong);
   using home = createHome();
   const cwd = home.path;
   const program = join(cwd, "netting-prover");

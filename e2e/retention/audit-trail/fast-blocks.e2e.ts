@@ -6,7 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { recordBound } from "../../../testkit/bounds.ts";
 import { underLoad } from "../../../testkit/faults/load.ts";
-import { isLong } from "../../../testkit/size.ts";
+import { isLong, needsLong } from "../../../testkit/size.ts";
 import { startSwarm } from "../../../testkit/swarm/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { copyFiledTrails, hasWrapped, smallestTrails } from "../trails.ts";
@@ -15,7 +15,8 @@ import { copyFiledTrails, hasWrapped, smallestTrails } from "../trails.ts";
 const load = { intervalMs: 16, paymentsPerMessage: 1, sleep: delay };
 
 // Even the smallest trail takes minutes to fill.
-test.runIf(isLong)("the archived trails have no gap at the highest block rate", async () => {
+test("the archived trails have no gap at the highest block rate", async ({ skip }) => {
+  skip(!isLong, needsLong);
   await using swarm = await startSwarm("quickstart", { gateway: { replicas: 0 } }, { configure: smallestTrails });
   const fillTrails = () => eventually(() => assert(swarm.validators().every(hasWrapped)), 600_000);
   const { lastSettledMs } = await underLoad(swarm, load, fillTrails);

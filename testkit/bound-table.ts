@@ -1,5 +1,5 @@
 /**
- * Every bound on a real duration or rate. Scenarios record the measurements (testkit/bounds.ts). A missed bound is a
+ * Every bound on a real duration or rate. Scenarios record the measurements (bounds.ts). A missed bound is a
  * fault of the product, so never raise a limit to meet it.
  */
 
@@ -10,7 +10,7 @@ export interface Bound {
   readonly limit: number;
   /** "Scaled" time is that of the reference machine, so a slower host has longer. Other time is the wall clock's. */
   readonly unit: string;
-  /** Selects the scenarios that measure it by their full titles. Without it, their whole files run. */
+  /** The full titles of the scenarios that measure it, if its files have others, which this host may skip. */
   readonly titles?: RegExp;
   /** Whether only the nightly sizes have its scenario. */
   readonly isLong?: true;

@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { expect, test, vi } from "vitest";
+import { recordBound } from "../testkit/bounds.ts";
 import { startDate } from "./process-identity.ts";
 
 test("without /proc, a process has the same identity in every time zone", () => {
@@ -18,6 +19,7 @@ test("without /proc, a killed process does not run, although its parent has not 
   expect(startDate(child.pid!)).toBeDefined();
   child.kill("SIGKILL");
   // The event loop would collect the child, so it must not turn.
-  const deadline = performance.now() + 30_000;
-  while (startDate(child.pid!) !== undefined) expect(performance.now()).toBeLessThan(deadline);
+  const killedAt = performance.now();
+  while (startDate(child.pid!) !== undefined) expect(performance.now() - killedAt).toBeLessThan(30_000);
+  recordBound("components/killed-process", performance.now() - killedAt);
 });

@@ -47,6 +47,12 @@ export const bounds: Readonly<Record<string, Bound>> = {
   "components/advised-bundle-wait": below(3_000, "ms", "any bundle waits on a validator's advice"),
   "components/colliding-uetrs": below(20, "× that of others", "the time to remember UETRs that were chosen to collide"),
   "components/bundle-search": below(1, "ms", "a search among 50 full bundles"),
+  "components/unread-report": atMost(
+    4_000,
+    "ms",
+    "a report of 10,000 payments is sent to a client that does not read yet",
+  ),
+  "components/killed-process": below(4_000, "ms", "the devnet sees that a killed process has ended"),
 
   "integration/region-loss-payment": below(3_000, "scaled ms", "a payment settles while a region is down", {
     titles: /real processes: while an EU region is down/,

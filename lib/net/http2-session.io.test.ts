@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { createServer, type ServerHttp2Session } from "node:http2";
 import { connect, createServer as createTcpServer } from "node:net";
 import { expect, test } from "vitest";
+import { recordBound } from "../../testkit/bounds.ts";
 import { listenLocally } from "../testing/free-port.ts";
 import { createSession } from "./http2-session.ts";
 
@@ -60,7 +61,9 @@ test("the report of 10,000 single payments is sent without waiting for a round t
   const unread = (await session.request("GET", "/", {}, {})).end();
   const [stream] = await request;
   stream.respond();
+  const began = performance.now();
   await once(stream.end(Buffer.alloc(10_000 * 80)), "finish");
+  recordBound("components/unread-report", performance.now() - began);
   await once(unread.resume(), "end");
   session.end();
   server.close();

@@ -6,7 +6,7 @@ import { loadNames, programs, scenarioNames } from "./names.ts";
 import { type FigureName, type Options, schema } from "./options.ts";
 
 export const usage = `npm run bench -- [--figure NAME] [options]
-npm run bench -- --bounds [NAME…] [--again] [--long] [--json FILE] [--directory DIR]
+npm run bench -- --bounds [NAME…] [--again] [--long] [--max-minutes N] [--json FILE] [--directory DIR]
 
 --bounds
   Lists each bound on a duration or a rate as met, missed or not run. It takes the measurements that npm run verify has
@@ -14,6 +14,7 @@ npm run bench -- --bounds [NAME…] [--again] [--long] [--json FILE] [--director
   NAME…             only the bounds whose names begin so, such as faults or payments/late-reader
   --again           also run the scenarios that have been measured
   --long            with the scenarios' nightly sizes
+  --max-minutes N   the time that one file may take, as in npm run verify
 
 documents (the default)
   What a bank gets: from its pacs.008 to the final pacs.002 and the delivery. 3 runs of 5 s after 20 s.
@@ -97,7 +98,7 @@ const saturation: Settings = { seconds: 10, warmup: 20, takes: ["window", "peer"
 
 const settings: Readonly<Record<FigureName, Settings>> = {
   documents: { seconds: 5, warmup: 20, takes: ["scenario", "window", "rate", "peer", "sweep", "write", "profile"] },
-  bounds: { seconds: 0, warmup: 0, takes: ["again", "long"] },
+  bounds: { seconds: 0, warmup: 0, takes: ["again", "long", "max-minutes"] },
   cost: { seconds: 0, warmup: 0, takes: ["load", "record", "sites", "profile"] },
   start: { seconds: 0, warmup: 0, takes: ["peer"] },
   singles: saturation,

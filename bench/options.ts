@@ -50,6 +50,7 @@ export const schema = z.object({
   record: z.boolean().default(false),
   sites: z.enum(programs).optional(),
   again: z.boolean().default(false),
+  "max-minutes": positive.max(10_000).optional(),
   long: z.boolean().default(false),
   honest: z.boolean().default(false),
   age: ageSeconds.prefault("1h"),

@@ -4,14 +4,16 @@ import { type Bound, bounds } from "../../testkit/bound-table.ts";
 import { formatMarkdownTable, formatNumber } from "../markdown.ts";
 import type { Context } from "../options.ts";
 import { describeBuildAndHost, saveJson } from "../report.ts";
-import { measureFile } from "./run-file.ts";
+import { measureFiles } from "./run-file.ts";
 import { findScenarioFiles } from "./scenario-files.ts";
-import { type FileRun, judge, type Verdict } from "./verdict.ts";
+import { judge, type Verdict } from "./verdict.ts";
 
 interface Row {
   readonly name: string;
   readonly bound: Bound;
   readonly verdict: Verdict;
+  /** The lowest, and so most lenient, speed by which one of its files was scaled. */
+  readonly hostSpeed: number | undefined;
 }
 
 /** Rejects if a bound is missed, or is unknown because a scenario failed. One that this host cannot run is only listed. */
@@ -24,16 +26,16 @@ export async function measureBounds(context: Context): Promise<void> {
     files: filesByName.get(name) ?? [],
   }));
 
-  const runs = new Map<string, FileRun>();
-  // One file at a time, so that it has the host to itself.
-  for (const file of new Set(selected.flatMap(({ files }) => files))) {
-    const isLong = context.long || selected.some(({ bound, files }) => bound.isLong && files.includes(file));
-    runs.set(file, await measureFile(file, isLong, context));
-  }
+  const sized = [...new Set(selected.flatMap(({ files }) => files))].map((file) => ({
+    file,
+    isLong: context.long || selected.some(({ bound, files }) => bound.isLong && files.includes(file)),
+  }));
+  const runs = await measureFiles(sized, context);
 
   const rows = selected.map(({ name, bound, files }): Row => {
-    const ownRuns = files.map((file) => runs.get(file));
-    return { name, bound, verdict: judge(name, bound, ownRuns) };
+    const ownRuns = runs.filter((_, index) => files.includes(sized[index]!.file));
+    const speeds = ownRuns.flatMap((run) => run?.measured?.hostSpeed ?? []);
+    return { name, bound, verdict: judge(name, bound, ownRuns), hostSpeed: speeds.sort((a, b) => a - b)[0] };
   });
   saveJson(context, { caption, hostSpeed: hostSpeed(), bounds: rows });
   console.log(`${formatRows(rows)}\n\n${caption}`);
@@ -44,14 +46,15 @@ export async function measureBounds(context: Context): Promise<void> {
 const labels = { met: "met", missed: "MISSED", failed: "not run", skipped: "not run" } as const;
 
 function formatRows(rows: readonly Row[]): string {
-  const cells = rows.map(({ name, bound, verdict }) => [
+  const cells = rows.map(({ name, bound, verdict, hostSpeed }) => [
     name,
     labels[verdict.kind],
     formatNumber(verdict.worst ?? Number.NaN),
     `${bound.is} ${formatNumber(bound.limit)} ${bound.unit}`,
+    formatNumber(hostSpeed ?? Number.NaN),
     bound.what,
   ]);
-  const table = formatMarkdownTable([["bound", "result", "worst", "limit", "what"], ...cells]);
+  const table = formatMarkdownTable([["bound", "result", "worst", "limit", "speed", "what"], ...cells]);
   const reasons = rows.flatMap(({ name, verdict }) =>
     "reason" in verdict ? [`${name} was not run: ${verdict.reason}`] : [],
   );

@@ -1,5 +1,5 @@
 /** What is known about one test file from earlier runs, and what follows from it. Nothing here reads a clock or a file. */
-import type { Measurement } from "./measurements.ts";
+import type { Measured } from "./measurements.ts";
 
 /** One execution of a test file, or of a command such as `npm run check`. */
 export interface Result {
@@ -17,7 +17,7 @@ export interface Result {
   /** Of the test's process and of those that it waited for. Absent if it could not be measured. */
   readonly cpuSeconds?: number | undefined;
   /** What `npm run bench -- --bounds` judges. Absent if other files ran beside it, because they distort its durations. */
-  readonly measurements?: readonly Measurement[] | undefined;
+  readonly measured?: Measured | undefined;
 }
 
 export interface Run extends Result {

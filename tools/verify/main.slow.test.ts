@@ -74,7 +74,7 @@ test("a file's result has its measurements only if it ran alone", async () => {
   for (const file of ["a.test.ts", "b.test.ts", "e2e/faults/crash.e2e.ts"])
     writeTest(file, `writeMeasurement({ name: "${file}", value: 7 });`, writer);
   const measurementsOf = (file: string) =>
-    JSON.parse(readFileSync(join(cwd, `.cache/verify/results/${file}.json`), "utf8")).passes.at(-1).measurements;
+    JSON.parse(readFileSync(join(cwd, `.cache/verify/results/${file}.json`), "utf8")).passes.at(-1).measured?.figures;
 
   await verify();
   expect(measurementsOf("e2e/faults/crash.e2e.ts")).toEqual([{ name: "e2e/faults/crash.e2e.ts", value: 7 }]);

@@ -102,12 +102,13 @@ async function runGroupOfJobs(jobs: readonly Job[], folder: string, number: numb
   const recorder = startRecorder({ store, currentSources, folder, log, onDiscarded });
 
   const isAlone = jobs.length === 1;
-  const measured = resolve(folder, `${number}-measurements.jsonl`);
+  const measurements = resolve(folder, `${number}-measurements.jsonl`);
 
   function onResult(name: string, reported: Result): void {
     const job = jobs.find((each) => each.name === name);
     if (job === undefined) return;
-    const result = isAlone ? { ...reported, measurements: readMeasurements(measured) } : reported;
+    const measured = isAlone ? { hostSpeed: hostSpeed(), figures: readMeasurements(measurements) } : undefined;
+    const result = { ...reported, measured };
     results.set(name, { ...result, seed, log });
     // Some of a file's tests can show that it fails, but not that it passes.
     const speaksForFile = !isFiltered || result.outcome === "failed";
@@ -121,7 +122,7 @@ async function runGroupOfJobs(jobs: readonly Job[], folder: string, number: numb
   }
 
   const running = {
-    env: { ...conditions.env, ...measuringInto(measured), SEED: seed },
+    env: { ...conditions.env, ...measuringInto(measurements), SEED: seed },
     limitMinutes: conditions.limitMinutes,
     onLine,
     signal: stopping.signal,

@@ -7,6 +7,13 @@ export interface Measurement {
   readonly value: number;
 }
 
+/** What one run of a file measured. */
+export interface Measured {
+  /** The speed by which its times and loads were scaled (lib/testing/cpu-speed.ts). */
+  readonly hostSpeed: number;
+  readonly figures: readonly Measurement[];
+}
+
 /** The environment in which `writeMeasurement` appends to `file`, which must be an absolute path. */
 export const measuringInto = (file: string) => ({ VERIFY_MEASUREMENTS: file });
 

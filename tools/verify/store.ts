@@ -5,8 +5,8 @@ import { type History, noHistory } from "./history.ts";
 import type { Digests } from "./inputs.ts";
 
 const directory = ".cache/verify";
-/** Runs of `verify` whose logs are kept. */
-const maxRuns = 20;
+/** Runs of `verify` whose logs are kept. `npm run bench -- --bounds` makes one for each of about fifty files. */
+const maxRuns = 100;
 
 export interface Store {
   read(test: string): History;

@@ -28,25 +28,43 @@ function connectTwice(at: readonly BankState[], lateAt: readonly BankState[]) {
   const counts = { prompt: 0, late: 0 };
   /** Each reader's UETRs, in the order of each feed. */
   const orders = { prompt: new Map<string, string[]>(), late: new Map<string, string[]>() };
-  function note(reader: keyof typeof orders, feed: string, uetrs: readonly string[]): void {
+  /** The feeds in which a sender was overtaken for either reader. The cursor then names that sender after a dot. */
+  const overtaken = new Set<string>();
+  const senders = new Map<string, string>();
+  function note(reader: keyof typeof orders, feed: string, cursor: string, uetrs: readonly string[]): void {
     if (!orders[reader].get(feed)?.push(...uetrs)) orders[reader].set(feed, [...uetrs]);
+    if (cursor.includes(".")) overtaken.add(feed);
   }
   const late: (() => Connection)[] = [];
   // The banks check the late reader's entries: each must come once, with its payment's details.
   const banks = connectBanks(at, (endpoint, cursors, listener) => {
     const bank = lateAt.find(({ bic }) => bic === endpoint.bic)!;
     const onLate: Listener["entry"] = (feed, cursor, uetrs, text) => {
-      note("late", `${bank.bic} ${feed}`, uetrs);
+      note("late", `${bank.bic} ${feed}`, cursor, uetrs);
       listener.entry(feed, cursor, uetrs, text);
     };
-    const onPrompt: Listener["entry"] = (feed, _, uetrs) => {
-      note("prompt", `${bank.bic} ${feed}`, uetrs);
+    const onPrompt: Listener["entry"] = (feed, cursor, uetrs) => {
+      note("prompt", `${bank.bic} ${feed}`, cursor, uetrs);
       if (feed === "deliveries") counts.prompt += 1;
     };
     late.push(() => grpcTransport(bank, bank.cursors, { ...listener, entry: onLate }));
-    return grpcTransport(endpoint, cursors, { ...listener, entry: onPrompt });
+    const connection = grpcTransport(endpoint, cursors, { ...listener, entry: onPrompt });
+    function submit(uetr: string, xml: string): void {
+      senders.set(uetr, bank.bic);
+      connection.submit(uetr, xml);
+    }
+    return { ...connection, submit };
   });
-  return { banks, counts, orders, connectLate: () => late.map((connect) => connect()) };
+
+  /**
+   * A feed is in the chain's order until a gateway waits over a second for one sender's details, as a busy host can
+   * make it do. From then on only each sender's own entries keep their order (docs/integration/receive.md).
+   */
+  function promisedOrder(reader: keyof typeof orders) {
+    const bySender = (uetrs: readonly string[]) => Map.groupBy(uetrs, (uetr) => senders.get(uetr));
+    return new Map([...orders[reader]].map(([feed, uetrs]) => [feed, overtaken.has(feed) ? bySender(uetrs) : uetrs]));
+  }
+  return { banks, counts, overtaken, promisedOrder, connectLate: () => late.map((connect) => connect()) };
 }
 
 for (const [gateway, where] of ["the gateway that took the payments", "another gateway"].entries())
@@ -56,7 +74,7 @@ for (const [gateway, where] of ["the gateway that took the payments", "another g
     const { banks: described } = await describeSwarms([swarm]);
     const banksAt = (ordinal: number) =>
       described.map((bank) => stateOf({ ...bank, ports: portsOf(swarm.gateway(ordinal)) }));
-    const { banks, counts, orders, connectLate } = connectTwice(banksAt(0), banksAt(gateway));
+    const { banks, counts, overtaken, promisedOrder, connectLate } = connectTwice(banksAt(0), banksAt(gateway));
     stack.defer(banks.close);
     const began = performance.now();
     let sent = 0;
@@ -74,17 +92,16 @@ for (const [gateway, where] of ["the gateway that took the payments", "another g
     // It has caught up when it is at most half a second behind a reader that never left.
     await eventually(() => expect(counts.prompt - counts.late).toBeLessThanOrEqual(paymentsPerSecond / 2));
     const tookMs = Math.round(performance.now() - returnedAt);
-    const figures = `${backlog} payments behind, caught up in ${tookMs} ms`;
 
     clearInterval(paying);
-    await eventually(() => expect([counts.prompt, counts.late]).toEqual([sent, sent]));
+    await eventually(() => banks.failure.aborted || expect([counts.prompt, counts.late]).toEqual([sent, sent]));
     banks.failure.throwIfAborted();
     // The prompt reader's last reports are not counted above.
-    await eventually(() => expect(orders.late).toEqual(orders.prompt));
+    await eventually(() => expect(promisedOrder("late")).toEqual(promisedOrder("prompt")));
     expect(backlog, "there was nothing to catch up on").toBeGreaterThan(0);
     recordBound("payments/late-reader-backlog", backlog);
     recordBound("payments/late-reader", tookMs);
-    return figures;
+    return `${backlog} payments behind, caught up in ${tookMs} ms; a sender was overtaken in ${overtaken.size} feeds`;
   });
 
 const shared = useSwarm("quickstart", twoGateways);

@@ -45,15 +45,29 @@ const busyFactor = 3;
 /** The clock of limits against hangs, ms. It runs slower than `scaledNow`, so a limit promises no speed. */
 export const patientNow = (): number => scaledNow() / busyFactor;
 
+/**
+ * On a slow host, a limit against hangs can be later than the ten minutes after which `npm run verify` ends the file.
+ * A wait therefore writes into the log what it waits for, once it has lasted this long on the wall clock.
+ */
+const longWaitMs = 120_000;
+
+/** Starts the timer that reports a long wait. Dispose of it when the wait is over. */
+export function reportLongWait(describe: () => string): Disposable {
+  const report = () => console.warn(`still waiting after ${longWaitMs / 1_000} s: ${describe()}`);
+  const timer = setTimeout(report, longWaitMs).unref();
+  return { [Symbol.dispose]: () => clearTimeout(timer) };
+}
+
 /** Settles like `promise`, or rejects with the message from `describeTimeout` after `ms` on the patient clock. */
-export function withHangLimit<Value>(
+export async function withHangLimit<Value>(
   ms: number,
   describeTimeout: () => string,
   promise: Promise<Value>,
 ): Promise<Value> {
+  using _ = reportLongWait(describeTimeout);
   const { promise: timeout, reject } = Promise.withResolvers<never>();
   const cancel = setScaledTimeout(busyFactor * ms, () =>
     reject(new Error(`not in ${scaleInterval(busyFactor * ms)} ms: ${describeTimeout()}`)),
   );
-  return Promise.race([promise, timeout]).finally(cancel);
+  return await Promise.race([promise, timeout]).finally(cancel);
 }

@@ -28,12 +28,14 @@ function connectTwice(at: readonly BankState[], lateAt: readonly BankState[]) {
   const counts = { prompt: 0, late: 0 };
   /** Each reader's UETRs, in the order of each feed. */
   const orders = { prompt: new Map<string, string[]>(), late: new Map<string, string[]>() };
-  /** The feeds in which a sender was overtaken for either reader. The cursor then names that sender after a dot. */
-  const overtaken = new Set<string>();
+  /** For each feed in which a sender was overtaken, the number of payments before that happened to either reader. */
+  const overtaken = new Map<string, number>();
   const senders = new Map<string, string>();
   function note(reader: keyof typeof orders, feed: string, cursor: string, uetrs: readonly string[]): void {
+    const before = orders[reader].get(feed)?.length ?? 0;
+    // A cursor names each sender that has been overtaken after a dot.
+    if (cursor.includes(".")) overtaken.set(feed, Math.min(before, overtaken.get(feed) ?? before));
     if (!orders[reader].get(feed)?.push(...uetrs)) orders[reader].set(feed, [...uetrs]);
-    if (cursor.includes(".")) overtaken.add(feed);
   }
   const late: (() => Connection)[] = [];
   // The banks check the late reader's entries: each must come once, with its payment's details.
@@ -61,8 +63,11 @@ function connectTwice(at: readonly BankState[], lateAt: readonly BankState[]) {
    * make it do. From then on only each sender's own entries keep their order (docs/integration/receive.md).
    */
   function promisedOrder(reader: keyof typeof orders) {
-    const bySender = (uetrs: readonly string[]) => Map.groupBy(uetrs, (uetr) => senders.get(uetr));
-    return new Map([...orders[reader]].map(([feed, uetrs]) => [feed, overtaken.has(feed) ? bySender(uetrs) : uetrs]));
+    const orderOf = (feed: string, uetrs: readonly string[]) => ({
+      inChainOrder: uetrs.slice(0, overtaken.get(feed)),
+      bySender: Map.groupBy(uetrs, (uetr) => senders.get(uetr)),
+    });
+    return new Map([...orders[reader]].map(([feed, uetrs]) => [feed, orderOf(feed, uetrs)]));
   }
   return { banks, counts, overtaken, promisedOrder, connectLate: () => late.map((connect) => connect()) };
 }

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { Bound } from "../../testkit/bound-table.ts";
 import { needsLong } from "../../testkit/size.ts";
-import { addRun, type History, noHistory, type Run } from "../../tools/verify/history.ts";
+import { addRun, noHistory, type Run } from "../../tools/verify/history.ts";
 import { type FileRun, judge, presentRun } from "./verdict.ts";
 
 const bound: Bound = { what: "a gap", is: "≤", limit: 10, unit: "ms" };
@@ -64,7 +64,7 @@ const pass: Run = {
 };
 const failure: Run = { ...pass, outcome: "failed", failed: 1, errors: ["no port"] };
 
-test.each([
+test.each<[string, Run[], string[] | undefined]>([
   ["a pass", [pass], []],
   ["a failure", [pass, failure], ["no port"]],
   ["a pass after a failure on the same sources", [failure, pass], ["no port"]],
@@ -72,5 +72,5 @@ test.each([
   ["a pass after a mend", [{ ...failure, fingerprint: "former" }, pass], []],
   ["a failure on other sources", [{ ...failure, fingerprint: "former" }], undefined],
 ])("the errors that count for a bound after %s", (_, runs, errors) => {
-  expect(presentRun(runs.reduce<History>(addRun, noHistory), "present")?.errors).toEqual(errors);
+  expect(presentRun(runs.reduce(addRun, noHistory), "present")?.errors).toEqual(errors);
 });

@@ -4,9 +4,11 @@
  */
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
+import type { Readable } from "node:stream";
 import type { KubeConfig } from "@kubernetes/client-node";
 import type { WebSocketInterface } from "@kubernetes/client-node/dist/web-socket-handler.js";
 import type { WebSocket } from "ws";
+import { memoizeWeakly } from "../../lib/memoize.ts";
 import {
   type ApiFailure,
   createCredentialsFailure,
@@ -26,6 +28,8 @@ export interface Channel {
   readonly closed: Promise<Error | undefined>;
   /** Lets the process end while the channel is open. */
   readonly unref: () => void;
+  /** Pauses `input` while the connection is full. The library would queue all of it in memory. */
+  readonly throttle: (input: Readable) => void;
 }
 
 export type OpenedChannel = Channel | { readonly kind: "failed"; readonly failure: ApiFailure };
@@ -35,17 +39,22 @@ export const noKubeConfig = undefined as unknown as KubeConfig;
 
 const maxMessageBytes = 1 << 20;
 
+/**
+ * Channels share a transport, so that each has the last good certificates while their files are being replaced. It is
+ * never closed, because an upgraded connection leaves its pool, and a refused one is ended.
+ */
+const transportOf = memoizeWeakly((config: ApiServerConfig) => createHttpTransport(config, "swarm"));
+
 /** `start` gives the handler to a `PortForward` or an `Exec`, and calls it. */
 export async function openChannel(
   config: ApiServerConfig,
   start: (handler: WebSocketInterface) => Promise<unknown>,
 ): Promise<OpenedChannel> {
-  const transport = createHttpTransport(config, "swarm");
   let opened: OpenedChannel | undefined;
   try {
     await start({
       async connect(path, _, onMessage) {
-        opened = await upgrade(config.server + path, await transport.prepare(), onMessage!);
+        opened = await upgrade(config.server + path, await transportOf(config).prepare(), onMessage!);
         if (opened.kind === "failed") throw new Error(opened.failure.message);
         return opened.webSocket;
       },
@@ -53,9 +62,6 @@ export async function openChannel(
     return opened!;
   } catch (error) {
     return opened ?? { kind: "failed", failure: createCredentialsFailure(messageOf(error)) };
-  } finally {
-    // An upgraded connection no longer belongs to the transport.
-    transport.close();
   }
 }
 
@@ -72,7 +78,6 @@ async function upgrade(
   const closed = Promise.withResolvers<Error | undefined>();
   const fail = (failure: ApiFailure) => resolve({ kind: "failed", failure });
   const timer = setTimeout(fail, requestTimeoutMs, createFailure("timeout", `no answer within ${requestTimeoutMs} ms`));
-  let connection: Socket | undefined;
   function onError(error: Error): void {
     fail(createFailure("unreachable", messageOf(error)));
     closed.resolve(error);
@@ -89,11 +94,10 @@ async function upgrade(
     }
   });
   webSocket.on("upgrade", ({ socket }: IncomingMessage) => {
-    connection = socket;
+    const unref = () => void socket.unref();
+    const throttle = (input: Readable) => pauseWhileFull(input, socket);
+    webSocket.on("open", () => resolve({ kind: "open", webSocket, closed: closed.promise, unref, throttle }));
   });
-  webSocket.on("open", () =>
-    resolve({ kind: "open", webSocket, closed: closed.promise, unref: () => connection?.unref() }),
-  );
   webSocket.on("unexpected-response", async (_, response: IncomingMessage) => {
     onStatus(response.statusCode);
     const answer = await readResponse(response, maxMessageBytes);
@@ -103,4 +107,13 @@ async function upgrade(
   clearTimeout(timer);
   if (opened.kind === "failed") webSocket.terminate();
   return opened;
+}
+
+function pauseWhileFull(input: Readable, socket: Socket): void {
+  input.on("data", () => {
+    if (socket.writableNeedDrain) input.pause();
+  });
+  socket.on("drain", () => input.resume());
+  // A paused input would not notice its own end.
+  socket.on("close", () => input.resume());
 }

@@ -3,7 +3,9 @@ import { once } from "node:events";
 import { createServer as createHttpServer } from "node:http";
 import { createServer, type Server, type Socket } from "node:net";
 import { buffer } from "node:stream/consumers";
+import { setTimeout } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
+import { type WebSocket, WebSocketServer } from "ws";
 import { findFreePort, listenLocally } from "../../lib/testing/free-port.ts";
 import { plainConfig } from "../../operator/kube/kube-config.ts";
 import { servePortForwarding } from "../../testkit/control-plane/port-forward-server.ts";
@@ -31,6 +33,31 @@ test("bytes written at once arrive, and so does all of an answer that comes with
   const near = await forwardTo(await listen(echo));
   near.write(sent);
   expect((await buffer(near)).equals(sent)).toBe(true);
+});
+
+test("an API server that does not read holds up the writer, instead of filling the program's memory", async () => {
+  const api = createHttpServer();
+  const accepted = new Promise<WebSocket>((resolve) =>
+    api.on("upgrade", (request, socket, head) =>
+      new WebSocketServer({ noServer: true }).handleUpgrade(request, socket, head, resolve),
+    ),
+  );
+  const near = forwardPort(clusterAt(await listen(api)), { pod: "gateway-0", port: 8443 });
+  onTestFinished(() => void near.destroy());
+  const server = await accepted;
+  server.pause();
+
+  // This is far more than the kernel's buffers hold.
+  const maxMegabytes = 128;
+  let heldUp: Promise<unknown> | undefined;
+  for (let megabytes = 0; megabytes < maxMegabytes && heldUp === undefined; megabytes++) {
+    const written = new Promise((resolve) => near.write(Buffer.alloc(1 << 20), resolve));
+    // No event says that a write is held up. A busy host can only make this test pass wrongly, and never fail.
+    if ((await Promise.race([written, setTimeout(1_000, "held up")])) === "held up") heldUp = written;
+  }
+  expect(heldUp).toBeDefined();
+  server.resume();
+  await heldUp;
 });
 
 test("closing the socket closes the connection to the pod", async () => {

@@ -98,6 +98,7 @@ async function carry(cluster: Cluster, to: PodPort, far: Socket, fail: (reason: 
   }
   channel = opened;
   opened.unref();
+  opened.throttle(far);
   far.on("drain", () => opened.webSocket.resume());
   void farClosed.then(() => opened.webSocket.terminate());
   const error = await opened.closed;

@@ -645,12 +645,10 @@ spec:
                     advanced:
                       description: Timers and limits inside the protocol. Their defaults suit most swarms.
                       type: object
-                      default: {}
                       properties:
                         maxTimeout:
                           description: "Longest timeout of a view, which doubles while no block becomes final and grows beyond this only under overload, ms. Default: `10000`."
                           type: integer
-                          default: 10000
                           format: int32
                           minimum: 100
                           maximum: 600000
@@ -3823,13 +3821,13 @@ spec:
                   message: No seat is in the residency zone of an institution. Add the zone to a region, or correct it.
                   messageExpression: self.gateway.institutions.filter(i, has(i.zone) && !self.regions.exists(s, has(s.zones) && i.zone in s.zones)).map(i, 'No seat may hold private data of %s, the residency zone of %s. Add the zone to a region, or correct it.'.format([i.zone, i.bic]))[0]
                   fieldPath: .gateway.institutions
-                - rule: self.consensus.minTimeout <= self.consensus.advanced.maxTimeout
+                - rule: self.consensus.minTimeout <= self.consensus.?advanced.?maxTimeout.orValue(10000)
                   message: maxTimeout is below minTimeout. Raise it.
-                  messageExpression: "'%d ms is below minTimeout = %d ms. Raise it.'.format([self.consensus.advanced.maxTimeout, self.consensus.minTimeout])"
+                  messageExpression: "'%d ms is below minTimeout = %d ms. Raise it.'.format([self.consensus.?advanced.?maxTimeout.orValue(10000), self.consensus.minTimeout])"
                   fieldPath: .consensus.advanced.maxTimeout
-                - rule: "!has(self.canary) || !(has(self.canary.overrides) && has(self.canary.overrides.minTimeout)) || self.canary.overrides.minTimeout <= self.consensus.advanced.maxTimeout"
+                - rule: "!has(self.canary) || !(has(self.canary.overrides) && has(self.canary.overrides.minTimeout)) || self.canary.overrides.minTimeout <= self.consensus.?advanced.?maxTimeout.orValue(10000)"
                   message: It is above consensus.advanced.maxTimeout. Lower it.
-                  messageExpression: "'%d ms is above consensus.advanced.maxTimeout = %d ms. Lower it.'.format([self.canary.overrides.minTimeout, self.consensus.advanced.maxTimeout])"
+                  messageExpression: "'%d ms is above consensus.advanced.maxTimeout = %d ms. Lower it.'.format([self.canary.overrides.minTimeout, self.consensus.?advanced.?maxTimeout.orValue(10000)])"
                   fieldPath: .canary.overrides.minTimeout
                 - rule: "!has(self.checkpoints) || has(self.checkpoints.schedule) || has(self.checkpoints.everyBlocks)"
                   message: Nothing starts a checkpoint. Set schedule, everyBlocks or both.

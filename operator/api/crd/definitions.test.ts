@@ -55,4 +55,7 @@ test("a default is in its field's description, and is stored only if a rule read
   expect(strategy?.description).toMatch(/ Default: `Rolling`\.$/);
   expect(strategy).not.toHaveProperty("default");
   expect(fields.get(".spec.exposure.port")).toHaveProperty("default");
+  // A rule reads this one, but as an optional field.
+  expect(fields.get(".spec.consensus.advanced.maxTimeout")).not.toHaveProperty("default");
+  expect(fields.get(".spec.consensus.advanced")).not.toHaveProperty("default");
 });

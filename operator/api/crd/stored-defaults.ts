@@ -7,10 +7,13 @@ import type { StructuralSchema, Validation } from "./structural-schema.ts";
 /** A node with its path from the root, which has a dot after each field: `spec.gateway.port.` */
 type Field = readonly [path: string, node: StructuralSchema];
 
-/** A chain of fields in CEL, without the method that may follow it. Groups: `has(`, the variable, the fields. */
-const chain = /(has\()?\b(self|oldSelf)\b((?:\.\??\w+\b(?!\())*)/g;
+/**
+ * A chain of fields in CEL, up to a method or an optional field. Groups: `has(`, the variable, the fields, and the `.?`
+ * of an optional field.
+ */
+const chain = /(has\()?\b(self|oldSelf)\b((?:\.\w+\b(?!\())*)(\.\?)?/g;
 
-const pathOf = (base: string, fields: string) => `${base}${fields.replaceAll("?", "").slice(1)}${fields && "."}`;
+const pathOf = (base: string, fields: string) => `${base}${fields.slice(1)}${fields && "."}`;
 
 /**
  * Keeps the defaults that validation rules read, because CEL fails on an absent field, and those of the spec's own
@@ -39,11 +42,14 @@ const fieldsUnder = (field: Field): readonly Field[] => [
   ...childrenOf(field).flatMap(([, child]) => fieldsUnder(child)),
 ];
 
-/** What a node's rules read. `isWhole` is false where one only asks whether the field is there. */
+/** What a node's rules read. `isWhole` is false where one only needs the field to be there, and not what is in it. */
 function readsOf([base, node]: Field) {
   const rules = node["x-kubernetes-validations"] ?? [];
   const cel = rules.map(({ rule, messageExpression = "" }) => `${rule} ${messageExpression}`).join(" ");
-  return [...cel.matchAll(chain)].map(([, has, , fields = ""]) => ({ path: pathOf(base, fields), isWhole: !has }));
+  return [...cel.matchAll(chain)].map(([, has, , fields = "", optional]) => ({
+    path: pathOf(base, fields),
+    isWhole: !has && !optional,
+  }));
 }
 
 function withoutDefaults(field: Field, dropped: ReadonlySet<string>): StructuralSchema {

@@ -1,6 +1,10 @@
 /** Rules about parameters, checkpoints, pods and certificates. */
+import { defaultParameters } from "../../../protocol/consensus/parameters.ts";
 import { podTemplateRules, tolerationRules } from "./pod-template-rules.ts";
 import type { Rule } from "./rule.ts";
+
+/** The field is read as optional, so that the API server need not write `advanced` into every spec. */
+const celMaxTimeout = `self.consensus.?advanced.?maxTimeout.orValue(${defaultParameters.maxTimeout})`;
 
 /**
  * Maximum comparisons (accounts times institutions) within the API server's cost limit for a rule. In a larger genesis
@@ -50,18 +54,18 @@ export const settingRules: readonly Rule[] = [
   zonesHaveSeats("gateway"),
   {
     field: "consensus.advanced.maxTimeout",
-    cel: "self.consensus.minTimeout <= self.consensus.advanced.maxTimeout",
+    cel: `self.consensus.minTimeout <= ${celMaxTimeout}`,
     sentence: {
       plain: "maxTimeout is below minTimeout. Raise it.",
-      cel: "'%d ms is below minTimeout = %d ms. Raise it.'.format([self.consensus.advanced.maxTimeout, self.consensus.minTimeout])",
+      cel: `'%d ms is below minTimeout = %d ms. Raise it.'.format([${celMaxTimeout}, self.consensus.minTimeout])`,
     },
   },
   {
     field: "canary.overrides.minTimeout",
-    cel: "!has(self.canary) || !has(self.canary.overrides.minTimeout) || self.canary.overrides.minTimeout <= self.consensus.advanced.maxTimeout",
+    cel: `!has(self.canary) || !has(self.canary.overrides.minTimeout) || self.canary.overrides.minTimeout <= ${celMaxTimeout}`,
     sentence: {
       plain: "It is above consensus.advanced.maxTimeout. Lower it.",
-      cel: "'%d ms is above consensus.advanced.maxTimeout = %d ms. Lower it.'.format([self.canary.overrides.minTimeout, self.consensus.advanced.maxTimeout])",
+      cel: `'%d ms is above consensus.advanced.maxTimeout = %d ms. Lower it.'.format([self.canary.overrides.minTimeout, ${celMaxTimeout}])`,
     },
   },
   {

@@ -10,7 +10,7 @@ import { conditionsOf } from "../../tools/verify/sources.ts";
 import { openStore } from "../../tools/verify/store.ts";
 import type { Context } from "../options.ts";
 import { root } from "./scenario-files.ts";
-import { presentRun } from "./verdict.ts";
+import { runForBounds } from "./verdict.ts";
 
 /** A test file, at its usual or its nightly sizes. */
 export interface SizedFile {
@@ -30,7 +30,7 @@ export async function measureFiles(files: readonly SizedFile[], context: Context
   const limitMinutes = context["max-minutes"];
   const watch = memoize((isLong: boolean) => watchSources(conditionsOf({ isLong, limitMinutes })));
   const read = ({ file, isLong }: SizedFile) =>
-    presentRun(openStore(isLong).read(file), watch(isLong)().fingerprintOf(file));
+    runForBounds(openStore(isLong).read(file), watch(isLong)().fingerprintOf(file));
 
   for (const sized of files) {
     const kept = read(sized);

@@ -16,6 +16,7 @@ export function readScenarios(testFile: string): string {
   for (const file of files) {
     const text = read(file);
     all += text;
+    // A line that begins with a brace ends an import of several lines.
     for (const name of matchesOf(text, /^(?:import (?!type)|\}).*from "(\.[^"]+\.ts)";$/gm)) {
       const imported = join(dirname(file), name);
       if (/^(e2e|testkit)\//.test(imported)) files.add(imported);

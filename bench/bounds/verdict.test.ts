@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { Bound } from "../../testkit/bound-table.ts";
 import { needsLong } from "../../testkit/size.ts";
 import { addRun, noHistory, type Run } from "../../tools/verify/history.ts";
-import { type FileRun, judge, presentRun } from "./verdict.ts";
+import { type FileRun, judge, runForBounds } from "./verdict.ts";
 
 const bound: Bound = { what: "a gap", is: "≤", limit: 10, unit: "ms" };
 const failed = { errors: ["a drain: no port"] };
@@ -72,5 +72,5 @@ test.each<[string, Run[], string[] | undefined]>([
   ["a pass after a mend", [{ ...failure, fingerprint: "former" }, pass], []],
   ["a failure on other sources", [{ ...failure, fingerprint: "former" }], undefined],
 ])("the errors that count for a bound after %s", (_, runs, errors) => {
-  expect(presentRun(runs.reduce(addRun, noHistory), "present")?.errors).toEqual(errors);
+  expect(runForBounds(runs.reduce(addRun, noHistory), "present")?.errors).toEqual(errors);
 });

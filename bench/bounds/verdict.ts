@@ -7,10 +7,10 @@ import type { History, Run } from "../../tools/verify/history.ts";
 export type FileRun = Pick<Run, "errors" | "notRun" | "measured"> | undefined;
 
 /**
- * The run that speaks for a file's bounds on the sources with this fingerprint. The pass of a file that is flaky, or has
- * failed with another seed, carries that failure's errors, because `verify` does not count it either.
+ * The run whose measurements count. Unlike `standingRun`, it is always one with this fingerprint. The pass of a file that
+ * is flaky, or has failed with another seed, carries that failure's errors, because `verify` does not count it either.
  */
-export function presentRun({ passes, failures, flaky }: History, fingerprint: string): Run | undefined {
+export function runForBounds({ passes, failures, flaky }: History, fingerprint: string): Run | undefined {
   const isPresent = (run: Run) => run.fingerprint === fingerprint;
   const run = passes.find(isPresent) ?? failures.findLast(isPresent);
   const open = failures.at(-1) ?? flaky;
@@ -29,7 +29,10 @@ function holds({ is, limit }: Bound, value: number): boolean {
   return { "<": value < limit, "≤": value <= limit, "≥": value >= limit, ">": value > limit }[is];
 }
 
-/** `runs` are those of all files that record the bound. It is met only if each of those files has passed. */
+/**
+ * `runs` are those of all files that record the bound. It is met only if each of those files has passed. A miss outranks
+ * a failure, which outranks a skip.
+ */
 export function judge(name: string, bound: Bound, runs: readonly FileRun[]): Verdict {
   const measurements = runs.flatMap((run) => run?.measured?.figures ?? []).filter((each) => each.name === name);
   const values = measurements.map(({ value }) => value).sort((a, b) => a - b);
@@ -40,7 +43,7 @@ export function judge(name: string, bound: Bound, runs: readonly FileRun[]): Ver
     run?.measured ? run.errors : ["one of its files has no measurements for these sources"],
   );
   if (failure !== undefined) return { kind: "failed", worst, reason: failure };
-  // A scenario of the nightly sizes is no part of the usual ones, so it is not missing from them.
+  // A scenario that was skipped only for lack of `--long` does not count as missing.
   const lacking = runs.flatMap((run) => run?.notRun ?? []).filter((test) => !test.endsWith(needsLong));
   const skipped = lacking.find((test) => bound.titles?.test(test) ?? true);
   if (skipped !== undefined) return { kind: "skipped", worst, reason: skipped };

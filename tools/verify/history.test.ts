@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { addRun, explain, type History, maxEntries, noHistory, type Run, standingRun } from "./history.ts";
+import { addRun, explainFlaky, type History, maxEntries, noHistory, type Run, standingRun } from "./history.ts";
 
 /** Each step is `OUTCOME SOURCES SEED`, or `explained`. */
 function tell(story: string): History {
   return story.split(", ").reduce((history, step) => {
-    if (step === "explained") return explain(history, "a race");
+    if (step === "explained") return explainFlaky(history, "a race");
     const [outcome, fingerprint, seed] = step.split(" ");
     return addRun(history, { outcome, fingerprint, seed } as Run);
   }, noHistory);
@@ -30,6 +30,18 @@ test.each([
 ])("%s", (_, story, verdict) => {
   const history = tell(story);
   expect(`${standingRun(history, "A")?.outcome ?? "no result"}${history.flaky ? ", flaky" : ""}`).toBe(verdict);
+});
+
+test("a pass keeps the measurements of the one that it replaces, unless it has its own", () => {
+  const speedAfter = (...speeds: readonly (number | undefined)[]) => {
+    const passes = speeds.map((hostSpeed) => {
+      const measured = hostSpeed === undefined ? undefined : { hostSpeed, figures: [] };
+      return { outcome: "passed", fingerprint: "A", seed: "1", measured } as unknown as Run;
+    });
+    return standingRun(passes.reduce(addRun, noHistory), "A")?.measured?.hostSpeed;
+  };
+  expect(speedAfter(0.5, undefined)).toBe(0.5);
+  expect(speedAfter(0.5, 0.25)).toBe(0.25);
 });
 
 test("a history is bounded", () => {

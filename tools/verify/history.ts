@@ -21,6 +21,7 @@ export interface Result {
 }
 
 export interface Run extends Result {
+  /** A digest of the file's inputs and of the conditions under which it ran (sources.ts). */
   readonly fingerprint: string;
   /** The variable `SEED`. */
   readonly seed: string;
@@ -37,7 +38,7 @@ export interface History {
   readonly failures: readonly Run[];
   /** Failures whose seed has since run on other sources. A later pass with the same seed and sources is flaky. */
   readonly mended: readonly Run[];
-  /** A failure that passed when it was repeated unchanged. It stays through all changes, until `explain`. */
+  /** A failure that passed when it was repeated unchanged. It stays through all changes, until `explainFlaky`. */
   readonly flaky?: Run | undefined;
   /** What people found to be the causes of earlier flaky failures. */
   readonly causes: readonly string[];
@@ -53,7 +54,8 @@ const append = <Entry>(list: readonly Entry[], ...entries: readonly Entry[]) =>
 
 /**
  * A run replaces the pass with its fingerprint and, unless its outcome is unknown, the failure with its seed. A pass
- * with both the seed and the fingerprint of an earlier failure marks the file as flaky.
+ * with both the seed and the fingerprint of an earlier failure marks the file as flaky. A pass without measurements
+ * keeps those of the pass that it replaces, so that running the gate does not erase a missed bound.
  */
 export function addRun(history: History, run: Run): History {
   const { passes } = forgetPass(history, run.fingerprint);
@@ -67,23 +69,28 @@ export function addRun(history: History, run: Run): History {
   if (run.outcome === "failed") return { ...history, passes, failures: append(otherFailures, run), mended };
 
   const flaky = history.flaky ?? former.find(isRepeated);
-  return { ...history, passes: append(passes, run), failures: otherFailures, mended, flaky };
+  const measured = run.measured ?? findPass(history, run.fingerprint)?.measured;
+  return { ...history, passes: append(passes, { ...run, measured }), failures: otherFailures, mended, flaky };
 }
+
+const findPass = (history: History, fingerprint: string): Run | undefined =>
+  history.passes.find((pass) => pass.fingerprint === fingerprint);
 
 export const forgetPass = (history: History, fingerprint: string): History => ({
   ...history,
   passes: history.passes.filter((pass) => pass.fingerprint !== fingerprint),
 });
 
-export const explain = (history: History, cause: string): History => ({
+/** Records why the file was flaky, which lets it count as passed again. */
+export const explainFlaky = (history: History, cause: string): History => ({
   ...history,
   flaky: undefined,
   causes: append(history.causes, cause),
 });
 
 /**
- * The run that speaks for the file on the sources with this fingerprint, if there is one. A failure does so until its
- * seed passes, because a pass with other random inputs says nothing about it.
+ * The run that decides the file's result: its latest open failure on any sources, or else its pass with this fingerprint.
+ * A failure stays open until its seed passes, because a pass with other random inputs says nothing about it.
  */
 export const standingRun = (history: History, fingerprint: string): Run | undefined =>
-  history.failures.at(-1) ?? history.passes.find((pass) => pass.fingerprint === fingerprint);
+  history.failures.at(-1) ?? findPass(history, fingerprint);

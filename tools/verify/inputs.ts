@@ -60,13 +60,14 @@ export function createInputFinder(tree: Tree): (test: string) => Inputs {
   }
 
   const endToEnd = paths.filter((path) => path.startsWith("e2e/") && !isPage(path));
-  const claimed = reach(endToEnd.filter(suiteOf), usesOf);
-  const fixtures = endToEnd.filter((path) => !claimed.has(path));
-  const codeFolders = new Set([...claimed].filter((path) => path.endsWith(".ts")).map(dirname));
-  const homeOf = (path: string): string => (path === "e2e" || codeFolders.has(path) ? path : homeOf(dirname(path)));
+  const usedByTests = reach(endToEnd.filter(suiteOf), usesOf);
+  const fixtures = endToEnd.filter((path) => !usedByTests.has(path));
+  const codeFolders = new Set([...usedByTests].filter((path) => path.endsWith(".ts")).map(dirname));
+  const nearestCodeFolder = (path: string): string =>
+    path === "e2e" || codeFolders.has(path) ? path : nearestCodeFolder(dirname(path));
   const fixturesOf = memoize((input: string) => {
     const text = tree.get(pathOfInput(input))?.text ?? "";
-    return fixtures.filter((path) => input.startsWith(`${homeOf(path)}/`) || text.includes(basename(path)));
+    return fixtures.filter((path) => input.startsWith(`${nearestCodeFolder(path)}/`) || text.includes(basename(path)));
   });
 
   function setupOf(config: string): readonly string[] {

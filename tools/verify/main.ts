@@ -5,7 +5,7 @@ import { basename, join, resolve } from "node:path";
 import { memoize } from "../../lib/memoize.ts";
 import { exitWithUsage } from "../../lib/script-arguments.ts";
 import { hostSpeed } from "../../lib/testing/cpu-speed.ts";
-import { explain, forgetPass, type Result, standingRun } from "./history.ts";
+import { explainFlaky, forgetPass, type Result, standingRun } from "./history.ts";
 import { measuringInto, readMeasurements } from "./measurements.ts";
 import { parseOptions, selectFiles } from "./options.ts";
 import { groupJobs, type Job, planJobs } from "./plan.ts";
@@ -69,7 +69,7 @@ function recordCause(cause: string): void {
   const [name] = flaky;
   if (name === undefined) exitWithUsage("No selected file is flaky.");
   if (flaky.length > 1) exitWithUsage(`A cause is that of one file. Choose it with --file: ${flaky.join(", ")}`);
-  store.update(name, (history) => explain(history, cause));
+  store.update(name, (history) => explainFlaky(history, cause));
   console.log(`${name} no longer counts as flaky. Put the cause into the commit that mends it.`);
 }
 
@@ -94,14 +94,14 @@ async function runAll(jobs: readonly Job[]): Promise<void> {
 /** Returns whether all of them passed. */
 async function runGroupOfJobs(jobs: readonly Job[], folder: string, number: number): Promise<boolean> {
   const { name: first, seed, reason } = jobs[0]!;
-  const title = jobs.length === 1 ? first : selected.get(first)!;
-  logProgress(jobs.length === 1 ? `${first}: ${reason}` : `${title}: ${jobs.length} files`);
+  const isAlone = jobs.length === 1;
+  const title = isAlone ? first : selected.get(first)!;
+  logProgress(isAlone ? `${first}: ${reason}` : `${title}: ${jobs.length} files`);
   const log = join(folder, `${number}-${basename(title).replace(/[^\w.]+/g, "-")}.log`);
   writeFileSync(log, "");
   const onDiscarded = (name: string, path: string) => logProgress(`  not saved, because ${path} was written: ${name}`);
   const recorder = startRecorder({ store, currentSources, folder, log, onDiscarded });
 
-  const isAlone = jobs.length === 1;
   const measurements = resolve(folder, `${number}-measurements.jsonl`);
 
   function onResult(name: string, reported: Result): void {

@@ -30,6 +30,7 @@ export function planJobs(names: readonly string[], planning: Planning): readonly
   return jobs.toSorted((a, b) => Number(b.hasFailed) - Number(a.hasFailed));
 }
 
+/** Returns undefined if a stored pass still counts. */
 function planJob(name: string, planning: Planning): Job | undefined {
   const history = planning.historyOf(name);
   const run = standingRun(history, planning.sources.fingerprintOf(name));
@@ -56,7 +57,8 @@ function describeChange(name: string, history: History, { sources, readDigests }
 
 /**
  * Groups jobs into those that one process runs. Unit and slow tests share vitest's workers, which load common imports
- * once. An end-to-end file gets its own process group, so that nothing that it leaves behind meets the next file.
+ * once. An end-to-end file gets its own process group, so that nothing that it leaves behind meets the next file. Earlier
+ * failures form groups of their own, so that they run first.
  */
 export function groupJobs(jobs: readonly Job[]): readonly (readonly Job[])[] {
   const groupOf = ({ name, seed, hasFailed }: Job) =>

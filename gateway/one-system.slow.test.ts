@@ -74,7 +74,7 @@ test("the hub refers to the shards for the proof of a payment that it lacks or h
   await pay("hub", 2, "900000.00", third);
   const ofHub = it.gateway.scopeOf(0).validators.map(({ client }) => client);
   for (const uetr of [1, 2].map(uetrAt))
-    expect(await fetchProof(ofHub, uetr)).toMatchObject({ reason: expect.stringContaining("Ask the shard") });
+    expect(await fetchProof(ofHub, uetr)).toMatchObject({ reason: expect.stringContaining("sender's home") });
 });
 
 test("after a move, a received payment does not answer for the rejected one that passed it on", async () => {

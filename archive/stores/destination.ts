@@ -19,7 +19,7 @@ export const destinationSchema = z
           .max(512)
           .refine((prefix) => !prefix.includes(".."), 'must not contain ".."')
           .default("")
-          .describe("Prefix of all keys."),
+          .describe("Prefix of every object's name."),
         endpoint: url.optional(),
         region: z.string().max(63).default("").describe("The bucket's region."),
         credentials: path.describe("Folder with the files `accessKeyId` and `secretAccessKey`."),

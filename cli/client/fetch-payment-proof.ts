@@ -126,7 +126,8 @@ async function fetchProofFrom(
   if (payments.some((payment) => payment?.state === State.PENDING || payment?.state === State.ORDERED))
     return { kind: "none", reason: "this payment is not settled yet." };
   if (isLinked) {
-    const reason = "this chain keeps no settled payment with this UETR. Ask the shard that the payment's status names.";
+    const reason =
+      "this chain keeps no settled payment with this UETR. Ask the sender's home with --swarm: swarm link status lists the homes.";
     return { kind: "none", reason, mayBeElsewhere: true };
   }
   if (payments.includes(undefined))

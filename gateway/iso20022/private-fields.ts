@@ -1,7 +1,7 @@
 /**
  * The fields of a payment that never enter a block: one item of the private payload. Written as JSON in UTF-8 with
- * these keys in this order; parties, accounts and remittance are the original's XML, so that nothing is lost. Later
- * releases may add keys, which are ignored.
+ * these fields in this order; parties, accounts and remittance are the original's XML, so that nothing is lost. Later
+ * releases may add fields, which are ignored.
  */
 import { hash } from "node:crypto";
 import { z } from "zod";
@@ -90,14 +90,14 @@ export function writeRefusedFields(
 const required = z.compile(
   schema.pick({ version: true, messageId: true, paymentType: true, terms: true, parties: true }),
 );
-/** `reason` is an object, from which only the whole schema drops unknown keys. */
+/** `reason` is an object, from which only the whole schema drops unknown fields. */
 const scalars = new Map<string, z.ZodType>(
   Object.entries(schema.omit({ reason: true }).shape).map(([key, field]) => [key, z.compile<z.ZodType>(field)]),
 );
 
 /**
  * True if the schema would accept a value unchanged. Every delivery reads its fields, and the whole schema allocates
- * for each optional key, also when it is compiled (zod 4.6).
+ * for each optional field, also when it is compiled (zod 4.6).
  */
 function isUsual(value: unknown): value is PrivateFields {
   if (!z.validate(required, value)) return false;

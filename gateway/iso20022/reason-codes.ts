@@ -34,7 +34,7 @@ export const REASONS = {
   DS02: "payment was cancelled while it waited",
   DS0A: "header has no signature",
   DS0B: "header's signature is not valid, or not in the registered form",
-  DS0D: "certificate of the header's signature is not valid now, or a pending payment's key was revoked",
+  DS0D: "certificate of the header's signature is not valid now, or a pending payment's signing key was revoked",
   DS17: "signature is not genuine",
   DS0H: "signer is not allowed to sign for this account",
   DT01: "date is invalid",

@@ -76,7 +76,7 @@ const schema = z.strictObject({
     .array(z.strictObject({ name: shardNameSchema.describe("The link's name."), ...chainFields }))
     .max(maxLinks)
     .default([])
-    .describe("The shards of the hub that `validators` are of."),
+    .describe("If `validators` belong to a hub: its shards."),
   zones: z
     .array(zone)
     .max(256)

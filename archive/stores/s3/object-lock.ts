@@ -73,6 +73,6 @@ const satisfiesLock = (found: ObjectLockRetention | undefined, { Mode, RetainUnt
 
 export const notLockedError = (bucket: string, key: string, cause?: unknown): StoreError =>
   new StoreError(
-    `bucket ${bucket} does not hold ${key} as objectLock asks: any key holder can delete it. Does the store have Object Lock, and the key the permissions s3:GetObjectRetention and s3:PutObjectRetention?`,
+    `bucket ${bucket} does not hold ${key} as objectLock asks: anyone with the store's credentials can delete it. Does the store have Object Lock, and do the credentials have the permissions s3:GetObjectRetention and s3:PutObjectRetention?`,
     { reason: "NotLocked", cause },
   );

@@ -28,8 +28,11 @@ export interface Channel {
   readonly closed: Promise<Error | undefined>;
   /** Lets the process end while the channel is open. */
   readonly unref: () => void;
-  /** Pauses `input` while the connection is full. The library would queue all of it in memory. */
-  readonly throttle: (input: Readable) => void;
+  /**
+   * Pauses `input` while the connection is full, because the library would queue all of it in memory. Returns a function
+   * that lets it flow for good.
+   */
+  readonly throttle: (input: Readable) => () => void;
 }
 
 export type OpenedChannel = Channel | { readonly kind: "failed"; readonly failure: ApiFailure };
@@ -109,11 +112,14 @@ async function upgrade(
   return opened;
 }
 
-function pauseWhileFull(input: Readable, socket: Socket): void {
-  input.on("data", () => {
+function pauseWhileFull(input: Readable, socket: Socket): () => void {
+  function pauseIfFull(): void {
     if (socket.writableNeedDrain) input.pause();
-  });
+  }
+  const release = () => void input.off("data", pauseIfFull).resume();
+  input.on("data", pauseIfFull);
   socket.on("drain", () => input.resume());
   // A paused input would not notice its own end.
-  socket.on("close", () => input.resume());
+  socket.on("close", release);
+  return release;
 }

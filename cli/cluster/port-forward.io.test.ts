@@ -4,8 +4,8 @@ import { createServer as createHttpServer } from "node:http";
 import { createServer, type Server, type Socket } from "node:net";
 import { buffer } from "node:stream/consumers";
 import { setTimeout } from "node:timers/promises";
-import { expect, onTestFinished, test } from "vitest";
-import { type WebSocket, WebSocketServer } from "ws";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { WebSocket, WebSocketServer } from "ws";
 import { findFreePort, listenLocally } from "../../lib/testing/free-port.ts";
 import { plainConfig } from "../../operator/kube/kube-config.ts";
 import { servePortForwarding } from "../../testkit/control-plane/port-forward-server.ts";
@@ -35,7 +35,8 @@ test("bytes written at once arrive, and so does all of an answer that comes with
   expect((await buffer(near)).equals(sent)).toBe(true);
 });
 
-test("an API server that does not read holds up the writer, instead of filling the program's memory", async () => {
+/** Writes to an API server that does not read, until a write is held up. */
+async function fillForward() {
   const api = createHttpServer();
   const accepted = new Promise<WebSocket>((resolve) =>
     api.on("upgrade", (request, socket, head) =>
@@ -56,8 +57,22 @@ test("an API server that does not read holds up the writer, instead of filling t
     if ((await Promise.race([written, setTimeout(1_000, "held up")])) === "held up") heldUp = written;
   }
   expect(heldUp).toBeDefined();
+  return { near, server, heldUp };
+}
+
+test("an API server that does not read holds up the writer, instead of filling the program's memory", async () => {
+  const { server, heldUp } = await fillForward();
   server.resume();
   await heldUp;
+});
+
+test("a writer that gives up while it is held up closes the connection to the API server", async () => {
+  const { near } = await fillForward();
+  // A server that does not read cannot see the end, so the test watches the client's side.
+  const terminate = vi.spyOn(WebSocket.prototype, "terminate");
+  onTestFinished(() => terminate.mockRestore());
+  near.destroy();
+  await expect.poll(() => terminate, { timeout: 30_000 }).toHaveBeenCalled();
 });
 
 test("closing the socket closes the connection to the pod", async () => {

@@ -71,12 +71,14 @@ export async function probeForward(cluster: Cluster, to: PodPort): Promise<ApiFa
  */
 export function forwardPort(cluster: Cluster, to: PodPort): Socket {
   const near = openSocketPair((far) => {
-    void carry(cluster, to, far, (reason) => near.destroy(new Error(`${to.pod}: ${reason}`)));
+    void carry(cluster, to, near, far);
   });
   return near;
 }
 
-async function carry(cluster: Cluster, to: PodPort, far: Socket, fail: (reason: string) => void): Promise<void> {
+/** `near` is the caller's end of the socket pair. What arrives at `far` goes to the pod, and the reverse. */
+async function carry(cluster: Cluster, to: PodPort, near: Socket, far: Socket): Promise<void> {
+  const fail = (reason: string) => near.destroy(new Error(`${to.pod}: ${reason}`));
   let channel: Channel | undefined;
   let hasData = false;
   function onData(bytes: Buffer): void {
@@ -98,7 +100,8 @@ async function carry(cluster: Cluster, to: PodPort, far: Socket, fail: (reason: 
   }
   channel = opened;
   opened.unref();
-  opened.throttle(far);
+  // Once the caller has gone, little is left to read, and `far` closes only after it has been read.
+  if (!near.destroyed) near.once("close", opened.throttle(far));
   far.on("drain", () => opened.webSocket.resume());
   void farClosed.then(() => opened.webSocket.terminate());
   const error = await opened.closed;

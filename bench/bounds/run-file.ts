@@ -35,7 +35,7 @@ export async function measureFiles(files: readonly SizedFile[], context: Context
   for (const sized of files) {
     const kept = read(sized);
     if (!context.again && kept?.outcome === "passed" && kept.passed > 0 && kept.measured !== undefined) {
-      context.progress(`${sized.file}: measured earlier, see ${kept.log}`);
+      context.progress(`${sized.file}: measured earlier, see ${kept.measured.log}`);
       continue;
     }
     context.progress(sized.file);

@@ -14,6 +14,7 @@ const runOf = (values: readonly number[], rest: Partial<FileRun> = {}): FileRun 
   notRun: [],
   measured: {
     hostSpeed: 1,
+    log: "",
     figures: [...values.map((value) => ({ name: "gap", value })), { name: "another", value: 99 }],
   },
   ...rest,

@@ -107,7 +107,7 @@ async function runGroupOfJobs(jobs: readonly Job[], folder: string, number: numb
   function onResult(name: string, reported: Result): void {
     const job = jobs.find((each) => each.name === name);
     if (job === undefined) return;
-    const measured = isAlone ? { hostSpeed: hostSpeed(), figures: readMeasurements(measurements) } : undefined;
+    const measured = isAlone ? { hostSpeed: hostSpeed(), figures: readMeasurements(measurements), log } : undefined;
     const result = { ...reported, measured };
     results.set(name, { ...result, seed, log });
     // Some of a file's tests can show that it fails, but not that it passes.

@@ -12,6 +12,8 @@ export interface Measured {
   /** The speed by which its times and loads were scaled (lib/testing/cpu-speed.ts). */
   readonly hostSpeed: number;
   readonly figures: readonly Measurement[];
+  /** The path of that run's log. A later pass that measures nothing keeps this one. */
+  readonly log: string;
 }
 
 /** The environment in which `writeMeasurement` appends to `file`, which must be an absolute path. */

@@ -127,7 +127,7 @@ async function fetchProofFrom(
     return { kind: "none", reason: "this payment is not settled yet." };
   if (isLinked) {
     const reason =
-      "this chain keeps no settled payment with this UETR. Ask the sender's home with --swarm: swarm link status lists the homes.";
+      "this chain keeps no settled payment with this UETR. Use --swarm to ask the chain that was the sender's home when it paid. The payment's status names it as its shard.";
     return { kind: "none", reason, mayBeElsewhere: true };
   }
   if (payments.includes(undefined))

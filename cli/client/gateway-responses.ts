@@ -17,7 +17,7 @@ const shownAccount = z.object({
     held: "Part of the balance that is reserved for instant payments that await a decision.",
     queued: "Sum of the payments that wait for funds.",
     available:
-      "Amount that the bank can still pay: balance plus debit cap, minus what is held or, with shards, in transit.",
+      "Amount that the bank can still pay: balance plus debit cap, minus what is held. With shards, what is in transit is subtracted too.",
   }),
   // A gateway leaves out a limit that is not set, and the command writes null for it.
   ...mapLimits((_, description) => text(`${description} Null: no limit.`).nullable().default(null)),

@@ -15,7 +15,9 @@ const rollout = { strategy: "BlueGreen", shadow: { minBlocks: 5, minPayments: 10
 scenario("a rollout while the archiver is away", async () => {
   await using swarm = await startSwarm("quickstart", { rollout });
   const blues = () => readdirSync(swarm.view.layout.volumes).filter((name) => name.endsWith("-g1"));
-  await swarm.waitForStatus("the archive is current", ({ archive }) => archive?.state === "Current", 90_000);
+  const archiveIsCurrent = () =>
+    swarm.waitForStatus("the archive is current", ({ archive }) => archive?.state === "Current", 90_000);
+  await archiveIsCurrent();
   const archiver = swarm.pod("quickstart-archive-main-0");
   await archiver.hold();
   const payment = swarm.bank(frankfurt).pay(stockholm);
@@ -34,7 +36,8 @@ scenario("a rollout while the archiver is away", async () => {
   await archiver.release();
   await swarm.waitForStatus("the blues are gone", isSteady, 180_000);
   await eventually(() => expect(blues()).toEqual([]), 30_000);
-  expect(swarm.status()?.archive?.state).toBe("Current");
+  // On an idle chain, the operator learns of an archiver's report only with each validator's next periodic status.
+  await archiveIsCurrent();
 
   const urls = swarm.validators().map(({ url }) => url);
   for (const validator of swarm.validators()) await validator.hold();

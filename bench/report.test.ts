@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { formatNumber } from "./markdown.ts";
-import { formatSeries, replaceTable } from "./report.ts";
+import { replaceTable } from "./publish.ts";
+import { formatSeries } from "./report.ts";
 
 const seriesOf = (scenario: string, system: string, latencies: number[]) => ({
   scenario,

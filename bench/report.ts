@@ -1,5 +1,5 @@
-/** Presents what was measured: as tables, as JSON, and in a page of the documentation. */
-import { readFileSync, writeFileSync } from "node:fs";
+/** Presents what was measured: as tables, and as JSON. */
+import { writeFileSync } from "node:fs";
 import { spread } from "../testkit/statistics.ts";
 import { describeWorkingTree } from "./checkout.ts";
 import { describeHost, loadAverage } from "./host-info.ts";
@@ -10,11 +10,30 @@ import { type Series, type Turn, takeTurns } from "./turns.ts";
 /** Titles of rows, by the name of their value. */
 type Labels = Readonly<Record<string, string>>;
 
+/** What was measured, when and where. */
+export interface Origin {
+  /** The commit, with `-dirty` if files were changed. */
+  readonly build: string;
+  /** YYYY-MM-DD. */
+  readonly date: string;
+  /** Cores, processor and load average, in words. */
+  readonly machine: string;
+}
+
 /** Call it before measuring, since it reads the load average. */
-export function describeBuildAndHost(directory: string): string {
+export function originOf(directory: string): Origin {
   const { cores, cpu } = describeHost(directory);
-  const build = `Build ${describeWorkingTree()}, ${new Date().toISOString().slice(0, 10)}`;
-  return `${build}; all processes on ${cores} cores (${cpu}); load average ${loadAverage().toFixed(1)} at the start`;
+  return {
+    build: describeWorkingTree(),
+    date: new Date().toISOString().slice(0, 10),
+    machine: `all processes on ${cores} cores (${cpu}); load average ${loadAverage().toFixed(1)} at the start`,
+  };
+}
+
+/** The origin as one line for a terminal. Call it before measuring, too. */
+export function describeBuildAndHost(directory: string): string {
+  const { build, date, machine } = originOf(directory);
+  return `Build ${build}, ${date}; ${machine}`;
 }
 
 /** Measures the turns, and prints and saves the results. */
@@ -28,7 +47,7 @@ export async function reportOn(context: Context, measure: () => Promise<readonly
   const series = await measure();
   saveJson(context, { caption, series });
   console.log(`${formatSeries(series, labels)}\n\n${caption}`);
-  return { caption, series };
+  return series;
 }
 
 export function saveJson({ json, directory }: Context, results: object): void {
@@ -56,18 +75,4 @@ export function formatSeries(series: readonly Series[], labels: Labels): string 
     return formatMarkdownTable([head, ...rows]);
   });
   return tables.join("\n\n");
-}
-
-/** Puts the text between the document's comments `<!-- bench FIGURE -->` and `<!-- /bench -->`. */
-export function replaceTable(document: string, figure: string, text: string): string {
-  const begin = `<!-- bench ${figure} -->`;
-  const from = document.indexOf(begin);
-  const to = document.indexOf("<!-- /bench -->", from);
-  if (from < 0 || to < 0) throw new Error(`the document has no ${begin} … <!-- /bench -->`);
-  return `${document.slice(0, from + begin.length)}\n${text}\n${document.slice(to)}`;
-}
-
-/** Updates the page that `--write` names, if any. */
-export function writeTable({ write, figure }: Context, text: string): void {
-  if (write) writeFileSync(write, replaceTable(readFileSync(write, "utf8"), figure, text));
 }

@@ -6,7 +6,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { type Build, buildsOf } from "../checkout.ts";
 import type { ScenarioName } from "../names.ts";
 import type { Context } from "../options.ts";
-import { reportOn, writeTable } from "../report.ts";
+import { captionOf, writeTable } from "../publish.ts";
+import { originOf, reportOn } from "../report.ts";
 import { inOwnDirectory, type Series, type Turn, takeTurns } from "../turns.ts";
 import { type Deployment, deploy } from "./deployment.ts";
 import { loadOf, scenariosByVariant, withBanks } from "./load.ts";
@@ -26,9 +27,11 @@ export async function measureDocuments(context: Context): Promise<void> {
       all.push(...(await inOwnDirectory(context, (own) => measureVariant(own, variant, builds))));
     return all;
   }
-  const { series, caption } = await reportOn(context, measure, labels);
+  const origin = originOf(context.directory);
+  const series = await reportOn(context, measure, labels);
   if (context.peer) console.log(`\n${formatComparison(series)}`);
-  writeTable(context, `${formatMedians(context, series)}\n\nMedians. ${caption}`);
+  const caption = `${captionOf(origin)}. Medians of ${context.runs} runs, with the lowest and highest in brackets.`;
+  writeTable(context, `${formatMedians(context, series)}\n\n${caption}`, origin);
 }
 
 /** Starts the variant once for each build, and measures its scenarios on them in turns. */

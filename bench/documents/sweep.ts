@@ -1,10 +1,10 @@
 /** Latency against load: an open loop at shares of each scenario's saturated rate. */
-import { writeFileSync } from "node:fs";
 import { workingTree } from "../checkout.ts";
 import type { ScenarioName } from "../names.ts";
 import type { Context } from "../options.ts";
 import { drawPlot } from "../plot.ts";
-import { describeBuildAndHost, saveJson } from "../report.ts";
+import { captionOf, publish } from "../publish.ts";
+import { originOf, saveJson } from "../report.ts";
 import { describeValues, inOwnDirectory } from "../turns.ts";
 import { type Deployment, deploy } from "./deployment.ts";
 import { loadOf, scenariosByVariant, withBanks } from "./load.ts";
@@ -51,7 +51,7 @@ function measureCurve(context: Context, deployment: Deployment, name: ScenarioNa
 
 /** Writes the plot to `file`. */
 export async function sweepLoad(context: Context, file: string): Promise<void> {
-  const caption = describeBuildAndHost(context.directory);
+  const origin = originOf(context.directory);
   const curves: Curve[] = [];
   for (const [variant, names] of scenariosByVariant(context))
     await inOwnDirectory(context, async (own) => {
@@ -59,6 +59,6 @@ export async function sweepLoad(context: Context, file: string): Promise<void> {
       const deployment = await deploy(workingTree, variant, own, stack);
       for (const name of names) curves.push(await measureCurve(own, deployment, name));
     });
-  saveJson(context, { caption, curves });
-  writeFileSync(file, drawSweep(curves, caption));
+  saveJson(context, { origin, curves });
+  publish(file, drawSweep(curves, captionOf(origin)), "documents --sweep", origin);
 }

@@ -7,7 +7,7 @@ import type { Context } from "../options.ts";
 import { valuesOf } from "../report.ts";
 import type { Series } from "../turns.ts";
 import { loadOf } from "./load.ts";
-import type { Round } from "./round.ts";
+import type { Load, Round } from "./round.ts";
 import { scenarios } from "./scenarios.ts";
 
 export const labels: Readonly<Record<keyof Round, string>> = {
@@ -26,16 +26,32 @@ export const labels: Readonly<Record<keyof Round, string>> = {
 
 const medianOf = (series: Series, name: keyof Round) => spread(valuesOf(series, name)).median;
 
+function describeLoad(load: Load): string {
+  switch (load.kind) {
+    case "idle":
+      return "none";
+    case "alone":
+      return "one at a time";
+    case "open":
+      return `${formatNumber(load.rate)} a second`;
+    case "closed":
+      return `maximum, ${formatNumber(load.window)} in flight`;
+  }
+}
+
+/** The table for the documentation: this build's scenarios, from the shortest latency to the longest. */
 export function formatMedians(context: Context, series: readonly Series[]): string {
-  const shown = ["rate", "p50", "p99"] as const;
   const rows = series
     .filter(({ system }) => system === ownBuild)
+    .toSorted((a, b) => medianOf(a, "p50") - medianOf(b, "p50"))
     .map((each) => {
-      const load = loadOf(context, each.scenario as ScenarioName);
-      const window = load.kind === "closed" ? load.window : Number.NaN;
-      return [each.scenario, ...[window, ...shown.map((name) => medianOf(each, name))].map(formatNumber)];
+      const cells = (["rate", "p50", "p99"] as const).map((name) => {
+        const { min, median, max } = spread(valuesOf(each, name));
+        return `${formatNumber(median)} (${formatNumber(min)} to ${formatNumber(max)})`;
+      });
+      return [`\`${each.scenario}\``, describeLoad(loadOf(context, each.scenario as ScenarioName)), ...cells];
     });
-  return formatMarkdownTable([["scenario", "in flight", ...shown.map((name) => labels[name])], ...rows]);
+  return formatMarkdownTable([["scenario", "load", labels.rate, labels.p50, labels.p99], ...rows]);
 }
 
 /** Compares what each scenario is for. A gain that comes with a worse p50 is marked, because waiting can buy it. */

@@ -7,7 +7,8 @@ import { spread } from "../../testkit/statistics.ts";
 import { formatMarkdownTable, formatNumber, formatSpread } from "../markdown.ts";
 import type { Context } from "../options.ts";
 import { drawPlot } from "../plot.ts";
-import { describeBuildAndHost, saveJson, writeTable } from "../report.ts";
+import { captionOf, writeTable } from "../publish.ts";
+import { originOf, saveJson } from "../report.ts";
 import type { WorldwideOptions, WorldwideResult } from "./worldwide.ts";
 
 /** Up to 16 members the default is all-to-all. Beyond that its blocks are so costly that a few warm the code up. */
@@ -80,17 +81,17 @@ function plot(all: readonly Series[], title: string, shown: readonly Column[], c
 
 export async function measureScale(context: Context): Promise<void> {
   const { runs, write, directory, signal, progress } = context;
-  const caption = `${describeBuildAndHost(directory)}; ${runs === 1 ? "one run" : `medians of ${runs} runs`}.`;
+  const origin = originOf(directory);
+  const caption = `${captionOf(origin)}; ${runs === 1 ? "one run" : `medians of ${runs} runs`}.`;
   const all: Series[] = setups.map((setup) => ({ ...setup, results: [] }));
   for (let seed = 1; seed <= runs; seed++)
     for (const { results, ...setup } of all) {
       results.push(await simulate({ ...setup, seed }, signal));
       progress(`run ${seed}, ${JSON.stringify(setup)}: ${JSON.stringify(results.at(-1))}`);
     }
-  const text = [formatCosts(all), formatTargets(all), caption].join("\n\n");
-  console.log(text);
-  saveJson(context, { caption, series: all });
-  writeTable(context, text);
+  console.log([formatCosts(all), formatTargets(all), `Build ${origin.build}. ${caption}`].join("\n\n"));
+  saveJson(context, { origin, series: all });
+  writeTable(context, `${formatCosts(all)}\n\n${caption}`, origin);
   if (!write) return;
   const save = (name: string, title: string, shown: readonly Column[]) =>
     writeFileSync(join(dirname(write), `scale-${name}.svg`), plot(all, title, shown, caption));

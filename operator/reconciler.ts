@@ -84,7 +84,7 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
     const { message, stack } = error instanceof Error ? error : new Error(String(error));
     onProblem(id, { reason: "InternalError", message: stack ?? message });
     const object = objects.get(validatorSwarms, id);
-    const sentence = `A bug in the operator prevents its work on this swarm: ${message}. It changes nothing, and tries again.`;
+    const sentence = `A bug in the operator prevents its work on this swarm: ${message}. It changes nothing, and tries again. Report this with the operator's log.`;
     if (object) await closeTurn(run, object);
     if (object)
       await createStatusWriter({ run, object, writes, now: clock.wall(), onProblem }).report({

@@ -43,8 +43,8 @@ describe("explain", () => {
     const { code, out } = await explain();
     expect(code).toBe(0);
     expect(out).toBe(`quickstart  namespace default
-Power: 3 of 4 votes available, F = 1, spare votes: 0. Epoch 3.
-Under way: restart quickstart-us-east-0.
+Epoch 3: 3 of 4 voting power is online; payments need 3, so no more may be lost.
+Under way: restart quickstart-us-east-0. Other disruptions wait for it.
 Next:
   delete pod quickstart-us-east-0-g1
     Outdated: It runs another revision.

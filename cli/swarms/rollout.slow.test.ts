@@ -192,13 +192,13 @@ test("the status shows both identities of every seat, its holder, and the rollou
       : undefined,
   );
   const { out } = await cluster.run(["status", "quickstart"]);
-  expect(out).toContain(`rollout Promoting to ${revision} from ${former}; seats that run it: 1 of 4 with power 1
+  expect(out).toContain(`rollout Promoting to ${revision} from ${former}; seats that run it: 1 of 4 with 1 voting power
         The analysis is not whole.
-        Every green identity executed 1000 blocks with 10000 payments and got the certified state roots: with 95 % confidence, fewer than 300 in a million payments would differ.
+        Every green (new) validator got the same results as the chain for at least 1000 blocks with 10000 payments. With 95 % confidence, fewer than 300 in a million payments would differ.
         Unclear  ViewTimeouts: too few.
-        seat                   blue                            green
-        quickstart-eu-west-0   g1  height 120                  g2  height 97  holds the seat
-        quickstart-us-east-0   g1  height 120  holds the seat  g2  height ?
+        blue (old) pod                                       green (new) pod
+        quickstart-eu-west-0-g1  block 120                   quickstart-eu-west-0-g2  block 97  holds the seat
+        quickstart-us-east-0-g1  block 120  holds the seat   quickstart-us-east-0-g2  block ?
 `);
   const { out: json } = await cluster.run(["status", "quickstart", "--output", "json"]);
   expect(parseDocumentedOutput(outputSchemas.status, json).swarms[0]?.rollout?.seats[0]).toEqual({

@@ -72,8 +72,8 @@ test("--wait follows epochs and power until all seats vote", async () => {
   expect((await running.ended).code).toBe(0);
   expect(seen).toEqual([
     "validatorswarm/quickstart scaled from 4 to 7 seats",
-    "epoch 4: 5 of 7 seats, 36 of 48 power votes, F = 15; A seat joins",
-    "epoch 6: 7 of 7 seats, 48 of 48 power votes, F = 15",
+    "epoch 4: 5 of 7 seats, 36 of 48 voting power online; A seat joins",
+    "epoch 6: 7 of 7 seats, 48 of 48 voting power online",
     "ready after … s",
   ]);
 });

@@ -124,7 +124,7 @@ async function waitUntilReady(
 
 /** Epoch, seats and power; the current step; and why the swarm is not ready. */
 function progressOf({ epoch, replicas, power, conditions }: SwarmReport): string {
-  const votes = power ? `, ${power.available} of ${power.total} power votes, F = ${power.fault}` : "";
+  const votes = power ? `, ${power.available} of ${power.total} voting power online` : "";
   const sentence = (type: string, unless: string) => {
     const found = conditions.find((each) => each.type === type && each.status !== unless);
     return found ? `; ${found.message.replace(/[.]$/, "")}` : "";

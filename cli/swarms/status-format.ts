@@ -1,4 +1,5 @@
 /** Formats a swarm for a terminal: a summary, then its regions with their seats. */
+import { describePower, describeShadowing } from "../../operator/api/wording.ts";
 import { countTolerableFailures } from "../../protocol/consensus/voting-power.ts";
 import { bold, cyan, dim, green, red, table, yellow } from "../output/terminal-formatting.ts";
 import type { PairReport, RegionReport, SeatReport, SwarmReport } from "./status-schema.ts";
@@ -21,12 +22,8 @@ function swarmLines(swarm: SwarmReport): readonly string[] {
   return [
     swarm.deleting ? `${title}  ${red("being deleted")}` : title,
     ...(swarm.observed ? [] : [yellow("The operator has not seen the newest spec yet.")]),
-    `seats   ${replicas.inForce} of ${replicas.wanted}${power ? `; tolerates ${describeTolerance(swarm)} validators failing` : ""}`,
-    ...(power
-      ? [
-          `power   ${power.available} of ${power.total} votes available, F = ${power.fault}, spare votes: ${power.faultBudgetLeft}`,
-        ]
-      : []),
+    `seats   ${replicas.inForce} of ${replicas.wanted} filled${power ? `; tolerates ${describeTolerance(swarm)} validators failing` : ""}`,
+    ...(power && power.total > 0 ? [`power   ${describePower(power)}`] : []),
     ...roleLines(swarm),
     ...heavySiteLines(swarm),
     ...activityLines(swarm),
@@ -53,12 +50,10 @@ function activityLines(swarm: SwarmReport): readonly string[] {
   return [
     ...(rollout ? rolloutLines(rollout) : []),
     ...(canary ? canaryLines(canary) : []),
-    lock
-      ? `lock    ${cyan(lock.id)}, ${lock.purpose} of ${lock.seats.join(", ")}, ${lock.power} power, since ${lock.acquiredAt}`
-      : `lock    ${dim("free")}`,
+    ...(lock ? [disruptionLine(lock)] : []),
     ...(membershipChange
       ? [
-          `change  ${cyan(membershipChange.id)}, ${membershipChange.kind} in epoch ${membershipChange.epoch}, moves ${membershipChange.powerMoved} power`,
+          `change  the request ${cyan(`"${membershipChange.id}"`)} to the chain moves ${membershipChange.powerMoved} voting power`,
         ]
       : []),
     ...(swarm.archive?.state === "Behind" || swarm.archive?.state === "Failing"
@@ -77,6 +72,15 @@ function activityLines(swarm: SwarmReport): readonly string[] {
   ];
 }
 
+function disruptionLine({ purpose, seats, acquiredAt }: NonNullable<SwarmReport["disruptionLock"]>): string {
+  const what = {
+    restart: `restarting ${seats.join(", ")}`,
+    membership: seats.length === 0 ? "adding or removing non-voting validators" : `changing ${seats.join(", ")}`,
+    parameters: "changing the chain's settings",
+  }[purpose];
+  return `busy    ${cyan(what ?? purpose)} since ${acquiredAt}; other disruptions wait`;
+}
+
 function rolloutLines(rollout: NonNullable<SwarmReport["rollout"]>): readonly string[] {
   const { stage, revision, previous = "", paused, updatedSeats, updatedPower, waitingFor, message, seats } = rollout;
   if (stage === "Idle" && waitingFor === "" && message === "") return [];
@@ -89,29 +93,23 @@ function rolloutLines(rollout: NonNullable<SwarmReport["rollout"]>): readonly st
     // While the rollout waits for a person, `waitingFor` already has these counts.
     ...(shadowedBlocks === undefined || stage === "AwaitingPromotion"
       ? []
-      : [
-          `Every green identity executed ${shadowedBlocks} blocks with ${shadowedPayments ?? 0} payments and got the certified state roots: with 95 % confidence, fewer than ${excludedDefectsPerMillion ?? 1_000_000} in a million payments would differ.`,
-        ]),
+      : [describeShadowing(shadowedBlocks, shadowedPayments ?? 0, excludedDefectsPerMillion ?? 1_000_000)]),
     ...rollout.analysis.map(findingLine),
     ...(seats.length === 0
       ? []
-      : table([{ title: "seat" }, { title: "blue" }, { title: "green" }], seats.map(pairCells))),
+      : table([{ title: "blue (old) pod" }, { title: "green (new) pod" }], seats.map(pairCells))),
   ];
   const all = seats.length === 0 ? "" : `of ${seats.length} `;
   return [
-    `rollout ${colour(stage)}${paused ? yellow(", paused") : ""}${revisions}; seats that run it: ${updatedSeats} ${all}with power ${updatedPower}`,
+    `rollout ${colour(stage)}${paused ? yellow(", paused") : ""}${revisions}; seats that run it: ${updatedSeats} ${all}with ${updatedPower} voting power`,
     ...details.map((line) => `        ${line}`),
   ];
 }
 
-function pairCells({ seat, holder, ...pair }: PairReport): readonly string[] {
+function pairCells({ holder, ...pair }: PairReport): readonly string[] {
   const cell = (identity: string, height: number | null, holds: boolean) =>
-    `${identity.replace(`${seat}-`, "")}  height ${height ?? "?"}${holds ? bold("  holds the seat") : ""}`;
-  return [
-    seat,
-    cell(pair.blue, pair.blueHeight, holder === "blue"),
-    cell(pair.green, pair.greenHeight, holder === "green"),
-  ];
+    `${identity}  block ${height ?? "?"}${holds ? bold("  holds the seat") : ""}`;
+  return [cell(pair.blue, pair.blueHeight, holder === "blue"), cell(pair.green, pair.greenHeight, holder === "green")];
 }
 
 const findingLine = ({ verdict, message }: { readonly verdict: string; readonly message: string }) =>
@@ -144,15 +142,17 @@ function roleLines({ roles }: SwarmReport): readonly string[] {
   return [`roles   ${named.join(", ")}${lead}`, `        ${regionLoss}`];
 }
 
-function heavySiteLines({ sites, power }: SwarmReport): readonly string[] {
-  return sites
-    .filter(({ aboveFault }) => aboveFault)
-    .map((site) => {
-      const keys = site.needsKeyApproval
-        ? "its owner approves new keys"
-        : "its operator's key alone can replace its validators";
-      return `site    ${site.name} holds ${site.power} power, above F = ${power?.fault}; ${keys}`;
-    });
+/** Every single cluster gets this note, so it has to say that nothing is broken. */
+function heavySiteLines({ sites }: SwarmReport): readonly string[] {
+  const heavy = sites.filter(({ aboveFault }) => aboveFault);
+  const notes = heavy.map(({ name, needsKeyApproval }) => {
+    const keys = needsKeyApproval
+      ? "its owner must approve new validator keys"
+      : "whoever has its operator's key can replace its validators";
+    return `note    site ${name} has enough voting power to stop payments; ${keys}`;
+  });
+  const advice = "fine for a trial; for production, see docs/operations/stolen-keys.md#require-approval-of-new-keys";
+  return heavy.every(({ needsKeyApproval }) => needsKeyApproval) ? notes : [...notes, `        ${dim(advice)}`];
 }
 
 /** A single cluster has nothing to compare. */
@@ -164,7 +164,7 @@ function siteLines(sites: SwarmReport["sites"]): readonly string[] {
     no: red("absent"),
   };
   return table(
-    ["site", "power", "seats", "protocol", "state"].map((title) => ({ title })),
+    ["site", "voting power", "seats", "protocol", "state"].map((title) => ({ title })),
     sites.map(({ name, own, power, weight, seats, protocolVersion, voting }) => [
       own ? `${bold(name)} (here)` : name,
       power === weight ? String(power) : `${power}, granted ${weight}`,
@@ -185,46 +185,52 @@ function regionLines(regions: readonly RegionReport[]): readonly string[] {
   let next = 0;
   return regions.flatMap(({ name, power, required, degraded, seats }, i) => {
     const last = i === regions.length - 1;
-    const mode = degraded ? yellow("degraded") : required > 0 ? `${required} required` : "not required";
+    const mode = degraded
+      ? yellow("degraded: payments settle without this region for now")
+      : describeRequirement(required);
     return [
-      `${last ? "└" : "├"}─ ${bold(name)}  power ${power}, ${mode}`,
+      `${last ? "└" : "├"}─ ${bold(name)}  voting power ${power}; ${mode}`,
       ...seats.map((_, n) => `${last ? " " : "│"}  ${n === seats.length - 1 ? "└" : "├"}─ ${cells[next++] ?? ""}`),
     ];
   });
 }
 
+const describeRequirement = (required: number) =>
+  required > 0 ? `at least ${required} of it must sign each settlement` : "settlement does not wait for this region";
+
 const seatCells = (seat: SeatReport): readonly string[] => [
   seat.name,
-  seat.identity === "" ? "-" : `g${seat.generation}`,
   `power ${seat.power}`,
-  seat.role,
-  seat.height === null ? "height ?" : `height ${seat.height}`,
-  seat.lag === null ? "lag ?" : `lag ${seat.lag}`,
   healthText(seat),
+  `block ${seat.height ?? "?"}${seat.lag ? `, ${seat.lag} behind` : ""}`,
   seat.managed ? podText(seat.pod) : dim("run elsewhere"),
   [seat.problem && yellow(seat.problem), demotionText(seat)].filter(Boolean).join("; "),
 ];
 
 const demotionText = ({ reputation }: SeatReport): string =>
-  reputation?.demoted ? yellow(`demoted as leader: ${reputation.reason} turns, score ${reputation.score}`) : "";
+  reputation?.demoted
+    ? yellow(
+        `demoted as leader: proposes fewer blocks, because its own were ${reputation.reason === "slow" ? "late" : "missing"} (score ${reputation.score})`,
+      )
+    : "";
 
 function podText(pod: SeatReport["pod"]): string {
   if (pod === null) return "";
-  return `${pod.state}${restarts(pod.restarts)}${pod.node === "" ? "" : dim(`  ${pod.node}`)}`;
+  return `pod ${pod.name} ${pod.state}${pod.node === "" ? "" : dim(` on ${pod.node}`)}${restarts(pod.restarts)}`;
 }
 
-const healthColours: Readonly<Record<SeatReport["health"], (text: string) => string>> = {
-  healthy: green,
-  joining: cyan,
-  silent: red,
-  missed: red,
-  unseen: yellow,
-  absent: yellow,
+const healthWords: Readonly<Record<SeatReport["health"], string>> = {
+  healthy: green("voting"),
+  joining: cyan("joining"),
+  silent: red("not voting"),
+  missed: red("down"),
+  unseen: yellow("vote not seen"),
+  absent: yellow("no validator"),
 };
 
 function healthText({ health, replacedAt }: SeatReport): string {
   const left = replacedAt === null ? 0 : Math.ceil((Date.parse(replacedAt) - Date.now()) / 1_000);
-  return healthColours[health](left > 0 && left < 3_600 ? `${health}, ${left} s left` : health);
+  return left > 0 && left < 3_600 ? `${healthWords[health]}, replaced in ${left} s` : healthWords[health];
 }
 
 /** All conditions with their sentences; the colour marks the bad ones. */
@@ -232,7 +238,7 @@ function conditionLines(conditions: SwarmReport["conditions"]): readonly string[
   const isHealthy = ({ type, status }: SwarmReport["conditions"][number]) =>
     type === "Stalled" || type === "Reconciling" ? status === "False" : status === "True";
   return table(
-    [{ title: "condition" }, { title: "" }, { title: "" }],
+    [{ title: "condition" }, { title: "status" }, { title: "reason" }],
     conditions.map((each) => [
       each.type,
       isHealthy(each) ? green(each.status) : each.status === "Unknown" ? dim(each.status) : yellow(each.status),
@@ -248,8 +254,8 @@ function swarmTable(swarms: readonly SwarmReport[]): readonly string[] {
       { title: "name" },
       { title: "ready" },
       { title: "seats", right: true },
-      { title: "power", right: true },
-      { title: "F", right: true },
+      { title: "voting power", right: true },
+      { title: "needed", right: true },
       { title: "tolerates", right: true },
       { title: "epoch", right: true },
       { title: "progress" },
@@ -259,7 +265,7 @@ function swarmTable(swarms: readonly SwarmReport[]): readonly string[] {
       deleting ? red("deleting") : ready ? green("yes") : yellow("no"),
       `${replicas.inForce}/${replicas.wanted}`,
       power ? `${power.available}/${power.total}` : "-",
-      power ? String(power.fault) : "-",
+      power ? String(power.total - power.fault) : "-",
       power ? describeTolerance({ regions, power }) : "-",
       String(epoch),
       conditions.find(({ type }) => type === "Reconciling")?.message ?? "",

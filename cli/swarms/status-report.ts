@@ -171,7 +171,8 @@ function describeProblem(
   figures: LiveMetrics | undefined,
   managed: boolean,
 ): string {
-  if (figures?.quarantined === true) return "a quorum certified another state root than its own";
+  if (figures?.quarantined === true)
+    return "stopped itself: its ledger differs from the others' (runbook ValidatorMisbehaves)";
   if (replacedAt !== undefined) return `will be replaced at ${replacedAt} unless it comes back`;
   if (!managed) return "";
   if (!pod) return "has no pod";

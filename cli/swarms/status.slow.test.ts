@@ -46,12 +46,7 @@ test("a swarm as a tree by region", async () => {
       conditions: [
         condition("Ready", "False", "SeatsMissing", "Not voting yet: quickstart-ap-south-0."),
         condition("Reconciling", "True", "IdentityLost", "Its volume is gone."),
-        condition(
-          "ValidatorsRunning",
-          "False",
-          "SeatsDown",
-          "quickstart-us-east-0 with 1 power, of F = 1 that may fail.",
-        ),
+        condition("ValidatorsRunning", "False", "SeatsDown", "quickstart-us-east-0 is down, with 1 voting power."),
       ],
       power: { total: 4, available: 3, fault: 1, faultBudgetLeft: 0 },
       disruptionLock: {
@@ -99,22 +94,22 @@ test("a swarm as a tree by region", async () => {
   const { code, out, err } = await cluster.run(["status", "quickstart"]);
   expect([code, err]).toEqual([1, ""]);
   expect(out).toBe(`quickstart  namespace default  chain abababababababab…  epoch 3
-seats   4 of 4; tolerates 0 of 2 validators failing
-power   3 of 4 votes available, F = 1, spare votes: 0
-lock    rotate quickstart-us-east-0, membership of quickstart-us-east-0, 0 power, since 2030-01-01T00:00:00Z
-├─ eu-west  power 1, 1 required
-│  └─ quickstart-eu-west-0   g1  power 1  validator  height 120  lag 0   healthy  Running  node-1
-├─ us-east  power 1, degraded
-│  └─ quickstart-us-east-0   g1  power 1  validator  height ?    lag ?   missed   Running  node-1                       will be replaced at 2030-01-01T00:05:00Z unless it comes back
-├─ ap-south  power 0, 1 required
-│  └─ quickstart-ap-south-0  g2  power 0  learner    height ?    lag ?   joining  CrashLoopBackOff  3 restarts  node-1  pod CrashLoopBackOff: back-off 10s
-└─ eu-north  power 1, 1 required
-   └─ quickstart-eu-north-0  g1  power 1  validator  height 97   lag 23  unseen   Running  node-1                       pod not ready: containers with unready status
+seats   4 of 4 filled; tolerates 0 of 2 validators failing
+power   3 of 4 voting power is online; payments need 3, so no more may be lost
+busy    changing quickstart-us-east-0 since 2030-01-01T00:00:00Z; other disruptions wait
+├─ eu-west  voting power 1; at least 1 of it must sign each settlement
+│  └─ quickstart-eu-west-0   power 1  voting         block 120            pod quickstart-eu-west-0-g1 Running on node-1
+├─ us-east  voting power 1; degraded: payments settle without this region for now
+│  └─ quickstart-us-east-0   power 1  down           block ?              pod quickstart-us-east-0-g1 Running on node-1                        will be replaced at 2030-01-01T00:05:00Z unless it comes back
+├─ ap-south  voting power 0; at least 1 of it must sign each settlement
+│  └─ quickstart-ap-south-0  power 0  joining        block ?              pod quickstart-ap-south-0-g2 CrashLoopBackOff on node-1  3 restarts  pod CrashLoopBackOff: back-off 10s
+└─ eu-north  voting power 1; at least 1 of it must sign each settlement
+   └─ quickstart-eu-north-0  power 1  vote not seen  block 97, 23 behind  pod quickstart-eu-north-0-g1 Running on node-1                       pod not ready: containers with unready status
 gateway quickstart-gateway-7f9c-x2x  Running
-condition
-Ready              False  SeatsMissing: Not voting yet: quickstart-ap-south-0.
-Reconciling        True   IdentityLost: Its volume is gone.
-ValidatorsRunning  False  SeatsDown: quickstart-us-east-0 with 1 power, of F = 1 that may fail.
+condition          status  reason
+Ready              False   SeatsMissing: Not voting yet: quickstart-ap-south-0.
+Reconciling        True    IdentityLost: Its volume is gone.
+ValidatorsRunning  False   SeatsDown: quickstart-us-east-0 is down, with 1 voting power.
 `);
 });
 
@@ -148,9 +143,9 @@ test("all swarms of a namespace, a line each", async () => {
   cluster.put(swarmResource, "new", { spec: { replicas: 7, regions: [] } });
   const { code, out } = await cluster.run(["status"]);
   expect(code).toBe(1);
-  expect(out).toBe(`name        ready  seats  power  F  tolerates  epoch  progress
-new         no       0/7      -  -          -      0
-quickstart  yes      4/4    4/4  1     1 of 4      3  The swarm matches the spec.
+  expect(out).toBe(`name        ready  seats  voting power  needed  tolerates  epoch  progress
+new         no       0/7             -       -          -      0
+quickstart  yes      4/4           4/4       3     1 of 4      3  The swarm matches the spec.
 `);
   const none = await cluster.run(["status", "-n", "empty"]);
   expect([none.code, none.out]).toEqual([0, expect.stringMatching(/^No swarms in namespace empty of http:/)]);
@@ -210,7 +205,7 @@ test("a validator that never ends its answer does not hold up the rest", async (
   );
   const { code, out } = await cluster.run(["status", "quickstart"]);
   expect(code).toBe(0);
-  expect(out).toContain("height ?  lag ?  healthy");
+  expect(out).toContain("voting  block ?");
 });
 
 test("devnet validators are scraped directly", async () => {
@@ -227,8 +222,8 @@ test("devnet validators are scraped directly", async () => {
   validator.closeAllConnections();
   validator.close();
   expect(code).toBe(0);
-  expect(out).toMatch(/quickstart-eu-west-0 +g1 +power 1 +validator +height 77 +lag 0 +healthy/);
-  expect(out).toMatch(/quickstart-us-east-0 +g1 +power 1 +validator +height \? +lag \? +healthy/);
+  expect(out).toMatch(/quickstart-eu-west-0 +power 1 +voting +block 77 /);
+  expect(out).toMatch(/quickstart-us-east-0 +power 1 +voting +block \?/);
 });
 
 describe("API server errors", () => {
@@ -258,7 +253,7 @@ describe("API server errors", () => {
     cluster.server.inject("list", { kind: "status", status: 403, reason: "Forbidden" });
     const { code, out, err } = await cluster.run(["status", "quickstart"]);
     expect(code).toBe(0);
-    expect(out).toMatch(/quickstart-eu-west-0 +g1 +power 1/);
+    expect(out).toMatch(/quickstart-eu-west-0 +power 1/);
     expect(err).toContain("Pods are not shown: ");
   });
 

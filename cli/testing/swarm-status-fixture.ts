@@ -33,7 +33,7 @@ export function healthyStatus(fields: JsonObject = {}): JsonObject {
   return {
     observedGeneration: 1,
     conditions: [
-      condition("Ready", "True", "AllSeatsVoting", "4 of 4 power votes in epoch 3."),
+      condition("Ready", "True", "AllSeatsVoting", "Every seat here votes, and 4 of 4 voting power is online."),
       condition("Reconciling", "False", "Reconciled", "The swarm matches the spec."),
     ],
     replicas: 4,

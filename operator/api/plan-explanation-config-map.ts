@@ -2,7 +2,9 @@
  * The operator's explanation of its next actions, published in the ConfigMap `<swarm>-explain`. The operator writes it
  * after a plan when it has changed; tools display it.
  */
+
 import { z } from "zod";
+import { describePower } from "./wording.ts";
 
 const count = z.int().min(0);
 const sentence = z.string().max(32_768);
@@ -63,11 +65,10 @@ export function readExplanation(data: unknown): Explanation | undefined {
  * known.
  */
 export function formatExplanation({ power, epoch, underWay, next, waits }: Explanation, idle = ""): string {
-  const { total, available, fault, budgetLeft } = power;
   const blocked = waits.map(({ topic, reason, message }) => `  ${topic}, ${reason}\n    ${message}`);
   return [
-    `Power: ${available} of ${total} votes available, F = ${fault}, spare votes: ${budgetLeft}. Epoch ${epoch}.`,
-    ...(underWay === "" ? [] : [`Under way: ${underWay}.`]),
+    power.total === 0 ? "The chain has not started." : `Epoch ${epoch}: ${describePower(power)}.`,
+    ...(underWay === "" ? [] : [`Under way: ${underWay}. Other disruptions wait for it.`]),
     next.length > 0 ? "Next:" : `Next: nothing. ${idle}`.trimEnd(),
     ...next.map(({ what, reason, message }) => `  ${what}\n    ${reason}: ${message}`),
     ...(blocked.length > 0 ? ["Waits:", ...new Set(blocked)] : []),

@@ -26,7 +26,7 @@ export async function ensureArchivers(context: ApplyContext, chain: Chain): Prom
   if (result.kind !== "ensured" || zone === undefined) return result;
   return {
     kind: "refused",
-    message: `Private payloads of zone ${zone} are not archived, so validators keep all blocks. Add a bucket inside the zone to spec.archive.zones.`,
+    message: `Private payments of zone ${zone} are not archived, so validators keep all blocks. Add a bucket inside the zone to spec.archive.zones.`,
   };
 }
 

@@ -155,7 +155,7 @@ export async function performAction(action: Action, context: PerformContext): Pr
       const { lock } = snapshot;
       if (context.operatorKey.kind === "missing") return { kind: "refused", message: context.operatorKey.reason };
       if (lock?.transaction?.id !== action.transaction.id)
-        return { kind: "outdated", message: "the lock is held for another disruption" };
+        return { kind: "outdated", message: "another disruption is under way" };
       const { version: _, ...claim } = lock;
       const held = { ...claim, submittedAt: context.now() };
       const recordSubmission = () => write(configMaps, applyLock(context, action.version, held));

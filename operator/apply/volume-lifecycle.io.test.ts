@@ -20,7 +20,7 @@ async function ask(size: string, storageClassName: string | null = "slow") {
   const result = await ensureArchivers({ ...context, spec: { ...context.spec, archive } }, chain);
   const message = result.kind === "refused" ? result.message : "";
   // The quickstart's archive has no stores for its zones.
-  return [formatSize(readClaim(all()[0]!).requested), message.startsWith("Private payloads") ? "" : message];
+  return [formatSize(readClaim(all()[0]!).requested), message.startsWith("Private payments") ? "" : message];
 }
 
 test("a size that is refused or not reached can be withdrawn; a shrink and another class are answered", async () => {

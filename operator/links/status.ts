@@ -36,7 +36,8 @@ const worstOf = (states: readonly State[]): State => worstFirst.find((state) => 
 const stateOf = (link: LinkStatus | undefined) => (link ? worstOf([link.toHub.state, link.fromHub.state]) : "Unknown");
 
 function findingOf(state: State, problems: readonly string[]): Finding {
-  if (state === "Current") return { status: "True", reason: state, message: "Packets arrive in both directions." };
+  if (state === "Current")
+    return { status: "True", reason: state, message: "Messages between hub and shard arrive in both directions." };
   return { status: state === "Unknown" ? "Unknown" : "False", reason: state, message: problems.join(" ") };
 }
 

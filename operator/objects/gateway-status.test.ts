@@ -48,7 +48,8 @@ test("a gateway on a lost node is distinguished from a failing one", () => {
   };
   const two = set(2, { replicas: 2, updatedReplicas: 1 });
   const [away, failing] = [gateway("q-gateway-0"), gateway("q-gateway-1", "ContainersNotReady")];
-  const message = "The node of q-gateway-0 does not answer. Bring it back, or declare it out of service.";
+  const message =
+    "The node of q-gateway-0 does not answer. Bring it back or, if its machine is certainly off, taint it with node.kubernetes.io/out-of-service.";
   expect(read(two, away)).toMatchObject({ nodeLost: true, message });
   expect([read(two, away, failing).nodeLost, read(two).nodeLost]).toEqual([false, false]);
 });

@@ -139,7 +139,7 @@ export function readLock(object: StoredObject | undefined): ReadResult<Disruptio
   if (!parsed.success)
     return {
       kind: "damaged",
-      message: `ConfigMap ${object.metadata.name} no longer contains a disruption lock. Find out what was under way, then delete it.`,
+      message: `ConfigMap ${object.metadata.name} is damaged. It records which restart or change of validators is under way: make sure that none is, then delete it.`,
     };
   const { transaction, submittedAt, ...rest } = parsed.data;
   return {

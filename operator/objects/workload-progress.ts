@@ -91,7 +91,7 @@ export function podProgress(pod: StoredObject, around: Omit<Surroundings, "pods"
   const { now } = around;
   if (isOnLostNode(pod)) {
     const isLong = ageOf(conditionOf(pod, "Ready", "False"), "lastTransitionTime", now) >= patienceMs.infrastructure;
-    const message = `The node of ${metadata.name} does not answer. Bring it back, or declare it out of service.`;
+    const message = `The node of ${metadata.name} does not answer. Bring it back or, if its machine is certainly off, taint it with node.kubernetes.io/out-of-service.`;
     return (isLong ? failed : inProgress)("NodeLost", message);
   }
   if (metadata.deletionTimestamp !== undefined) return inProgress("Terminating", `${title} is ending.`);

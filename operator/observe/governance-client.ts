@@ -224,7 +224,8 @@ function actionOf(
         set.learners.find((each) => each.id === id && each.site === site.name),
       );
       const unknown = body.dismiss.find((_, i) => dismissed[i] === undefined);
-      if (unknown !== undefined) return refuse("not-possible", `The chain has no learner ${unknown}.`);
+      if (unknown !== undefined)
+        return refuse("not-possible", `The chain has not admitted ${unknown} as a non-voting validator.`);
       const admit = body.admit.map((each) => ({ ...each }));
       const dismiss = dismissed.flatMap((each) =>
         each?.seat === undefined ? [] : [{ seat: each.seat, learner: each.id }],

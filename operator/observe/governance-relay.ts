@@ -143,7 +143,7 @@ function evaluateTransaction(transaction: Uint8Array, known: LightClient | undef
     if (isDue(governance, id))
       return statusOf(
         "Pending",
-        "The proposal has enough approvals, and waits for a block. A change of seats also waits until it leaves a live quorum.",
+        "The proposal has enough approvals, and waits for a block. A change of seats also waits until enough validators would be online after it.",
       );
     if (newApprovals(governance, parsed.value).length === 0)
       return statusOf("Recorded", `${findOpen(governance, id)?.approvals.length} of ${governance.threshold} approvals`);

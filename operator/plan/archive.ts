@@ -29,11 +29,14 @@ export function summarizeArchive(
   ];
   if (median?.problem) return { state: "Failing", message: median.problem };
   if (!median || median.height === 0)
-    return { state: "Unknown", message: "An archiver has not reported to the validators yet." };
+    return {
+      state: "Unknown",
+      message: "An archiver has not reported to the validators yet. If that lasts, see its pod's log.",
+    };
   if (median.lag > maxLagMs)
     return {
       state: "Behind",
-      message: `The archive ends at block ${median.height}. Validators keep later blocks, and refuse new payments before their volumes are full.`,
+      message: `The archive ends at block ${median.height}. Validators keep later blocks, and refuse new payments before their volumes are full. See the runbook ArchiveBehind.`,
     };
   return { state: "Current", message: "The archive is less than 15 minutes behind." };
 }

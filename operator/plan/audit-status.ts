@@ -12,9 +12,15 @@ interface AuditInput {
   readonly now: number;
 }
 
-const advice = "Set spec.audit.auditorKey to the trail.pub of `swarm audit keys`.";
-const noKey = { reason: "NoAuditorKey", message: `The seals of audit trails prove nothing. ${advice}` };
-const sampleKey = { reason: "SampleAuditorKey", message: `No auditor has the samples' private key. ${advice}` };
+const advice = "Set spec.audit.auditorKey to the trail.pub that `swarm audit keys` writes.";
+const noKey = {
+  reason: "NoAuditorKey",
+  message: `Payments work, but without an auditor's key nobody can prove that the audit trails are unaltered. ${advice}`,
+};
+const sampleKey = {
+  reason: "SampleAuditorKey",
+  message: `Payments work, but with the sample key no auditor can check the audit trails. ${advice}`,
+};
 
 /** Adds the condition AuditSealed, which is always false, if the swarm keeps trails that no auditor can check. */
 export function withAuditWarning(

@@ -24,8 +24,7 @@ export function planServices({ desired, snapshot }: Facts): readonly Decision[] 
         service,
         role,
         reason: "ServiceMissing",
-        message:
-          role === "peers" ? "Members find each other through it." : "Gateways and tools reach a validator through it.",
+        message: `Creating Service ${service}, through which ${role === "peers" ? "validators find each other" : "gateways and tools reach a validator"}.`,
       }),
     );
 }
@@ -58,14 +57,14 @@ function nextGeneration({ chain, memory: { rollout } }: Facts, seat: Seat): read
         generation: green,
         place: plan.place,
         reason: "RolloutStarted",
-        message: `Seat ${id} gets a green identity beside its own.`,
+        message: `Creating a volume for a green (new) validator, which will run beside the present one of seat ${id}.`,
       }),
     ];
   if (!seat.needsIdentity || seat.candidate || !plan) return [];
   // An outdated set names former holders, so the seat only seems to have lost its own.
   const seated = identities.find(({ generation }) => generation === memory?.seatedGeneration);
   if (chain?.state === "outdated" && seated && !seated.loss) return [];
-  if (!memory) return remember(1, false, `Seat ${id} gets its first identity.`);
+  if (!memory) return remember(1, false, `Seat ${id} gets its first validator.`);
   const name = identityName(id, known);
   if (!memory.volumeSeen)
     return [
@@ -78,10 +77,10 @@ function nextGeneration({ chain, memory: { rollout } }: Facts, seat: Seat): read
         reason: seat.orphaned ? "IdentityLost" : "SeatRequested",
         message: seat.orphaned
           ? `${describeLoss(seat)} ${name} will take over the seat.`
-          : `The spec asks for seat ${id} in ${plan.region}.`,
+          : `Creating volume ${name}, because the spec asks for seat ${id} in ${plan.region}.`,
       }),
     ];
-  return remember(known + 1, false, `${name} cannot be used again; seat ${id} gets generation ${known + 1}.`);
+  return remember(known + 1, false, `${name} cannot be used again; seat ${id} gets a new validator.`);
 }
 
 /** Records the keys that a validator has created in its volume, as soon as it reports them. */
@@ -98,7 +97,7 @@ export function planKeys({ identities, snapshot }: Facts): readonly Decision[] {
         uid: volume.uid,
         keys,
         reason: "KeysReported",
-        message: `${name} reported its public keys with a proof of possession.`,
+        message: `${name} has created its signing keys. The operator records the public ones on its volume claim.`,
       }),
     ];
   });
@@ -124,19 +123,19 @@ export function planGenesis(facts: Facts): readonly Decision[] {
   if (!members) {
     const missing = seats.filter(({ plan, candidate }) => plan && !candidate?.keys);
     const names = missing.map(({ id, candidate }) => candidate?.name ?? id).join(", ");
-    const message = `The chain starts once ${names} report their public keys. See why their pods do not answer.`;
+    const message = `The chain starts once ${names} report their public keys. If that lasts, see their pods' events and logs.`;
     return [wait("Bootstrap", "KeysMissing", message)];
   }
   const hidden = members.filter(({ id }) => snapshot.connectivity?.endpoints.every(({ seat }) => seat !== id));
   if (hidden.length > 0) {
-    const message = `The card needs addresses for ${hidden.map(({ id }) => id).join(", ")}. Wait for the load balancers of these Services, or set exposure.announce.`;
+    const message = `Other sites need addresses for ${hidden.map(({ id }) => id).join(", ")}. Wait for the load balancers of these Services, or set exposure.announce.`;
     return [wait("Bootstrap", "AddressesMissing", message)];
   }
   if (desired.joins && !snapshot.isJoinRequested) {
     const message = `The seats have their keys, and wait for \`swarm site join ${desired.name} FILE\`.`;
     return [wait("Bootstrap", "AwaitingGenesis", message)];
   }
-  const message = `${members.length} seats reported their keys: the chain can start.`;
+  const message = `Every seat has reported its keys, so the operator writes the genesis document, from which the chain starts.`;
   return [act("Bootstrap", { kind: "write-genesis", members, reason: "KeysComplete", message })];
 }
 
@@ -147,7 +146,7 @@ function provideGenesis({ identities }: Facts): readonly Decision[] {
       identity: name,
       podUid: pod?.uid ?? "",
       reason: "GenesisRequested",
-      message: `${name} waits for its genesis document.`,
+      message: `Sending ${name} the genesis document, from which the chain starts.`,
     }),
   );
 }

@@ -151,7 +151,7 @@ test("arbitrary reports and clocks yield a plan, a status and an explanation; un
   fc.assert(
     fc.property(fc.array(report, { maxLength: 8 }), fc.oneof(fc.constant(now), number), (reports, at) => {
       const answer = plan(four, { ...honest, reports }, at);
-      expect(explainPlan(answer)).toContain("Power:");
+      expect(explainPlan(answer)).toContain("Next:");
       const explanation = explanationOf(answer);
       expect(readExplanation(explanationData(explanation))).toEqual(explanation);
       const disruptive = answer.actions.filter(

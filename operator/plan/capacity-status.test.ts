@@ -41,7 +41,7 @@ test("a spec that is too small keeps its values, and its condition gives the num
   expect(conditionOf(spec)).toMatchObject({
     status: "False",
     message:
-      "For 86,400,000 payments a day with a duplicate window of 5 days, storage.size is 200Gi and needs 251Gi; podTemplate.resources.limits.memory is 2Gi and needs 3840Mi.",
+      "For 86,400,000 payments a day (each remembered for 5 days, to detect duplicates), storage.size is 200Gi and needs 251Gi; podTemplate.resources.limits.memory is 2Gi and needs 3840Mi.",
   });
 });
 
@@ -59,7 +59,7 @@ test("the condition says when the chain's capacity and the spec's disagree", () 
     return withCapacity(statusSchema.parse({}), input).conditions[0]?.message;
   };
   expect(messageOf(quickstart, 86_400_000)).toMatch(/is 20Gi and needs 251Gi.*Raise capacity.paymentsPerDay/);
-  expect(messageOf(declared, 100_000)).toContain("the banks' shares are for 100,000 payments a day");
+  expect(messageOf(declared, 100_000)).toContain("their shares of 100,000 payments a day");
 });
 
 test("a volume counts with the size that it has reached", () => {

@@ -34,7 +34,7 @@ const perDay = (payments: number) => `${payments.toLocaleString("en-US")} paymen
 /** `onChain`: the payments a day that the chain declares. */
 function judge(spec: ValidatorSwarmSpec, volumes: readonly BoundVolume[], capacity: Sizing, onChain: number) {
   const { paymentsPerDay, duplicateWindowDays: days } = capacity;
-  const load = `${perDay(paymentsPerDay)} with a duplicate window of ${days} days`;
+  const load = `${perDay(paymentsPerDay)} (each remembered for ${days} days, to detect duplicates)`;
   const shortfalls = findShortfalls(spec, capacity);
   if (shortfalls.length > 0) {
     const sentences = [`For ${load}, ${shortfalls.join("; ")}.`];
@@ -49,10 +49,10 @@ function judge(spec: ValidatorSwarmSpec, volumes: readonly BoundVolume[], capaci
     return { status: "False", reason: "VolumeTooSmall", message } as const;
   }
   if (sharedCapacity(onChain, days).ids < sharedCapacity(paymentsPerDay, days).ids) {
-    const message = `The spec carries ${load}, but the banks' shares are for ${perDay(onChain)}. Governance raises them with set-capacity.`;
+    const message = `Memory and volumes suffice for ${load}, but the chain still limits the banks to their shares of ${perDay(onChain)}. Propose set-capacity with \`swarm governance propose\`.`;
     return { status: "False", reason: "SharesTooSmall", message } as const;
   }
-  return { status: "True", reason: "Sufficient", message: `The spec carries ${load}.` } as const;
+  return { status: "True", reason: "Sufficient", message: `Memory and volumes suffice for ${load}.` } as const;
 }
 
 /** Adds `capacity` and the condition CapacitySufficient, for the chain's load and window or larger ones of the spec. */

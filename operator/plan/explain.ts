@@ -1,6 +1,8 @@
 /** Explains a plan in words: the next actions, their reasons, and what blocks the rest. */
+
 import { type Explanation, formatExplanation } from "../api/plan-explanation-config-map.ts";
 import type { Action } from "./actions.ts";
+import { describeDisruption } from "./disruption/describe.ts";
 import type { Plan } from "./plan.ts";
 
 /** Lines for a terminal, without a final line break. */
@@ -33,17 +35,20 @@ export function describeAction(action: Action): string {
   const words = action.kind.replaceAll("-", " ");
   switch (action.kind) {
     case "acquire-lock":
-      return `${words} for "${action.claim.id}", ${action.claim.power} power`;
+      return `begin ${describeDisruption(action.claim)}`;
     case "submit-governance":
-      return `${words} "${action.transaction.id}"`;
+      return `submit "${action.transaction.id}" to the chain`;
     case "release-lock":
-      return `${words} of "${action.id}"`;
+      return `finish "${action.id}", so that the next disruption may begin`;
     case "create-service":
     case "delete-service":
       return `${words} ${action.service}`;
     case "ensure-budget":
+      return `write PodDisruptionBudget ${action.budget}`;
     case "delete-budget":
-      return `${words} ${action.budget}`;
+      return `delete PodDisruptionBudget ${action.budget}`;
+    case "release-pod":
+      return `remove the finalizer of pod ${action.identity}`;
     case "request-checkpoint":
       return `${words} ${action.checkpoint}`;
     case "write-genesis":

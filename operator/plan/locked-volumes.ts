@@ -14,7 +14,7 @@ const isLocked = (pod: Pod, { reports }: Pick<Snapshot, "reports">): boolean =>
   pod.endsLocked === true && reports.every(({ podUid }) => podUid !== pod.uid);
 
 export const lockedMessage = (names: readonly string[]) =>
-  `The wrapping key of ${listNames(names)} is missing, wrong or unreachable: see wrapping-key-unusable in the log. Restore the key; no volume is replaced for this.`;
+  `The wrapping key of ${listNames(names)} is missing, wrong or unreachable, so the signing keys on the volume cannot be decrypted: see wrapping-key-unusable in the log. Restore the key; no volume is replaced for this.`;
 
 export interface LockFacts {
   readonly snapshot: Snapshot;

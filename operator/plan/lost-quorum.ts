@@ -22,5 +22,9 @@ export function isBeyondRepair({ seats }: Facts, chain: Chain): boolean {
 
 export const adviceWithoutQuorum = (facts: Facts, chain: Chain): string =>
   isBeyondRepair(facts, chain)
-    ? `More than F = ${chain.fault} power has lost its keys or its records for good. Start a new swarm with spec.restoreFrom.`
+    ? `Seats with more than ${chain.fault} voting power have lost their keys or records for good, so this chain cannot continue. Start a new swarm with spec.restoreFrom (runbook SwarmNotSettling).`
     : "The chain continues by itself once enough validators run and reach each other. Look at their pods, nodes and load.";
+
+/** Says in a sentence that the operator cannot tell whether the chain has a quorum. */
+export const describeMissingReports = ({ reporting, quorum }: Chain): string =>
+  `The operator hears from validators with only ${reporting} voting power, and needs ${quorum} to know that payments settle.`;

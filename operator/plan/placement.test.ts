@@ -84,14 +84,14 @@ describe("seats of a region are spread", () => {
 describe("an impossible layout is refused with numbers and the nearest feasible one", () => {
   test("three equal regions cannot lose one", () => {
     expect(message(specOf([3, 3, 3], 3))).toBe(
-      "3 equal regions of 3 hold 3 > F = 2 each: losing one would stop the swarm. Use four regions of equal weight, or set placement.surviveRegionLoss to false.",
+      "3 equal regions hold 3 voting power each, more than the 2 that the swarm can lose without stopping. Use four regions of equal weight, or set placement.surviveRegionLoss to false.",
     );
     expect(solveLayout(specOf([3, 3, 3], 3, { faultModel: "Crash" }), undefined).kind).toBe("placed");
   });
 
   test("one heavy region, and how much it may hold", () => {
     expect(message(specOf([24, 12, 12, 12, 12], 5))).toBe(
-      "r0 holds 24 > F = 23: losing one would stop the swarm. Lower the weight of r0 to at most 23, or set placement.surviveRegionLoss to false.",
+      "r0 holds 24 voting power, more than the 23 that the swarm can lose without stopping. Lower the weight of r0 to at most 23, or set placement.surviveRegionLoss to false.",
     );
     expect(solveLayout(specOf([23, 12, 12, 12, 12], 5), undefined).kind).toBe("placed");
   });
@@ -119,7 +119,7 @@ describe("an impossible layout is refused with numbers and the nearest feasible 
     const describe = (power: number) =>
       solveLayout(specOf([3, 3, 3], 3, { surviveRegionLoss: false }), undefined, [{ ...elsewhere, power }]).message;
     expect(describe(3)).toContain("any one region may be lost");
-    expect(describe(9)).toContain("bank-1 holds 9 > F");
+    expect(describe(9)).toContain("payments stop without bank-1");
   });
 
   test("fewer seats than regions, more seats than power", () => {
@@ -127,7 +127,7 @@ describe("an impossible layout is refused with numbers and the nearest feasible 
       "3 seats cannot fill 4 regions. Set replicas to at least 4, or name 3 regions.",
     );
     expect(message(specOf([1, 1, 1, 1], 5))).toBe(
-      "Region r0 has weight 1 for 2 seats: one would hold nothing. Multiply every weight by 2, or ask for at most 4 replicas.",
+      "Region r0 has weight 1 for 2 seats: one would have no voting power. Multiply every weight by 2, or ask for at most 4 replicas.",
     );
   });
 
@@ -170,8 +170,12 @@ describe("a guarantee that would lapse", () => {
   const desired = specOf([2, 2, 2, 2], 4, { requiredRegions: { r0: 2 } });
 
   test.each([
-    [[2, 2, 2, 2], [2, 2, 2, 3], "m3 would hold 3 > F = 2: no seat of its weight could be replaced"],
-    [[2, 2, 2, 2], [1, 2, 2, 2], "region r0 would hold 1 of the 2 power that settlement requires of it"],
+    [
+      [2, 2, 2, 2],
+      [2, 2, 2, 3],
+      "m3 would hold 3 voting power, more than the 2 that the swarm can lose without stopping, so it could not be replaced",
+    ],
+    [[2, 2, 2, 2], [1, 2, 2, 2], "region r0 would hold 1 of the 2 voting power that settlement requires of it"],
     [[2, 2, 2, 2], [2, 2, 2, 2], undefined],
     // A guarantee that does not hold now cannot lapse.
     [[2, 2, 2], [2, 2, 3], undefined],

@@ -7,6 +7,7 @@
 import type { FaultModel } from "../../protocol/consensus/types.ts";
 import { power } from "../../protocol/consensus/types.ts";
 import { computeThresholds, coversResidency } from "../../protocol/consensus/voting-power.ts";
+import { countOf, tolerableLoss } from "../api/wording.ts";
 import type { PodLocation } from "./actions.ts";
 import { type Desired, seatName, seatsOf, splitPower } from "./desired-state.ts";
 import type { Node } from "./observed-state-types.ts";
@@ -72,7 +73,7 @@ function placeSeats(desired: Desired, nodes: readonly Node[] | undefined, others
   });
   const message =
     desired.site && !others
-      ? `${seats.length} seats in ${desired.regions.length} regions; \`swarm site found\` checks the whole chain.`
+      ? `${countOf(seats.length, "seat")} in ${countOf(desired.regions.length, "region")}; \`swarm site found\` checks the whole chain.`
       : describeLayout([...seats, ...(others ?? [])], desired.faultModel);
   return { kind: "placed", seats, message };
 }
@@ -80,14 +81,14 @@ function placeSeats(desired: Desired, nodes: readonly Node[] | undefined, others
 /** Says which failures the members of a chain survive. */
 export function describeLayout(all: readonly Placed[], faultModel: FaultModel): string {
   const fault = faultPower(all, faultModel);
-  const heaviest = regionPowers(all).reduce((max, [, held]) => Math.max(max, held), 0);
+  const [heaviestName, heaviest] = regionPowers(all).toSorted((a, b) => b[1] - a[1])[0] ?? ["", 0];
   const seat = all.find((each) => each.power > fault);
-  const shape = `${all.length} seats in ${regionPowers(all).length} regions, F = ${fault}`;
+  const shape = `${countOf(all.length, "seat")} in ${countOf(regionPowers(all).length, "region")}`;
   if (seat)
-    return `${shape}; ${seat.id} holds ${seat.power} > F, so no seat of its weight can be replaced while the swarm runs: for development only.`;
+    return `${shape}; payments stop without ${seat.id}, so the operator cannot replace it: for development only.`;
   return heaviest <= fault
-    ? `${shape}; any one region may be lost, the heaviest holds ${heaviest}.${describeZoneRisks(all)}`
-    : `${shape}; losing the heaviest region, which holds ${heaviest}, stops the swarm until it is back.${describeZoneRisks(all)}`;
+    ? `${shape}; any one region may be lost without stopping payments.${describeZoneRisks(all)}`
+    : `${shape}; losing region ${heaviestName} stops payments until it is back.${describeZoneRisks(all)}`;
 }
 
 /**
@@ -152,7 +153,7 @@ const rules: readonly Rule[] = [
       if (region.weight < seats)
         return refuse(
           "WeightTooSmall",
-          `Region ${region.name} has weight ${region.weight} for ${seats} seats: one would hold nothing. Multiply every weight by ${Math.ceil(seats / Math.max(1, region.weight))}, or ask for at most ${region.weight * regions.length} replicas.`,
+          `Region ${region.name} has weight ${region.weight} for ${seats} seats: one would have no voting power. Multiply every weight by ${Math.ceil(seats / Math.max(1, region.weight))}, or ask for at most ${region.weight * regions.length} replicas.`,
         );
     }
     return undefined;
@@ -167,11 +168,11 @@ const rules: readonly Rule[] = [
     const [, first] = heavy[0] ?? ["", 0];
     const equal = regions.length > 1 && regions.every(([, held]) => held === first);
     const held = equal
-      ? `${regions.length} equal regions of ${first} hold ${first} > F = ${fault} each`
-      : `${heavy.map(([name, its]) => `${name} holds ${its}`).join(", ")} > F = ${fault}`;
+      ? `${regions.length} equal regions hold ${first} voting power each`
+      : `${heavy.map(([name, its]) => `${name} holds ${its}`).join(", ")} voting power`;
     return refuse(
       "RegionTooHeavy",
-      `${held}: losing one would stop the swarm. ${suggestFeasibleSpec(desired, regions, heavy)}`,
+      `${held}, more than ${tolerableLoss(fault)}. ${suggestFeasibleSpec(desired, regions, heavy)}`,
     );
   },
   function everyRegionHasNodes(desired, nodes) {
@@ -248,19 +249,20 @@ export function findLostGuarantee(
   const after = faultPower(to, faultModel);
   if (from.every((member) => member.power <= before)) {
     const heavy = to.find((member) => member.power > after);
-    if (heavy) return `${heavy.id} would hold ${heavy.power} > F = ${after}: no seat of its weight could be replaced`;
+    if (heavy)
+      return `${heavy.id} would hold ${heavy.power} voting power, more than ${tolerableLoss(after)}, so it could not be replaced`;
   }
   const held = regionPowers(from);
   const next = regionPowers(to);
   if (surviveRegionLoss && held.every(([, power]) => power <= before)) {
     const heavy = next.find(([, power]) => power > after);
-    if (heavy) return `region ${heavy[0]} would hold ${heavy[1]} > F = ${after}: losing it would stop the swarm`;
+    if (heavy) return `region ${heavy[0]} would hold ${heavy[1]} voting power, more than ${tolerableLoss(after)}`;
   }
   for (const [region, required] of Object.entries(requiredRegions)) {
     const had = held.find(([name]) => name === region)?.[1] ?? 0;
     const has = next.find(([name]) => name === region)?.[1] ?? 0;
     if (had >= required && has < required)
-      return `region ${region} would hold ${has} of the ${required} power that settlement requires of it`;
+      return `region ${region} would hold ${has} of the ${required} voting power that settlement requires of it`;
   }
   return undefined;
 }

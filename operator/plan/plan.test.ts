@@ -381,14 +381,14 @@ describe("explain", () => {
   test("says what comes next, why, and what waits", () => {
     expect(explainPlan(planFor(revised, base))).toBe(
       [
-        "Power: 8 of 8 votes available, F = 2, spare votes: 2. Epoch 0.",
+        "Epoch 0: 8 of 8 voting power is online; payments need 6, so 2 more may be lost.",
         "Next:",
-        '  acquire lock for "restart s-r0-0-g1 s-r0-0-g1 p0", 2 power',
+        "  begin the restart of s-r0-0-g1",
         "    RevisionOutdated: s-r0-0-g1 runs another revision than the spec's.",
         "Waits:",
         ...[1, 2, 3].flatMap((r) => [
           "  Rollout, LockAcquired",
-          `    s-r${r}-0-g1 runs another revision than the spec's. One disruption at a time: "restart s-r0-0-g1 s-r0-0-g1 p0" comes first.`,
+          `    s-r${r}-0-g1 runs another revision than the spec's. One disruption at a time: the restart of s-r0-0-g1 comes first.`,
         ]),
         "Reconciles again in 1 s, or when something changes.",
       ].join("\n"),

@@ -50,6 +50,6 @@ test("ZonesAvailable is False for a zone that lacks a third of its power, and Un
   const stopped = (at: number) => ({ pods: snapshot.pods.toSpliced(at, 1) });
   expect(conditionWith(stopped(3))?.status).toBe("True");
   expect(conditionWith(stopped(0))).toMatchObject({ status: "False", reason: "ZoneCannotSign" });
-  expect(conditionWith(stopped(0))?.message).toContain("EU (2 of 4 power)");
+  expect(conditionWith(stopped(0))?.message).toContain("EU (2 of 4 voting power online)");
   expect(conditionWith({ reports: [] })?.status).toBe("Unknown");
 });

@@ -10,8 +10,9 @@ import { act, type Decision, wait } from "./sub-planner-decision-types.ts";
 
 export function planFinalizer({ snapshot }: Facts): readonly Decision[] {
   if (snapshot.swarm.finalizer) return [];
-  const message = "Nothing else is deleted before the swarm's pods have ended.";
-  return [act("Bootstrap", { kind: "add-finalizer", reason: "FirstReconcile", message })];
+  const message =
+    "The operator now manages this swarm. It adds a finalizer, so that a later deletion stops the validators first.";
+  return [act("Bootstrap", { kind: "add-finalizer", reason: "FinalizerAdded", message })];
 }
 
 /** Whether the pod was deleted, and its node is not there to confirm that it has ended. */
@@ -54,7 +55,12 @@ export function planHibernation(facts: Facts): readonly Decision[] {
     const message = `${damaged.name} found damage on its volume, and may not start again. Set spec.hibernate to false until its seat is replaced.`;
     return [wait("Deletion", "StorageCorrupt", message)];
   }
-  return endPods(facts, "Hibernate", "The spec asks for hibernation: volumes and seats stay.", false);
+  return endPods(
+    facts,
+    "Hibernate",
+    "Stopping the validators, because spec.hibernate is true. Volumes and seats stay.",
+    false,
+  );
 }
 
 function endPods(facts: Facts, reason: string, message: string, unconfirmed: boolean): readonly Decision[] {
@@ -112,5 +118,11 @@ export function planDeletion(facts: Facts): readonly Decision[] {
   ];
   if (left.length > 0) return left.map((action) => act("Deletion", action));
   if (remove && snapshot.volumes.length > 0) return [];
-  return [act("Deletion", { kind: "remove-finalizer", reason, message: "Nothing is left to wait for." })];
+  return [
+    act("Deletion", {
+      kind: "remove-finalizer",
+      reason,
+      message: "Everything is cleaned up, so the operator removes its finalizer and the swarm disappears.",
+    }),
+  ];
 }

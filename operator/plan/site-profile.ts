@@ -29,7 +29,7 @@ export function planProfile(facts: Facts): readonly Decision[] {
         what: changed,
         body: { kind: "set-site-profile", profile },
         reason: "ProfileChanged",
-        message: `The site's profile on chain is outdated: ${changed}.`,
+        message: `Updating what the chain tells other sites about this one: ${changed}.`,
       }),
   ];
 }

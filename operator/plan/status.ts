@@ -5,6 +5,7 @@
 import { listNames } from "../../lib/list-names.ts";
 import { coversResidency } from "../../protocol/consensus/voting-power.ts";
 import { hasReadyCondition, hibernatingReason, progressAsConditions, worstOf } from "../api/progress.ts";
+import { countOf, describePower, tolerableLoss } from "../api/wording.ts";
 import { describeRollbackWindow } from "./blue-green/plan.ts";
 import { greenGenerations, nextRollout, type RolloutState } from "./blue-green/stages.ts";
 import { describeRollout, type RolloutStatus } from "./blue-green/status.ts";
@@ -23,7 +24,7 @@ import {
 import { evictionsOf } from "./disruption/budgets.ts";
 import { refusalOf } from "./disruption/lock.ts";
 import { type Turn, turnOf } from "./disruption/turns.ts";
-import { adviceWithoutQuorum, isBeyondRepair } from "./lost-quorum.ts";
+import { adviceWithoutQuorum, describeMissingReports, isBeyondRepair } from "./lost-quorum.ts";
 import { describeConviction, seatConvicted } from "./membership/equivocator-key-replacement.ts";
 import { describeKeyApproval } from "./membership/key-approval.ts";
 import { waitForOtherSites } from "./membership/repair.ts";
@@ -237,7 +238,10 @@ function readyCondition(facts: Facts, decisions: readonly Decision[]): Condition
   if (open.length > 0) return no("SeatsMissing", `Not voting yet: ${open.map(({ id }) => id).join(", ")}.`);
   const served = gatewaysCondition(facts);
   if (served?.status === "False") return served;
-  return yes("AllSeatsVoting", `${chain.available} of ${chain.total} power votes in epoch ${chain.epoch}.`);
+  return yes(
+    "AllSeatsVoting",
+    `Every seat here votes, and ${chain.available} of ${chain.total} voting power is online.`,
+  );
 }
 
 function genesisCondition({ snapshot, desired }: Facts): ConditionValue | undefined {
@@ -254,7 +258,7 @@ function convictionCondition({ seats }: Facts): ConditionValue | undefined {
   const convicted = seats.filter(isConvicted);
   const [seat] = [...convicted.filter(({ orphaned }) => !orphaned), ...convicted];
   if (!seat) return undefined;
-  const replaced = `The chain convicted ${seat.id} of equivocation. That ends with the seat's new identity.`;
+  const replaced = `${seat.id} signed conflicting votes. The operator is replacing its validator with one that has new keys.`;
   return yes(seatConvicted, seat.orphaned ? replaced : describeConviction(seat));
 }
 
@@ -268,8 +272,8 @@ function validatorsCondition(facts: Facts): ConditionValue {
   );
   if (chain && down.length > 0) {
     const power = down.reduce((sum, { member }) => sum + (member?.power ?? 0), 0);
-    const message = `${down.map(({ id }) => id).join(", ")} with ${power} power are down; at most F = ${chain.fault} may fail.`;
-    return no("SeatsDown", `${message} ${obstacle?.message ?? "See status.seats."}`);
+    const message = `${down.map(({ id }) => id).join(", ")} ${down.length === 1 ? "is" : "are"} down, with ${power} voting power. Payments stop if more than ${chain.fault} is lost.`;
+    return no("SeatsDown", `${message} ${obstacle?.message ?? "See the runbook SwarmSeatMissing."}`);
   }
   const convicted = convictionCondition(facts);
   if (convicted) return { ...convicted, status: "False" };
@@ -304,7 +308,7 @@ function placementCondition(facts: Facts): ConditionValue {
     if (heavy)
       return no(
         "RegionTooHeavyNow",
-        `Region ${heavy[0]} holds ${heavy[1]} > F = ${fault} until the validator set has changed.`,
+        `Region ${heavy[0]} holds ${heavy[1]} voting power, more than ${tolerableLoss(fault)}, until the operator has rebalanced the seats.`,
       );
   }
   return yes("Placed", layout.message);
@@ -342,7 +346,7 @@ function dateCondition(
     );
   const advice = problems.includes("unconfirmed")
     ? `Correct the nodes' clocks or, if they are right, run: swarm chain confirm-date ${desired.name} YYYY-MM-DD`
-    : "The date is confirmed here. Members with a quorum's power must run, and have it confirmed by their operators.";
+    : "The date is confirmed here. Payments go on once enough validators of all sites run, and have it confirmed by their operators.";
   return no(
     "DateUnconfirmed",
     `By the validators' clocks, the newest block is older than consensus.maxTimeGap. ${advice}`,
@@ -361,15 +365,12 @@ function quorumCondition(facts: Facts): ConditionValue {
     return yes("QuorumVoting", quorumNumbers(chain) + describeAbsent(desired, chain));
   const starting = snapshot.reports.filter(({ role }) => ["waiting", "restoring", "starting"].includes(role)).length;
   if (!chain.trusted && chain.reporting === 0 && starting > 0)
-    return unknown("ValidatorsStarting", `${starting} validators are still starting.`);
+    return unknown("ValidatorsStarting", `Waiting for ${countOf(starting, "validator")} to finish starting.`);
   const cutOff = waitForOtherSites(chain, snapshot);
   if (cutOff?.kind === "wait") return unknown(cutOff.reason, cutOff.message);
   const seen = chain.trusted
     ? no("QuorumLost", quorumNumbers(chain))
-    : unknown(
-        "TooFewReports",
-        `Fresh reports cover ${chain.reporting} of the ${chain.quorum} power that a quorum needs.`,
-      );
+    : unknown("TooFewReports", describeMissingReports(chain));
   // A chain that has had no quorum since it started or woke has lost none.
   const before = snapshot.conditions.find(({ type }) => type === "QuorumAvailable");
   if (beforeQuorum.includes(before?.reason ?? "") && !isBeyondRepair(facts, chain))
@@ -387,18 +388,21 @@ function zonesCondition({ chain, desired }: Facts): ConditionValue | undefined {
       const missing = inside.filter(({ id }) => isMissing(chain.voting.get(id)));
       const left = powerOf(inside) - powerOf(missing);
       const total = powerOf(inside);
-      return coversResidency(left, total) ? [] : [`${zone} (${left} of ${total} power)`];
+      return coversResidency(left, total) ? [] : [`${zone} (${left} of ${total} voting power online)`];
     });
   const down = haltedWithout((voting) => voting === "no");
   if (down.length > 0)
     return no(
       "ZoneCannotSign",
-      `Payments private to ${down.join(" and ")} wait until more than two thirds of the zone vote; they delay no others. See status.seats.`,
+      `Payments private to ${down.join(" and ")} wait until more than two thirds of the zone vote; they delay no others. See the runbook ResidencyZoneUnavailable.`,
     );
   const unseen = haltedWithout((voting) => voting !== "yes");
   return unseen.length > 0
     ? unknown("TooFewReports", `Too little of ${unseen.join(" and ")} is seen voting. See status.seats.`)
-    : yes("ZonesVoting", "More than two thirds of each residency zone's power votes.");
+    : yes(
+        "ZonesVoting",
+        "Each residency zone has the voting power online that its payments need: more than two thirds.",
+      );
 }
 
 /** Whether a drain could evict a seat now. */
@@ -411,7 +415,7 @@ function evictionCondition(facts: Facts): ConditionValue {
   const reasons = [...held.values()].slice(0, 8);
   const more = held.size > reasons.length ? [`In all, ${held.size} seats may not be evicted.`] : [];
   const stay = [...reasons, ...more].join(" ");
-  return yes("SufficientSeats", `${now} ${now === 1 ? "seat" : "seats"} may be evicted now. ${stay}`.trimEnd());
+  return yes("SufficientSeats", `${countOf(now, "seat")} may be evicted now. ${stay}`.trimEnd());
 }
 
 /** Whether gateways take payments: banks have no other way in. */
@@ -440,8 +444,7 @@ function gatewaysCondition(facts: Facts): ConditionValue | undefined {
   return no("NoGatewayAvailable", `None of ${wanted} gateways takes payments. ${message}`.trimEnd());
 }
 
-const quorumNumbers = (chain: Chain) =>
-  `${chain.available} of ${chain.total} power is seen voting; a quorum needs ${chain.quorum}.`;
+const quorumNumbers = (chain: Chain) => `${describePower(chain)}.`;
 
 function rolloutCondition(facts: Facts, decisions: readonly Decision[], next: RolloutState): ConditionValue {
   const halted = findRollingHalt(facts, decisions);
@@ -456,7 +459,11 @@ function rolloutCondition(facts: Facts, decisions: readonly Decision[], next: Ro
   if (green?.stage === "Promoted") return yes(green.stage, describeRollbackWindow(facts, green));
   const obstacle = green && worstOf([validatorsObstacle(facts), gatewaysObstacle(facts)]);
   if (obstacle?.state === "Failed") return no(obstacle.reason, obstacle.message);
-  if (green) return yes(green.stage, firstWait(decisions, "BlueGreen")?.message ?? "The green fleet is being started.");
+  if (green)
+    return yes(
+      green.stage,
+      firstWait(decisions, "BlueGreen")?.message ?? `The rollout is in the stage ${green.stage}.`,
+    );
   const outcome = trialOf(facts)?.outcome;
   if (outcome && outcome.kind !== "Promote")
     return no(outcomeReason[outcome.kind], `${outcome.message} It is not tried again until the spec changes.`);

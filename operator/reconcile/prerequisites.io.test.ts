@@ -42,7 +42,8 @@ test("without a key and new certificates no swarm starts, but the pods of a runn
 });
 
 test("reports the reason when certificates have expired and no validator responds although all pods are ready", async () => {
-  const message = "No validator answers the operator, though their pods are ready. one: certificate has expired.";
+  const message =
+    "No validator answers the operator, though their pods are ready. Check network policies and certificates. one: certificate has expired.";
   const reported = await prepared(new Uint8Array(1), "certificate has expired");
   expect(reported).toMatchObject({ missing: expect.arrayContaining([{ reason: "ValidatorsUnreachable", message }]) });
 });

@@ -99,7 +99,7 @@ function diagnoseUnreachable({ options, run }: ReconcileContext, { snapshot }: O
     return error === "" ? [] : [`${name}: ${error}.`];
   });
   if (!errors[0]) return undefined;
-  const message = `No validator answers the operator, though their pods are ready. ${errors[0]}`;
+  const message = `No validator answers the operator, though their pods are ready. Check network policies and certificates. ${errors[0]}`;
   return { reason: "ValidatorsUnreachable", message };
 }
 

@@ -77,7 +77,7 @@ describe("a good release", () => {
     const small = { ...spec, rollout: { ...spec.rollout, stepPower: 1 } };
     expect(waitOf(plan(small, observe(first, scenario), now))).toMatchObject({
       reason: "StepTooSmall",
-      message: expect.stringContaining("s-r0-0 holds 2 power, but one step may only move 1."),
+      message: expect.stringContaining("s-r0-0 holds 2 voting power, but one step may only move 1."),
     });
   });
 
@@ -275,9 +275,7 @@ describe("a bad release", () => {
     expect(holders(last(worlds))).toEqual(["g2", "g2", "g2", "g2"]);
     expect(revisions(last(worlds))).toEqual(["a", "a", "a", "a"]);
     const halted = worlds.find((each) => stageOf(each) === "Recovering");
-    expect(halted && healthOf(planFor(halted, scenario))?.message).toContain(
-      "the chain has stopped, and no payment is lost",
-    );
+    expect(halted && healthOf(planFor(halted, scenario))?.message).toContain("Payments have stopped, but none is lost");
   });
 });
 

@@ -1,7 +1,10 @@
 /** Evaluates the green identities: what they have proven, which faults implicate their release, and for how long. */
+
+import { tolerableLoss } from "../../api/wording.ts";
 import type { Chain } from "../chain-state.ts";
 import { type Facts, type Identity, isGivenUp, type Seat } from "../derived-facts.ts";
 import { lockedExitCode } from "../locked-volumes.ts";
+import { lossInWords } from "../loss-in-words.ts";
 import { heightOf } from "../membership/governed-changes.ts";
 import type { LossReason, Pod, Shadow } from "../observed-state-types.ts";
 import {
@@ -143,12 +146,12 @@ function checkStateRoot({ now }: Facts, { name, report, loss }: Identity): Fault
   if (mismatch)
     return fault(
       "StateRootMismatch",
-      `${name} computed another state than the chain certified: height ${mismatch.height}, expected ${mismatch.expected}, computed ${mismatch.computed}.`,
+      `${name} computed another ledger than the other validators agreed on, so its release is not safe: height ${mismatch.height}, expected ${mismatch.expected}, computed ${mismatch.computed}.`,
     );
   if (loss?.reason === "quarantined" && now - loss.since >= evidenceTimeoutMs)
     return fault(
       "GreenQuarantined",
-      `${name} quarantined itself: its state differs from the certified one. See its log.`,
+      `${name} stopped itself, because its ledger differs from the one that the other validators agreed on. See its log.`,
     );
   return undefined;
 }
@@ -172,7 +175,7 @@ function checkCrashed({ name, pod }: Identity): Fault | undefined {
 }
 
 const checkLost = ({ name, loss }: Identity): Fault | undefined =>
-  loss?.due ? fault("GreenLost", `${name} is lost: ${loss.reason.replaceAll("-", " ")}.`, true) : undefined;
+  loss?.due ? fault("GreenLost", `${name} is lost: ${lossInWords[loss.reason]}.`, true) : undefined;
 
 /** The fault of a green identity that was made and has neither pod nor volume any more. */
 function checkVanished({ pair, seat: { memory }, green }: GreenSeat): Fault | undefined {
@@ -198,7 +201,7 @@ function checkUnhealthyTimeout(
     case "silent":
       return fault(
         "GreenSilent",
-        `${identity} holds its seat, but a quorum has received no vote from it for ${seconds}.`,
+        `${identity} holds its seat, but the other validators have received no vote from it for ${seconds}.`,
         retryable,
       );
     case "behind":
@@ -218,10 +221,10 @@ function checkDeadline(
   if ((stage !== "Starting" && stage !== "Shadowing") || heldSince - startedAt < desired.rollout.deadline)
     return undefined;
   const times = withdrawn?.times === 1 ? "once" : `${withdrawn?.times} times`;
-  const why = withdrawn ? ` Stalled settlement had it withdrawn ${times}.` : "";
+  const why = withdrawn ? ` They were stopped ${times}, because payments stalled beside them.` : "";
   return fault(
     "DeadlineExceeded",
-    `The green fleet was not ready for promotion ${desired.rollout.deadline / 1_000} s after it began (rollout.deadlineSeconds).${why}`,
+    `The green (new) validators were not ready for promotion ${desired.rollout.deadline / 1_000} s after the rollout began (rollout.deadlineSeconds).${why}`,
   );
 }
 
@@ -264,9 +267,11 @@ export function findQuorumLossFault(facts: Facts, chain: Chain, rollout: GreenRo
   if (power === 0 || power + others <= chain.fault) return undefined;
   const names = down.map(({ green }) => green?.name).join(", ");
   const held =
-    others === 0 ? `hold ${power} power` : `hold ${power} power, while other seats with ${others} power are down`;
+    others === 0
+      ? `They hold ${power} voting power`
+      : `With other seats that are down, ${power + others} voting power is offline`;
   return fault(
     "GreenFleetCrashed",
-    `${names} ended by themselves and ${held}, above F = ${chain.fault}: the chain has stopped, and no payment is lost. They are started again with the former revision on their own volumes.`,
+    `${names} crashed. ${held}, more than ${tolerableLoss(chain.fault)}. Payments have stopped, but none is lost: the operator starts them again with the former revision on their own volumes.`,
   );
 }

@@ -3,6 +3,7 @@
  * decides the stage; every action that takes power or changes the chain claims the disruption lock.
  */
 
+import { countOf, describeShadowing, tolerableLoss } from "../../api/wording.ts";
 import type { Chain } from "../chain-state.ts";
 import { byName, type Facts, type Identity, isConvicted, isGivenUp } from "../derived-facts.ts";
 import { lockedReason } from "../locked-volumes.ts";
@@ -53,7 +54,7 @@ function admitGreens(facts: Facts, chain: Chain, rollout: GreenRollout): readonl
   const seats = greenSeats(facts, rollout).filter(({ pair }) => !pair.deferred);
   const keyless = seats.filter(({ green }) => !green?.keys);
   if (keyless.length > 0) {
-    const message = `Greens join the chain once they report their keys: ${keyless.map(({ pair }) => greenName(pair)).join(", ")}.`;
+    const message = `Waiting for green (new) validators to start and report their keys: ${keyless.map(({ pair }) => greenName(pair)).join(", ")}.`;
     return [wait("BlueGreen", "GreensStarting", message)];
   }
   const greens = seats.flatMap(({ green }) => green ?? []);
@@ -76,7 +77,7 @@ function awaitShadow(facts: Facts, rollout: GreenRollout): Decision {
   const tenths = (part: number, whole: number) => Math.min(10, Math.floor((10 * part) / Math.max(1, whole)));
   const done = proven ? Math.min(tenths(proven.blocks, minBlocks), tenths(proven.payments, minPayments)) : 0;
   const held = isPaused(facts, rollout) ? " The rollout is paused." : "";
-  const progress = `Every green identity must execute ${minBlocks} blocks with ${minPayments} payments and get the certified state roots: ${done * 10} % are done.`;
+  const progress = `Before they may vote, the green (new) validators must get the same results as the chain for ${minBlocks} blocks with ${minPayments} payments: ${done * 10} % are done.`;
   const gateway = done === 10 ? describeGatewayWait(facts, rollout) : undefined;
   if (gateway !== undefined) return wait("BlueGreen", "GreenGateway", `${progress} ${gateway}${held}`);
   return wait("BlueGreen", "Shadowing", `${progress}${held}`);
@@ -84,7 +85,7 @@ function awaitShadow(facts: Facts, rollout: GreenRollout): Decision {
 
 function describeEvidence({ evidence }: GreenRollout): string {
   const { blocks = 0, payments = 0 } = evidence ?? {};
-  return `Every green identity executed at least ${blocks} blocks with ${payments} payments and got the certified state roots: with 95 % confidence, fewer than ${excludedPerMillion(payments)} in a million payments would differ.`;
+  return describeShadowing(blocks, payments, excludedPerMillion(payments));
 }
 
 /**
@@ -149,7 +150,7 @@ function promote(facts: Facts, chain: Chain, rollout: GreenRollout): readonly De
   if (!step.passed) return [wait("BlueGreen", "StepAnalysed", step.message)];
   const { stepPower = chain.fault } = facts.desired.rollout;
   if (next.power > Math.min(stepPower, chain.fault)) {
-    const message = `${next.pair.seat} holds ${next.power} power, but one step may only move ${Math.min(stepPower, chain.fault)}. Raise rollout.promotion.stepPower, at most to F = ${chain.fault}, or give its region more seats.`;
+    const message = `${next.pair.seat} holds ${next.power} voting power, but one step may only move ${Math.min(stepPower, chain.fault)}. Raise rollout.promotion.stepPower, at most to ${tolerableLoss(chain.fault)}, or give its region more seats.`;
     return [wait("BlueGreen", "StepTooSmall", message)];
   }
   const { green, seat } = next;
@@ -175,9 +176,9 @@ function rollBack(facts: Facts, chain: Chain, rollout: GreenRollout): readonly D
       return wait(
         "BlueGreen",
         "BlueLost",
-        `${why} The former identity of ${each.pair.seat} is lost or cannot return, and is being replaced.`,
+        `${why} The blue (old) validator of ${each.pair.seat} is lost or cannot return, and is being replaced.`,
       );
-    const description = `${why} ${each.blue.name} takes ${each.pair.seat} back; ${moved.length} seats are left to go back.`;
+    const description = `${why} ${each.blue.name} takes ${each.pair.seat} back; ${countOf(moved.length, "seat")} still to go back.`;
     return claimRotation(facts, chain, each, each.blue, {
       reason: rollout.failure?.reason ?? "RolledBack",
       description,
@@ -189,7 +190,11 @@ function rollBack(facts: Facts, chain: Chain, rollout: GreenRollout): readonly D
 
 /** A rotation would hand on a seat without power, or lead back to the convicted key (`../membership/equivocator-key-replacement.ts`). */
 const afterConviction = ({ seat }: GreenSeat): Decision =>
-  wait("BlueGreen", seatConvicted, `The rollout goes on once the convicted identity of ${seat.id} is replaced.`);
+  wait(
+    "BlueGreen",
+    seatConvicted,
+    `The rollout goes on once the validator of ${seat.id}, which signed conflicting votes, is replaced. See the runbook ValidatorMisbehaves.`,
+  );
 
 const weight = (chain: Chain, { seat }: GreenSeat) =>
   ({ no: 0, unknown: 1, yes: 2 })[chain.voting.get(seat.id) ?? "unknown"];
@@ -266,7 +271,8 @@ export const windowEnd = ({ desired }: Facts, { since }: GreenRollout): number =
 export function describeRollbackWindow(facts: Facts, rollout: GreenRollout): string {
   // Ending the window unasked would take the way back just when the new release may be the cause.
   const advice = findStall(facts) ? ` ${stallAdvice}` : "";
-  return `The former fleet keeps running until ${formatTime(windowEnd(facts, rollout))}. Until then swarm rollout rollback takes effect ${facts.memory.turnAt === undefined ? "at once" : "in this site's next turn"}.${advice}`;
+  return `The blue (old) validators keep running until ${formatTime(windowEnd(facts, rollout))}. Until then swarm rollout rollback takes effect ${facts.memory.turnAt === undefined ? "at once" : "in this site's next turn"}.${advice}`;
 }
 
-const stallAdvice = "Blocks are late. If both fleets are too much for the nodes, lower rollout.rollbackWindowSeconds.";
+const stallAdvice =
+  "Blocks are late. If the nodes cannot carry both old and new validators, lower rollout.rollbackWindowSeconds.";

@@ -170,7 +170,8 @@ export function findRolloutBlocker(facts: Facts, chain: Chain): string | undefin
   const { snapshot, seats, layout } = facts;
   const key = keyObstacle(facts);
   if (key) return `${key.message} The rollout begins afterwards.`;
-  if (snapshot.lock || chain.pending) return "The rollout begins when the current disruption has ended.";
+  if (snapshot.lock || chain.pending)
+    return "The rollout begins when the current restart or change of validators has ended.";
   if (layout.kind === "refused") return layout.message;
   const open = seats.filter(({ plan, member, holder, needsIdentity }) =>
     plan ? !member?.power || !holder || needsIdentity : member !== undefined,

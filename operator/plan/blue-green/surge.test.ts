@@ -66,7 +66,8 @@ describe("greens start", () => {
     expect(planWith(betweenSteps, stalling(2))).toMatchObject({
       startedSeats: 2,
       waitingReason: "SettlementSuffers",
-      waitingFor: "Blocks are late at 2 seats, among them s-r0-0. The rollout waits until they are in time.",
+      waitingFor:
+        "Blocks are late at 2 seats, among them s-r0-0. The rollout waits until they are in time. If that lasts, check the nodes' CPU.",
     });
   });
 });
@@ -142,7 +143,9 @@ describe("greens are withdrawn", () => {
     const starved = traceOf(findScenario("blue-green that starves the blues"));
     const resting = starved.findLast(({ memory }) => memory?.rollout?.withdrawn?.at === now)!;
     expect(greensOf(resting)).toEqual([]);
-    expect(starved.at(-1)?.memory?.failedRollout?.message).toContain("Stalled settlement had it withdrawn once");
+    expect(starved.at(-1)?.memory?.failedRollout?.message).toContain(
+      "They were stopped once, because payments stalled",
+    );
     const end = traceFrom(resting, scenario).at(-1);
     expect(end?.chain?.current.members.map(({ blsKey }) => blsKey.slice(-2))).toEqual(["g2", "g2", "g2", "g2"]);
   });

@@ -133,7 +133,7 @@ export function waitForSettlement(facts: Facts, rollout: GreenRollout): Decision
   const stall = findStall(facts);
   const until = retryAt(rollout);
   if (isBeforePromotion(rollout) && facts.now < until) {
-    const message = `The greens were withdrawn, because settlement stalled beside them. They start again at ${formatTime(until)}. If that repeats, give the nodes more processor time.`;
+    const message = `The green (new) validators were stopped, because payments stalled while they ran. They start again at ${formatTime(until)}. If that repeats, give the nodes more processor time.`;
     return wait("BlueGreen", "SettlementSuffers", message);
   }
   if (!stall) return undefined;
@@ -142,6 +142,6 @@ export function waitForSettlement(facts: Facts, rollout: GreenRollout): Decision
   return wait(
     "BlueGreen",
     "SettlementSuffers",
-    `Blocks are late at ${where}. The rollout waits until they are in time.`,
+    `Blocks are late at ${where}. The rollout waits until they are in time. If that lasts, check the nodes' CPU.`,
   );
 }

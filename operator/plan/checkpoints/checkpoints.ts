@@ -165,7 +165,10 @@ function planNextRun(
   for (const checkpoint of waiting) {
     const command = commandFor(checkpoint);
     if (!command) continue;
-    const message = command === "take" ? `${checkpoint.name} is written.` : `${checkpoint.name} is restored.`;
+    const message =
+      command === "take"
+        ? `Starting a pod that writes ${checkpoint.name}.`
+        : `Starting a pod that tests whether ${checkpoint.name} can be restored.`;
     return [{ kind: "start", checkpoint: checkpoint.name, command, message }];
   }
   return [];

@@ -35,7 +35,12 @@ export function statusAfter(
   const known = (type: "Complete" | "Verified", fallback: Finding): Finding =>
     before.conditions.find((each) => each.type === type) ?? fallback;
   const unverified: Finding = verify
-    ? { type: "Verified", status: "Unknown", reason: "AwaitingWrite", message: "It is restored once it is written." }
+    ? {
+        type: "Verified",
+        status: "Unknown",
+        reason: "AwaitingWrite",
+        message: "A test restore follows once it is written.",
+      }
     : { type: "Verified", status: "Unknown", reason: "NotRequested", message: "spec.verifyByRestore is false." };
   const pending: Finding = { type: "Complete", status: "Unknown", reason: "Pending", message: "No run has begun." };
   const complete = known("Complete", pending);
@@ -68,7 +73,7 @@ export function statusAfter(
   if (verification) {
     const { verifiedAt, replayedTo, stateRoot } = verification;
     status = { ...status, verification: { verifiedAt: formatTime(verifiedAt), replayedTo, stateRoot } };
-    const message = `Restored, and replayed to height ${replayedTo} with the certified root.`;
+    const message = `A test restore succeeded, and matched the chain's ledger at height ${replayedTo}.`;
     proven = { type: "Verified", status: "True", reason: "Restored", message };
   } else if (verify && done.status === "True" && failure && verified.status !== "True")
     proven = falseCondition("Verified", failure.reason, failure.message);

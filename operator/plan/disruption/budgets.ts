@@ -3,12 +3,15 @@
  * budget lets as many seats be away at once as the protocol can lose; another protects the seats that the swarm cannot
  * do without. The API server counts ready pods, so that both hold while the operator is down.
  */
+
+import { tolerableLoss } from "../../api/wording.ts";
 import type { Chain } from "../chain-state.ts";
 import type { Facts } from "../derived-facts.ts";
 import type { Budget, SetMember } from "../observed-state-types.ts";
 import { byZone, powerOf, regionPower } from "../placement.ts";
 import { act, type Decision } from "../sub-planner-decision-types.ts";
 import { keyObstacle } from "../wrapping-key.ts";
+import { describeDisruption } from "./describe.ts";
 import { turnOf } from "./turns.ts";
 
 /**
@@ -120,10 +123,10 @@ function maxByZone(
 
 function whyHeld(facts: Facts, chain: Chain, { id, power, region }: SetMember): string {
   if (power > chain.fault)
-    return `${id} holds ${power} power, but the swarm can only lose F = ${chain.fault}. Give its region more seats.`;
+    return `${id} holds ${power} voting power, more than ${tolerableLoss(chain.fault)}. Give its region more seats.`;
   const spare = sparePowerOf(facts, chain, region);
   return spare !== undefined && power > spare
-    ? `Settlement waits for region ${region}, which would have too little power without ${id}. Give it another seat, or set disruption.allowSettlementPause.`
+    ? `Settlement waits for region ${region}, which would have too little voting power without ${id}. Give it another seat, or set disruption.allowSettlementPause.`
     : "";
 }
 
@@ -136,7 +139,8 @@ function describeObstacle(
   if (!chain.trusted) return "Too few validators report, so it is not known which seats vote.";
   if (missing.length > 0)
     return `${missing.map(({ id }) => id).join(", ")} does not vote. The next seat may be evicted when it votes again.`;
-  if (snapshot.lock) return `"${snapshot.lock.id}" is under way. The next seat may be evicted after that.`;
+  if (snapshot.lock)
+    return `The next seat may be evicted after ${describeDisruption(snapshot.lock)}, which is under way.`;
   return [...held.values()][0] ?? "The operator runs no seat.";
 }
 
@@ -163,7 +167,10 @@ export function planBudgets(facts: Facts): readonly Decision[] {
           : []),
         { budget: open, held: fixed, minAvailable: seats.length - fixed.length - maxUnavailable },
       ];
-  const message = why === "" ? `${maxUnavailable} of ${seats.length} seats may be down at once.` : why;
+  const message =
+    why === ""
+      ? `Evictions are limited, so that ${maxUnavailable} of ${seats.length} seats may be down at once.`
+      : `Evictions are held back for now. ${why}`;
   const changed = wanted.filter((budget) => !isSame(known(budget.budget), budget));
   const gone = snapshot.budgets.filter(
     ({ budget }) => budget !== open && (budget !== closed || (!kept && fixed.length === 0)),

@@ -3,10 +3,13 @@
  * granted at a time, and only while the members known to vote without it still form a quorum and regions keep their
  * coverage. The lock is written to the API before the action, and released when recovery or failure is observed.
  */
+
 import { coversResidency } from "../../../protocol/consensus/voting-power.ts";
+import { tolerableLoss } from "../../api/wording.ts";
 import type { Action } from "../actions.ts";
 import { type Chain, convictedIn, freshReports, maxReportAgeMs } from "../chain-state.ts";
 import { type Facts, type Identity, isBroken, isGivenUp } from "../derived-facts.ts";
+import { describeMissingReports } from "../lost-quorum.ts";
 import { heightOf } from "../membership/governed-changes.ts";
 import { movedPower } from "../membership/steps.ts";
 import type { Disruption, DisruptionLock, RefusedTransaction, SetMember } from "../observed-state-types.ts";
@@ -14,6 +17,7 @@ import { byZone, faultPower, powerOf, regionPower } from "../placement.ts";
 import { isOutdated } from "../revision-for-pod.ts";
 import { isRollingBack } from "../rollout-state.ts";
 import type { Decision } from "../sub-planner-decision-types.ts";
+import { describeDisruption } from "./describe.ts";
 import { turnOf } from "./turns.ts";
 
 /**
@@ -49,11 +53,11 @@ export function planLock(facts: Facts, claims: readonly Claim[]): LockPlan {
   return { actions: [], waits };
 }
 
-const waitBehind = (claim: Claim, first: Pick<Disruption, "id">): Wait => ({
+const waitBehind = (claim: Claim, first: Disruption): Wait => ({
   kind: "wait",
   topic: claim.topic,
   reason: "LockAcquired",
-  message: `${claim.message} One disruption at a time: "${first.id}" comes first.`,
+  message: `${claim.message} One disruption at a time: ${describeDisruption(first)} comes first.`,
 });
 
 function continueDisruption(facts: Facts, lock: DisruptionLock, claims: readonly Claim[]): LockPlan {
@@ -89,7 +93,7 @@ function planSubmission(facts: Facts, lock: DisruptionLock): readonly Action[] {
   const again = chain.available >= chain.quorum && now - (submittedAt ?? now) >= resubmitAfterMs;
   if (submittedAt !== undefined && !again) return [];
   const reason = submittedAt === undefined ? "LockAcquired" : "NotYetExecuted";
-  const message = `Asks the chain for: ${transaction.id}.`;
+  const message = `Asking the validators to agree on ${describeDisruption(lock)}.`;
   return [{ kind: "submit-governance", transaction, version, reason, message }];
 }
 
@@ -116,7 +120,11 @@ function checkUnused(facts: Facts, lock: DisruptionLock, granted: Claim, claims:
   const isOverdue = facts.now - lock.acquiredAt >= recoveryTimeoutMs;
   const ahead = isOverdue ? claims.slice(0, claims.indexOf(granted)) : [];
   const urgent = ahead.find(({ claim }) => !findObstacle(facts, claim));
-  return urgent ? done(`"${lock.id}" has not begun, and makes way for "${urgent.claim.id}".`) : held(granted.message);
+  return urgent
+    ? done(
+        `The operator could not begin ${describeDisruption(lock)}, so ${describeDisruption(urgent.claim)} goes first.`,
+      )
+    : held(granted.message);
 }
 
 /** Whether the disruption has completed or failed, based only on observations. */
@@ -136,15 +144,19 @@ function checkTransactionProgress(facts: Facts, chain: Chain, lock: DisruptionLo
     );
     if ((!chain.trusted || lacksReports) && facts.now - lock.acquiredAt < maxReportAgeMs)
       return held(
-        `"${lock.id}" is not submitted yet. The operator waits for reports that show whether it is still needed.`,
+        `The operator waits for validators' reports that show whether ${describeDisruption(lock)} is still needed.`,
       );
-    return done(`"${lock.id}" was never submitted, and is no longer needed or possible.`);
+    return done(
+      `The operator drops ${describeDisruption(lock)}: it was never submitted, and is no longer needed or possible.`,
+    );
   }
-  if (refusalOf(facts)) return done(`The chain refused "${lock.id}".`);
+  if (refusalOf(facts)) return done(`The chain refused ${describeDisruption(lock)}.`);
   if (chain.epoch <= epoch || !chain.trusted)
-    return held(`"${lock.id}" was submitted. The operator waits until a quorum reports the epoch after ${epoch}.`);
+    return held(
+      `The operator has submitted ${describeDisruption(lock)}, and waits until enough validators confirm it.`,
+    );
   if (hasOutlivedEpoch(facts, lock))
-    return held(`"${lock.id}" was submitted, and waits behind another party's change.`);
+    return held(`The operator has submitted ${describeDisruption(lock)}, which waits behind another party's change.`);
   // In a rollback the new holder is not waited for: it gives the seat back.
   const back = facts.memory.rollout !== undefined && isRollingBack(facts.memory.rollout);
   for (const id of back ? [] : lock.seats) {
@@ -153,7 +165,9 @@ function checkTransactionProgress(facts: Facts, chain: Chain, lock: DisruptionLo
     const open = whyNotRecovered(facts, chain, lock, id);
     if (open) return held(open);
   }
-  return done(`Epoch ${chain.epoch} has begun, and every seat that moved votes or is known to be down.`);
+  return done(
+    `The operator no longer waits for ${describeDisruption(lock)}: the chain has moved on to epoch ${chain.epoch}.`,
+  );
 }
 
 function checkRestartProgress(facts: Facts, chain: Chain, lock: DisruptionLock): Progress {
@@ -169,7 +183,7 @@ function checkRestartProgress(facts: Facts, chain: Chain, lock: DisruptionLock):
   )
     return done(`${identity} does not work, and the spec has changed since, so it is restarted again.`);
   const open = whyNotRecovered(facts, chain, lock, id);
-  return open ? held(open) : done(`${identity} votes again, or is known to be down.`);
+  return open ? held(open) : done(`The restart of ${identity} is over: it votes again, or is known to be down.`);
 }
 
 /**
@@ -217,16 +231,16 @@ const rules: readonly Rule[] = [
       return {
         reason: "Forked",
         message:
-          "Validators report two certified validator sets for one epoch. Find out which validators use which, and call for help.",
+          "Validators disagree on who the validators are, so the chain may have split in two. Follow the runbook SwarmForked at once.",
       };
     if (chain.state === "outdated")
       return {
         reason: "ReportsOutdated",
-        message: `Reports show epoch ${chain.epoch}, but a newer one was seen before. The operator waits for validators that are up to date.`,
+        message: `The validators that answer are behind: they report epoch ${chain.epoch}, but a newer one was seen before. The operator waits for validators that are up to date.`,
       };
     return {
       reason: "TooFewReports",
-      message: `Fresh reports cover ${chain.reporting} of the ${chain.quorum} power that a quorum needs: the operator disturbs no validator until more of them answer.`,
+      message: `${describeMissingReports(chain)} It disturbs no validator until more of them answer.`,
     };
   },
   function theChainAllowsARotation(_, { current }, { transaction }) {
@@ -236,7 +250,7 @@ const rules: readonly Rule[] = [
     if (short === undefined) return undefined;
     return {
       reason: "RegionWithoutPower",
-      message: `The chain gives no seat new keys until region ${short} has the power back that a conviction took.`,
+      message: `The chain gives no seat new keys until region ${short} has the voting power back that a seat lost for signing conflicting votes. See the runbook ValidatorMisbehaves.`,
     };
   },
   function theRestIsAQuorum(facts, chain, claim) {
@@ -255,7 +269,10 @@ const rules: readonly Rule[] = [
       next.filter(({ id }) => convictedIn(chain).some((each) => each.id === id && each.power === 0)),
     );
     if (moved - restored > fault)
-      return { reason: "PowerChangeTooLarge", message: `It moves ${moved} power, above F = ${fault}.` };
+      return {
+        reason: "PowerChangeTooLarge",
+        message: `It moves ${moved} voting power at once, more than ${tolerableLoss(fault)}.`,
+      };
     if (moved === 0) return undefined;
     // A new member counts as not voting until it is seen to vote.
     const left = confirmedPower(remainingMembers(chain, claim), chain);
@@ -277,7 +294,7 @@ const rules: readonly Rule[] = [
       if (of(members) >= minPower && of(rest) < minPower)
         return {
           reason: "CoverageAtRisk",
-          message: `Without it ${of(rest)} of the ${minPower} power that settlement requires of ${region} would vote. Give the region another seat, or set disruption.allowSettlementPause.`,
+          message: `That waits: region ${region} would have ${of(rest)} voting power online, and settlement requires ${minPower} of it. Give the region another seat, or set disruption.allowSettlementPause.`,
         };
     }
     return undefined;
@@ -294,7 +311,7 @@ const rules: readonly Rule[] = [
       if (covers(confirmedPower(members, chain)) && covers(powerOf(left)) && !covers(confirmedPower(left, chain)))
         return {
           reason: "CoverageAtRisk",
-          message: `Without it ${confirmedPower(left, chain)} of the ${total} power in zone ${zone} would vote, and settlement requires more than two thirds. It waits until the zone's other seats vote.`,
+          message: `That waits until the other seats of zone ${zone} vote: only ${confirmedPower(left, chain)} of its ${total} voting power would be online, and its payments need more than two thirds.`,
         };
     }
     return undefined;
@@ -309,9 +326,9 @@ const rules: readonly Rule[] = [
   },
 ];
 
-const atRisk = (left: number, quorum: number, { id }: Disruption): Obstacle => ({
+const atRisk = (left: number, quorum: number, claim: Disruption): Obstacle => ({
   reason: "QuorumAtRisk",
-  message: `During "${id}" ${left} of the ${quorum} power that a quorum needs would certainly vote.`,
+  message: `That waits for more seats to vote: during ${describeDisruption(claim)}, only ${left} voting power would be sure to be online, and payments need ${quorum}.`,
 });
 
 function findObstacle(facts: Facts, claim: Disruption): Obstacle | undefined {

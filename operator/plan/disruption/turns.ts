@@ -122,6 +122,6 @@ function checkSitesAhead({ current, voting, quorum }: Chain, ahead: readonly str
       ([region, members]) =>
         !isShared(members) || regionPower(staying(members), region) >= (current.requiredRegions[region] ?? 0),
     );
-  const message = `This turn is shared, and has no room beside ${ahead[0]} and the others that come first in it.`;
+  const message = `Sites take turns to disrupt validators. ${ahead[0]} goes first in this turn, and too few validators would be left if this site joined in, so it waits.`;
   return hasRoom ? undefined : { reason: "AwaitingTurn", message };
 }

@@ -110,7 +110,7 @@ test.each([[["s-r1-0"]], [["s-r1-0", "s-r2-0"]]])(
     const { conditions, claims, waits } = reported({ ...world, spec: 0 }, scenario);
     expect(claims).toEqual([]);
     expect(conditions).toMatchObject({ Ready: "False SeatConvicted", ValidatorsRunning: "False SeatConvicted" });
-    expect(waits).toContain("still votes, but leads no view");
+    expect(waits).toContain("still votes, but proposes no blocks");
     const after = runUntil(world, 1, scenario);
     for (const seat of seats) expect(holder(after, seat)).toBe("g2 12");
     expect(reported(after, scenario).conditions["Ready"]).toMatch(/^True/);

@@ -27,7 +27,7 @@ export function planConvictions(facts: Facts): readonly Decision[] {
     isGoverned(facts.desired, chain) &&
     convicted.find((member) => member.power > 0 || unusedWeight(facts, chain, member) < 1);
   if (reserved) {
-    const message = `The chain convicted ${reserved.id} of equivocation: its keys may be stolen. Only governance restores the seat (docs/operations/sites.md#when-something-fails).`;
+    const message = `${reserved.id} signed conflicting votes: its keys may be stolen. Only governance restores the seat (docs/operations/sites.md#when-something-fails).`;
     return [wait("Membership", "GovernanceRequired", message)];
   }
   const blocked = wanted.flatMap((seat) => findBlocker(facts, chain, seat) ?? []);
@@ -55,13 +55,13 @@ function unusedWeight({ desired }: Facts, chain: Chain, { region }: SetMember): 
 
 /** Says what a person has to do about a convicted seat that is not being replaced yet. */
 export const describeConviction = ({ id, member }: Pick<Seat, "id" | "member">): string =>
-  `The chain convicted ${id} of equivocation: its keys may be stolen. It ${member?.power ? "still votes, but leads no view" : "has no power"}. Keep its volume as evidence, then \`kubectl swarm replace ${id}\` gives it new keys.`;
+  `${id} signed conflicting votes: its keys may be stolen. It ${member?.power ? "still votes, but proposes no blocks" : "has lost its voting power"}. Keep its volume as evidence (runbook ValidatorMisbehaves), then \`kubectl swarm replace ${id}\` gives it new keys.`;
 
 /** The claim or wait that comes before a successor can take the seat; undefined when it can. */
 function findBlocker(facts: Facts, chain: Chain, seat: Seat): Decision | undefined {
   const { id, orphaned, candidate } = seat;
   if (!orphaned) return wait("Membership", seatConvicted, describeConviction(seat));
-  if (!candidate) return wait("Membership", "KeysMissing", `${id} has no new identity yet.`);
+  if (!candidate) return wait("Membership", "KeysMissing", `${id} has no new validator yet.`);
   return waitIfChainBusy(facts, chain) ?? ensureAdmitted(facts, chain, candidate) ?? waitForCatchUp(chain, candidate);
 }
 
@@ -74,7 +74,7 @@ function claimPowerRestoration(facts: Facts, chain: Chain, seats: readonly Seat[
     return wait(
       "Membership",
       "GuaranteeAtRisk",
-      `The other seats hold too little power to give any back to ${what}. The governance keys have to sign the next set.`,
+      `The other seats hold too little voting power for the operator to give any back to ${what} safely. Propose the next validator set with \`swarm governance propose\`.`,
     );
   const successors = new Map<string, Identity>(
     seats.flatMap(({ id, candidate }) => (candidate ? [[id, candidate]] : [])),
@@ -92,7 +92,7 @@ function claimPowerRestoration(facts: Facts, chain: Chain, seats: readonly Seat[
     power: movedPower(chain.current.members, next),
     body: setMembersBody(facts.desired, chain, next, successors),
     reason: "ConvictedSeatsChanged",
-    message: `After the conviction ${outcomes.join("; ")}.`,
+    message: `Because of conflicting votes, ${outcomes.join("; ")}.`,
   });
 }
 

@@ -66,7 +66,7 @@ export function waitIfChainBusy(facts: Facts, chain: Chain, urgent = false): Dec
     return wait(
       "Membership",
       "EpochClosing",
-      `The validator set of epoch ${chain.epoch + 1} is decided, and starts with that epoch.`,
+      `A change of the validator set is agreed, and takes effect when epoch ${chain.epoch + 1} begins. Further changes wait for that.`,
     );
   const { refused } = memory;
   const backoffMs = (chain.current.sites?.length ?? 0) > 1 ? sharedRefusalBackoffMs : refusalBackoffMs;
@@ -100,7 +100,7 @@ export function ensureAdmitted(facts: Facts, chain: Chain, identity: Identity): 
     return wait(
       "Membership",
       "KeysMissing",
-      `${identity.name} has not reported its public keys yet. See why its pod does not answer.`,
+      `${identity.name} has not reported its public keys yet. If that lasts, see its pod's events and log.`,
     );
   return claimAdmission(facts, chain, [identity], "Membership");
 }
@@ -135,7 +135,7 @@ export function claimAdmission(
     identities: names,
     body: { kind: "change-learners", admit: open, dismiss },
     reason: "LearnersPending",
-    message: `To follow the chain without a vote: ${names.join(", ")}.`,
+    message: `Admitting new validators, which copy the ledger and do not vote yet: ${names.join(", ")}.`,
   });
 }
 
@@ -157,10 +157,15 @@ export function waitForCatchUp(chain: Chain, { name, pod, report, keys }: Identi
   const follows =
     sets?.kind === "verified" && sets.value.current.learners.some(({ peerKey }) => peerKey === keys?.peerKey);
   if (!follows)
-    return wait("Membership", "CatchingUp", `${name} has not reached the height at which it joined the chain yet.`);
+    return wait(
+      "Membership",
+      "CatchingUp",
+      `${name} is still copying the ledger, and has not reached the block that admitted it yet.`,
+    );
   const height = heightOf(report);
   if (report?.role === "learner" && height >= chain.height - maxLearnerLag) return undefined;
-  const seen = height < 0 ? "has shown no certified height yet" : `is at height ${height} of ${chain.height}`;
+  const seen =
+    height < 0 ? "has not shown how much of the ledger it has yet" : `is at height ${height} of ${chain.height}`;
   return wait(
     "Membership",
     "CatchingUp",
@@ -181,7 +186,7 @@ export function planDismissals(facts: Facts): readonly Decision[] {
       what: `without ${dismiss.join(", ")}`,
       body: { kind: "change-learners", admit: [], dismiss },
       reason: "LearnersObsolete",
-      message: `No longer wanted as learners: ${dismiss.join(", ")}.`,
+      message: `Withdrawing the admission of validators that have no seat and are no longer needed: ${dismiss.join(", ")}.`,
     }),
   ];
 }
@@ -220,7 +225,7 @@ export function planParameters(facts: Facts): readonly Decision[] {
       what: names.map((name) => `${name} ${changed[name]}`).join(", "),
       body: { kind: "set-parameters", parameters: changed },
       reason: "ParametersChanged",
-      message: `Governed parameters differ from the spec: ${names.join(", ")}.`,
+      message: `Changing the chain's parameters to those of the spec: ${names.join(", ")}.`,
     }),
   ];
 }

@@ -51,6 +51,6 @@ test("the day's first repair needs nobody, and the second waits for the owner", 
   expect([rotates(afterRepair(25)), rotates(afterRepair(23))]).toEqual([true, false]);
   expect(conditionIn(afterRepair(23), "Reconciling")).toMatchObject({
     reason: "AwaitingKeyApproval",
-    message: expect.stringContaining("would get 4 power in a day, above F = 2"),
+    message: expect.stringContaining("would get too much voting power in one day"),
   });
 });

@@ -34,7 +34,7 @@ function awaitOwner({ desired }: Facts, topic: Topic, why: string): Decision {
 /** A rollout begins to move seats only when both fleets are approved, so that neither it nor its rollback stops halfway. */
 export function waitForFleetApproval(facts: Facts): Decision | undefined {
   if (!describeKeyApproval(facts)?.unapproved.length) return undefined;
-  return awaitOwner(facts, "BlueGreen", "No seat moves before the keys of both fleets are approved.");
+  return awaitOwner(facts, "BlueGreen", "No seat moves before the keys of both old and new validators are approved.");
 }
 
 /** Returns the decision, or a wait in place of a claim that needs the owner. */
@@ -48,7 +48,11 @@ export function holdUnapproved(facts: Facts, decision: Decision): Decision {
   const own = to.filter(({ id }) => from.find((member) => member.id === id)?.managed ?? true);
   const result = chargeUnapproved(record, { from, to, own, faultModel: desired.faultModel, time: now - maxBlockLagMs });
   return typeof result === "string"
-    ? awaitOwner(facts, decision.topic, `${decision.message} That waits, because ${result}.`)
+    ? awaitOwner(
+        facts,
+        decision.topic,
+        `${decision.message} That waits, because keys that the owner has not approved would get too much voting power in one day.`,
+      )
     : decision;
 }
 

@@ -21,7 +21,9 @@ test("a pod whose node was deleted can be released by hand, since that node cann
   expect(decisionsFor(nodes.filter(({ name }) => name !== lost))).toContain("kubectl patch pod s-r0-0-g1");
   // An operator that may not list nodes would not see that either.
   expect(decisionsFor(undefined)).toContain("kubectl patch pod s-r0-0-g1");
-  expect(decisionsFor(nodes.map((node) => ({ ...node, reachable: false })))).toContain("declare it out of service");
+  expect(decisionsFor(nodes.map((node) => ({ ...node, reachable: false })))).toContain(
+    "node.kubernetes.io/out-of-service",
+  );
 });
 
 test("a person can have a seat replaced that votes on a node which only the operator cannot reach", () => {

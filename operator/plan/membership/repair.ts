@@ -1,9 +1,11 @@
 /** Restarts pods that have ended, replaces lost identities on chain, and removes identities that no set names. */
 
+import { describePower, tolerableLoss } from "../../api/wording.ts";
 import type { PodLocation } from "../actions.ts";
 import { awaitsArchive } from "../archive.ts";
 import { type Chain, isNodeReachable } from "../chain-state.ts";
 import { type Facts, type Identity, isConvicted, isGivenUp, isKept, type Seat } from "../derived-facts.ts";
+import { lossInWords } from "../loss-in-words.ts";
 import { adviceWithoutQuorum } from "../lost-quorum.ts";
 import type { Pod, Snapshot } from "../observed-state-types.ts";
 import { powerOf } from "../placement.ts";
@@ -52,7 +54,7 @@ function planPod(facts: Facts, identity: Identity): readonly Decision[] {
   const { name, pod, volume, generation } = identity;
   const seat = seats.find(({ id }) => id === identity.seat);
   if (pod && hasEnded(identity)) {
-    const message = `The pod of ${name} has certainly ended.`;
+    const message = `The pod of ${name} has ended. The operator removes it, so that a new one can start.`;
     return [act("Repair", { kind: "release-pod", identity: name, uid: pod.uid, reason: "PodEnded", message })];
   }
   if (isDeferred(facts.memory, identity)) return pod && !pod.deleting ? [withdraw(pod)] : [];
@@ -78,7 +80,7 @@ function planPod(facts: Facts, identity: Identity): readonly Decision[] {
       // The volume determines the zone; a second constraint could only contradict it.
       place: placeOf(seat),
       reason: "PodMissing",
-      message: `${name} has a volume, but no pod.`,
+      message: `Creating the pod of ${name}, which has a volume but no pod.`,
     }),
   ];
 }
@@ -119,7 +121,7 @@ const waitForTermination = (pod: Pod, snapshot: Snapshot): Decision =>
  */
 export const howToConfirm = ({ name, node }: Pod, { nodes }: Snapshot): string =>
   nodes?.some((each) => each.name === node)
-    ? "Bring the node back, or declare it out of service."
+    ? "Bring the node back or, if its machine is certainly off, taint it with node.kubernetes.io/out-of-service."
     : `If its machine is certainly off, free the pod with \`kubectl delete pod ${name} --force --wait=false && kubectl patch pod ${name} --type=merge -p '{"metadata":{"finalizers":null}}'\`.`;
 
 /** Reports countdowns, and takes a successor through its steps: created, admitted, caught up, seated. */
@@ -132,7 +134,7 @@ export function planReplacements(facts: Facts): readonly Decision[] {
           wait(
             "Repair",
             "IdentityMissing",
-            `${name}: ${loss.reason.replace("-", " ")}. It is replaced by a new identity at ${formatTime(loss.since + desired.identityTimeout)} unless it comes back.`,
+            `${name} is down: ${lossInWords[loss.reason]}. It is replaced by a new validator at ${formatTime(loss.since + desired.identityTimeout)} unless it comes back.`,
           ),
         ]
       : [],
@@ -160,7 +162,7 @@ export function waitForOtherSites({ current, quorum, trusted }: Chain, { remote 
   return wait(
     "Repair",
     "ChainNotSeen",
-    `No quorum is seen voting from here. The other sites may be down, not started or unreachable, or may have expelled this one: ask them. ${remote?.problem ?? ""}`.trimEnd(),
+    `From here, too few validators are seen voting to settle payments. The other sites may be down, not started or unreachable, or may have expelled this one: ask them. ${remote?.problem ?? ""}`.trimEnd(),
   );
 }
 
@@ -168,7 +170,7 @@ function reportQuorumLost(facts: Facts, chain: Chain): Decision {
   return wait(
     "Repair",
     "QuorumLost",
-    `${chain.available} of the ${chain.quorum} power that a quorum needs vote, so no seat can be replaced on chain. ${adviceWithoutQuorum(facts, chain)}`,
+    `${describePower(chain)}. With less, no seat can be replaced either. ${adviceWithoutQuorum(facts, chain)}`,
   );
 }
 
@@ -183,7 +185,7 @@ function planReplacement(facts: Facts, chain: Chain, seat: Seat, successor: Iden
     // A learner has proven its peer key already, and a condition's message is short.
     const { peerProof: _, ...next } = keys;
     const change = { kind: "rotate-seat", seat: seat.id, currentKey: member.blsKey, ...next, withoutLiveQuorum: true };
-    const message = `${successor.name} has caught up, but only governance replaces a seat above F = ${chain.fault}. Propose: ${JSON.stringify(change)}`;
+    const message = `${successor.name} has caught up, but only governance can replace a seat with more voting power than ${tolerableLoss(chain.fault)}. Use \`swarm governance propose\`. Propose: ${JSON.stringify(change)}`;
     return [wait("Repair", "PowerChangeTooLarge", message)];
   }
   return [
@@ -196,7 +198,7 @@ function planReplacement(facts: Facts, chain: Chain, seat: Seat, successor: Iden
       power: member.power,
       body: { kind: "rotate-seat", seat: seat.id, currentKey: member.blsKey, keys },
       reason: "SuccessorCaughtUp",
-      message: `${describeLoss(seat)} ${successor.name} has caught up, and takes over its ${member.power} power.`,
+      message: `${describeLoss(seat)} ${successor.name} has caught up, and takes over the seat with its ${member.power} voting power.`,
     }),
   ];
 }
@@ -210,7 +212,7 @@ export function planRetirement(facts: Facts): readonly Decision[] {
           wait(
             "Repair",
             "MembershipUnknown",
-            `${identity.name} does not seem to be needed. It stays until a quorum reports that no validator set contains it.`,
+            `${identity.name} does not seem to be needed. It stays until enough validators confirm that it holds no seat.`,
           ),
         ]
       : retireIdentity(facts, identity),
@@ -241,7 +243,7 @@ function retireIdentity(facts: Facts, identity: Identity): readonly Decision[] {
   // A former member signs late seals only for as long as its process runs.
   const unsealed = identity.report && !pod?.deleting && waitForSeal(facts, "Repair", `The removal of ${name}`);
   if (unsealed) return [unsealed];
-  const message = `No validator set contains ${name}, and nothing waits for it.`;
+  const message = `Removing ${name} with its volume: it holds no seat, and is no longer needed.`;
   const reason = "IdentityRetired";
   const dropped: readonly Decision[] =
     volume && !volume.deleting
@@ -259,16 +261,16 @@ function retireIdentity(facts: Facts, identity: Identity): readonly Decision[] {
 }
 
 export function describeLoss({ id, holder }: Seat): string {
-  if (!holder) return `The identity that holds seat ${id} no longer exists.`;
+  if (!holder) return `The validator that holds seat ${id} no longer exists.`;
   switch (holder.loss?.reason) {
     case "volume-gone":
       return `${holder.name} lost its volume, and with it its key.`;
     case "keys-differ":
       return `The volume of ${holder.name} contains another key than the one it was created with.`;
     case "retired":
-      return `${holder.name} reports that its record is missing or outdated, so it never signs again.`;
+      return `${holder.name} reports that its record of past votes is missing or outdated, so it can never vote safely again.`;
     case "quarantined":
-      return `${holder.name} quarantined itself: its state differs from the certified one.`;
+      return `${holder.name} stopped itself, because its ledger differs from the one that the other validators agreed on.`;
     case "node-unreachable":
       return `The node of ${holder.name} does not answer.`;
     case "unscheduled":

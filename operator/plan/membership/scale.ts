@@ -125,9 +125,13 @@ const haveZones = (members: readonly SetMember[], goal: readonly SetMember[]): b
 const coverageChange = {
   what: "required regions and zones",
   reason: "CoverageChanged",
-  message: "Settlement is to wait for other regions or residency zones.",
+  message: "Changing which regions or residency zones must sign a settlement, as the spec asks.",
 } as const;
-const rolesChange = { what: "roles", reason: "RolesChanged", message: "The regions are to have other roles." } as const;
+const rolesChange = {
+  what: "roles",
+  reason: "RolesChanged",
+  message: "Changing the regions' roles, as the spec asks.",
+} as const;
 
 function setMembers(
   { desired, seats }: Facts,
@@ -153,7 +157,7 @@ function setMembers(
     power: movedPower(members, next),
     body: setMembersBody(desired, chain, next, ready),
     reason: changes.length === 0 ? rules.reason : "SeatsChanged",
-    message: text === "" ? rules.message : `Power in the next set: ${text}.`,
+    message: text === "" ? rules.message : `Changing the seats' voting power: ${text}.`,
   });
 }
 

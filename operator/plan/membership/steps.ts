@@ -2,6 +2,7 @@
  * Computes the steps from one set of members to another: each moves at most F power, and no guarantee lapses on the
  * way.
  */
+import { tolerableLoss } from "../../api/wording.ts";
 import type { Desired } from "../desired-state.ts";
 import type { SetMember } from "../observed-state-types.ts";
 import { faultPower, findLostGuarantee } from "../placement.ts";
@@ -51,7 +52,10 @@ export function stepTowards(members: readonly SetMember[], goal: readonly SetMem
     }
   }
   if (changes.length === 0) return { kind: "taken", members, changes };
-  return { kind: "none", obstacle: obstacle || `F = ${fault}, and no power can change hands` };
+  return {
+    kind: "none",
+    obstacle: obstacle || "the swarm is too small to lose any voting power, so none can change hands",
+  };
 }
 
 /** Moves at most `amount` down and at most `amount` up among the changes, in their order. */
@@ -80,6 +84,6 @@ function shiftPower(
 function refusalOf(members: readonly SetMember[], next: readonly SetMember[], desired: Desired): string | undefined {
   const maxMoved = Math.min(faultPower(members, desired.faultModel), faultPower(next, desired.faultModel));
   const moved = movedPower(members, next);
-  if (moved > maxMoved) return `it would move ${moved} power, above F = ${maxMoved}`;
+  if (moved > maxMoved) return `it would move ${moved} voting power, more than ${tolerableLoss(maxMoved)}`;
   return findLostGuarantee(members, next, desired);
 }

@@ -89,7 +89,7 @@ describe("seat selection", () => {
     expect(trialIn(planned)).toBeUndefined();
     expect(waits(planned)).toMatchObject([{ reason: "CanaryInsufficientSeats" }]);
     expect(waits(planned)[0]?.message).toContain(
-      "1 of 2 canary seats can be chosen. Together they may hold at most F = 2 power",
+      "1 of 2 canary seats can be chosen. Their voting power may not exceed the 2 that the swarm can lose",
     );
   });
 

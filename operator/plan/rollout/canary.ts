@@ -3,7 +3,9 @@
  * seats are written before a pod is restarted, and measurements are kept there too, so that the trial survives a
  * restart of the operator. Only evidence promotes the overrides; any other end sends the seats back to the spec.
  */
+
 import { evaluateAnalysis, type Tally, type Verdict, withWindow } from "../../analysis/promote-or-abort-verdict.ts";
+import { tolerableLoss } from "../../api/wording.ts";
 import { type Chain, isNodeReachable } from "../chain-state.ts";
 import type { Facts, Identity, Seat } from "../derived-facts.ts";
 import type { DesiredCanary } from "../desired-state.ts";
@@ -83,7 +85,7 @@ export function planCanary(facts: Facts): readonly Decision[] {
   if (unready) return [wait("Canary", "CanaryPending", unready)];
   const chosen = chooseSeats(facts, chain, canary);
   if (chosen.length === canary.seats) return [];
-  const message = `${chosen.length} of ${canary.seats} canary seats can be chosen. Together they may hold at most F = ${chain.fault} power, and each required region needs enough power without them. Lower canary.seats, give regions more seats, or set disruption.allowSettlementPause.`;
+  const message = `${chosen.length} of ${canary.seats} canary seats can be chosen. Their voting power may not exceed ${tolerableLoss(chain.fault)}, and each required region needs enough without them. Lower canary.seats, give regions more seats, or set disruption.allowSettlementPause.`;
   return [wait("Canary", "CanaryInsufficientSeats", message)];
 }
 
@@ -160,7 +162,8 @@ function findStartBlocker({ seats, desired, snapshot, memory, now }: Facts, chai
   if (desired.canary && desired.canary.seats >= desired.replicas)
     return "The canary needs a seat in this cluster to compare with. Raise replicas above canary.seats.";
   if (memory.rollout) return "The canary begins when the rollout has ended.";
-  if (snapshot.lock || chain.pending) return "The canary begins when the current disruption has ended.";
+  if (snapshot.lock || chain.pending)
+    return "The canary begins when the current restart or change of validators has ended.";
   const window = describeWindowWait(desired, now);
   if (window !== undefined) return window;
   const open = seats.filter(

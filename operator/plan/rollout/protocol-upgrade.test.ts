@@ -68,7 +68,7 @@ test("it waits until a quorum has declared the version on the chain", () => {
     const current = { ...sets.value.current, protocol: { version: 1, awaitsDeclarations: true } };
     return { sets: { ...sets, value: { ...sets.value, current } } };
   });
-  expect(decisionOf(seen)).toMatch(/^ProtocolUnknown: .* have not declared it/);
+  expect(decisionOf(seen)).toMatch(/^ProtocolUnknown: .* too few validators have announced/);
 });
 
 test("the chain picks the height", () => {
@@ -94,24 +94,24 @@ test("it waits for rollouts, and for the rollback window to close", () => {
     ({ memory: { ...facts.memory, rollout: { stage, since: now } } }) as unknown as Partial<Facts>;
   expect(decisionOf(snapshot, wanted, rollout("Shadowing"))).toMatch(/^RolloutInProgress/);
   expect(decisionOf(snapshot, wanted, rollout("Promoted"))).toMatch(
-    /^RollbackWindowOpen: .* a rollback to the former fleet is possible until 2027-/,
+    /^RollbackWindowOpen: .* a rollback to the blue \(old\) validators is possible until 2027-/,
   );
 });
 
 test("every responding member must support the version; absent ones are not waited for", () => {
   const old = reporting((_, i) => (i < 2 ? { protocolVersions: [1] } : {}));
   expect(decisionOf(old)).toBe(
-    "ProtocolUnknown: Protocol version 2 waits: s-r0-0, s-r1-0 with 4 power do not know it. Roll out a release that does.",
+    "ProtocolUnknown: Protocol version 2 waits: s-r0-0, s-r1-0 with 4 voting power do not know it. Roll out a release that does.",
   );
   expect(decisionOf({ ...old, reports: old.reports.slice(2) })).toMatch(/^claims/);
 });
 
 test("learners' rehearsal results can block it", () => {
   expect(decisionOf(forks([{}], [{}, { height: 768, root: "cc" }], [{ height: 768, root: "cc" }]))).toMatch(
-    /; 3 of them have tried it on real blocks, with equal state roots\.$/,
+    /; 3 of them have tried it on real blocks, with equal results\.$/,
   );
   expect(decisionOf(forks([{}], [{ root: "bb" }]))).toMatch(
-    /^RehearsalsDiffer: .* s-r0-0-g1 and s-r1-0-g1 computed different roots at height 512/,
+    /^RehearsalsDiffer: .* s-r0-0-g1 and s-r1-0-g1 computed different results at height 512/,
   );
   expect(decisionOf(forks([{}], [{ root: "", failure: "money was made" }]))).toMatch(
     /^RehearsalsDiffer: .* s-r1-0-g1 failed at block 512 under its rules: money was made\./,

@@ -44,14 +44,14 @@ export function planProtocol(facts: Facts): readonly Decision[] {
     const names = unready.map(({ id }) => id).join(", ");
     return waits(
       "ProtocolUnknown",
-      `${then} ${names} with ${power} power do not know it. Roll out a release that does.`,
+      `${then} ${names} with ${power} voting power do not know it. Roll out a release that does.`,
     );
   }
   const awaited = awaitedSites(chain.current.protocol, chain.current.sites).filter((name) => name !== desired.name);
   if (awaited.length > 0)
     return waits("ProtocolUnknown", `${then} the sites ${awaited.join(", ")} do not know it yet.`);
   if (fresh.some(({ sets }) => sets.kind === "verified" && sets.value.current.protocol?.awaitsDeclarations))
-    return waits("ProtocolUnknown", `${then} members with a quorum have not declared it in their blocks yet.`);
+    return waits("ProtocolUnknown", `${then} too few validators have announced in their blocks that they know it.`);
   const trial = compareForks(fresh, wanted);
   if (trial.fault !== "")
     return waits("RehearsalsDiffer", `${then} ${trial.fault} Find out why before it is in force.`);
@@ -68,7 +68,7 @@ export function planProtocol(facts: Facts): readonly Decision[] {
       what: String(wanted),
       body: { kind: "activate-protocol", version: wanted },
       reason: "ProtocolUpgradeRequested",
-      message: `All validators that answer know protocol version ${wanted}; ${trial.by === 0 ? "none of them has tried it" : `${trial.by} of them have tried it on real blocks, with equal state roots`}.`,
+      message: `All validators that answer know protocol version ${wanted}; ${trial.by === 0 ? "none of them has tried it" : `${trial.by} of them have tried it on real blocks, with equal results`}.`,
     }),
   ];
 }
@@ -77,7 +77,10 @@ export function planProtocol(facts: Facts): readonly Decision[] {
 function findUnsettledRelease({ memory: { rollout }, desired, snapshot: { gateways }, seats }: Facts) {
   if (rollout?.stage === "Promoted") {
     const until = formatTime(rollout.since + desired.rollout.rollbackWindow);
-    return { reason: "RollbackWindowOpen", message: `a rollback to the former fleet is possible until ${until}.` };
+    return {
+      reason: "RollbackWindowOpen",
+      message: `a rollback to the blue (old) validators is possible until ${until}.`,
+    };
   }
   const reason = "RolloutInProgress";
   if (rollout || seats.some(({ holder }) => holder?.pod && holder.pod.revision !== desired.podRevision))
@@ -123,7 +126,7 @@ function compareForks(reports: readonly Report[], version: number): { readonly b
       if (known.root !== root)
         return {
           by: 0,
-          fault: `${known.by} and ${identity} computed different roots at height ${height} under its rules.`,
+          fault: `${known.by} and ${identity} computed different results at height ${height} under its rules.`,
         };
       roots.set(height, known);
       by.add(identity);

@@ -101,7 +101,11 @@ function planLearnerRestart(facts: Facts, identity: Identity): readonly Decision
     ];
   if (isBroken(identity, false)) return [claimRestart(facts, { seat, identity, pod, power: 0, voting: "no" })];
   return [
-    wait("Rollout", "MembershipUnknown", `${why.message}. It is restarted once a quorum reports whether it votes.`),
+    wait(
+      "Rollout",
+      "MembershipUnknown",
+      `${why.message}. It is restarted once enough validators report whether it votes.`,
+    ),
   ];
 }
 
@@ -119,7 +123,11 @@ function waitIfUnreachable(facts: Facts, { identity, pod }: Outdated): Decision 
 function waitIfUnableToReturn(facts: Facts, { identity, voting }: Outdated): Decision | undefined {
   if (voting === "no") return undefined;
   if (identity.loss?.reason === "corrupt")
-    return wait("Rollout", "StorageCorrupt", `${identity.name} found damage, and is replaced instead of restarted.`);
+    return wait(
+      "Rollout",
+      "StorageCorrupt",
+      `${identity.name} found damage on its volume, and is replaced instead of restarted.`,
+    );
   return waitForKey(facts);
 }
 

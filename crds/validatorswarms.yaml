@@ -306,7 +306,7 @@ spec:
                               - rule: self.matches('^[A-Z][A-Z0-9-]{0,31}$')
                                 message: Must be upper-case, such as EU.
                           key:
-                            description: Ed25519 or hybrid public key of the institution, hexadecimal. If unset, the swarm starts with a development key.
+                            description: Ed25519 or hybrid public key of the institution, hexadecimal. It may be left out only with `trialKeys`, or on the devnet.
                             type: string
                             maxLength: 64
                             x-kubernetes-validations:
@@ -431,7 +431,7 @@ spec:
                         - limits
                       properties:
                         key:
-                          description: Ed25519 or hybrid public key of the delegate, hexadecimal. If unset, the swarm starts with a development key.
+                          description: Ed25519 or hybrid public key of the delegate, hexadecimal. It may be left out only with `trialKeys`, or on the devnet.
                           type: string
                           maxLength: 64
                           x-kubernetes-validations:
@@ -538,6 +538,10 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                           message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                trialKeys:
+                  description: "Whether the operator generates the keys that a new swarm lacks: its own, and those that `genesis` leaves out. It stores them in the Secrets `<swarm>-governance` and `<swarm>-institutions`, and never replaces one. Whoever can read these can pay for every bank, so use it only for a trial. Default: `false`."
+                  type: boolean
+                  default: false
                 site:
                   description: "Makes the swarm one site of a chain that several clusters share (docs/operations/sites.md). The operator publishes a card and waits for `swarm site join`; weights, zones and governed parameters then need governance. Default: the swarm starts a chain of its own."
                   type: object
@@ -3759,7 +3763,7 @@ spec:
                   fieldPath: .regions
                 - rule: "has(self.site) || !self.placement.surviveRegionLoss || size(self.regions.map(r, r.name).filter(n, self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1).sum() > (self.regions.map(r, has(r.weight) ? r.weight : 1).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2))) == 0"
                   message: A region holds more power than may fail. Use more regions of equal weight, or set surviveRegionLoss to false.
-                  messageExpression: "self.regions.map(r, r.name).filter(n, self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1).sum() > (self.regions.map(r, has(r.weight) ? r.weight : 1).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2)).map(n, '%s holds %d power, more than F = %d: losing it would stop the swarm. Use at least %d regions of equal weight, lower its weight, or set surviveRegionLoss to false.'.format([n, self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1).sum(), (self.regions.map(r, has(r.weight) ? r.weight : 1).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2), self.faultModel == 'Byzantine' ? 4 : 3]))[0]"
+                  messageExpression: "self.regions.map(r, r.name).filter(n, self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1).sum() > (self.regions.map(r, has(r.weight) ? r.weight : 1).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2)).map(n, '%s holds %d voting power, more than the %d that the swarm can lose without stopping. Use at least %d regions of equal weight, lower its weight, or set surviveRegionLoss to false.'.format([n, self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1).sum(), (self.regions.map(r, has(r.weight) ? r.weight : 1).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2), self.faultModel == 'Byzantine' ? 4 : 3]))[0]"
                   fieldPath: .placement.surviveRegionLoss
                 - rule: has(self.site) || !(has(self.consensus.coverage) && has(self.consensus.coverage.requiredRegions)) || size(self.consensus.coverage.requiredRegions.filter(n, !(n in self.regions.map(r, r.name)))) == 0
                   message: A required region does not exist. Name regions of spec.regions.
@@ -3773,12 +3777,12 @@ spec:
                   message: Other sites need an address for every seat. Set it to LoadBalancer, or list every seat in exposure.announce.
                   fieldPath: .exposure.type
                 - rule: "has(self.site) || !(has(self.rollout) && has(self.rollout.promotion) && has(self.rollout.promotion.stepPower)) || self.rollout.promotion.stepPower <= (self.regions.map(r, has(r.weight) ? r.weight : 1).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2)"
-                  message: A step may move at most F power. Lower it, or remove it to use F.
-                  messageExpression: "'A step of %d power is more than F = %d. Lower it, or remove it to use F.'.format([self.rollout.promotion.stepPower, (self.regions.map(r, has(r.weight) ? r.weight : 1).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2)])"
+                  message: A step may move no more voting power than the swarm can lose without stopping. Lower it, or remove it.
+                  messageExpression: "'A step of %d voting power is more than the %d that the swarm can lose without stopping. Lower it, or remove it.'.format([self.rollout.promotion.stepPower, (self.regions.map(r, has(r.weight) ? r.weight : 1).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2)])"
                   fieldPath: .rollout.promotion.stepPower
                 - rule: "has(self.site) || !has(self.canary) || self.canary.seats * [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31].filter(i, i < size(self.regions)).map(i, self.regions.map(r, has(r.weight) ? r.weight : 1)[i] / ((self.replicas / size(self.regions) + (i < self.replicas % size(self.regions) ? 1 : 0)) > 0 ? (self.replicas / size(self.regions) + (i < self.replicas % size(self.regions) ? 1 : 0)) : 1)).min() <= (self.regions.map(r, has(r.weight) ? r.weight : 1).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2)"
-                  message: Canary seats may hold at most F power. Use fewer.
-                  messageExpression: "'%d canary seats hold at least %d power, more than F = %d. Use fewer, or add seats.'.format([self.canary.seats, self.canary.seats * [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31].filter(i, i < size(self.regions)).map(i, self.regions.map(r, has(r.weight) ? r.weight : 1)[i] / ((self.replicas / size(self.regions) + (i < self.replicas % size(self.regions) ? 1 : 0)) > 0 ? (self.replicas / size(self.regions) + (i < self.replicas % size(self.regions) ? 1 : 0)) : 1)).min(), (self.regions.map(r, has(r.weight) ? r.weight : 1).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2)])"
+                  message: Canary seats may hold no more voting power than the swarm can lose without stopping. Use fewer.
+                  messageExpression: "'%d canary seats hold at least %d voting power, more than the %d that the swarm can lose without stopping. Use fewer, or add seats.'.format([self.canary.seats, self.canary.seats * [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31].filter(i, i < size(self.regions)).map(i, self.regions.map(r, has(r.weight) ? r.weight : 1)[i] / ((self.replicas / size(self.regions) + (i < self.replicas % size(self.regions) ? 1 : 0)) > 0 ? (self.replicas / size(self.regions) + (i < self.replicas % size(self.regions) ? 1 : 0)) : 1)).min(), (self.regions.map(r, has(r.weight) ? r.weight : 1).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2)])"
                   fieldPath: .canary.seats
                 - rule: "!has(self.autoscaling) || self.autoscaling.minSeats <= self.autoscaling.maxSeats"
                   message: maxSeats is below minSeats. Raise it.

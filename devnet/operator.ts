@@ -2,6 +2,7 @@
 
 import { randomUUID } from "node:crypto";
 import { userInfo } from "node:os";
+import { createTrialKeys } from "../operator/apply/trial-keys.ts";
 import { createWrappingKeys } from "../operator/apply/wrapping-key-secret.ts";
 import { createCertificates } from "../operator/certificates/swarm-certificates.ts";
 import { type OperatorOptions, startOperator } from "../operator/controller.ts";
@@ -14,7 +15,6 @@ import { archiveName, operatorName, tlsSecret } from "../operator/objects/names.
 import type { Platform } from "../operator/objects/platform-interface.ts";
 import { createValidatorClients } from "../operator/observe/validator-clients.ts";
 import type { Addresses } from "./addresses.ts";
-import { createDevelopmentKeys } from "./development-keys.ts";
 import { sourcesImage } from "./kubelet/images.ts";
 
 export interface DevnetOperatorOptions {
@@ -91,7 +91,7 @@ export async function startDevnetOperator(options: DevnetOperatorOptions): Promi
     validators,
     ...(certificates && { certificates }),
     wrappingKeys: createWrappingKeys({ api, clock, signal: stop.signal }),
-    keys: createDevelopmentKeys(api, stop.signal),
+    keys: createTrialKeys(api, stop.signal),
     ...(onAction ? { onAction } : {}),
   });
   return {

@@ -1,10 +1,12 @@
 # Four validators for a trial, on any nodes with capacity. If their one region, or a node with two of them, is lost, the
-# chain stops. The institutions have no keys yet: `kubectl swarm key make-trial` adds them.
+# chain stops. docs/tutorial/first-cluster.md applies this file.
 apiVersion: validatorswarm.io/v1alpha1
 kind: ValidatorSwarm
 metadata:
   name: trial
 spec:
+  # The operator generates every bank's signing key. Real banks make their own.
+  trialKeys: true
   replicas: 4
   regions:
     - { name: here, weight: 4, nodeSelector: { kubernetes.io/os: linux } }

@@ -5,7 +5,7 @@ import { serveProbes } from "../lib/service/probes.ts";
 import { runService, type Service } from "../lib/service/run.ts";
 import { followTls } from "../lib/service/tls-files.ts";
 import packageJson from "../package.json" with { type: "json" };
-import { createClusterKeys } from "./apply/read-key-secrets.ts";
+import { createClusterKeys } from "./apply/trial-keys.ts";
 import { createWrappingKeys } from "./apply/wrapping-key-secret.ts";
 import { createCertificates } from "./certificates/swarm-certificates.ts";
 import { type OperatorSettings, parseOptions } from "./cluster/command-line-options.ts";

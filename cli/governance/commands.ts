@@ -51,14 +51,6 @@ export function addKeyCommands({ command, run }: CommandBuilder): void {
     .action((key: string, options: OutputOptions) =>
       run(options, async (output) => (await import("./public-key.ts")).showPublicKey(key, output)),
     );
-  command(
-    "make-trial",
-    "Create trial keys for a swarm's file that names none, and print the file with them and their Secrets.",
-  )
-    .argument("<file>", "YAML file of a swarm, or - for standard input")
-    .action((file: string, options: OutputOptions) =>
-      run(options, async (output) => (await import("./make-trial-keys.ts")).makeKeys(file, output)),
-    );
 }
 
 function addCalendarCommand({ command, run }: CommandBuilder): void {

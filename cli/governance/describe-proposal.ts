@@ -107,7 +107,7 @@ function describeEffect(
       ),
     ),
     row("total power", (of) => limits(of).total),
-    row("power that may fail (F)", (of) => Math.max(0, limits(of).fault)),
+    row("voting power it can lose", (of) => Math.max(0, limits(of).fault)),
     row("sites that may fail", spare),
     row("approvals needed", ({ threshold, keys }) => `${threshold} of ${keys.length}`),
   ];

@@ -228,15 +228,15 @@ test("lists an expulsion in words, with what the rest can survive", async () => 
     "Proposal b5d20bb490f64297aef7812b2d8831bc1417b65a: Expel site d
     On chain abababababababab, until 2027-01-15T08:00:00.000Z
 
-                             now     after
-    power of a               12      12
-    power of b               12      12
-    power of c               12      12
-    power of d               12      -
-    total power              48      36
-    power that may fail (F)  15      11
-    sites that may fail      1       0
-    approvals needed         3 of 4  2 of 3
+                              now     after
+    power of a                12      12
+    power of b                12      12
+    power of c                12      12
+    power of d                12      -
+    total power               48      36
+    voting power it can lose  15      11
+    sites that may fail       1       0
+    approvals needed          3 of 4  2 of 3
     Leaves the governance set: d.
     Warning: afterwards payments stop if any one of these fails: a, b, c.
     1 of 3 approvals: a

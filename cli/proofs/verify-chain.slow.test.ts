@@ -70,7 +70,9 @@ describe("on a devnet", () => {
       expect(text.out).toContain(`block ${block}\n`);
       expect(text.out).toContain(`certificate  ${proof.finalization}\n`);
     }
-    expect(text.out).toContain("Signed both: seat-1, seat-2, with 2 power where no more than F = 1 may fail.\n");
+    expect(text.out).toContain(
+      "Signed both: seat-1, seat-2, with 2 voting power, although the chain tolerates only 1 that is faulty.\n",
+    );
     expect(text.out).toContain("What to do: docs/operations/runbooks.md#swarmforked\n");
   });
 

@@ -99,7 +99,7 @@ function formatChainResult({ verdict, height, holders, uncounted, fork }: ChainR
   return [
     `${red("FORKED")} at height ${height}${fork.first ? "" : " or before, in blocks that are no longer kept"}: ${fork.sides.length} blocks are final.`,
     ...fork.sides.flatMap(sideLines),
-    `Signed both: ${bold(seats.join(", "))}, with ${power} power where no more than F = ${fault} may fail.`,
+    `Signed both: ${bold(seats.join(", "))}, with ${power} voting power, although the chain tolerates only ${fault} that is faulty.`,
     proven
       ? "Each of them signed two blocks of the same view, which proves that it is faulty."
       : "The certificates are from different views, so some of these seats may be honest. The log event `equivocation` names those that equivocated.",

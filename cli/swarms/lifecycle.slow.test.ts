@@ -22,7 +22,7 @@ test("a seat is replaced by its identity's name, beside those that wait already"
   const ended = await cluster.run(["replace", "quickstart-eu-west-0"]);
   expect(ended).toEqual({
     code: 0,
-    out: "validatorswarm/quickstart: quickstart-eu-west-0-g1 is replaced by a new identity\n",
+    out: "validatorswarm/quickstart: quickstart-eu-west-0-g1 is replaced by a new validator, with new keys and a new volume\n",
     err: "",
   });
   const { out } = await cluster.run(["replace", "quickstart-us-east-0", "--output", "json"]);

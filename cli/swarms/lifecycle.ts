@@ -103,7 +103,7 @@ export async function requestReplacement(cluster: ClusterAccess, seat: string, o
       kind: "order",
       value: { metadata: { annotations: { [replaceAnnotation]: [...wanted].join(",") } } },
       subject: identity,
-      sentence: `${identity} is replaced by a new identity`,
+      sentence: `${identity} is replaced by a new validator, with new keys and a new volume`,
     };
   });
   return printResult("replace", sent, output);

@@ -27,7 +27,7 @@ const confirmations: Readonly<Record<RolloutVerb, string>> = {
   promote: "is promoted once it has proven itself",
   pause: "is paused",
   resume: "continues",
-  rollback: "is rolled back: every seat returns to its former identity",
+  rollback: "is rolled back: every seat returns to its former validator",
 };
 const expectedOutcomes: Readonly<Record<RolloutVerb, RolloutControlResult["outcome"]>> = {
   promote: "promoted",

@@ -2,7 +2,6 @@
 import { cpSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { parseAllDocuments } from "yaml";
 import { runProcess } from "../../lib/testing/run-process.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import packageJson from "../../package.json" with { type: "json" };
@@ -28,10 +27,12 @@ function openClone(oldNode: "node-18" | "node-20") {
 test("with Node 18, `npx swarm` installs first and prints only its own output; linked programs work too", async () => {
   const { run } = openClone("node-18");
   expect((await run("node --version")).stdout).toMatch(/^v18\./);
-  const { code, stdout, stderr } = await run("npx --no swarm key make-trial manifests/trial.yaml");
+  const { code, stdout, stderr } = await run(
+    "npx --no swarm bank check --today manifests/samples/first-payment.xml --output json",
+  );
   expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringContaining("Installing packages") });
   expect(stdout).not.toContain("Installing");
-  expect(parseAllDocuments(stdout).map((document) => document.get("kind"))).toContain("ValidatorSwarm");
+  expect(() => JSON.parse(stdout)).not.toThrow();
 
   expect(await run("npm link")).toMatchObject({ code: 0 });
   const answers: Record<keyof typeof packageJson.bin, readonly [string, string]> = {

@@ -118,6 +118,7 @@ const rows: readonly Row[] = [
   ["security.fsGroup", "rolling", atStart],
   ["security.networkPolicy", "live", ownObject],
   ["paused", "live", operatorOnly],
+  ["trialKeys", "live", "Keys that exist are kept, and a chain that has started gets no new ones."],
   ["hibernate", "live", "Pods stop, or start again on the same volumes; nothing else changes."],
 ];
 

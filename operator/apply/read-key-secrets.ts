@@ -25,7 +25,11 @@ export interface Keys {
   /** The operator's own key for this swarm. */
   readonly operator: (swarm: StoredObject, spec: ValidatorSwarmSpec) => Promise<KeyResult>;
   /** Public keys of institutions whose keys the spec leaves out. */
-  readonly institutions: (swarm: StoredObject, bics: readonly string[]) => Promise<InstitutionKeys>;
+  readonly institutions: (
+    swarm: StoredObject,
+    spec: ValidatorSwarmSpec,
+    bics: readonly string[],
+  ) => Promise<InstitutionKeys>;
 }
 
 const deadlineMs = 10_000;
@@ -38,34 +42,41 @@ export function readSeed(text: string): OperatorKey | undefined {
   return { seed, secondSeed, publicKey: Buffer.from(hybridSigner(seed, secondSeed).publicKey).toString("hex") };
 }
 
+const trialAdvice = "For a trial, set spec.trialKeys: true instead, and the operator generates all keys.";
+
 /**
- * Keys in a cluster. An administrator creates the operator's Secret; institutions' public keys must be in the spec,
- * because institutions hold their own keys.
+ * Keys that their owners provide. An administrator creates the operator's Secret; institutions' public keys must be in
+ * the spec, because institutions hold their own keys.
  */
-export function createClusterKeys(api: ApiClient, signal: AbortSignal): Keys {
+export function createProvidedKeys(api: ApiClient, signal: AbortSignal): Keys {
   return {
-    async operator({ metadata }, { authority }) {
-      const secret = authority.keySecretName ?? operatorKeySecret(metadata.name);
-      const path = pathOf(secrets, metadata.namespace, secret);
+    async operator(swarm, { authority }) {
+      const secret = authority.keySecretName ?? operatorKeySecret(swarm.metadata.name);
+      const path = pathOf(secrets, swarm.metadata.namespace, secret);
       const answer = await api.request({ method: "GET", path, signal, deadlineMs });
       if (answer.kind === "failed") {
-        const why = answer.failure.status === 404 ? "does not exist" : `cannot be read (${answer.failure.message})`;
-        return missing(
-          `Secret ${secret} ${why}: create it with the operator's ed25519 seed, hexadecimal, under \`key\`.`,
-        );
+        const { status, message } = answer.failure;
+        if (status !== 404) return missing(`Secret ${secret}, with the operator's key, cannot be read: ${message}.`);
+        const advice = hasChain(swarm)
+          ? "Without its key the operator cannot replace validators. Restore it from a backup."
+          : `Create it with the operator's signing key, an ed25519 seed of 64 hexadecimal digits, under \`key\`. ${trialAdvice}`;
+        return missing(`Secret ${secret} does not exist. ${advice}`);
       }
       const key = readSeed(Buffer.from(textAt(answer.body["data"], "key"), "base64").toString("utf8"));
       return key
         ? { kind: "ok", key }
         : missing(`Secret ${secret} holds no ed25519 seed under \`key\`: 64 hexadecimal digits are needed.`);
     },
-    institutions: async (_, [bic]) =>
+    institutions: async (_swarm, _spec, [bic]) =>
       bic === undefined
         ? { kind: "ok", keys: new Map() }
         : missing(
-            `${bic === delegateKey ? "spec.genesis.delegate" : `spec.genesis.institutions: ${bic}`} has no key. Add its ed25519 public key as \`key\`.`,
+            `${bic === delegateKey ? "spec.genesis.delegate" : `spec.genesis.institutions: ${bic}`} has no key. Add its ed25519 public key as \`key\`. ${trialAdvice}`,
           ),
   };
 }
+
+/** Whether the swarm's chain has started, and so knows the operator's key. */
+export const hasChain = (swarm: StoredObject) => textAt(swarm["status"], "chainId") !== "";
 
 const missing = (reason: string) => ({ kind: "missing", reason }) as const;

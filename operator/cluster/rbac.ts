@@ -89,7 +89,7 @@ export const swarmPermissions: readonly Permission[] = [
   {
     kind: secrets,
     verbs: ["get", ...owned],
-    why: "To read a swarm's operator key, generate its wrapping key and write its pods' certificate, each by name. The operator never lists Secrets.",
+    why: "To read a swarm's operator key, generate its wrapping key and trial keys, and write its pods' certificate, each by name. The operator never lists Secrets.",
   },
   {
     kind: certificates,

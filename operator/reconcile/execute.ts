@@ -52,7 +52,7 @@ export async function executePlan(
     genesis: observed.genesis,
     validators,
     operatorKey: prepared.operatorKey,
-    institutionKeys: () => keys.institutions(context.object, institutionsWithoutKeys(shared.spec)),
+    institutionKeys: () => keys.institutions(context.object, shared.spec, institutionsWithoutKeys(shared.spec)),
     now: () => clock.wall(),
   };
   const card = isIdle ? ensured : await publishCard(context, performContext, observed.planned.card);

@@ -43,7 +43,9 @@ describe("founding", () => {
 
   test("refuses a site that could stop the chain alone, unless the terms accept that", () => {
     const few = { ...terms, accounts: [], requireNeutralKey: false };
-    expect(found(few, unsigned.slice(1), now)).toEqual(refused("new-york holds 12 of 36 power, more than F = 11"));
+    expect(found(few, unsigned.slice(1), now)).toEqual(
+      refused("new-york holds 12 of 36 voting power, more than the 11 that the chain can lose"),
+    );
     expect(found({ ...few, surviveSiteLoss: false }, unsigned.slice(1), now).kind).toBe("ok");
   });
 

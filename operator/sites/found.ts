@@ -148,7 +148,7 @@ function checkPlacement(terms: Terms, cards: readonly UnsignedCard[]): string {
   for (const [field, unit, powers] of guarantees) {
     const heavy = terms[field] && powers.find(([, power]) => power > fault);
     if (heavy)
-      return `The ${unit} ${heavy[0]} holds ${heavy[1]} of ${powerOf(members)} power, more than F = ${fault}: it could stop the chain alone. Use at least ${terms.faultModel === "Byzantine" ? 4 : 3} ${unit}s of equal weight, lower its weight, or set ${field} to false in the terms.`;
+      return `The ${unit} ${heavy[0]} holds ${heavy[1]} of ${powerOf(members)} voting power, more than the ${fault} that the chain can lose: it could stop the chain alone. Use at least ${terms.faultModel === "Byzantine" ? 4 : 3} ${unit}s of equal weight, lower its weight, or set ${field} to false in the terms.`;
   }
   return "";
 }

@@ -168,7 +168,7 @@ describe("governance", () => {
     const two = signAction(chain, { kind: "set-members", members: [...members, fresh(1), fresh(2)] }, 0);
     expect(two.closesEpoch).toBe(true);
     expect(chain.execute([], { governance: [two] }, { closing: true }).governance[0]?.reason).toBe(
-      "the change would move 2 power, above F = 1",
+      "the change would move 2 voting power, more than the 1 that the chain can lose",
     );
     const one = signAction(chain, { kind: "set-members", members: [...members, fresh(1)] }, 1);
     chain.execute([], { governance: [one] }, { closing: true });

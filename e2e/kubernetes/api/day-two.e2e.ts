@@ -1,6 +1,3 @@
-/** Changes of a running swarm's volumes, and the deletion of its namespace, under the real admission and controllers. */
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect } from "vitest";
 import { createRandom } from "../../../lib/random.ts";
 import { seed } from "../../../lib/testing/property-seed.ts";
@@ -64,13 +61,13 @@ beforeAll(async () => {
     await suite.kubectl(["create", "-f", "-"], JSON.stringify(created));
   }
   const swarm = deriveManifest("quickstart", {
+    trialKeys: true,
     archive: null,
     storage: { size: "1Gi", storageClassName: "fixed" },
     gateway: { storage: { size: "1Gi" } },
     disruption: { allowSettlementPause: true },
   });
-  writeFileSync(join(directory, "swarm.yaml"), JSON.stringify(swarm));
-  manifest = await node.cli("key", "make-trial", "swarm.yaml");
+  manifest = JSON.stringify(swarm);
 });
 
 /** Starts the swarm in a new namespace, unless it runs. */

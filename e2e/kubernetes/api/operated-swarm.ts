@@ -3,7 +3,7 @@
  * runs the pods, and kubectl is the client.
  */
 import assert from "node:assert/strict";
-import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, symlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { bundledPrograms } from "../../../devnet/bundled-programs.ts";
 import { openEmbeddedCluster } from "../../../devnet/embedded-cluster.ts";
@@ -80,11 +80,11 @@ export async function applyQuickstart(suite: Suite<PlaneForDevnet>, directory: s
   startOperator();
   // Without an archive, former validators need not wait for it.
   const manifest = deriveManifest("quickstart", {
+    trialKeys: true,
     archive: null,
     podTemplate: { resources: { requests: { memory: "64Mi" } } },
   });
-  writeFileSync(join(directory, "quickstart.yaml"), JSON.stringify(manifest));
-  await suite.kubectl(["apply", "-f", "-"], await cli("key", "make-trial", "quickstart.yaml"));
+  await suite.kubectl(["apply", "-f", "-"], JSON.stringify(manifest));
   const watcher = watchSwarm(suite, "default", "quickstart");
   defer(watcher.stop);
   return {

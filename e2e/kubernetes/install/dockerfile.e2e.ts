@@ -40,7 +40,7 @@ function pull(reference: string, architecture: string, into: string): void {
 }
 
 scenario("no keys or packages of a working copy reach the builder", () => {
-  const local = [".swarm/kubeconfig", "trial.yaml", "release.key", "node_modules/a/index.js", ".git/config"];
+  const local = [".swarm/kubeconfig", "operator.hex", "release.key", "node_modules/a/index.js", ".git/config"];
   expect(filterContext(readFileSync(join(root, ".dockerignore"), "utf8"), local)).toEqual([]);
 });
 

@@ -2,9 +2,10 @@
  * Helm, kstatus and Argo CD agree with what runs. One swarm from `manifests/trial.yaml` goes through every state on a
  * real API server, and every version of its status is judged, not only the last.
  */
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { parseAllDocuments } from "yaml";
+import { parse } from "yaml";
 import { trailPublicKey } from "../../../lib/keys/trail-key.ts";
 import { progressIn } from "../../../operator/api/progress.ts";
 import type { ValidatorSwarmStatus } from "../../../operator/api/status.ts";
@@ -54,11 +55,7 @@ startListWatch({
 
 const cluster = lazy(async () => {
   const prepared = await prepareOperators(suite, directory, defer);
-  const made = await prepared.cli("key", "make-trial", join(root, "manifests/trial.yaml"));
-  const documents = parseAllDocuments(made).map((each) => each.toJS());
-  const trial = documents.find(({ kind }) => kind === "ValidatorSwarm");
-  for (const secret of documents.filter((each) => each !== trial))
-    await kubectl(["create", "-f", "-"], JSON.stringify(secret));
+  const trial = parse(readFileSync(join(root, "manifests/trial.yaml"), "utf8"));
   // Without an auditor, the status has a warning.
   const spec = { ...trial.spec, audit: { auditorKey: (await trailPublicKey(new Uint8Array(32))).trim() } };
   const release = (change: object, seconds: number) => helm({ ...trial, spec: { ...spec, ...change } }, seconds);

@@ -38,7 +38,7 @@ export const placementRules: readonly Rule[] = [
     sentence: {
       plain:
         "A region holds more power than may fail. Use more regions of equal weight, or set surviveRegionLoss to false.",
-      cel: `${celOverweight}.map(n, '%s holds %d power, more than F = %d: losing it would stop the swarm. Use at least %d regions of equal weight, lower its weight, or set surviveRegionLoss to false.'.format([n, ${cel.powerOf("n")}, ${cel.fault}, self.faultModel == 'Byzantine' ? 4 : 3]))[0]`,
+      cel: `${celOverweight}.map(n, '%s holds %d voting power, more than the %d that the swarm can lose without stopping. Use at least %d regions of equal weight, lower its weight, or set surviveRegionLoss to false.'.format([n, ${cel.powerOf("n")}, ${cel.fault}, self.faultModel == 'Byzantine' ? 4 : 3]))[0]`,
     },
   }),
   ofWholeChain({
@@ -67,16 +67,16 @@ export const placementRules: readonly Rule[] = [
     field: "rollout.promotion.stepPower",
     cel: `!has(self.rollout.promotion.stepPower) || self.rollout.promotion.stepPower <= ${cel.fault}`,
     sentence: {
-      plain: "A step may move at most F power. Lower it, or remove it to use F.",
-      cel: `'A step of %d power is more than F = %d. Lower it, or remove it to use F.'.format([self.rollout.promotion.stepPower, ${cel.fault}])`,
+      plain: "A step may move no more voting power than the swarm can lose without stopping. Lower it, or remove it.",
+      cel: `'A step of %d voting power is more than the %d that the swarm can lose without stopping. Lower it, or remove it.'.format([self.rollout.promotion.stepPower, ${cel.fault}])`,
     },
   }),
   ofWholeChain({
     field: "canary.seats",
     cel: `!has(self.canary) || ${celCanaryPower} <= ${cel.fault}`,
     sentence: {
-      plain: "Canary seats may hold at most F power. Use fewer.",
-      cel: `'%d canary seats hold at least %d power, more than F = %d. Use fewer, or add seats.'.format([self.canary.seats, ${celCanaryPower}, ${cel.fault}])`,
+      plain: "Canary seats may hold no more voting power than the swarm can lose without stopping. Use fewer.",
+      cel: `'%d canary seats hold at least %d voting power, more than the %d that the swarm can lose without stopping. Use fewer, or add seats.'.format([self.canary.seats, ${celCanaryPower}, ${cel.fault}])`,
     },
   }),
   {

@@ -53,7 +53,7 @@ const institutionSchema = z.strictObject({
     .meta({ description: "Residency zone of the institution's private data, such as EU. Default: none." }),
   key: publicKey().optional().meta({
     description:
-      "Ed25519 or hybrid public key of the institution, hexadecimal. If unset, the swarm starts with a development key.",
+      "Ed25519 or hybrid public key of the institution, hexadecimal. It may be left out only with `trialKeys`, or on the devnet.",
   }),
   certificateSubject: anyText(256).optional().meta({
     description:
@@ -113,7 +113,7 @@ const delegate = z
   .strictObject({
     key: publicKey().optional().meta({
       description:
-        "Ed25519 or hybrid public key of the delegate, hexadecimal. If unset, the swarm starts with a development key.",
+        "Ed25519 or hybrid public key of the delegate, hexadecimal. It may be left out only with `trialKeys`, or on the devnet.",
     }),
     limits: listMap(delegateLimit, ["currency"], 64)
       .min(1)

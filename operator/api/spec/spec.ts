@@ -80,6 +80,10 @@ export const spec = z.strictObject({
       "Institutions, accounts and governance with which the chain starts. Later changes go through governance. With `site`, list only the site's own institutions and their delegate.",
   }),
   authority: authority.meta({ description: "The operator's key on chain." }),
+  trialKeys: z.boolean().default(false).meta({
+    description:
+      "Whether the operator generates the keys that a new swarm lacks: its own, and those that `genesis` leaves out. It stores them in the Secrets `<swarm>-governance` and `<swarm>-institutions`, and never replaces one. Whoever can read these can pay for every bank, so use it only for a trial.",
+  }),
   site: site.optional().meta({
     description:
       "Makes the swarm one site of a chain that several clusters share (docs/operations/sites.md). The operator publishes a card and waits for `swarm site join`; weights, zones and governed parameters then need governance. Default: the swarm starts a chain of its own.",

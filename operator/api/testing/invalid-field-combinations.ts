@@ -109,7 +109,7 @@ export const invalidRules: readonly InvalidSpec[] = [
     set: { "spec.regions.0.weight": 36 },
     field: "spec.placement.surviveRegionLoss",
     message:
-      "eu-west holds 36 power, more than F = 23: losing it would stop the swarm. Use at least 4 regions of equal weight, lower its weight, or set surviveRegionLoss to false.",
+      "eu-west holds 36 voting power, more than the 23 that the swarm can lose without stopping. Use at least 4 regions of equal weight, lower its weight, or set surviveRegionLoss to false.",
   },
   {
     name: "an unknown required region",
@@ -134,13 +134,15 @@ export const invalidRules: readonly InvalidSpec[] = [
     name: "a promotion in steps above F",
     set: { "spec.rollout.promotion.stepPower": 16 },
     field: "spec.rollout.promotion.stepPower",
-    message: "A step of 16 power is more than F = 15. Lower it, or remove it to use F.",
+    message:
+      "A step of 16 voting power is more than the 15 that the swarm can lose without stopping. Lower it, or remove it.",
   },
   {
     name: "too many canaries",
     set: { "spec.canary": { seats: 2 } },
     field: "spec.canary.seats",
-    message: "2 canary seats hold at least 24 power, more than F = 15. Use fewer, or add seats.",
+    message:
+      "2 canary seats hold at least 24 voting power, more than the 15 that the swarm can lose without stopping. Use fewer, or add seats.",
   },
   {
     name: "maxSeats below minSeats",

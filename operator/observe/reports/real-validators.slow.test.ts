@@ -131,7 +131,7 @@ test("a new key without its proof is not signed, and a change above F is refused
   expect(await submit("grow", [...current, newcomer])).toMatchObject({ kind: "not-possible" });
   expect(await submit("shrink", current.slice(0, 2))).toMatchObject({
     kind: "not-taken",
-    message: expect.stringContaining("the change would move 24 power, above F = 7"),
+    message: expect.stringContaining("the change would move 24 voting power, more than the 7 that the chain can lose"),
   });
 });
 

@@ -64,7 +64,7 @@ export function approveVersion(
   const left = powerIn([...new Set(leaveBehind)].flatMap((site) => seatsOfSite(set, site)));
   const { fault } = computeThresholds(set.members, set.faultModel);
   return left > fault
-    ? `it would leave ${left} power behind, above F = ${fault}`
+    ? `it would leave ${left} voting power behind, more than the ${fault} that the chain can lose`
     : { ...protocol, approved: { version, leaveBehind } };
 }
 

@@ -92,6 +92,6 @@ test("a set with F = 0 can grow again", () => {
   const { govern } = foundConsortium([1, 1, 1, 1]);
   for (const site of "dc") expect(govern({ kind: "expel-site", site })).toBe("");
   const growth = (power: number): ActionDocument => ({ kind: "set-members", members: [byHand(power)] });
-  const tooMuch = expect.stringContaining("above F");
+  const tooMuch = expect.stringContaining("that the chain can lose");
   expect([growth(1), forced(growth(9)), forced(growth(1))].map(govern)).toEqual([tooMuch, tooMuch, ""]);
 });

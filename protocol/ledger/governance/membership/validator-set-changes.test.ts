@@ -74,7 +74,7 @@ describe("the power that moves", () => {
     if (!first || !second) throw new Error("no members");
     const one: ActionDocument = { kind: "set-members", members: [fresh(1, first.region)], remove: [first.id] };
     const two: ActionDocument = { kind: "set-members", members: [fresh(2, second.region)], remove: [second.id] };
-    const refused = "the change would move 2 power, above F = 1";
+    const refused = "the change would move 2 voting power, more than the 1 that the chain can lose";
     expect(executeActions(chain, one, two)).toEqual(["", refused]);
     expect(executeActions(chain, two)).toEqual([""]);
     const third = testChain();
@@ -92,14 +92,14 @@ describe("a set", () => {
     const setMembers = (next: Members) => executeActions(chain, { kind: "set-members", ...diffSeats(members, next) });
     expect(setMembers(members.slice(1))).toEqual([
       // Three members tolerate no fault, so F = 0.
-      "the change would move 1 power, above F = 0",
+      "the change would move 1 voting power, more than the 0 that the chain can lose",
     ]);
     expect(setMembers(members.with(0, fresh(1, "us-east")))).toEqual([
       "region eu-west would hold 0 power, settlement requires 1",
     ]);
     expect(setMembers([...members, { ...fresh(1), zones: ["US"] }])).toEqual(["the chain has no zone US"]);
     expect(setMembers(members.with(0, { ...first, power: 2 }))).toEqual([
-      "a member would hold more than F power: no member could be replaced any more",
+      "a member would hold more voting power than the chain can lose: no member could be replaced any more",
     ]);
     expect(setMembers(members.with(0, { ...first, peerKey: hex(5, 32) }))).toEqual([
       `${first.id}: a key pair changes as a whole`,

@@ -230,9 +230,12 @@ function changeSet(state: ChainState, before: ValidatorSet, set: LedgerSet, with
   if (restored >= will.quorum - was.fault) return refuse(`the change would restore ${restored} power at once`);
   // Where the next F is 0 too, a set can only grow by seats that its next quorum needs.
   const mayExceed = withoutLiveQuorum && !isRotatable(before.members, faultModel) && canReadersFollow(before, members);
-  if (moved > fault && !mayExceed) return refuse(`the change would move ${moved} power, above F = ${fault}`);
+  if (moved > fault && !mayExceed)
+    return refuse(`the change would move ${moved} voting power, more than the ${fault} that the chain can lose`);
   if (isRotatable(before.members, faultModel) && !isRotatable(members, faultModel))
-    return refuse("a member would hold more than F power: no member could be replaced any more");
+    return refuse(
+      "a member would hold more voting power than the chain can lose: no member could be replaced any more",
+    );
   for (const [region, minPower] of Object.entries(requiredRegions)) {
     const held = powerIn(members, region);
     // A region that slashing left short must not block other regions' changes.

@@ -3,7 +3,8 @@ import type { ActionDocument } from "../../state/governance/action.ts";
 import { keyOf, seatOf, validatorKeys } from "../../testing/consortium.ts";
 import { foundOneCluster, rotation } from "../../testing/one-cluster.ts";
 
-const needsOwner = "keys that the owner has not approved would get 24 power in a day, above F = 15";
+const needsOwner =
+  "keys that the owner has not approved would get 24 voting power in a day, more than the 15 that the chain can lose";
 const seats = ["a-0", "a-1", "a-2", "a-3"];
 const green = (seat: string) => `${seat}-green`;
 
@@ -51,7 +52,7 @@ test.each<[string, object]>([
 ])("%s counts like a rotation", (_, changes) => {
   const { ask } = guarded();
   expect(ask(promote("a-0"))).toBe("");
-  expect(ask({ kind: "set-seats", site: "a", ...changes })).toContain("would get 24 power in a day");
+  expect(ask({ kind: "set-seats", site: "a", ...changes })).toContain("would get 24 voting power in a day");
 });
 
 test("keys that were seated days ago gain nothing by weights, their own or the others'", () => {

@@ -50,7 +50,7 @@ export function chargeUnapproved(record: KeyApproval, change: OperatorChange): K
     if (time < at + dayMs) recent += power;
   }
   if (!isGain || recent <= fault) return { ...record, gainedAt };
-  return `keys that the owner has not approved would get ${recent} power in a day, above F = ${fault}`;
+  return `keys that the owner has not approved would get ${recent} voting power in a day, more than the ${fault} that the chain can lose`;
 }
 
 /** Returns the peer keys of the site's members and learners. */

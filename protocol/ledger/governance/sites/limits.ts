@@ -39,7 +39,7 @@ export function checkSiteLimits(
   const reserved = `${action.kind} is the governance set's to ask for`;
   if ("site" in action && action.site !== site.name) return `${site.name} cannot act for ${action.site}`;
   if (waivesLiveQuorum(action) && !mayWaiveLiveQuorum(set, site, role, action))
-    return "withoutLiveQuorum needs the governance set, or for rotate-seat the owner of a site with at most F power";
+    return "withoutLiveQuorum needs the governance set, or for rotate-seat the owner of a site that the chain can do without";
   switch (action.kind) {
     case "rotate-seat":
       return checkOwn([action.seat]);

@@ -213,6 +213,9 @@ test("version 9 is refused, and an approved version waits until the sites know i
   for (const seat of [1, 2, 3]) chain.execute([], {}, { header: { proposer: seatIndex(seat), protocol: 2 } });
   for (const site of "bcd") run(bySite(site, { kind: "set-site-profile", site, profile: { protocolVersion: 2 } }));
   expect(ledger.unknownRules).toBeUndefined();
-  expect([activate(2, "a", "b"), activate(2, "a")]).toEqual(["it would leave 24 power behind, above F = 15", ""]);
+  expect([activate(2, "a", "b"), activate(2, "a")]).toEqual([
+    "it would leave 24 voting power behind, more than the 15 that the chain can lose",
+    "",
+  ]);
   expect(ledger.unknownRules).toEqual({ version: 2, height: ledger.executed.height + 64 });
 });

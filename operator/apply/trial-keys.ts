@@ -1,13 +1,20 @@
 /**
- * Devnet keys, generated on first use and stored in Secrets beside the swarm. For development only: in a cluster the
- * keys' owners provide them (`operator/apply/read-key-secrets.ts`).
+ * Keys for a trial, which the operator generates and stores in Secrets beside the swarm. The devnet always uses them,
+ * and a cluster only for `spec.trialKeys`. Otherwise the keys' owners provide them (`read-key-secrets.ts`).
  */
 import { randomBytes } from "node:crypto";
-import { type InstitutionKeys, type KeyResult, type Keys, readSeed } from "../operator/apply/read-key-secrets.ts";
-import type { ApiClient } from "../operator/kube/api-client.ts";
-import { secrets } from "../operator/kube/kinds.ts";
-import { isRecord, type JsonRecord, pathOf, type StoredObject } from "../operator/kube/object-types-and-accessors.ts";
-import { delegateKey, institutionKeys, operatorKeySecret, swarmLabels } from "../operator/objects/names.ts";
+import type { ApiClient } from "../kube/api-client.ts";
+import { secrets } from "../kube/kinds.ts";
+import { isRecord, type JsonRecord, pathOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
+import { delegateKey, institutionKeys, operatorKeySecret, swarmLabels } from "../objects/names.ts";
+import {
+  createProvidedKeys,
+  hasChain,
+  type InstitutionKeys,
+  type KeyResult,
+  type Keys,
+  readSeed,
+} from "./read-key-secrets.ts";
 
 const deadlineMs = 10_000;
 
@@ -15,8 +22,23 @@ type Contents =
   | { readonly kind: "ok"; readonly data: Readonly<Record<string, string>> }
   | { readonly kind: "missing"; readonly reason: string };
 
+/** Keys in a cluster: those that their owners provide, unless the spec asks for trial keys. */
+export function createClusterKeys(api: ApiClient, signal: AbortSignal): Keys {
+  const provided = createProvidedKeys(api, signal);
+  const generated = createTrialKeys(api, signal);
+  return {
+    operator(swarm, spec) {
+      // A chain that has started would not know a new key. And an editor must not make the operator write to a Secret
+      // of the editor's choice.
+      const generates = spec.trialKeys && !hasChain(swarm) && spec.authority.keySecretName === undefined;
+      return (generates ? generated : provided).operator(swarm, spec);
+    },
+    institutions: (swarm, spec, bics) => (spec.trialKeys ? generated : provided).institutions(swarm, spec, bics),
+  };
+}
+
 /** Creates missing keys and never replaces existing ones, because a chain depends on them. */
-export function createDevelopmentKeys(api: ApiClient, signal: AbortSignal): Keys {
+export function createTrialKeys(api: ApiClient, signal: AbortSignal): Keys {
   /** Returns the contents of a Secret with one seed for each name; missing seeds are created. */
   async function ensureSeeds(swarm: StoredObject, secret: string, names: readonly string[]): Promise<Contents> {
     const { name, namespace } = swarm.metadata;
@@ -64,7 +86,7 @@ export function createDevelopmentKeys(api: ApiClient, signal: AbortSignal): Keys
       const key = readSeed(found.data["key"] ?? "");
       return key ? { kind: "ok", key } : missing(invalidSeedMessage(secret, "key"));
     },
-    async institutions(swarm, bics): Promise<InstitutionKeys> {
+    async institutions(swarm, _, bics): Promise<InstitutionKeys> {
       const secret = institutionKeys(swarm.metadata.name);
       const found = await ensureSeeds(
         swarm,

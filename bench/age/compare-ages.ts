@@ -1,4 +1,4 @@
-/** The figure `age`: measures a new and an aged chain in turns (docs/internals/benchmarks.md, An old chain). */
+/** The figure `age`: measures a new and an aged chain in turns (docs/internals/benchmarks.md, An old swarm). */
 import { rmSync, statfsSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";

@@ -6,7 +6,7 @@ export type Program = (typeof programs)[number];
 
 export type LoadName = (typeof loadNames)[number];
 
-/** The counters, with the titles of their columns. docs/internals/benchmarks.md defines them. */
+/** The counters, with the titles of their columns. docs/internals/speed-checks.md defines them. */
 export const counterTitles = {
   promises: "promises",
   heapBytes: "heap, B",

@@ -108,11 +108,14 @@ test("untested blocks are few and each gives a reason", () => {
     "operations/hardware-keys.md#a-key-in-aws-kms: an AWS account",
     "operations/install.md#the-image: a container engine and a registry",
     "operations/install.md#the-image: a registry",
+    "tutorial/first-cluster.md#install-prometheus-and-grafana: the Prometheus community's chart",
+    "tutorial/first-cluster.md#install-prometheus-and-grafana: a running Grafana",
+    "tutorial/first-cluster.md#4-run-a-chaos-experiment: Chaos Mesh's chart",
   ]);
 });
 
-test("the README leads from a clone to a payment on a cluster in at most six commands", () => {
-  const { blocks } = sections.find(({ link }) => link === "../README.md#run-it-on-kubernetes")!;
+test("the tutorial leads from a clone to a payment on a cluster in at most six commands", () => {
+  const blocks = sections.flatMap(({ link, blocks }) => (/first-cluster\.md#[12]-/.test(link) ? blocks : []));
   const script = blocks.map(({ commands }) => commands.replaceAll("\\\n", " ")).join("");
   const commands = script.trim().split(/\n|\|+|&&|;|\$\(/);
   expect(commands.length).toBeLessThanOrEqual(6);

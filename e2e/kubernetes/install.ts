@@ -16,10 +16,15 @@ const indented = (text: string) => text.trimEnd().replaceAll("\n", "\n        ")
 
 export async function installChart(suite: Suite): Promise<string> {
   const { kubectl } = suite;
-  for (const [kind, plural] of Object.entries(prometheusKinds))
-    await kubectl(["apply", "-f", "-"], JSON.stringify(buildStubCrd(kind, plural)));
+  await definePrometheusKinds(suite);
   await runDocCommands("operations/on-call.md#install", terminalOf(suite));
   return indented(await kubectl(["get", "pods", "-n", operatorNamespace, "-o", "wide"]));
+}
+
+/** Lets the chart's monitoring be installed, although no Prometheus Operator acts on it. */
+export async function definePrometheusKinds({ kubectl }: Suite): Promise<void> {
+  for (const [kind, plural] of Object.entries(prometheusKinds))
+    await kubectl(["apply", "-f", "-"], JSON.stringify(buildStubCrd(kind, plural)));
 }
 
 /** Kinds of the Prometheus Operator, which the chart uses and this cluster lacks. */

@@ -1,7 +1,7 @@
 /** Measures the host against the reference machine, by verifying BLS signatures. */
 import blst from "@chainsafe/blst";
 
-/** Duration of one verification on the reference machine, ms (docs/internals/benchmarks.md). */
+/** Duration of one verification on the reference machine, ms (docs/internals/speed-checks.md). */
 const referenceMs = 0.95;
 const verifications = 200;
 

@@ -33,8 +33,10 @@ test("user-chosen names are quoted, because YAML does not read `no` or `123` as 
   expect(bare ?? []).toEqual([]);
 });
 
-test("the notes give the README's next step", () => {
-  const [step] = /^.* key make-trial .*$/m.exec(readFileSync(join(chart, "../../README.md"), "utf8"))!;
+test("the notes give the tutorial's next step", () => {
+  const [step] = /^kubectl apply -f \S+/m.exec(
+    readFileSync(join(chart, "../../docs/tutorial/first-cluster.md"), "utf8"),
+  )!;
   expect(readFileSync(join(chart, "templates/NOTES.txt"), "utf8")).toContain(step);
 });
 

@@ -26,7 +26,7 @@ async function quickstart(): Promise<void> {
   let code: number | null = null;
   try {
     await devnet.waitForLine(/the sample banks have stopped/);
-    await runDocCommands("../README.md#settle-a-payment-in-five-minutes", { directory, env });
+    await runDocCommands("../README.md#try-it", { directory, env });
     await runShell(quickstartCommands, directory);
   } finally {
     code = await devnet.stop();

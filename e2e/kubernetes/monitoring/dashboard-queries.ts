@@ -12,8 +12,8 @@ const scrapeIntervalMs = 1_000;
 /** Samples bear the time at which their scrape began, so the answer for a more recent time may still change, ms. */
 const scrapeDelayMs = 3 * scrapeIntervalMs;
 /** Replaces the variables as Grafana does. */
-export const interpolateVariables = (expr: string) =>
-  expr.replaceAll("$swarm", "default/quickstart").replaceAll("$seat", ".*").replaceAll("$__rate_interval", "10s");
+export const interpolateVariables = (expr: string, swarm = "default/quickstart") =>
+  expr.replaceAll("$swarm", swarm).replaceAll("$seat", ".*").replaceAll("$__rate_interval", "10s");
 
 /** Names a series as Grafana does. Throws if it lacks a label that the legend uses. */
 export const formatLegend = (legend: string, labels: Series["labels"]) =>

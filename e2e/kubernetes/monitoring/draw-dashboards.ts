@@ -48,9 +48,9 @@ export async function bundlePage(directory: string): Promise<void> {
   });
 }
 
-async function queryTarget(prometheus: Prometheus, { expr, legendFormat, instant }: Target, range: TimeRange) {
+async function queryTarget({ prometheus, swarm }: Drawing, { expr, legendFormat, instant }: Target, range: TimeRange) {
   const asked = instant ? { ...range, from: range.to } : range;
-  const found = await prometheus.queryRange(interpolateVariables(expr), asked);
+  const found = await prometheus.queryRange(interpolateVariables(expr, swarm), asked);
   return found.map(({ labels, samples }) => ({ name: formatLegend(legendFormat, labels), samples }));
 }
 
@@ -59,19 +59,22 @@ export interface Drawing {
   readonly prometheus: Prometheus;
   /** Directory of `bundlePage`. */
   readonly bundle: string;
+  /** The swarm to show, as `namespace/name`. Default: the quickstart. */
+  readonly swarm?: string;
 }
 
 /** Writes the dashboard `name` to `file` as a PNG. Rejects if a query fails or a component throws. */
 export async function drawDashboard(
-  { browser, prometheus, bundle }: Drawing,
+  drawing: Drawing,
   name: string,
   range: TimeRange,
   file: string,
 ): Promise<readonly DrawnPanel[]> {
+  const { browser, bundle } = drawing;
   const dashboard: DashboardJson = JSON.parse(readFileSync(join(dashboardsFolder, `${name}.json`), "utf8"));
   const panels = await Promise.all(
     dashboard.panels.map(async (panel) => {
-      const series = await Promise.all((panel.targets ?? []).map((each) => queryTarget(prometheus, each, range)));
+      const series = await Promise.all((panel.targets ?? []).map((each) => queryTarget(drawing, each, range)));
       return { ...panel, series: series.flat() };
     }),
   );

@@ -8,7 +8,7 @@ import type { Terminal } from "../../../testkit/docs/command-runner.ts";
 /** The payment of manifests/samples/first-payment.xml. */
 export const uetr = "7d1f0c52-3b8e-4a46-9c17-5e2a6b90d4f3";
 
-/** Pays on a cluster with nodes, and gets the proof from the command and from the console, through real kubelets. */
+/** Gets the proof of that payment on a cluster with nodes, from the command and from the console, through real kubelets. */
 export async function testFirstProof({ directory, env }: Terminal, namespace: string): Promise<string> {
   const options = { cwd: directory, env };
   async function swarm(...args: readonly string[]): Promise<string> {
@@ -16,7 +16,6 @@ export async function testFirstProof({ directory, env }: Terminal, namespace: st
     assert(code === 0, stdout + stderr);
     return stdout;
   }
-  await swarm("submit", "--today", "manifests/samples/first-payment.xml");
   await swarm("proof", "fetch", uetr, "-o", "proof.bin");
   const [verdict = ""] = (await swarm("proof", "verify", "proof.bin")).split("\n");
 

@@ -5,8 +5,7 @@ metadata:
   name: pod-kill
   annotations:
     validatorswarm.io/hypothesis: >-
-      A seat returns with its old identity: everything that it signed is on its volume, and no acknowledged payment was
-      only there.
+      Payments go on, and none is lost. The validator comes back with its keys, and remembers all that it signed.
     validatorswarm.io/symptom: restarts +1
     validatorswarm.io/commit-gap: 5s
     validatorswarm.io/settlement-gap: 30s

@@ -185,7 +185,7 @@ export function planDismissals(facts: Facts): readonly Decision[] {
       epoch: chain.epoch,
       what: `without ${dismiss.join(", ")}`,
       body: { kind: "change-learners", admit: [], dismiss },
-      reason: "LearnersObsolete",
+      reason: "RemovingOldValidators",
       message: `Withdrawing the admission of validators that have no seat and are no longer needed: ${dismiss.join(", ")}.`,
     }),
   ];

@@ -17,6 +17,7 @@ const shadowProgress = (name: "operator_rollout_shadow_blocks" | "operator_rollo
 const waiting = of("operator_rollout_waiting");
 const restarting = of("operator_rollout_waiting", { reason: ["LockHeld", "UpdatedPodNotVoting"] });
 const shadowing = of("operator_rollout_waiting", { reason: "Shadowing" });
+const sealing = of("operator_rollout_waiting", { reason: "AwaitingSeal" });
 
 /** 1 for each pod of a blue-green rollout, with the label `fleet`. A pod has the name of its identity. */
 const fleets = `group by (pod, fleet) (label_replace(${of("operator_rollout_identity_power")}, "pod", "$1", "identity", "(.*)"))`;
@@ -56,7 +57,7 @@ export const rollout: Dashboard = {
       {
         title: "Waits for",
         description:
-          "Why the rollout does not go on yet; `swarm status` says it in a sentence. In orange: it waits for a person, or for the swarm to recover.",
+          "Why the rollout does not go on yet; `swarm status` says it in a sentence. Signatures: validators sign each change of a seat before the next. In orange: it waits for a person, or for the swarm to recover.",
         ...verdict(
           {
             when: of("operator_rollout_waiting", {
@@ -68,6 +69,7 @@ export const rollout: Dashboard = {
           { when: `${waiting} and on () ${halted}`, text: "{{reason}}", tone: "warning" },
           { when: restarting, text: "A restart", tone: "changing" },
           { when: shadowing, text: "The shadow", tone: "changing" },
+          { when: sealing, text: "Signatures", tone: "changing" },
           { when: waiting, text: "{{reason}}", tone: "changing" },
           { when: stages, text: "Nothing", tone: "good" },
         ),
@@ -109,9 +111,9 @@ export const rollout: Dashboard = {
           Idle: toneColors.unknown,
           Restarting: "purple",
           Starting: "yellow",
-          Shadowing: "purple",
+          Shadowing: "light-blue",
           AwaitingPromotion: "orange",
-          Promoting: "blue",
+          Promoting: "purple",
           Promoted: "green",
           RollingBack: "red",
           Recovering: "dark-red",

@@ -183,7 +183,7 @@ function reportCrashes(opened: SwarmObserver): readonly string[] {
   const seen: string[] = [];
   opened.onCrash(({ pod, cause }) => {
     seen.push(pod);
-    progress(red(`${pod} ended (${cause}) and starts again; see ${join(opened.view.layout.logs, `${pod}.log`)}`));
+    progress(red(`${pod} ended (${cause}) and will be restarted; see ${join(opened.view.layout.logs, `${pod}.log`)}`));
   });
   return seen;
 }
@@ -208,6 +208,7 @@ async function serve(
   const stopLinks = followLinkAges(opened, (read) => {
     links = read;
   });
+  progress("the swarm keeps running until you press Ctrl-C");
   const stop = showDashboard(opened, live, undefined, () => links);
   if (plan) await runDemo({ plan, cluster, view: opened.view, live, progress, signal: stopping });
   await waitForAbort(stopping);

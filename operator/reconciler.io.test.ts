@@ -64,8 +64,8 @@ function runOperator(image: string) {
     platform: { ...clusterPlatform(image, "operators"), tlsSecret: () => undefined },
     validators,
     keys: {
-      operator: async ({ metadata: { name } }) => {
-        if (name === "sick") throw new Error("unexpected failure");
+      operator: async ({ swarm }) => {
+        if (swarm.metadata.name === "sick") throw new Error("unexpected failure");
         return { kind: "ok", key: modelKey };
       },
       institutions: async () => ({ kind: "ok", keys: new Map() }),

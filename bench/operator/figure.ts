@@ -112,7 +112,7 @@ function startMeasuredOperator(api: ApiClient, signal: AbortSignal) {
     validators,
     keys: {
       operator: async () => ({ kind: "ok", key: modelKey }),
-      institutions: async (_swarm, _spec, bics) => ({
+      institutions: async (_, bics) => ({
         kind: "ok",
         keys: new Map(bics.map((bic) => [bic, modelKey.publicKey])),
       }),

@@ -57,7 +57,7 @@ export async function runBanks(options: BanksOptions): Promise<void> {
   const crashed: string[] = [];
   all.onCrash(({ pod, cause }) => {
     crashed.push(pod);
-    progress(red(`${pod} ended (${cause}) and starts again`));
+    progress(red(`${pod} ended (${cause}) and will be restarted`));
   });
   const live = startLiveStats(all.view);
   running.defer(live.close);

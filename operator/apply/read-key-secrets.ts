@@ -20,16 +20,20 @@ export type InstitutionKeys =
   /** A sentence that names the institution. */
   | { readonly kind: "missing"; readonly reason: string };
 
+/** The swarm whose keys are wanted. */
+export interface KeyRequest {
+  readonly swarm: StoredObject;
+  readonly spec: ValidatorSwarmSpec;
+  /** Whether its genesis exists, so that a chain already depends on its keys. */
+  readonly hasChain: boolean;
+}
+
 /** Source of keys, provided by the platform. */
 export interface Keys {
   /** The operator's own key for this swarm. */
-  readonly operator: (swarm: StoredObject, spec: ValidatorSwarmSpec) => Promise<KeyResult>;
+  readonly operator: (request: KeyRequest) => Promise<KeyResult>;
   /** Public keys of institutions whose keys the spec leaves out. */
-  readonly institutions: (
-    swarm: StoredObject,
-    spec: ValidatorSwarmSpec,
-    bics: readonly string[],
-  ) => Promise<InstitutionKeys>;
+  readonly institutions: (request: KeyRequest, bics: readonly string[]) => Promise<InstitutionKeys>;
 }
 
 const deadlineMs = 10_000;
@@ -50,16 +54,17 @@ const trialAdvice = "For a trial, set spec.trialKeys: true instead, and the oper
  */
 export function createProvidedKeys(api: ApiClient, signal: AbortSignal): Keys {
   return {
-    async operator(swarm, { authority }) {
+    async operator({ swarm, spec: { authority }, hasChain }) {
       const secret = authority.keySecretName ?? operatorKeySecret(swarm.metadata.name);
       const path = pathOf(secrets, swarm.metadata.namespace, secret);
       const answer = await api.request({ method: "GET", path, signal, deadlineMs });
       if (answer.kind === "failed") {
         const { status, message } = answer.failure;
         if (status !== 404) return missing(`Secret ${secret}, with the operator's key, cannot be read: ${message}.`);
-        const advice = hasChain(swarm)
+        const offer = authority.keySecretName === undefined ? ` ${trialAdvice}` : "";
+        const advice = hasChain
           ? "Without its key the operator cannot replace validators. Restore it from a backup."
-          : `Create it with the operator's signing key, an ed25519 seed of 64 hexadecimal digits, under \`key\`. ${trialAdvice}`;
+          : `Create it with the operator's signing key, an ed25519 seed of 64 hexadecimal digits, under \`key\`.${offer}`;
         return missing(`Secret ${secret} does not exist. ${advice}`);
       }
       const key = readSeed(Buffer.from(textAt(answer.body["data"], "key"), "base64").toString("utf8"));
@@ -67,7 +72,7 @@ export function createProvidedKeys(api: ApiClient, signal: AbortSignal): Keys {
         ? { kind: "ok", key }
         : missing(`Secret ${secret} holds no ed25519 seed under \`key\`: 64 hexadecimal digits are needed.`);
     },
-    institutions: async (_swarm, _spec, [bic]) =>
+    institutions: async (_, [bic]) =>
       bic === undefined
         ? { kind: "ok", keys: new Map() }
         : missing(
@@ -75,8 +80,5 @@ export function createProvidedKeys(api: ApiClient, signal: AbortSignal): Keys {
           ),
   };
 }
-
-/** Whether the swarm's chain has started, and so knows the operator's key. */
-export const hasChain = (swarm: StoredObject) => textAt(swarm["status"], "chainId") !== "";
 
 const missing = (reason: string) => ({ kind: "missing", reason }) as const;

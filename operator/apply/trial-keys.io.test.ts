@@ -6,43 +6,51 @@ import { createClusterKeys } from "./trial-keys.ts";
 
 const [frankfurt, stockholm] = ["QSWADEFFXXX", "QSWDSESSXXX"];
 
+const refused = (text: RegExp) => ({ kind: "missing", reason: expect.stringMatching(text) });
+
 async function setUp() {
   const { swarm, spec, fixture, all } = await createSwarmFixture("trial", secrets);
   onTestFinished(() => fixture[Symbol.asyncDispose]());
-  const keys = createClusterKeys(fixture.api, fixture.stop.signal);
-  return { swarm, spec, keys, secretNames: () => all().map(({ metadata }) => metadata.name) };
+  return {
+    keys: createClusterKeys(fixture.api, fixture.stop.signal),
+    stored: all,
+    request: (changes: object = {}, hasChain = false) => ({ swarm, spec: { ...spec, ...changes }, hasChain }),
+  };
 }
 
 test("a trial gets its keys once, and keeps them when its chain has started", async () => {
-  const { swarm, spec, keys, secretNames } = await setUp();
-  const operator = await keys.operator(swarm, spec);
-  const banks = await keys.institutions(swarm, spec, [frankfurt, stockholm]);
+  const { keys, request, stored } = await setUp();
+  const operator = await keys.operator(request());
+  const banks = await keys.institutions(request(), [frankfurt, stockholm]);
   expect([operator.kind, banks.kind]).toEqual(["ok", "ok"]);
-  expect(secretNames()).toEqual(["trial-governance", "trial-institutions"]);
-  expect(await keys.operator(swarm, spec)).toEqual(operator);
-  expect(await keys.operator({ ...swarm, status: { chainId: "ab" } }, spec)).toEqual(operator);
-  expect(await keys.institutions(swarm, spec, [frankfurt, stockholm])).toEqual(banks);
+  expect(stored().map(({ metadata }) => metadata.name)).toEqual(["trial-governance", "trial-institutions"]);
+  for (const hasChain of [false, true]) {
+    expect(await keys.operator(request({}, hasChain))).toEqual(operator);
+    expect(await keys.institutions(request({}, hasChain), [frankfurt, stockholm])).toEqual(banks);
+  }
 });
 
 test("without trialKeys nothing is generated, and the message offers it", async () => {
-  const { swarm, spec, keys, secretNames } = await setUp();
-  const plain = { ...spec, trialKeys: false };
-  const missing = { kind: "missing", reason: expect.stringContaining("spec.trialKeys") };
-  expect(await keys.operator(swarm, plain)).toEqual(missing);
-  expect(await keys.institutions(swarm, plain, [frankfurt])).toEqual(missing);
-  expect(secretNames()).toEqual([]);
+  const { keys, request, stored } = await setUp();
+  expect(await keys.operator(request({ trialKeys: false }))).toEqual(refused(/spec\.trialKeys/));
+  expect(await keys.institutions(request({ trialKeys: false }), [frankfurt])).toEqual(refused(/spec\.trialKeys/));
+  expect(stored()).toEqual([]);
 });
 
-test("a chain whose operator key is lost gets no new one, which it would not know", async () => {
-  const { swarm, spec, keys, secretNames } = await setUp();
-  const reason = expect.stringMatching(/trial-governance does not exist.*backup/);
-  expect(await keys.operator({ ...swarm, status: { chainId: "ab" } }, spec)).toEqual({ kind: "missing", reason });
-  expect(secretNames()).toEqual([]);
+test("a chain that exists or is restored gets no new keys, which it would not know", async () => {
+  const { keys, request, stored } = await setUp();
+  expect(await keys.operator(request({}, true))).toEqual(refused(/trial-governance does not exist.*backup/));
+  for (const old of [request({}, true), request({ restoreFrom: {} })])
+    expect(await keys.institutions(old, [frankfurt])).toEqual(refused(/trial-institutions lacks .*copy its Secret/));
+  expect(stored()).toEqual([]);
 });
 
-test("the operator writes to no Secret that the spec names", async () => {
-  const { swarm, spec, keys, secretNames } = await setUp();
-  const named = { ...spec, authority: { keySecretName: "another-teams" } };
-  expect(await keys.operator(swarm, named)).toMatchObject({ kind: "missing" });
-  expect(secretNames()).toEqual([]);
+test("trial keys go into no Secret that exists, or that the spec names", async () => {
+  const { keys, request, stored } = await setUp();
+  await keys.institutions(request(), [frankfurt]);
+  const before = stored();
+  expect(await keys.institutions(request(), [frankfurt, stockholm])).toEqual(refused(/lacks QSWDSESSXXX\.hex/));
+  const named = request({ authority: { keySecretName: "another-teams" } });
+  expect(await keys.operator(named)).toEqual(refused(/another-teams does not exist.*under `key`\.$/));
+  expect(stored()).toEqual(before);
 });

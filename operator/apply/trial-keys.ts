@@ -5,12 +5,12 @@
 import { randomBytes } from "node:crypto";
 import type { ApiClient } from "../kube/api-client.ts";
 import { secrets } from "../kube/kinds.ts";
-import { isRecord, type JsonRecord, pathOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
+import { isRecord, type JsonRecord, pathOf } from "../kube/object-types-and-accessors.ts";
 import { delegateKey, institutionKeys, operatorKeySecret, swarmLabels } from "../objects/names.ts";
 import {
   createProvidedKeys,
-  hasChain,
   type InstitutionKeys,
+  type KeyRequest,
   type KeyResult,
   type Keys,
   readSeed,
@@ -22,26 +22,30 @@ type Contents =
   | { readonly kind: "ok"; readonly data: Readonly<Record<string, string>> }
   | { readonly kind: "missing"; readonly reason: string };
 
+/** Says whether the seeds that a Secret lacks may be generated. */
+type Permission = (request: KeyRequest, secretExists: boolean) => boolean;
+
 /** Keys in a cluster: those that their owners provide, unless the spec asks for trial keys. */
 export function createClusterKeys(api: ApiClient, signal: AbortSignal): Keys {
   const provided = createProvidedKeys(api, signal);
-  const generated = createTrialKeys(api, signal);
+  // A chain that exists would not know a new key, and a Secret that exists may be an administrator's.
+  const trial = createTrialKeys(api, signal, ({ hasChain, spec }, exists) => !hasChain && !spec.restoreFrom && !exists);
   return {
-    operator(swarm, spec) {
-      // A chain that has started would not know a new key. And an editor must not make the operator write to a Secret
-      // of the editor's choice.
-      const generates = spec.trialKeys && !hasChain(swarm) && spec.authority.keySecretName === undefined;
-      return (generates ? generated : provided).operator(swarm, spec);
+    operator(request) {
+      const { spec, hasChain } = request;
+      // An editor must not make the operator create a Secret under a name of the editor's choice.
+      const isTrial = spec.trialKeys && !hasChain && spec.authority.keySecretName === undefined;
+      return (isTrial ? trial : provided).operator(request);
     },
-    institutions: (swarm, spec, bics) => (spec.trialKeys ? generated : provided).institutions(swarm, spec, bics),
+    institutions: (request, bics) => (request.spec.trialKeys ? trial : provided).institutions(request, bics),
   };
 }
 
-/** Creates missing keys and never replaces existing ones, because a chain depends on them. */
-export function createTrialKeys(api: ApiClient, signal: AbortSignal): Keys {
+/** Creates missing keys where `mayGenerate` allows it, and never replaces one, because a chain depends on them. */
+export function createTrialKeys(api: ApiClient, signal: AbortSignal, mayGenerate: Permission = () => true): Keys {
   /** Returns the contents of a Secret with one seed for each name; missing seeds are created. */
-  async function ensureSeeds(swarm: StoredObject, secret: string, names: readonly string[]): Promise<Contents> {
-    const { name, namespace } = swarm.metadata;
+  async function ensureSeeds(wanted: KeyRequest, secret: string, names: readonly string[]): Promise<Contents> {
+    const { name, namespace } = wanted.swarm.metadata;
     const path = pathOf(secrets, namespace, secret);
     const found = await api.request({ method: "GET", path, signal, deadlineMs });
     if (found.kind === "failed" && found.failure.status !== 404)
@@ -49,6 +53,10 @@ export function createTrialKeys(api: ApiClient, signal: AbortSignal): Keys {
     const data = found.kind === "ok" ? decodeSecretData(found.body["data"]) : {};
     const lacking = names.filter((each) => data[each] === undefined);
     if (lacking.length === 0) return { kind: "ok", data };
+    if (!mayGenerate(wanted, found.kind === "ok"))
+      return missing(
+        `Secret ${secret} lacks ${lacking[0]}. Trial keys are generated only for a new chain, into a new Secret. To continue or restore a chain, copy its Secret. For a new one, delete this Secret.`,
+      );
     const generated = Object.fromEntries(lacking.map((each) => [each, newSecret(each)]));
     const encoded = Object.fromEntries(
       Object.entries(generated).map(([key, text]) => [key, Buffer.from(text).toString("base64")]),
@@ -79,17 +87,17 @@ export function createTrialKeys(api: ApiClient, signal: AbortSignal): Keys {
   }
 
   return {
-    async operator(swarm, { authority }): Promise<KeyResult> {
-      const secret = authority.keySecretName ?? operatorKeySecret(swarm.metadata.name);
-      const found = await ensureSeeds(swarm, secret, ["key"]);
+    async operator(wanted): Promise<KeyResult> {
+      const secret = wanted.spec.authority.keySecretName ?? operatorKeySecret(wanted.swarm.metadata.name);
+      const found = await ensureSeeds(wanted, secret, ["key"]);
       if (found.kind === "missing") return found;
       const key = readSeed(found.data["key"] ?? "");
       return key ? { kind: "ok", key } : missing(invalidSeedMessage(secret, "key"));
     },
-    async institutions(swarm, _, bics): Promise<InstitutionKeys> {
-      const secret = institutionKeys(swarm.metadata.name);
+    async institutions(wanted, bics): Promise<InstitutionKeys> {
+      const secret = institutionKeys(wanted.swarm.metadata.name);
       const found = await ensureSeeds(
-        swarm,
+        wanted,
         secret,
         bics.flatMap((bic) => [fileOf(bic), ...(bic === delegateKey ? [] : [`${bic}.webhook`])]),
       );

@@ -15,11 +15,11 @@ interface AuditInput {
 const advice = "Set spec.audit.auditorKey to the trail.pub that `swarm audit keys` writes.";
 const noKey = {
   reason: "NoAuditorKey",
-  message: `Payments work, but without an auditor's key nobody can prove that the audit trails are unaltered. ${advice}`,
+  message: `This does not stop payments, but without an auditor's key nobody can prove that the audit trails are unaltered. ${advice}`,
 };
 const sampleKey = {
   reason: "SampleAuditorKey",
-  message: `Payments work, but with the sample key no auditor can check the audit trails. ${advice}`,
+  message: `This does not stop payments, but with the sample key no auditor can check the audit trails. ${advice}`,
 };
 
 /** Adds the condition AuditSealed, which is always false, if the swarm keeps trails that no auditor can check. */

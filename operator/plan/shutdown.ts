@@ -122,7 +122,8 @@ export function planDeletion(facts: Facts): readonly Decision[] {
     act("Deletion", {
       kind: "remove-finalizer",
       reason,
-      message: "Everything is cleaned up, so the operator removes its finalizer and the swarm disappears.",
+      message:
+        "The pods have ended, so the operator removes its finalizer. Volumes stay unless storage.retainPolicy is Delete.",
     }),
   ];
 }

@@ -258,7 +258,7 @@ function convictionCondition({ seats }: Facts): ConditionValue | undefined {
   const convicted = seats.filter(isConvicted);
   const [seat] = [...convicted.filter(({ orphaned }) => !orphaned), ...convicted];
   if (!seat) return undefined;
-  const replaced = `${seat.id} signed conflicting votes. The operator is replacing its validator with one that has new keys.`;
+  const replaced = `${seat.id} is held responsible for conflicting votes. The operator is replacing its validator with one that has new keys.`;
   return yes(seatConvicted, seat.orphaned ? replaced : describeConviction(seat));
 }
 

@@ -52,7 +52,11 @@ export async function executePlan(
     genesis: observed.genesis,
     validators,
     operatorKey: prepared.operatorKey,
-    institutionKeys: () => keys.institutions(context.object, shared.spec, institutionsWithoutKeys(shared.spec)),
+    institutionKeys: () =>
+      keys.institutions(
+        { swarm: context.object, spec: shared.spec, hasChain: observed.genesis !== undefined },
+        institutionsWithoutKeys(shared.spec),
+      ),
     now: () => clock.wall(),
   };
   const card = isIdle ? ensured : await publishCard(context, performContext, observed.planned.card);

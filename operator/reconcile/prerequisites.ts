@@ -3,10 +3,10 @@ import { patienceMs } from "../api/progress.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { sameJson } from "../apply/compare.ts";
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
-import type { KeyResult, Keys } from "../apply/read-key-secrets.ts";
+import type { KeyRequest, KeyResult, Keys } from "../apply/read-key-secrets.ts";
 import { recordRevision } from "../apply/revisions.ts";
 import type { Finding } from "../apply/status-writer.ts";
-import type { ObjectId, StoredObject } from "../kube/object-types-and-accessors.ts";
+import type { ObjectId } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
 import type { SampleWatch } from "../observe/validator-client-interface.ts";
 import type { SamplingRequest } from "../plan/rollout/canary.ts";
@@ -31,7 +31,7 @@ export interface Prerequisites {
 
 export interface OperatorKeys {
   /** Returns the operator's key; reads it again when it is to sign, because Secrets are not watched. */
-  readonly of: (id: ObjectId, swarm: StoredObject, spec: ValidatorSwarmSpec, signs: boolean) => Promise<KeyResult>;
+  readonly of: (id: ObjectId, request: KeyRequest, signs: boolean) => Promise<KeyResult>;
   readonly forget: (id: ObjectId) => void;
 }
 
@@ -39,11 +39,11 @@ export interface OperatorKeys {
 export function createOperatorKeys(keys: Keys): OperatorKeys {
   const known = new Map<ObjectId, { readonly uid: string; readonly result: KeyResult }>();
   return {
-    async of(id, swarm, spec, signs) {
-      const { uid } = swarm.metadata;
+    async of(id, request, signs) {
+      const { uid } = request.swarm.metadata;
       const before = known.get(id);
       if (!signs && before?.uid === uid && before.result.kind === "ok") return before.result;
-      const result = await keys.operator(swarm, spec);
+      const result = await keys.operator(request);
       known.set(id, { uid, result });
       return result;
     },
@@ -63,7 +63,7 @@ export async function ensurePrerequisites(
   const signs =
     observed.planned.card !== undefined ||
     observed.planned.actions.some(({ kind }) => kind === "write-genesis" || kind === "submit-governance");
-  const operatorKey = await keys.of(id, object, spec, signs);
+  const operatorKey = await keys.of(id, { swarm: object, spec, hasChain: observed.genesis !== undefined }, signs);
   const missing: Finding[] = [];
   // Deleting a swarm needs no signature.
   if (operatorKey.kind === "missing" && !deleting) missing.push({ reason: "KeyMissing", message: operatorKey.reason });

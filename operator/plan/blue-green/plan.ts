@@ -193,7 +193,7 @@ const afterConviction = ({ seat }: GreenSeat): Decision =>
   wait(
     "BlueGreen",
     seatConvicted,
-    `The rollout goes on once the validator of ${seat.id}, which signed conflicting votes, is replaced. See the runbook ValidatorMisbehaves.`,
+    `The rollout goes on once the validator of ${seat.id}, which is held responsible for conflicting votes, is replaced. See the runbook ValidatorMisbehaves.`,
   );
 
 const weight = (chain: Chain, { seat }: GreenSeat) =>

@@ -9,7 +9,7 @@ spec:
   trialKeys: true
   replicas: 4
   regions:
-    - { name: here, weight: 4, nodeSelector: { kubernetes.io/os: linux } }
+    - { name: main, weight: 4, nodeSelector: { kubernetes.io/os: linux } }
   genesis:
     institutions:
       - { bic: QSWADEFFXXX, name: Trial Bank Frankfurt }

@@ -194,7 +194,7 @@ test("the status shows both identities of every seat, its holder, and the rollou
   const { out } = await cluster.run(["status", "quickstart"]);
   expect(out).toContain(`rollout Promoting to ${revision} from ${former}; seats that run it: 1 of 4 with 1 voting power
         The analysis is not whole.
-        Every green (new) validator got the same results as the chain for at least 1000 blocks with 10000 payments. With 95 % confidence, fewer than 300 in a million payments would differ.
+        Every green (new) validator got the same results as the chain for at least 1000 blocks with 10000 payments. That rules out, with 95 % confidence, a bug that affects more than 1 payment in 3333.
         Unclear  ViewTimeouts: too few.
         blue (old) pod                                       green (new) pod
         quickstart-eu-west-0-g1  block 120                   quickstart-eu-west-0-g2  block 97  holds the seat

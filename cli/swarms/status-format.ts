@@ -75,7 +75,7 @@ function activityLines(swarm: SwarmReport): readonly string[] {
 function disruptionLine({ purpose, seats, acquiredAt }: NonNullable<SwarmReport["disruptionLock"]>): string {
   const what = {
     restart: `restarting ${seats.join(", ")}`,
-    membership: seats.length === 0 ? "adding or removing non-voting validators" : `changing ${seats.join(", ")}`,
+    membership: seats.length === 0 ? "changing the validator set" : `changing ${seats.join(", ")}`,
     parameters: "changing the chain's settings",
   }[purpose];
   return `busy    ${cyan(what ?? purpose)} since ${acquiredAt}; other disruptions wait`;
@@ -145,11 +145,11 @@ function roleLines({ roles }: SwarmReport): readonly string[] {
 /** Every single cluster gets this note, so it has to say that nothing is broken. */
 function heavySiteLines({ sites }: SwarmReport): readonly string[] {
   const heavy = sites.filter(({ aboveFault }) => aboveFault);
-  const notes = heavy.map(({ name, needsKeyApproval }) => {
+  const notes = heavy.map(({ name, own, needsKeyApproval }) => {
     const keys = needsKeyApproval
       ? "its owner must approve new validator keys"
       : "whoever has its operator's key can replace its validators";
-    return `note    site ${name} has enough voting power to stop payments; ${keys}`;
+    return `note    ${own ? "this cluster" : `site ${name}`} has enough voting power to stop payments; ${keys}`;
   });
   const advice = "fine for a trial; for production, see docs/operations/stolen-keys.md#require-approval-of-new-keys";
   return heavy.every(({ needsKeyApproval }) => needsKeyApproval) ? notes : [...notes, `        ${dim(advice)}`];
@@ -196,7 +196,9 @@ function regionLines(regions: readonly RegionReport[]): readonly string[] {
 }
 
 const describeRequirement = (required: number) =>
-  required > 0 ? `at least ${required} of it must sign each settlement` : "settlement does not wait for this region";
+  required > 0
+    ? `settlement waits for this region${required > 1 ? `, with ${required} voting power` : ""}`
+    : "settlement does not wait for this region";
 
 const seatCells = (seat: SeatReport): readonly string[] => [
   seat.name,

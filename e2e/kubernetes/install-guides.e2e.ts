@@ -99,7 +99,12 @@ const upgraded = step(
 
 /** Draws the dashboard for the moment when two seats had moved, as the tutorial shows it. */
 async function expectDashboardHalfway(prometheus: Prometheus, bundle: string, idleAt: number): Promise<void> {
-  const to = await waitForSeries(prometheus, 'operator_rollout_seats{state="updated"} == 2', 60_000, idleAt);
+  const halfway = 'operator_rollout_seats{state="updated"} == 2';
+  const since = await waitForSeries(prometheus, halfway, 60_000, idleAt);
+  // The last such moment leaves the second move some width in the graphs.
+  const [series] = await prometheus.queryRange(halfway, { from: since, to: Date.now(), stepMs });
+  const to = series?.samples.at(-1)?.at ?? since;
+  // The last step of a graph must fall on that moment.
   const range = { from: idleAt + ((to - idleAt) % stepMs), to, stepMs };
   await bundlePage(bundle);
   await using browser = await openBrowser();

@@ -66,10 +66,11 @@ export function readExplanation(data: unknown): Explanation | undefined {
  */
 export function formatExplanation({ power, epoch, underWay, next, waits }: Explanation, idle = ""): string {
   const blocked = waits.map(({ topic, reason, message }) => `  ${topic}, ${reason}\n    ${message}`);
+  const nothing = blocked.length > 0 ? "the operator has nothing to do until a wait below ends" : "nothing";
   return [
     power.total === 0 ? "The chain has not started." : `Epoch ${epoch}: ${describePower(power)}.`,
     ...(underWay === "" ? [] : [`Under way: ${underWay}. Other disruptions wait for it.`]),
-    next.length > 0 ? "Next:" : `Next: nothing. ${idle}`.trimEnd(),
+    next.length > 0 ? "Next:" : `Next: ${nothing}. ${idle}`.trimEnd(),
     ...next.map(({ what, reason, message }) => `  ${what}\n    ${reason}: ${message}`),
     ...(blocked.length > 0 ? ["Waits:", ...new Set(blocked)] : []),
   ].join("\n");

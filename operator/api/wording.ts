@@ -22,5 +22,9 @@ export function describePower({ available, total, fault }: Power): string {
 }
 
 /** What the greens of a rollout have shown, as sentences. */
-export const describeShadowing = (blocks: number, payments: number, excludedPerMillion: number): string =>
-  `Every green (new) validator got the same results as the chain for at least ${blocks} blocks with ${payments} payments. With 95 % confidence, fewer than ${excludedPerMillion} in a million payments would differ.`;
+export function describeShadowing(blocks: number, payments: number, excludedPerMillion: number): string {
+  const shown = `Every green (new) validator got the same results as the chain for at least ${blocks} blocks with ${payments} payments.`;
+  const oneIn = Math.floor(1_000_000 / excludedPerMillion);
+  if (oneIn < 2) return shown;
+  return `${shown} That rules out, with 95 % confidence, a bug that affects more than 1 payment in ${oneIn}.`;
+}

@@ -46,7 +46,11 @@ export function readSeed(text: string): OperatorKey | undefined {
   return { seed, secondSeed, publicKey: Buffer.from(hybridSigner(seed, secondSeed).publicKey).toString("hex") };
 }
 
-const trialAdvice = "For a trial, set spec.trialKeys: true instead, and the operator generates all keys.";
+/** Offers trial keys, with a leading space, where the operator would generate them; otherwise empty. */
+const offerTrialKeys = ({ spec, hasChain }: KeyRequest) =>
+  hasChain || spec.restoreFrom || spec.authority.keySecretName !== undefined
+    ? ""
+    : " For a trial, set spec.trialKeys: true instead, and the operator generates all keys.";
 
 /**
  * Keys that their owners provide. An administrator creates the operator's Secret; institutions' public keys must be in
@@ -54,17 +58,17 @@ const trialAdvice = "For a trial, set spec.trialKeys: true instead, and the oper
  */
 export function createProvidedKeys(api: ApiClient, signal: AbortSignal): Keys {
   return {
-    async operator({ swarm, spec: { authority }, hasChain }) {
-      const secret = authority.keySecretName ?? operatorKeySecret(swarm.metadata.name);
+    async operator(request) {
+      const { swarm, spec, hasChain } = request;
+      const secret = spec.authority.keySecretName ?? operatorKeySecret(swarm.metadata.name);
       const path = pathOf(secrets, swarm.metadata.namespace, secret);
       const answer = await api.request({ method: "GET", path, signal, deadlineMs });
       if (answer.kind === "failed") {
         const { status, message } = answer.failure;
         if (status !== 404) return missing(`Secret ${secret}, with the operator's key, cannot be read: ${message}.`);
-        const offer = authority.keySecretName === undefined ? ` ${trialAdvice}` : "";
         const advice = hasChain
           ? "Without its key the operator cannot replace validators. Restore it from a backup."
-          : `Create it with the operator's signing key, an ed25519 seed of 64 hexadecimal digits, under \`key\`.${offer}`;
+          : `Create it with the operator's signing key, an ed25519 seed of 64 hexadecimal digits, under \`key\`.${offerTrialKeys(request)}`;
         return missing(`Secret ${secret} does not exist. ${advice}`);
       }
       const key = readSeed(Buffer.from(textAt(answer.body["data"], "key"), "base64").toString("utf8"));
@@ -72,11 +76,11 @@ export function createProvidedKeys(api: ApiClient, signal: AbortSignal): Keys {
         ? { kind: "ok", key }
         : missing(`Secret ${secret} holds no ed25519 seed under \`key\`: 64 hexadecimal digits are needed.`);
     },
-    institutions: async (_, [bic]) =>
+    institutions: async (request, [bic]) =>
       bic === undefined
         ? { kind: "ok", keys: new Map() }
         : missing(
-            `${bic === delegateKey ? "spec.genesis.delegate" : `spec.genesis.institutions: ${bic}`} has no key. Add its ed25519 public key as \`key\`. ${trialAdvice}`,
+            `${bic === delegateKey ? "spec.genesis.delegate" : `spec.genesis.institutions: ${bic}`} has no key. Add its ed25519 public key as \`key\`.${offerTrialKeys(request)}`,
           ),
   };
 }

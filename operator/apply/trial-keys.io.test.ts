@@ -41,7 +41,7 @@ test("a chain that exists or is restored gets no new keys, which it would not kn
   const { keys, request, stored } = await setUp();
   expect(await keys.operator(request({}, true))).toEqual(refused(/trial-governance does not exist.*backup/));
   for (const old of [request({}, true), request({ restoreFrom: {} })])
-    expect(await keys.institutions(old, [frankfurt])).toEqual(refused(/trial-institutions lacks .*copy its Secret/));
+    expect(await keys.institutions(old, [frankfurt])).toEqual(refused(/trial-institutions does not exist.*Copy it/));
   expect(stored()).toEqual([]);
 });
 

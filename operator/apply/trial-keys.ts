@@ -33,7 +33,7 @@ export function createClusterKeys(api: ApiClient, signal: AbortSignal): Keys {
   return {
     operator(request) {
       const { spec, hasChain } = request;
-      // An editor must not make the operator create a Secret under a name of the editor's choice.
+      // Whoever may edit the spec must not make the operator create a Secret under a name of their choice.
       const isTrial = spec.trialKeys && !hasChain && spec.authority.keySecretName === undefined;
       return (isTrial ? trial : provided).operator(request);
     },
@@ -55,7 +55,9 @@ export function createTrialKeys(api: ApiClient, signal: AbortSignal, mayGenerate
     if (lacking.length === 0) return { kind: "ok", data };
     if (!mayGenerate(wanted, found.kind === "ok"))
       return missing(
-        `Secret ${secret} lacks ${lacking[0]}. Trial keys are generated only for a new chain, into a new Secret. To continue or restore a chain, copy its Secret. For a new one, delete this Secret.`,
+        found.kind === "ok"
+          ? `Secret ${secret} lacks ${lacking[0]}, and the operator adds no trial key to a Secret that exists. Add the key or, for a new chain, delete the Secret.`
+          : `Secret ${secret} does not exist, and a chain would not know new trial keys. Copy it from the swarm whose chain you continue or restore.`,
       );
     const generated = Object.fromEntries(lacking.map((each) => [each, newSecret(each)]));
     const encoded = Object.fromEntries(

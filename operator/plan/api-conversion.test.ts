@@ -28,7 +28,7 @@ describe("the quickstart", () => {
       "quickstart-eu-north-0",
     ]);
     expect(layout.message).toBe(
-      "4 seats in 4 regions; any one region may be lost without stopping payments. Payments private to EU wait while one of its seats does not sign; with four equal seats they would not.",
+      "4 seats in 4 regions; any one region may be lost, at the cost of a short pause. Payments private to EU wait while one of its seats does not sign; with four equal seats they would not.",
     );
   });
 });

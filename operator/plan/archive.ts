@@ -36,7 +36,7 @@ export function summarizeArchive(
   if (median.lag > maxLagMs)
     return {
       state: "Behind",
-      message: `The archive ends at block ${median.height}. Validators keep later blocks, and refuse new payments before their volumes are full. See the runbook ArchiveBehind.`,
+      message: `The archive ends at block ${median.height}. Validators keep later blocks, and refuse new payments before their volumes are full. See ArchiveBehind in docs/operations/runbooks.md.`,
     };
   return { state: "Current", message: "The archive is less than 15 minutes behind." };
 }

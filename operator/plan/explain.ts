@@ -37,9 +37,9 @@ export function describeAction(action: Action): string {
     case "acquire-lock":
       return `begin ${describeDisruption(action.claim)}`;
     case "submit-governance":
-      return `submit "${action.transaction.id}" to the chain`;
+      return `submit ${describeDisruption({ identities: [], transaction: action.transaction })} to the chain`;
     case "release-lock":
-      return `finish "${action.id}", so that the next disruption may begin`;
+      return "finish the disruption that is under way, so that the next may begin";
     case "create-service":
     case "delete-service":
       return `${words} ${action.service}`;

@@ -22,7 +22,7 @@ export function isBeyondRepair({ seats }: Facts, chain: Chain): boolean {
 
 export const adviceWithoutQuorum = (facts: Facts, chain: Chain): string =>
   isBeyondRepair(facts, chain)
-    ? `Seats with more than ${chain.fault} voting power have lost their keys or records for good, so this chain cannot continue. Start a new swarm with spec.restoreFrom (runbook SwarmNotSettling).`
+    ? `Seats with more than ${chain.fault} voting power have lost their keys or records for good, so this chain cannot continue. Start a new swarm with spec.restoreFrom (SwarmNotSettling in docs/operations/runbooks.md).`
     : "The chain continues by itself once enough validators run and reach each other. Look at their pods, nodes and load.";
 
 /** Says in a sentence that the operator cannot tell whether the chain has a quorum. */

@@ -87,7 +87,7 @@ export function describeLayout(all: readonly Placed[], faultModel: FaultModel): 
   if (seat)
     return `${shape}; payments stop without ${seat.id}, so the operator cannot replace it: for development only.`;
   return heaviest <= fault
-    ? `${shape}; any one region may be lost without stopping payments.${describeZoneRisks(all)}`
+    ? `${shape}; any one region may be lost, at the cost of a short pause.${describeZoneRisks(all)}`
     : `${shape}; losing region ${heaviestName} stops payments until it is back.${describeZoneRisks(all)}`;
 }
 

@@ -273,7 +273,7 @@ function validatorsCondition(facts: Facts): ConditionValue {
   if (chain && down.length > 0) {
     const power = down.reduce((sum, { member }) => sum + (member?.power ?? 0), 0);
     const message = `${down.map(({ id }) => id).join(", ")} ${down.length === 1 ? "is" : "are"} down, with ${power} voting power. Payments stop if more than ${chain.fault} is lost.`;
-    return no("SeatsDown", `${message} ${obstacle?.message ?? "See the runbook SwarmSeatMissing."}`);
+    return no("SeatsDown", `${message} ${obstacle?.message ?? "See SwarmSeatMissing in docs/operations/runbooks.md."}`);
   }
   const convicted = convictionCondition(facts);
   if (convicted) return { ...convicted, status: "False" };
@@ -342,7 +342,7 @@ function dateCondition(
   if (problems.every((problem) => problem === "ahead"))
     return unknown(
       "ChainAheadOfClocks",
-      "Block time is ahead of the validators' clocks, so payments may expire early. Check the nodes' clocks, and see the runbook ChainAheadOfClocks.",
+      "Block time is ahead of the validators' clocks, so payments may expire early. Check the nodes' clocks, and see ChainAheadOfClocks in docs/operations/runbooks.md.",
     );
   const advice = problems.includes("unconfirmed")
     ? `Correct the nodes' clocks or, if they are right, run: swarm chain confirm-date ${desired.name} YYYY-MM-DD`
@@ -394,7 +394,7 @@ function zonesCondition({ chain, desired }: Facts): ConditionValue | undefined {
   if (down.length > 0)
     return no(
       "ZoneCannotSign",
-      `Payments private to ${down.join(" and ")} wait until more than two thirds of the zone vote; they delay no others. See the runbook ResidencyZoneUnavailable.`,
+      `Payments private to ${down.join(" and ")} wait until more than two thirds of the zone vote; they delay no others. See ResidencyZoneUnavailable in docs/operations/runbooks.md.`,
     );
   const unseen = haltedWithout((voting) => voting !== "yes");
   return unseen.length > 0

@@ -193,7 +193,7 @@ const afterConviction = ({ seat }: GreenSeat): Decision =>
   wait(
     "BlueGreen",
     seatConvicted,
-    `The rollout goes on once the validator of ${seat.id}, which is held responsible for conflicting votes, is replaced. See the runbook ValidatorMisbehaves.`,
+    `The rollout goes on once the validator of ${seat.id}, which is held responsible for conflicting votes, is replaced. See ValidatorMisbehaves in docs/operations/runbooks.md.`,
   );
 
 const weight = (chain: Chain, { seat }: GreenSeat) =>
@@ -271,7 +271,7 @@ export const windowEnd = ({ desired }: Facts, { since }: GreenRollout): number =
 export function describeRollbackWindow(facts: Facts, rollout: GreenRollout): string {
   // Ending the window unasked would take the way back just when the new release may be the cause.
   const advice = findStall(facts) ? ` ${stallAdvice}` : "";
-  return `The blue (old) validators keep running until ${formatTime(windowEnd(facts, rollout))}. Until then swarm rollout rollback takes effect ${facts.memory.turnAt === undefined ? "at once" : "in this site's next turn"}.${advice}`;
+  return `The blue (old) validators keep running until ${formatTime(windowEnd(facts, rollout))}. Until then, \`kubectl swarm rollout rollback ${facts.desired.name}\` gives them their seats back ${facts.memory.turnAt === undefined ? "at once" : "in this site's next turn"}.${advice}`;
 }
 
 const stallAdvice =

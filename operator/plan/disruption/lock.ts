@@ -165,9 +165,7 @@ function checkTransactionProgress(facts: Facts, chain: Chain, lock: DisruptionLo
     const open = whyNotRecovered(facts, chain, lock, id);
     if (open) return held(open);
   }
-  return done(
-    `The operator no longer waits for ${describeDisruption(lock)}: the chain has moved on to epoch ${chain.epoch}.`,
-  );
+  return done(`The chain has begun epoch ${chain.epoch}, which ends ${describeDisruption(lock)}.`);
 }
 
 function checkRestartProgress(facts: Facts, chain: Chain, lock: DisruptionLock): Progress {
@@ -231,7 +229,7 @@ const rules: readonly Rule[] = [
       return {
         reason: "Forked",
         message:
-          "Validators disagree on who the validators are, so the chain may have split in two. Follow the runbook SwarmForked at once.",
+          "Validators disagree on who the validators are, so the chain may have split in two. Follow SwarmForked in docs/operations/runbooks.md at once.",
       };
     if (chain.state === "outdated")
       return {
@@ -250,7 +248,7 @@ const rules: readonly Rule[] = [
     if (short === undefined) return undefined;
     return {
       reason: "RegionWithoutPower",
-      message: `The chain gives no seat new keys until region ${short} has the voting power back that a seat lost for signing conflicting votes. See the runbook ValidatorMisbehaves.`,
+      message: `The chain gives no seat new keys until region ${short} has the voting power back that a seat lost for signing conflicting votes. See ValidatorMisbehaves in docs/operations/runbooks.md.`,
     };
   },
   function theRestIsAQuorum(facts, chain, claim) {

@@ -55,7 +55,7 @@ function unusedWeight({ desired }: Facts, chain: Chain, { region }: SetMember): 
 
 /** Says what a person has to do about a convicted seat that is not being replaced yet. */
 export const describeConviction = ({ id, member }: Pick<Seat, "id" | "member">): string =>
-  `${id} is held responsible for conflicting votes: its keys may be stolen. It ${member?.power ? "still votes, but proposes no blocks" : "has lost its voting power"}. Keep its volume as evidence (runbook ValidatorMisbehaves), then \`kubectl swarm replace ${id}\` gives it new keys.`;
+  `${id} is held responsible for conflicting votes: its keys may be stolen. It ${member?.power ? "still votes, but proposes no blocks" : "has lost its voting power"}. Keep its volume as evidence (ValidatorMisbehaves in docs/operations/runbooks.md), then \`kubectl swarm replace ${id}\` gives it new keys.`;
 
 /** The claim or wait that comes before a successor can take the seat; undefined when it can. */
 function findBlocker(facts: Facts, chain: Chain, seat: Seat): Decision | undefined {

@@ -157,11 +157,7 @@ export function waitForCatchUp(chain: Chain, { name, pod, report, keys }: Identi
   const follows =
     sets?.kind === "verified" && sets.value.current.learners.some(({ peerKey }) => peerKey === keys?.peerKey);
   if (!follows)
-    return wait(
-      "Membership",
-      "CatchingUp",
-      `${name} is still copying the ledger, and has not reached the block that admitted it yet.`,
-    );
+    return wait("Membership", "CatchingUp", `${name} is new, and still catching up with the other validators.`);
   const height = heightOf(report);
   if (report?.role === "learner" && height >= chain.height - maxLearnerLag) return undefined;
   const seen =

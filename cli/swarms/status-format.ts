@@ -149,7 +149,7 @@ function heavySiteLines({ sites }: SwarmReport): readonly string[] {
     const keys = needsKeyApproval
       ? "its owner must approve new validator keys"
       : "whoever has its operator's key can replace its validators";
-    return `note    ${own ? "this cluster" : `site ${name}`} has enough voting power to stop payments; ${keys}`;
+    return `note    ${own ? "this cluster" : `site ${name}`} has so much voting power that losing it stops payments; ${keys}`;
   });
   const advice = "fine for a trial; for production, see docs/operations/stolen-keys.md#require-approval-of-new-keys";
   return heavy.every(({ needsKeyApproval }) => needsKeyApproval) ? notes : [...notes, `        ${dim(advice)}`];
@@ -197,8 +197,8 @@ function regionLines(regions: readonly RegionReport[]): readonly string[] {
 
 const describeRequirement = (required: number) =>
   required > 0
-    ? `settlement waits for this region${required > 1 ? `, with ${required} voting power` : ""}`
-    : "settlement does not wait for this region";
+    ? `each payment is stored here before it settles${required > 1 ? `, by ${required} voting power` : ""}`
+    : "payments may settle before they are stored here";
 
 const seatCells = (seat: SeatReport): readonly string[] => [
   seat.name,

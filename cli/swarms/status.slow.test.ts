@@ -97,13 +97,13 @@ test("a swarm as a tree by region", async () => {
 seats   4 of 4 filled; tolerates 0 of 2 validators failing
 power   3 of 4 voting power is online; payments need 3, so no more may be lost
 busy    changing quickstart-us-east-0 since 2030-01-01T00:00:00Z; other disruptions wait
-├─ eu-west  voting power 1; settlement waits for this region
+├─ eu-west  voting power 1; each payment is stored here before it settles
 │  └─ quickstart-eu-west-0   power 1  voting         block 120            pod quickstart-eu-west-0-g1 Running on node-1
 ├─ us-east  voting power 1; degraded: payments settle without this region for now
 │  └─ quickstart-us-east-0   power 1  down           block ?              pod quickstart-us-east-0-g1 Running on node-1                        will be replaced at 2030-01-01T00:05:00Z unless it comes back
-├─ ap-south  voting power 0; settlement waits for this region
+├─ ap-south  voting power 0; each payment is stored here before it settles
 │  └─ quickstart-ap-south-0  power 0  joining        block ?              pod quickstart-ap-south-0-g2 CrashLoopBackOff on node-1  3 restarts  pod CrashLoopBackOff: back-off 10s
-└─ eu-north  voting power 1; settlement waits for this region
+└─ eu-north  voting power 1; each payment is stored here before it settles
    └─ quickstart-eu-north-0  power 1  vote not seen  block 97, 23 behind  pod quickstart-eu-north-0-g1 Running on node-1                       pod not ready: containers with unready status
 gateway quickstart-gateway-7f9c-x2x  Running
 condition          status  reason

@@ -31,7 +31,9 @@ scenario("key approval: a rollout waits for the owner's offline signature", asyn
   );
   expect(swarm.status()?.rollout?.updatedSeats).toBe(0);
   const { stdout } = await swarm.cli("status", swarm.name);
-  expect(stdout).toContain("this cluster has enough voting power to stop payments; its owner must approve");
+  expect(stdout).toContain(
+    "this cluster has so much voting power that losing it stops payments; its owner must approve",
+  );
   expect(stdout).toContain("swarm governance approve-keys quickstart");
 
   const request = save("keys.json", (await swarm.cli("governance", "approve-keys", swarm.name, "--export")).stdout);

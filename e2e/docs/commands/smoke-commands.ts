@@ -20,6 +20,9 @@ npm run simulate -- --seed 42 --everything --with theft,restore --without all`,
 
 /** Commands for the swarm of `npm start`, after README.md's. */
 export const quickstartCommands = `
+# The README says that a second submission pays nothing. Stockholm began with 150 million.
+npx swarm submit --today manifests/samples/first-payment.xml | grep "^pacs.002 ACSC"
+npx swarm balance QSWDSESSXXX | grep -E "EUR +151,"
 npx swarm --version
 npx swarm bank check --today manifests/samples/pacs.008.001.02.xml
 npx swarm submit --today manifests/samples/camt.056.xml

@@ -54,3 +54,14 @@ test("trial keys go into no Secret that exists, or that the spec names", async (
   expect(await keys.operator(named)).toEqual(refused(/another-teams does not exist.*under `key`\.$/));
   expect(stored()).toEqual(before);
 });
+
+test("the Secrets of trial keys get the swarm's inherited labels, and lose them again", async () => {
+  const { keys, request, stored } = await setUp();
+  for (const team of ["payments", "treasury", undefined]) {
+    const { swarm, ...rest } = request();
+    const labelled = { ...rest, swarm: { ...swarm, spec: { inheritedMetadata: { labels: team ? { team } : {} } } } };
+    await keys.operator(labelled);
+    await keys.institutions(labelled, [frankfurt]);
+    expect(stored().map(({ metadata }) => metadata.labels?.["team"])).toEqual([team, team]);
+  }
+});

@@ -5,8 +5,15 @@
 import { randomBytes } from "node:crypto";
 import type { ApiClient } from "../kube/api-client.ts";
 import { secrets } from "../kube/kinds.ts";
-import { isRecord, type JsonRecord, pathOf } from "../kube/object-types-and-accessors.ts";
-import { delegateKey, institutionKeys, operatorKeySecret, swarmLabels } from "../objects/names.ts";
+import {
+  isRecord,
+  type JsonRecord,
+  pathOf,
+  readObject,
+  type StoredObject,
+} from "../kube/object-types-and-accessors.ts";
+import { unownedMetadata, userMetadataPatch } from "../objects/metadata.ts";
+import { delegateKey, institutionKeys, operatorKeySecret, swarmLabels, swarmOf } from "../objects/names.ts";
 import {
   createProvidedKeys,
   type InstitutionKeys,
@@ -31,14 +38,29 @@ export function createClusterKeys(api: ApiClient, signal: AbortSignal): Keys {
   // A chain that exists would not know a new key, and a Secret that exists may be an administrator's.
   const trial = createTrialKeys(api, signal, ({ hasChain, spec }, exists) => !hasChain && !spec.restoreFrom && !exists);
   return {
-    operator(request) {
-      const { spec, hasChain } = request;
+    async operator(request) {
+      const { swarm, spec, hasChain } = request;
+      if (spec.trialKeys) await updateInheritedMetadata(api, signal, swarm);
       // Whoever may edit the spec must not make the operator create a Secret under a name of their choice.
       const isTrial = spec.trialKeys && !hasChain && spec.authority.keySecretName === undefined;
       return (isTrial ? trial : provided).operator(request);
     },
     institutions: (request, bics) => (request.spec.trialKeys ? trial : provided).institutions(request, bics),
   };
+}
+
+/** Gives the Secrets that the operator generated the swarm's `inheritedMetadata`. The next call repeats what failed. */
+async function updateInheritedMetadata(api: ApiClient, signal: AbortSignal, swarm: StoredObject): Promise<void> {
+  const { name, namespace } = swarm.metadata;
+  for (const secret of [operatorKeySecret(name), institutionKeys(name)]) {
+    const path = pathOf(secrets, namespace, secret);
+    const found = await api.request({ method: "GET", path, signal, deadlineMs });
+    const object = found.kind === "ok" ? readObject(secrets, found.body) : undefined;
+    const metadata = object && swarmOf(object) === name && userMetadataPatch(swarm, object);
+    if (!metadata) continue;
+    const body = { type: "application/merge-patch+json", value: { metadata } } as const;
+    await api.request({ method: "PATCH", path, body, signal, deadlineMs });
+  }
 }
 
 /** Creates missing keys where `mayGenerate` allows it, and never replaces one, because a chain depends on them. */
@@ -71,7 +93,7 @@ export function createTrialKeys(api: ApiClient, signal: AbortSignal, mayGenerate
             kind: "Secret",
             type: "Opaque",
             // The Secret stays when the swarm is deleted, as its volumes do: there is no other copy.
-            metadata: { name: secret, labels: swarmLabels(name, "gateway") },
+            metadata: unownedMetadata(wanted.swarm, secret, swarmLabels(name, "gateway")),
             data: encoded,
           };
     const request =

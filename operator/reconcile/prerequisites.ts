@@ -37,14 +37,16 @@ export interface OperatorKeys {
 
 /** Caches the key that was last read for each swarm. */
 export function createOperatorKeys(keys: Keys): OperatorKeys {
-  const known = new Map<ObjectId, { readonly uid: string; readonly result: KeyResult }>();
+  const known = new Map<ObjectId, { readonly version: string; readonly result: KeyResult }>();
   return {
     async of(id, request, signs) {
-      const { uid } = request.swarm.metadata;
+      const { uid, generation } = request.swarm.metadata;
+      // Reading trial keys also updates the labels of their Secrets, which follow the spec.
+      const version = request.spec.trialKeys ? `${uid} ${generation}` : uid;
       const before = known.get(id);
-      if (!signs && before?.uid === uid && before.result.kind === "ok") return before.result;
+      if (!signs && before?.version === version && before.result.kind === "ok") return before.result;
       const result = await keys.operator(request);
-      known.set(id, { uid, result });
+      known.set(id, { version, result });
       return result;
     },
     forget: (id) => void known.delete(id),

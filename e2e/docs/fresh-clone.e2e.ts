@@ -32,7 +32,7 @@ test("with Node 18, `npx swarm` installs first and prints only its own output; l
   );
   expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringContaining("Installing packages") });
   expect(stdout).not.toContain("Installing");
-  expect(() => JSON.parse(stdout)).not.toThrow();
+  expect(JSON.parse(stdout)).toMatchObject({ files: [{ messageId: "FIRST-PAYMENT" }] });
 
   expect(await run("npm link")).toMatchObject({ code: 0 });
   const answers: Record<keyof typeof packageJson.bin, readonly [string, string]> = {

@@ -112,10 +112,7 @@ function startMeasuredOperator(api: ApiClient, signal: AbortSignal) {
     validators,
     keys: {
       operator: async () => ({ kind: "ok", key: modelKey }),
-      institutions: async (_, bics) => ({
-        kind: "ok",
-        keys: new Map(bics.map((bic) => [bic, modelKey.publicKey])),
-      }),
+      institutions: async (_, bics) => ({ kind: "ok", keys: new Map(bics.map((bic) => [bic, modelKey.publicKey])) }),
     },
   });
   return { done: operator.done, requests: own.counts, reconcileDurations };

@@ -1,7 +1,8 @@
 /** The production swarm meets Chaos Mesh's faults. */
 import { testChaosExperiments } from "./chaos.ts";
+import { chaosMeshPrograms } from "./cluster/chaos-mesh.ts";
 import { useProduction } from "./production-scenarios.ts";
 
-const { underLoad } = useProduction(["chaos-controller-manager", "chaos-daemon", "chaos-mesh-crds"]);
+const { underLoad } = useProduction(chaosMeshPrograms);
 
 underLoad("chaos: experiments of chaos/, injected by Chaos Mesh", testChaosExperiments);

@@ -18,7 +18,7 @@ import { install } from "../../testkit/programs/programs.ts";
 import { lazy, step, useCleanup } from "../../testkit/scenario.ts";
 import { root } from "../../tools/image/bundle.ts";
 import { testArgoHealth } from "./argo-cd-health.ts";
-import { installChaosMeshChart, installCompiledChaosMesh } from "./cluster/chaos-mesh.ts";
+import { chaosMeshPrograms, installChaosMeshChart, installCompiledChaosMesh } from "./cluster/chaos-mesh.ts";
 import { existingKubeconfig, useCluster } from "./cluster-fixture.ts";
 import { definePrometheusKinds } from "./install.ts";
 import { waitForSeries } from "./monitoring/dashboard-queries.ts";
@@ -39,8 +39,7 @@ const stepMs = 2_000;
 const prepared = lazy(async () => {
   // Compiling these later would stall the swarm.
   install("prometheus");
-  if (isLocal)
-    for (const name of ["chaos-controller-manager", "chaos-daemon", "chaos-mesh-crds"] as const) install(name);
+  if (isLocal) for (const name of chaosMeshPrograms) install(name);
   const { suite, cluster } = await openCluster();
   const { directory, env } = openTerminal(suite);
   writeFileSync(join(directory, "bin", "docker"), '#!/bin/sh\necho "not run: docker $*"\n', { mode: 0o755 });

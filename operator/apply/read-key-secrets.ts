@@ -85,4 +85,5 @@ export function createProvidedKeys(api: ApiClient, signal: AbortSignal): Keys {
   };
 }
 
-const missing = (reason: string) => ({ kind: "missing", reason }) as const;
+/** The result for a key that cannot be had. `reason` is a sentence. */
+export const missing = (reason: string) => ({ kind: "missing", reason }) as const;

@@ -20,6 +20,7 @@ import {
   type KeyRequest,
   type KeyResult,
   type Keys,
+  missing,
   readSeed,
 } from "./read-key-secrets.ts";
 
@@ -136,7 +137,6 @@ export function createTrialKeys(api: ApiClient, signal: AbortSignal, mayGenerate
 const newSecret = (name: string) =>
   name.endsWith(".webhook") ? `whsec_${randomBytes(32).toString("base64")}\n` : `${randomBytes(32).toString("hex")}\n`;
 const fileOf = (bic: string) => `${bic}.hex`;
-const missing = (reason: string) => ({ kind: "missing", reason }) as const;
 const invalidSeedMessage = (secret: string, key: string) =>
   `Secret ${secret} holds no ed25519 seed under \`${key}\`: 64 hexadecimal digits are wanted.`;
 

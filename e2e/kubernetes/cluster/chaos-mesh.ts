@@ -26,6 +26,8 @@ exec nsenter --net="$network" -- "$@"
 
 const namespace = "chaos-mesh";
 const controller = "chaos-controller-manager";
+/** What `installCompiledChaosMesh` needs. Install them before a swarm runs, because compiling would stall it. */
+export const chaosMeshPrograms = ["chaos-controller-manager", "chaos-daemon", "chaos-mesh-crds"] as const;
 const chart = ["chaos-mesh", "--repo=https://charts.chaos-mesh.org", "--version=2.8.0"];
 const chartValues = [
   "controllerManager.replicaCount=1",

@@ -9,7 +9,7 @@ import { createPairTally, minMeetings, minSeeds } from "./pair-tally.ts";
 import { type RunOptions, runSeed, type SeedResult } from "./run-seed.ts";
 import { probabilityOf } from "./scenario-generator.ts";
 import { allStrategies } from "./strategies/all.ts";
-import { runInWorkers, serveSeeds } from "./workers.ts";
+import { runInWorkers, serveJobs } from "./workers.ts";
 
 const help = `npm run simulate -- [--seeds N] [--from K] [--workers N] [--strategy NAME]…
 npm run simulate -- --minutes M [--from K] [--workers N] [--strategy NAME]…
@@ -122,6 +122,16 @@ function parseSearch({ seeds, minutes, from, workers }: typeof values): Search {
   };
 }
 
+const nothingObserved = {
+  strategies: [],
+  attacked: [],
+  features: [],
+  blocks: 0,
+  healedIn: 0,
+  digest: "",
+  logLines: [],
+};
+
 async function runMany({ first, count, limit, workers }: Search): Promise<never> {
   const started = performance.now();
   const elapsed = () => performance.now() - started;
@@ -147,7 +157,14 @@ async function runMany({ first, count, limit, workers }: Search): Promise<never>
   }
   console.log(`seeds from ${first} on`);
   const next = () => (begun === 0 || (begun < count && elapsed() < limit) ? first + begun++ : undefined);
-  await runInWorkers(next, Math.min(workers, count), process.argv.slice(2), recordResult);
+  await runInWorkers<number, SeedResult>({
+    script: import.meta.filename,
+    args: process.argv.slice(2),
+    workers: Math.min(workers, count),
+    next,
+    onResult: recordResult,
+    died: (seed, reason) => ({ ...nothingObserved, kind: "failed", seed, reason }),
+  });
   healing.sort((a, b) => a - b);
   const at = (share: number) => ((healing[Math.floor(share * (healing.length - 1))] ?? 0) / 1000).toFixed(1);
   console.log(`worlds in which two features both took effect:\n${pairs.describe()}`);
@@ -162,7 +179,7 @@ async function runMany({ first, count, limit, workers }: Search): Promise<never>
 }
 
 if (values.worker) {
-  serveSeeds((seed) => runSeed(seed, options));
+  serveJobs(async (seed: number) => ({ ...(await runSeed(seed, options)), logLines: [] }));
 } else if (values.mutants) {
   for (const text of values.only) if (selectMutants([text]).length === 0) exitWithUsage(`no mutant matches ${text}`);
   const selected = selectMutants(values.only, parseSlice(values.slice));

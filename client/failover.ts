@@ -15,7 +15,7 @@ const UNRESPONSIVE_PENALTY_MS = 60_000;
 const penalizedUntil = new WeakMap<FailoverTarget, number>();
 /** Interval at which the connection of an unanswered request is checked. */
 const SILENCE_CHECK_MS = 100;
-/** How long another site's preferred target may keep a request from the own validators. */
+/** How long a preferred target may keep a request from the others. It gets most requests, and may be slow on purpose. */
 const PREFERRED_PATIENCE_MS = 1_500;
 
 export function markUnresponsive(target: FailoverTarget): void {
@@ -50,7 +50,7 @@ function* failoverOrder<Target extends FailoverTarget>(
 /**
  * Tries one target after another until an attempt has a result; undefined if none has. An attempt that throws has none.
  * A lost machine closes no connection, so the next attempt starts as soon as a target is silent, and the earlier one
- * may still win. A target that is only slow is waited for: hedging would multiply the load of an overloaded swarm.
+ * may still win. A target that is only slow is waited for, unless it is preferred: hedging would multiply the load of an overloaded swarm.
  * Other sites may be slow on purpose, so all remote targets together are waited for only `remotePatienceMs`.
  */
 export async function failOver<Target extends FailoverTarget, Result>(
@@ -73,13 +73,14 @@ export async function failOver<Target extends FailoverTarget, Result>(
     attempts.push(ended);
     if (target.isRemote && patience <= 0) continue;
     const start = performance.now();
-    const limit = preferred.includes(target) ? PREFERRED_PATIENCE_MS : patience;
-    const isLate = () => target.isRemote && performance.now() - start >= limit;
+    const isPreferred = preferred.includes(target);
+    const limit = isPreferred ? PREFERRED_PATIENCE_MS : patience;
+    const isLate = () => (isPreferred || target.isRemote) && performance.now() - start >= limit;
     const silent = Promise.withResolvers<void>();
     const timer = setInterval(() => (target.isSilent?.() || isLate()) && silent.resolve(), SILENCE_CHECK_MS);
     await Promise.race([found.promise, ended, silent.promise]);
     clearInterval(timer);
-    if (isLate()) markUnresponsive(target);
+    if (target.isRemote && isLate()) markUnresponsive(target);
     if (target.isRemote) patience -= performance.now() - start;
     if (result !== undefined) return result;
   }

@@ -656,12 +656,6 @@ spec:
                           format: int32
                           minimum: 100
                           maximum: 600000
-                        hintTimeout:
-                          description: "How long a leader waits for F + 1 power to report a batch of up to 64 KiB before it proposes the batch anyway; members that lack it then fetch it, ms. Default: `50`."
-                          type: integer
-                          format: int32
-                          minimum: 1
-                          maximum: 10000
                         silentViews:
                           description: "Members skip a leader at once if it has signed nothing for one timeout, and for more than this many views or in its own last turn. Default: `3`."
                           type: integer

@@ -1,9 +1,17 @@
+import { create } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { Validator } from "../../client/validator-pool.ts";
-import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { electLeader } from "../../protocol/consensus/leader-election.ts";
+import { testConfig } from "../../protocol/consensus/testing/cluster.ts";
+import { seatIndex, view } from "../../protocol/consensus/types.ts";
+import {
+  GetDirectoryResponseSchema,
+  SubmitResponse_Outcome as Outcome,
+} from "../../protocol/proto/validator/v1/validator_pb.js";
+import { directoryMessage } from "../../validator/rpc/services/to-proto.ts";
 import { testDirectory } from "../testing/directory-fixture.ts";
-import { nearestMaker } from "./batch-makers.ts";
+import { preferredMaker } from "./batch-makers.ts";
 import { readDirectory } from "./participant-directory.ts";
 import { submitWithFailover } from "./validator-client.ts";
 
@@ -70,7 +78,7 @@ test("a site gets no further maker by its seats' names, number or regions", () =
     powers: new Map(seats.map(({ seat }) => [seat, 1])),
     regionOf: new Map(seats.map(({ seat }) => [seat, seat])),
   };
-  expect(nearestMaker(seats, members)).toMatchObject([{ site: "d" }]);
+  expect(preferredMaker(seats, { ...members, leaders: undefined }, undefined)).toMatchObject([{ site: "d" }]);
 });
 
 test("all gateways replace a lost maker by the same seat", async () => {
@@ -91,4 +99,43 @@ test.each(["slow", "full"] as const)("when all other sites are %s, only four pay
   expect(await send()).toBe(49);
   await vi.advanceTimersByTimeAsync(60_000);
   expect(await send()).not.toBe(49);
+});
+
+/** A small swarm with roles, as its validators describe it. `send` takes the newest block, and gives the accepting seat. */
+function smallSwarm(slowSeat?: number) {
+  const config = { ...testConfig({ powers: [1, 2, 2, 2] }), preferred: [seatIndex(2)], drawn: 5 };
+  const members = config.members.map(({ id, power, region }) => ({ seat: id, power, region, zones: [] }));
+  const empty = { institutions: [], accounts: [], zones: [], expiryWindow: 0, duplicateWindow: 0 };
+  const message = directoryMessage({ ...empty, chainId: config.chainId, members, faultPower: 2, leaders: config });
+  const directory = readDirectory(create(GetDirectoryResponseSchema, message));
+  const validators = members.map(({ seat }, n) => {
+    const submit = async () => (n === slowSeat ? new Promise(() => {}) : { outcome: Outcome.ACCEPTED, height: 0n });
+    return { seat, client: { submit } } as unknown as Validator;
+  });
+  async function send(epoch: number, at: number): Promise<number> {
+    const position = { epoch: BigInt(epoch), view: BigInt(at) };
+    const options = { timeoutMs: 10_000, first: 0, directory, position };
+    const result = await submitWithFailover(validators, new Uint8Array(288), new Uint8Array(0), options);
+    return members.findIndex(({ seat }) => result.kind === "accepted" && result.seat === seat);
+  }
+  return { config, send };
+}
+
+test("in a small swarm a message goes to the next leader, if the gateway knows that epoch's leaders", async () => {
+  const { config, send } = smallSwarm();
+  const views = Array.from({ length: 64 }, (_, n) => n + 1);
+  const leaders = views.map((at) => electLeader(config, view(at + 1)));
+  expect(new Set(leaders).size).toBe(4);
+  expect(await Promise.all(views.map((at) => send(config.epoch, at)))).toEqual(leaders);
+  expect(new Set(await Promise.all(views.map((at) => send(config.epoch + 1, at))))).toEqual(new Set([0]));
+});
+
+test("a primary that holds submissions delays one of them by 1.5 s, and gets none for a minute", async () => {
+  const { config, send } = smallSwarm(2);
+  expect(electLeader(config, view(4))).toBe(2);
+  const sent = send(config.epoch, 3);
+  await vi.advanceTimersByTimeAsync(1_500);
+  expect(await sent).toBe(0);
+  await vi.advanceTimersByTimeAsync(59_000);
+  expect(await send(config.epoch, 3)).toBe(0);
 });

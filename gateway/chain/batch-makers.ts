@@ -1,11 +1,15 @@
 /**
- * Chooses the validator that gets a gateway's messages in a large swarm. Every batch costs every member messages, so
- * all gateways, of all sites, derive the same few makers from the directory, and each uses the nearest.
+ * Chooses the validator that gets a gateway's messages and makes a batch of them. In a small swarm that is the next
+ * leader, which saves a message delay. In a large one every batch costs every member messages, so all gateways, of all
+ * sites, derive the same few makers from the directory, and each uses the nearest.
  */
 
 import { type FailoverTarget, isFailing } from "../../client/failover.ts";
+import { electLeader } from "../../protocol/consensus/leader-election.ts";
 import { maxAllToAllMembers } from "../../protocol/consensus/parameters.ts";
+import { view } from "../../protocol/consensus/types.ts";
 import type { Directory } from "./participant-directory.ts";
+import type { RecentBlocks } from "./recent-blocks.ts";
 
 const MAKERS = 4;
 /** How long a maker is avoided, ms. A restart or a full queue passes, whereas a lost message suggests censorship. */
@@ -22,23 +26,44 @@ type Members = Pick<Directory, "powers" | "regionOf">;
 
 /** As `performance.now()`. */
 const avoidedUntil = new WeakMap<Candidate, number>();
+const isAvoided = (target: Candidate) => (avoidedUntil.get(target) ?? 0) > performance.now();
+
+/** Returns the validators of the seat that is asked first; none if any will do. `position`: of the newest block. */
+export function preferredMaker<Target extends Candidate>(
+  validators: readonly Target[],
+  directory: (Members & Pick<Directory, "leaders">) | undefined,
+  position: RecentBlocks["position"],
+): readonly Target[] {
+  if (directory === undefined) return [];
+  const isLarge = directory.powers.size > maxAllToAllMembers;
+  return isLarge ? nearestMaker(validators, directory) : nextLeader(validators, directory, position);
+}
 
 /**
- * Returns the validators of the nearest maker's seat, which has two during a rollout; none in a small swarm.
+ * Returns the leader of the view after the newest block, which an idle chain is in. The way to another site's validator
+ * is no shorter than that through an own one, so only own ones count.
+ */
+function nextLeader<Target extends Candidate>(
+  validators: readonly Target[],
+  { leaders }: Pick<Directory, "leaders">,
+  position: RecentBlocks["position"],
+): readonly Target[] {
+  if (!leaders || position?.epoch !== BigInt(leaders.epoch)) return [];
+  const seat = leaders.members[electLeader(leaders, view(Number(position.view) + 1))]?.id;
+  return validators.filter((each) => each.seat === seat && !each.isRemote && !isAvoided(each) && !isFailing(each));
+}
+
+/**
+ * Returns the validators of the nearest maker's seat, which has two during a rollout.
  * `validators`: those that may see the message, so each residency zone has its own makers.
  *
  * The makers are the first reachable seats of the set, at most one for each region and each other site. A site chooses
  * its seats' names and keys, but cannot move them ahead of another's. An avoided maker is not replaced: hostile seats
  * could delay payments one after the other.
  */
-export function nearestMaker<Target extends Candidate>(
-  validators: readonly Target[],
-  members: Members | undefined,
-): readonly Target[] {
-  if (members === undefined || members.powers.size <= maxAllToAllMembers) return [];
+function nearestMaker<Target extends Candidate>(validators: readonly Target[], members: Members): readonly Target[] {
   const bySeat = Map.groupBy(validators, ({ seat }) => seat);
   const byRegion = new Map<string | undefined, readonly Target[]>();
-  const isAvoided = (target: Target) => (avoidedUntil.get(target) ?? 0) > performance.now();
   const sites = new Set<string | undefined>();
   for (const [seat, power] of members.powers) {
     const region = members.regionOf.get(seat);

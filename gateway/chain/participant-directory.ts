@@ -4,7 +4,8 @@ import { hash } from "node:crypto";
 import { fromBinary } from "@bufbuild/protobuf";
 import { believedReplies, isBelieved, statedTrust, type Trust } from "../../client/trust.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import type { Digest } from "../../protocol/consensus/types.ts";
+import type { LeaderSchedule } from "../../protocol/consensus/leader-election.ts";
+import { type Digest, digest, epoch, seatIndex, power as toPower } from "../../protocol/consensus/types.ts";
 import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { type FlagName, mapFlags } from "../../protocol/ledger/state/accounts/settings.ts";
 import { type Calendar, plannedDateAt } from "../../protocol/ledger/state/business-days.ts";
@@ -62,6 +63,8 @@ export interface Directory extends Participants, Trust {
   /** Business days by ISO 4217 numeric code. */
   readonly calendars: ReadonlyMap<number, Calendar>;
   readonly regionOf: ReadonlyMap<string, string>;
+  /** Of the epoch in which the directory was read. */
+  readonly leaders: LeaderSchedule | undefined;
   /** Residency zones by seat: a payment of a zone goes to validators of that zone only. */
   readonly zonesOf: ReadonlyMap<string, readonly string[]>;
   /** BICs of the banks that have a netting writer. */
@@ -198,6 +201,7 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
     calendars,
     ...statedTrust(response),
     regionOf: new Map(response.members.map(({ seat, region }) => [seat, region])),
+    leaders: readSchedule(response),
     zonesOf: new Map(response.members.map(({ seat, zones }) => [seat, zones])),
     restored: response.restored && {
       chainDigest: toHex(response.restored.chainId) as Digest,
@@ -214,6 +218,20 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
       for (const calendar of calendars.values()) latest = Math.max(latest, plannedDateAt(calendar, time));
       return latest;
     },
+  };
+}
+
+function readSchedule({ leaders, members }: GetDirectoryResponse): LeaderSchedule | undefined {
+  if (leaders?.beacon.length !== 32) return undefined;
+  const { preferred, convicted, demoted } = leaders;
+  return {
+    epoch: epoch(Number(leaders.epoch)),
+    beacon: digest(toHex(leaders.beacon)),
+    drawn: Number(leaders.drawn),
+    members: members.map(({ seat, power }) => ({ id: seat, power: toPower(Number(power)) })),
+    ...(preferred.length > 0 && { preferred: preferred.map(seatIndex) }),
+    ...(convicted.length > 0 && { convicted: convicted.map(seatIndex) }),
+    ...(demoted.length > 0 && { demoted: demoted.map(seatIndex) }),
   };
 }
 

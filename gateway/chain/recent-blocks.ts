@@ -34,6 +34,8 @@ export class RecentBlocks {
   height = 0;
   /** Of the newest block, ms since the Unix epoch; 0 before the first. */
   time = 0;
+  /** Where consensus was when it made the newest block; undefined before the first. */
+  position: Pick<SettledBlock, "epoch" | "view"> | undefined;
   /** Open holds whose requests were built here, by pending id, so that deciding them needs no lookup. */
   readonly requested = createCache<string, Pick<PendingPayment, "record" | "receiver" | "reason">>(MAX_OUTCOMES);
   private readonly resolved = new Map<string, Resolved>();
@@ -57,9 +59,10 @@ export class RecentBlocks {
     this.olderIds.since = now;
   }
 
-  /** Notes a block's time and message ids, before its outcomes are applied. */
-  noteIds({ messages, time }: SettledBlock): void {
+  /** Notes a block's time, view and message ids, before its outcomes are applied. */
+  noteIds({ messages, time, epoch, view }: SettledBlock): void {
     this.time = Number(time);
+    this.position = { epoch, view };
     for (const { institution, messageIdHash } of messages) this.ids.all.add(fingerprintOf(institution, messageIdHash));
     if (this.ids.all.size > MAX_IDS) {
       this.olderIds = this.ids;

@@ -22,8 +22,9 @@ import { SubmitResponse_Outcome } from "../../protocol/proto/validator/v1/valida
 import type { GatewayConfig } from "../runtime/config.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import { certificateRenewalDeadline, watchTlsFiles } from "../runtime/tls-certificate-reload.ts";
-import { avoidMaker, nearestMaker } from "./batch-makers.ts";
+import { avoidMaker, preferredMaker } from "./batch-makers.ts";
 import { agreeOnDirectory, type Directory, type DirectoryReply } from "./participant-directory.ts";
+import type { RecentBlocks } from "./recent-blocks.ts";
 
 /** An archiver serves the same reads. One with a zone is asked only for private payloads. */
 export interface Archive extends Validator {
@@ -122,8 +123,9 @@ export interface SubmitOptions {
   readonly timeoutMs: number;
   /** Index of the validator that is asked first. */
   readonly first: number;
-  /** If present, the nearest batch maker of a large swarm is asked before that one. */
+  /** If present, the next leader or the nearest batch maker is asked before that one. */
   readonly directory?: Directory | undefined;
+  readonly position?: RecentBlocks["position"];
   /** No further validator is asked once this aborts. */
   readonly signal?: AbortSignal;
 }
@@ -197,7 +199,8 @@ export async function submitWithFailover(
     }
     return undefined;
   };
-  const maker = message.length + content.length > MAX_MAKER_BYTES ? [] : nearestMaker(validators, options.directory);
+  const isLarge = message.length + content.length > MAX_MAKER_BYTES;
+  const maker = isLarge ? [] : preferredMaker(validators, options.directory, options.position);
   const fresh = await failOver(validators, options.first, attempt, undefined, maker);
   if (fresh !== undefined && fresh.seat !== maker[0]?.seat) avoidMaker(maker, "declined");
   if (fresh !== undefined) return fresh;

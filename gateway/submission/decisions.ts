@@ -161,13 +161,13 @@ export class Decider {
   }
 
   private async submit(unsigned: Uint8Array, key: InstitutionKey | undefined): Promise<boolean> {
-    const { scopeOf, metrics, signal } = this.options;
+    const { scopeOf, recent, metrics, signal } = this.options;
     const signed = await key?.signer.sign(messageSignedBytes(unsigned));
     if (signed?.kind !== "signed") return false;
     const message = withSignature(unsigned, signed.signature);
     const { validators, timeoutMs } = scopeOf(0);
     const directory = performance.now() < this.spreadUntil ? undefined : scopeOf(0).directory;
-    const options = { timeoutMs, first: this.roundRobin++, directory, signal };
+    const options = { timeoutMs, first: this.roundRobin++, directory, position: recent.position, signal };
     const { kind } = await submitWithFailover(validators, message, new Uint8Array(0), options);
     metrics.gateway_submissions_total.inc({ outcome: kind });
     return kind === "accepted";

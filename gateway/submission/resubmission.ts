@@ -13,6 +13,7 @@ import { receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
 import { avoidMaker } from "../chain/batch-makers.ts";
 import { isMessageKnown, readMessageOutcome } from "../chain/message-lookup.ts";
 import type { Directory } from "../chain/participant-directory.ts";
+import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import { type SubmitOptions, type SubmitResult, submitWithFailover } from "../chain/validator-client.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import type { Outbox, SentEntry, SentMessage } from "../store/outbox.ts";
@@ -82,6 +83,7 @@ export interface ResubmitterOptions {
   readonly outbox: Outbox;
   readonly directory: () => Directory | undefined;
   readonly refreshDirectory?: () => void;
+  readonly recent?: Pick<RecentBlocks, "position">;
   /** Returns the acceptance time up to which messages are included in blocks, ms since the Unix epoch. */
   readonly includedUpTo: () => number;
   readonly metrics: Pick<Metrics, "gateway_missing_messages_total" | "gateway_signed_messages_total">;
@@ -144,7 +146,7 @@ export function createResubmitter(options: ResubmitterOptions, backoffMs = CHECK
     async submit(sent, contents, submitOptions) {
       const { validators = [], bic = "" } = contents[0] ?? {};
       const { message, privatePayload } = sent;
-      const routing = { ...submitOptions, directory: options.directory(), signal };
+      const routing = { ...submitOptions, directory: options.directory(), position: options.recent?.position, signal };
       const answer = await submitWithFailover(validators, message, privatePayload, routing);
       if (answer.kind === "unavailable" && answer.isBankLimited && !contents[0]?.sent) atShare.add(bic);
       if (answer.kind !== "accepted") return answer;

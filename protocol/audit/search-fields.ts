@@ -74,6 +74,7 @@ function extractMessageFields(message: Gossip): SearchFields {
     case "batch":
     case "governance":
     case "wake":
+    case "offer":
       return { what: message.kind };
   }
 }

@@ -80,6 +80,8 @@ export type Gossip =
   | { readonly kind: "governance"; readonly transaction: Uint8Array }
   /** The sender asks that the chain does not rest for a while. */
   | { readonly kind: "wake" }
+  /** The sender holds these overdue batches, which may have reached no leader. */
+  | { readonly kind: "offer"; readonly digests: readonly Digest[] }
   /** A message signed by another member, as the sender received it. */
   | { readonly kind: "relayed"; readonly statement: Statement };
 
@@ -87,6 +89,8 @@ export type Gossip =
 export const maxGossipLength = 352 * 1024;
 /** Maximum number of attestations in one message. */
 export const maxAttestations = 32;
+/** Maximum number of batches in one offer. */
+export const maxOffered = 64;
 const maxHolders = 1_024;
 
 export function encodeGossip(message: Gossip): Uint8Array {
@@ -137,6 +141,8 @@ function toWireContent(message: Gossip): NonNullable<MessageInitShape<typeof Bro
       return { case: "governance", value: { transaction: message.transaction } };
     case "wake":
       return { case: "wake", value: {} };
+    case "offer":
+      return { case: "offer", value: { digests: message.digests.map(hexToBytes) } };
     case "relayed":
       return {
         case: "relayed",
@@ -181,6 +187,8 @@ export function fromWireGossip(wire: WireBroadcast): Decoded<Gossip> {
       return map(decodeStatement(wire.content.value), (statement) => ({ kind: "relayed", statement }));
     case "wake":
       return decoded({ kind: "wake" });
+    case "offer":
+      return decodeOffer(wire.content.value.digests);
     case undefined:
       return refused("gossip: a kind not known here", "unknown");
   }
@@ -219,6 +227,12 @@ function decodeAnnouncement(wire: WireAnnouncement): Decoded<BatchAnnouncement> 
   if (payments > maxBatchPayments || bytes > maxBatchBytes)
     return refused("batch announcement: too large", "too-large");
   return decoded({ digest: digest(toHex(name)), payments, bytes, zone, holders: holders.map(seatIndex) });
+}
+
+function decodeOffer(names: readonly Uint8Array[]): Decoded<Gossip> {
+  if (names.length > maxOffered) return refused("offer: too many batches", "too-large");
+  if (names.some(({ length }) => length !== 32)) return refused("offer: invalid layout");
+  return decoded({ kind: "offer", digests: names.map((name) => digest(toHex(name))) });
 }
 
 function decodeAttestations({ attestations: wire, overdue }: WireAttestations): Decoded<Gossip> {

@@ -1,7 +1,6 @@
 /** The index of batches: which are held here and may be proposed, and which a block still needs. */
 import { ancestry, batchesOf, batchHeightsOf, countPayments, maxBlockPayments } from "./block-tree.ts";
 import { interleaveRoundRobin } from "./fair-interleaving.ts";
-import { isPreferred } from "./leader-election.ts";
 import { type Draft, ignoreInput, maxIndexedBatches, type PayloadEntry, roundOf, type State } from "./state.ts";
 import type { BatchReference, Block, Digest, Height, Input, SeatIndex } from "./types.ts";
 import { powerOf } from "./voting-power.ts";
@@ -49,18 +48,11 @@ function onBatchHeld(draft: Draft, batch: BatchReference, creator: SeatIndex | u
   const maker = creator === undefined ? (proposer ?? "") : memberId(state, creator);
   if (!ensureCapacity(draft, maker, proposer !== undefined)) return ignoreInput(draft, "payload-index-full");
   const holders = new Set([state.self, creator].filter((seat) => seat !== undefined));
-  const dueAt = time.monotonic + (isLargeBatch(batch) ? largeBatchTimeoutMs : state.config.parameters.hintTimeout);
-  const readyAt = travelsWithProposal(state, batch, creator) ? time.monotonic : dueAt;
-  setEntry(draft, withReadiness(state, { batch, maker, holders, readyAt, dueAt }, time.monotonic));
+  // A small batch is already on its way to the others, and arrives about when the proposal does.
+  const dueAt = time.monotonic + (isLargeBatch(batch) ? largeBatchTimeoutMs : 0);
+  setEntry(draft, withReadiness(state, { batch, maker, holders, readyAt: dueAt, dueAt }, time.monotonic));
   if (batch.zone !== "") draft.effects.push({ kind: "certify-batch", batch });
 }
-
-/**
- * A small batch from the leading region is already on the way that the proposal will take. Waiting for hints would cost
- * that region's banks the round trip that its role is to save them.
- */
-const travelsWithProposal = ({ config, self }: State, batch: BatchReference, creator: SeatIndex | undefined): boolean =>
-  isPreferred(config, self) && isPreferred(config, creator) && !isLargeBatch(batch);
 
 /** Makes a zone's batch proposable. No leader is to blame for the time that the zone took. */
 function onBatchCertified(draft: Draft, input: Extract<Input, { kind: "batch-certified" }>): void {
@@ -153,20 +145,9 @@ function onBatchHinted(draft: Draft, digest: Digest, seats: readonly SeatIndex[]
   setEntry(draft, withReadiness(state, { ...known, holders }, time.monotonic));
 }
 
-/** Returns whether a leader proposes the batch at once when these members hold it. More make no difference. */
-export function hasEnoughHolders(
-  { config, totals }: Pick<State, "config" | "totals">,
-  batch: Pick<BatchReference, "bytes">,
-  holders: Iterable<SeatIndex>,
-): boolean {
-  const power = powerOf(config, holders);
-  return isLargeBatch(batch) ? power >= totals.quorum : power > totals.fault;
-}
-
-function withReadiness(state: State, entry: PayloadEntry, now: number): PayloadEntry {
-  if (!hasEnoughHolders(state, entry.batch, entry.holders)) return entry;
-  const readyAt = Math.min(entry.readyAt, now);
-  return isLargeBatch(entry.batch) ? { ...entry, readyAt } : { ...entry, readyAt, dueAt: readyAt };
+function withReadiness({ config, totals }: State, entry: PayloadEntry, now: number): PayloadEntry {
+  const isSpread = powerOf(config, entry.holders) >= totals.quorum;
+  return isSpread ? { ...entry, readyAt: Math.min(entry.readyAt, now) } : entry;
 }
 
 function setEntry(draft: Draft, entry: PayloadEntry): void {
@@ -266,15 +247,17 @@ function isBackedOff({ config, finalized }: State, { refused }: PayloadEntry): b
 
 const maxDoublings = 5;
 
+/** Returns whether only a leader is missing for this batch to be ordered. */
+export const isOrderable = (state: State, entry: PayloadEntry): boolean =>
+  !awaitsZone(state, entry) && !isBackedOff(state, entry);
+
 /** Returns the proposable batches that no block between the finalized one and `tip` orders, in order of arrival. */
 export function unorderedBatches(state: State, tip: Digest): readonly PayloadEntry[] {
   if (state.reserveOnly) return [];
   const chain = ancestry(state, tip);
   if (chain.kind !== "whole") return [];
   const ordered = batchesOf(chain.blocks);
-  return [...state.payload.values()].filter(
-    (entry) => !ordered.has(entry.batch.digest) && !awaitsZone(state, entry) && !isBackedOff(state, entry),
-  );
+  return [...state.payload.values()].filter((entry) => !ordered.has(entry.batch.digest) && isOrderable(state, entry));
 }
 
 /**

@@ -6,6 +6,7 @@
 import { assert } from "../../lib/assert.ts";
 import { aggregatorsOf, isAggregator } from "./aggregation/aggregators.ts";
 import { gatherFinalizeVotes, improvesOn } from "./aggregation/finalize-votes.ts";
+import { fallbackMs } from "./aggregation/vote-routing.ts";
 import {
   dropFinalBatches,
   fetchMissingBatches,
@@ -17,6 +18,7 @@ import { ancestry, isCarrier, parentByHash } from "./block-tree.ts";
 import { scheduleRelay } from "./certificate-relay.ts";
 import { clockOffsetMs, trackStall } from "./clock-skew.ts";
 import { wouldEndTurn } from "./failed-turn.ts";
+import { recordVotingTime } from "./full-timeout.ts";
 import { dropGovernance } from "./governance-selection.ts";
 import { recordSigners } from "./member-activity.ts";
 import { observeView } from "./pacemaker.ts";
@@ -165,8 +167,12 @@ function shareCertificate(draft: Draft, certificate: Certificate, assembledHere:
     // Members that miss a region exchange their finalizations through the aggregators.
     else if (isSuspecting(state.coverage) && roundOf(state, view).finalization === certificate)
       effects.push({ kind: "broadcast", message, to: aggregatorsOf(state.config, view) });
-  } else if (assembledHere && kind === "nullify") effects.push({ kind: "broadcast", message });
-  else if (assembledHere) scheduleRelay(draft);
+  } else if (assembledHere && kind === "nullify") {
+    effects.push({ kind: "broadcast", message });
+    updateRound(draft, view, { shared: true });
+  }
+  // A faulty member may have sent the certificate here alone.
+  else scheduleRelay(draft);
 }
 
 function isBetter(state: State, { signers }: Certificate, known: Certificate): boolean {
@@ -195,13 +201,15 @@ function assertSameBlock(other: Certificate | undefined, certificate: Certificat
 }
 
 /**
- * Gives the pacemaker its sample: the time from when a block could be proposed to the notarization. A view that idled
- * gives none.
+ * Gives the full timeout its sample, and the pacemaker: the time from when a block could be proposed to the
+ * notarization. A view that idled gives the pacemaker none.
  */
 function measureView(draft: Draft, { view }: Certificate): void {
   const { state, time } = draft;
   const { proposal, proposalAt = 0 } = roundOf(state, view);
   if (view !== state.view || !proposal) return;
+  // The time that failed aggregators may take comes on top of a timeout.
+  recordVotingTime(draft, time.monotonic - Math.max(proposalAt, state.enteredAt) - fallbackMs(state));
   const { parent, parentView } = proposal.block.header;
   const since = proposableSince(state, parent);
   if (since === undefined) return;
@@ -224,6 +232,7 @@ export function enterView(draft: Draft, next: number): void {
   if (missed > 0) state.pacedFrom = toView(from);
   state.view = toView(next);
   state.enteredAt = time.monotonic;
+  state.isPatient = false;
   state.busyFrom = undefined;
   state.viewDeadline = undefined;
   state.idleDeadline = undefined;
@@ -294,6 +303,7 @@ export function commitTo(draft: Draft, tip: Verified<Certificate>): Digest | und
   const { view, height, time, closing } = last.header;
   state.finalized = { view, height, hash: last.hash, time, closed: closing, certificate: tip };
   state.finalAt = draft.time.monotonic;
+  state.fullFailures = 0;
   effects.push({ kind: "observe", event: { kind: "finalized", view, height, block: last.hash } });
   dropFinalBatches(draft, committed);
   dropGovernance(

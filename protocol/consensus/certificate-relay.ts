@@ -2,18 +2,20 @@
  * Sends certificates to members that may lack them. Votes go to everyone, so usually everyone collects the same
  * certificates, and sending them at once from everyone to everyone would be half of all messages. They are sent later,
  * and only if some member has not shown by then that it holds them. The price: a member whose votes reach only some of
- * the others delays the rest by that time.
+ * the others delays the rest by that time. A patient view does not pay it.
  */
+import { aggregatorsOf } from "./aggregation/aggregators.ts";
+import { longTurnViews } from "./leader-election.ts";
 import { type Draft, roundOf, type State, updateRound } from "./state.ts";
-import type { Certificate, SeatIndex } from "./types.ts";
+import type { Certificate, SeatIndex, View } from "./types.ts";
 import { view as toView } from "./types.ts";
 
-/** Minimum delay between assembling a certificate and relaying it. */
-export const minRelayDelayMs = 10;
+/** Minimum delay between getting a certificate and relaying it. */
+const minRelayDelayMs = 10;
 
 /**
- * Schedules sending a notarization or finalization that was collected here. Healthy members collect it too within the
- * time that a view takes, and show it. On a busy machine or over a long distance a shorter wait would only add load.
+ * Schedules sending a certificate. Healthy members collect it too within the time that a view takes, and show it. On a
+ * busy machine or over a long distance a shorter wait would only add load.
  */
 export function scheduleRelay(draft: Draft): void {
   const { time, state } = draft;
@@ -31,15 +33,18 @@ export function onShareTimer(draft: Draft): void {
   state.shareAt = undefined;
   const send = (certificate: Certificate) =>
     effects.push({ kind: "broadcast", message: { kind: "certificate", certificate } });
-  const { view, notarization, shared } = roundOf(state, toView(state.view - 1));
-  if (notarization && !shared && !allEntered(state)) {
-    send(notarization);
+  const { view, notarization, nullification, shared } = roundOf(state, toView(state.view - 1));
+  const entry = notarization ?? nullification;
+  if (entry && !shared && !allEntered(state)) {
+    send(entry);
     updateRound(draft, view, { shared: true });
   }
   const final = roundOf(state, state.finalized.view).finalization;
-  const carried = roundOf(state, state.view).proposal?.finalization;
-  if (!final || (carried !== undefined && carried.view >= final.view)) return;
+  const { leader, proposal } = roundOf(state, state.view);
   // The next proposal carries the finalization, unless the swarm idles.
+  if (!final || (proposal?.finalization !== undefined && proposal.finalization.view >= final.view)) return;
+  // The votes of correct members have gone to all, and are a quorum. One copy makes up for any that were lost.
+  if (leader !== state.self && allFinalized(state, final.view)) return;
   const due = state.finalAt + state.config.parameters.settleInterval;
   if (time.monotonic < due) scheduleRelayAt(draft, due);
   else send(final);
@@ -55,4 +60,26 @@ function allEntered(state: State): boolean {
     const seat = index as SeatIndex;
     return seat === state.self || finalize.has(seat) || (state.activity.get(seat)?.view ?? 0) >= state.view;
   });
+}
+
+const allFinalized = (state: State, view: View): boolean =>
+  roundOf(state, view).votes.finalize.size === state.config.members.length;
+
+/**
+ * Brings the others into the current view at once: a member sends the certificates that lead to it to the leader, and
+ * the leader to all. Faulty members could otherwise start some members' timeouts long before the leader can propose.
+ */
+export function summonToView({ state, effects }: Draft): void {
+  const { config, self, view: current } = state;
+  const { leader } = roundOf(state, current);
+  // Aggregators publish what they get, which also serves if the leader is faulty.
+  const relays = new Set([leader, ...aggregatorsOf(config, toView(current - 1))]);
+  const route = leader === self ? {} : { to: [...relays].filter((seat) => seat !== self) };
+  // Members ask for the certificates of a longer run of failed views.
+  for (let view = current - 1; view >= Math.max(1, current - 1 - longTurnViews); view--) {
+    const { notarization, nullification, finalization } = roundOf(state, toView(view));
+    const certificate = finalization ?? notarization ?? nullification;
+    if (certificate) effects.push({ kind: "broadcast", message: { kind: "certificate", certificate }, ...route });
+    if (certificate?.kind !== "nullify") return;
+  }
 }

@@ -4,6 +4,7 @@
  * With aggregators a member receives few votes, and the signers of finalizations count instead.
  */
 
+import { hasGrown } from "./full-timeout.ts";
 import { turnsBetween } from "./leader-election.ts";
 import { livenessWindowViews, tickMs, usesAggregators } from "./parameters.ts";
 import { byNextSeats, type Draft, type MemberActivity, roundOf, type State } from "./state.ts";
@@ -120,7 +121,11 @@ export function recordActivity(draft: Draft, from: SeatIndex, view: View): void 
 function resetTimeoutOnRejoin({ state, time }: Draft, lastCurrentAt: number): void {
   const doubled = turnsBetween(state.config, Math.max(state.finalized.view, state.pacedFrom), state.view) > 2;
   if (!doubled || time.monotonic - lastCurrentAt < 0.75 * (time.monotonic - state.finalAt)) return;
+  // The timeout would be the same afterwards, and the view only longer.
+  if (state.isPatient && !hasGrown(state)) return;
   state.pacedFrom = state.view;
+  state.fullFailures = 0;
+  state.needs = new Map();
   state.enteredAt = time.monotonic;
   state.busyFrom = undefined;
   state.viewDeadline = undefined;

@@ -24,6 +24,8 @@ interface RoundTrip extends Smoothed {
 
 export interface Pacemaker {
   readonly roundTrips: ReadonlyMap<SeatIndex, RoundTrip>;
+  /** Round trip that members with more than F power show, so that faulty ones cannot feign it; 0 until it is known. */
+  readonly roundTrip: number;
   /** Factor by which waits are stretched, because members with more than F power answer late; usually 1. */
   readonly slowdown: number;
   /** How long this member's votes wait for its disk; 0 while that is negligible. */
@@ -36,6 +38,7 @@ export interface Pacemaker {
 
 export const initialPacemaker: Pacemaker = {
   roundTrips: new Map(),
+  roundTrip: 0,
   slowdown: 1,
   writeDelay: 0,
   viewDuration: undefined,
@@ -60,21 +63,18 @@ export function observeRoundTrip(
   const known = roundTrips.get(seat);
   const sustained = Math.min(known?.last ?? 0, milliseconds);
   roundTrips.set(seat, { ...smooth(known, milliseconds), last: milliseconds, sustained });
-  return { ...pacemaker, roundTrips, slowdown: slowdownOf(roundTrips, config) ?? pacemaker.slowdown };
+  const roundTrip = corroboratedRoundTrip(roundTrips, config) ?? pacemaker.roundTrip;
+  return { ...pacemaker, roundTrips, roundTrip, slowdown: slowdownAt(roundTrip) };
 }
 
-/**
- * Returns the slowdown that members with more than F power show, so that faulty ones cannot feign it. Undefined while
- * too few have answered in this epoch.
- */
-function slowdownOf(roundTrips: Pacemaker["roundTrips"], config: EpochConfig): number | undefined {
+/** Returns undefined while too few members have answered in this epoch. */
+function corroboratedRoundTrip(roundTrips: Pacemaker["roundTrips"], config: EpochConfig): number | undefined {
   const { fault } = computeThresholds(config.members, config.faultModel);
   const delays = [...roundTrips].map(([seat, { sustained, last }]) => ({
     value: sustained || last,
     power: powerOf(config, [seat]),
   }));
-  const delay = highestCorroborated(delays, fault);
-  return delay === undefined ? undefined : slowdownAt(delay);
+  return highestCorroborated(delays, fault);
 }
 
 export function observeView(

@@ -85,13 +85,6 @@ export const parameterTable: readonly ParameterRow[] = [
     help: "Maximum number of batches in one block.",
   },
   {
-    name: "hintTimeout",
-    range: [1, 10_000],
-    unit: "ms",
-    scope: "local",
-    help: "How long a leader waits for F + 1 power to report a batch of up to 64 KiB before it proposes the batch anyway; members that lack it then fetch it.",
-  },
-  {
     name: "maxExecutionLag",
     range: [1, 10_000],
     unit: "blocks",
@@ -197,7 +190,6 @@ export const defaultParameters: Parameters = {
   maxClockDrift: 500,
   maxTimeGap: 30,
   maxBlockBatches: 256,
-  hintTimeout: 50,
   maxExecutionLag: 64,
   silentViews: 3,
   aggregators: 4,

@@ -4,6 +4,7 @@ import { assert } from "../../lib/assert.ts";
 import { selectBatches, unorderedBatches } from "./batch-index.ts";
 import { ancestry, justifiedParent, mustClose, type Parent } from "./block-tree.ts";
 import { fetchBlock, fetchViews } from "./certificate-handling.ts";
+import { minFullTimeoutMs } from "./full-timeout.ts";
 import { isOrder } from "./governance/transaction-header.ts";
 import { areGovernorsWaiting, selectGovernance } from "./governance-selection.ts";
 import { emptyBlockAt } from "./idling.ts";
@@ -15,7 +16,7 @@ import { mayReach } from "./time-gap.ts";
 import { reportTurn } from "./turn-timing.ts";
 import type { Block, Body, CoverageChange, Header, Time } from "./types.ts";
 import { height as toHeight, view as toView } from "./types.ts";
-import { currentTimeout, isOverdue } from "./view-timers.ts";
+import { currentTimeout, followsFailedView } from "./view-timers.ts";
 import { powerOf } from "./voting-power.ts";
 
 /** Proposes in the current view if this member leads it and has reason to. Otherwise sets the idle timer. */
@@ -162,9 +163,11 @@ function payloadWaitMs(state: State, parent: Parent, lagging: boolean, time: Tim
   // An unfinalized parent normally becomes final one message delay later, so wait a part of the timeout before adding a
   // block to push it. Beyond the lag this would happen in each view, and timeouts would grow with their own parts.
   const pushing = parent.hash !== state.finalized.hash;
-  const isSteady = lagging || isOverdue(state, parent) || (pushing && isStuck(state, parent));
+  const isSteady = lagging || followsFailedView(state, parent) || (pushing && isStuck(state, parent));
   let maxWaitMs: number;
-  if (isSteady) maxWaitMs = minTimeout / 3;
+  // Faulty leaders' quick blocks would keep payments out for good, if execution were not given the time to catch up.
+  if (lagging && state.isPatient) maxWaitMs = minFullTimeoutMs / 3;
+  else if (isSteady) maxWaitMs = minTimeout / 3;
   else if (pushing) maxWaitMs = currentTimeout(state) / 3;
   else if (areGovernorsWaiting(state)) maxWaitMs = 0;
   else maxWaitMs = emptyBlockAt(state, parent, time) - state.enteredAt;

@@ -95,11 +95,13 @@ test("timeouts that grew during a member's absence reset when it returns, but no
   const pass = (views: number) => {
     for (let i = 0; i < views; i++) {
       one.wait(10_000);
+      one.feed({ kind: "timer", timer: "view", view: one.state().view });
       one.feed(voteInput(b, vote("nullify", one.state().view, b, undefined)));
       one.feed(certified("nullify", one.state().view, undefined));
     }
   };
-  pass(10);
+  // Three views double to the full timeout, six fail with it, and four more double it to the limit.
+  pass(13);
   const longest = config.parameters.maxTimeout;
   expect(currentTimeout(one.state())).toBe(longest);
   const nullify = (at: number) => one.feed(voteInput(a, vote("nullify", at, a, undefined)));
@@ -107,7 +109,7 @@ test("timeouts that grew during a member's absence reset when it returns, but no
   expect(currentTimeout(one.state())).toBe(longest);
   nullify(one.state().view);
   expect(currentTimeout(one.state())).toBeLessThanOrEqual(1_000);
-  pass(9);
+  pass(13);
   nullify(one.state().view);
   expect(currentTimeout(one.state())).toBe(longest);
 });

@@ -31,6 +31,7 @@ import { proposeCurrent } from "./propose.ts";
 import { castRegionBallots, handleRegionInput } from "./region-votes.ts";
 import { initialCoverage, pruneOtherModes } from "./regions/coverage.ts";
 import {
+  byNextSeats,
   type Draft,
   earlyViews,
   ignoreInput,
@@ -116,6 +117,9 @@ export function startEpoch(
     coverage: initialCoverage(config, previous?.coverage),
     pacemaker: { ...(previous?.pacemaker ?? initialPacemaker), roundTrips: new Map() },
     turns: { recent: previous?.turns.recent ?? [] },
+    needs: previous ? byNextSeats(previous.needs, previous.config, config) : new Map(),
+    fullFailures: 0,
+    isPatient: false,
     blockCost: previous?.blockCost ?? 0,
     wokenAt: 0,
     leaderWokeAt: undefined,

@@ -38,10 +38,11 @@ export interface PayloadEntry {
   readonly certifiedIn?: Epoch;
   /** Id of the member that the batch is charged to when the index is full; "" after a restart. */
   readonly maker: string;
+  /** Members that claim to hold a large batch. */
   readonly holders: ReadonlySet<SeatIndex>;
   /**
-   * Monotonic time from which this member proposes the batch: at once when enough members hold it, otherwise a while
-   * after it was stored here.
+   * Monotonic time from which this member proposes the batch: a small one at once, a large one when a quorum holds it or
+   * a while after it was stored here.
    */
   readonly readyAt: number;
   /**
@@ -149,6 +150,12 @@ export interface State {
   readonly coverage: CoverageTracker;
   readonly pacemaker: Pacemaker;
   readonly turns: TurnTiming;
+  /** The timeout that each leader's last view needed, ms (`full-timeout.ts`). */
+  readonly needs: ReadonlyMap<SeatIndex, number>;
+  /** Views that have timed out here with the full timeout since the last final block. */
+  readonly fullFailures: number;
+  /** True once something has been overdue in the current view (`overdue.ts`), which then gets the full timeout. */
+  readonly isPatient: boolean;
   /** Smoothed CPU time of a small block here, ms; 0 until one was measured. */
   readonly blockCost: number;
   /** Monotonic time when any member last asked for blocks, and when the leader first did in this view. */

@@ -61,8 +61,6 @@ export interface Parameters {
   /** Days by which block time may advance at once without a confirmed date. */
   readonly maxTimeGap: number;
   readonly maxBlockBatches: number;
-  /** A leader proposes a batch after this long even without hints from more than F power. */
-  readonly hintTimeout: number;
   /** A block whose parent is more than this many heights above its `rootHeight` carries no payments. */
   readonly maxExecutionLag: number;
   /** A leader that signed nothing for more views than this, and for a timeout, is nullified at once. */

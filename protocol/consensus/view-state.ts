@@ -39,7 +39,7 @@ export interface Round {
   readonly quorumAt: number | undefined;
   readonly notarization: Verified<Certificate> | undefined;
   /**
-   * True once the notarization was relayed to members that had not shown that they hold it (`certificate-relay.ts`).
+   * True once the certificate that ended the view was relayed to all members (`certificate-relay.ts`).
    */
   readonly shared: boolean;
   readonly nullification: Verified<Certificate> | undefined;

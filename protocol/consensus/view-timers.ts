@@ -3,16 +3,18 @@
 import { fallbackMs, isUnanswered, resendRecipients } from "./aggregation/vote-routing.ts";
 import { dueSince } from "./batch-index.ts";
 import { ancestry, justifiedParent, type Parent } from "./block-tree.ts";
+import { summonToView } from "./certificate-relay.ts";
 import { hasTurnFailed } from "./failed-turn.ts";
+import { capTimeout, fullTimeout, recordTimeout } from "./full-timeout.ts";
 import { selectGovernance } from "./governance-selection.ts";
 import { mayIdleUntil } from "./idling.ts";
 import { longTurnViews, turnsBetween } from "./leader-election.ts";
 import { isLeaderSilent } from "./member-activity.ts";
+import { isOverdue, wasOverdueAt } from "./overdue.ts";
 import { viewTimeout } from "./pacemaker.ts";
 import { mayPaceUntil } from "./pacing.ts";
 import { usesAggregators } from "./parameters.ts";
 import { type Draft, maySign, roundOf, type State } from "./state.ts";
-import { capTimeout } from "./timeout-cap.ts";
 import type { Broadcast, View } from "./types.ts";
 import { view as toView } from "./types.ts";
 import { powerOf } from "./voting-power.ts";
@@ -20,9 +22,9 @@ import { abandonView } from "./voting-rules.ts";
 
 /**
  * Returns the current view's timeout in milliseconds. It doubles with each turn since the last finalization, nullified
- * or not, and begins anew when a member comes back. Once members with more than F power have given up on the view or
- * are gone, it cannot become final, and the timeout is only that of a first view. A member that has voted for
- * its block has nothing left to wait for.
+ * or not, and begins anew when a member comes back. A patient view has the full timeout. Once members with more than
+ * F power have given up on the view or are gone, it cannot become final, and the timeout is only that of a first view.
+ * A member that has voted for its block has nothing left to wait for.
  */
 export function currentTimeout(state: State): number {
   const { pacemaker, config, self, totals, view, finalized, pacedFrom } = state;
@@ -32,10 +34,13 @@ export function currentTimeout(state: State): number {
   const isLost = nullify.size > 0 && powerOf(config, state.gone.union(nullify)) > totals.fault;
   if (isLost && own.notarize !== undefined) return minTimeout;
   const sinceFinal = turnsBetween(config, Math.max(finalized.view, pacedFrom), view);
-  const timeout = viewTimeout(pacemaker, config, self, isLost ? 0 : sinceFinal);
+  const timeout =
+    state.isPatient && !isLost
+      ? fullTimeout(state)
+      : capTimeout(state, viewTimeout(pacemaker, config, self, isLost ? 0 : sinceFinal));
   // A distant leader hears of the view later, and its block comes later. It could feign that, so this has a limit.
   const distance = pacemaker.roundTrips.get(roundOf(state, view).leader)?.mean ?? 0;
-  return Math.min(maxTimeout, capTimeout(state, timeout) + Math.min(distance, 2 * minTimeout)) + allowanceMs(state);
+  return Math.min(maxTimeout, timeout + Math.min(distance, 2 * minTimeout)) + allowanceMs(state);
 }
 
 /**
@@ -48,7 +53,7 @@ const allowanceMs = ({ pacemaker }: State): number => 2_000 * Math.max(0, pacema
  * Returns whether views have passed since the parent became final. Members then do not idle, so that it soon shows
  * whether blocks finalize again.
  */
-export function isOverdue({ view, finalized }: State, parent: Parent): boolean {
+export function followsFailedView({ view, finalized }: State, parent: Parent): boolean {
   return parent.hash === finalized.hash && view > finalized.view + 1;
 }
 
@@ -61,7 +66,7 @@ function idleUntil(state: State): number | undefined {
   const justified = justifiedParent(state, state.view);
   if (justified.kind === "unjustified") return undefined;
   const { parent } = justified;
-  if (isOverdue(state, parent)) return undefined;
+  if (followsFailedView(state, parent)) return undefined;
   if (parent.closing || isGovernanceDue(state, parent)) return undefined;
   const paced = mayPaceUntil(state, parent);
   if (parent.hash !== state.finalized.hash) return paced;
@@ -90,10 +95,19 @@ function computeViewDeadline(draft: Draft): number {
   return idle + currentTimeout(state);
 }
 
+/** Makes the current view patient if something is overdue. */
+function noticeOverdue(draft: Draft): void {
+  const { state, time } = draft;
+  if (state.isPatient || !isOverdue(state, time.monotonic)) return;
+  state.isPatient = true;
+  summonToView(draft);
+}
+
 /** Keeps the view timer at the view's deadline. Gives up at once on a leader known to be silent or gone. */
 export function updateViewTimers(draft: Draft): void {
   const { state, time, effects } = draft;
   if (!state.started) return;
+  noticeOverdue(draft);
   const round = roundOf(state, state.view);
   if (!round.proposal && maySign(state)) {
     if (state.gone.has(round.leader)) abandonView(draft, state.view, "leader-gone");
@@ -139,12 +153,14 @@ export function onViewTimer(draft: Draft): void {
   const { state, time, effects } = draft;
   const round = roundOf(state, state.view);
   if (round.giveUp !== undefined) return;
+  noticeOverdue(draft);
   const due = computeViewDeadline(draft);
   if (time.monotonic + 1 < due) {
     state.viewDeadline = undefined;
     return;
   }
   effects.push({ kind: "observe", event: { kind: "timed-out", view: state.view, leader: round.leader } });
+  recordTimeout(draft, currentTimeout(state), wasOverdueAt(state, state.enteredAt));
   abandonView(draft, state.view, "timeout");
 }
 

@@ -12,7 +12,7 @@ test("the bytes of docs/reference/formats.md and docs/internals/state-root.md st
   // The defaults are written out, because a changed default would give another chain.
   const parameters = {
     ...{ timeoutPolicy: "jacobson", minTimeout: 150, maxTimeout: 10_000, idleInterval: 1_000, settleInterval: 200 },
-    ...{ maxClockDrift: 5_000, maxBlockBatches: 256, hintTimeout: 50, maxExecutionLag: 64, silentViews: 3 },
+    ...{ maxClockDrift: 5_000, maxBlockBatches: 256, maxExecutionLag: 64, silentViews: 3 },
     ...{ suspectBlocks: 8, suspectAfter: 1_500, epochBlocks: 100_000, checkpointInterval: 1_000 },
     ...{ revealInterval: 32, minReveals: 4, aggregators: 4, reputationMargin: 100, maxTimeGap: 30 },
     ...{ tickInterval: 1_000, maxPace: 400 },
@@ -42,23 +42,23 @@ test("the bytes of docs/reference/formats.md and docs/internals/state-root.md st
     beacon: chain.ledger.epochConfig.beacon,
   }).toMatchInlineSnapshot(`
     {
-      "anchor": "aa5c3148d8ea5c1302cd6c9eb69c94f7bd052aff3c8d1d3fb73395a19a7e6aaa",
-      "beacon": "f6352f604e3845a52113ae095f25c7ac6816971417988b74498228eb86971f29",
-      "chainId": "c35b01b9fcbce4bfb4db7e7c121f20060710ca9e92e9cb9a904b013a5c8da45d",
-      "leaf": "ce0a90749814c42954f52148fa847bbf78c86a288913c2de3f68d525540487c3",
+      "anchor": "9c807afa3be2a4db60584234048f4f5a5789e9b8edca7780d46799a242a064a0",
+      "beacon": "39a6ce52edb1200d15b07e4f2a4eb47c2435ad0f3ce6f410ac10b3f420a64eb0",
+      "chainId": "acf7c0a43152324860a5b3027e7c84af0cf158071d4b3582eea6f8789b871786",
+      "leaf": "d44c2e70ec3471a6e656a2ad10273cce35d1bcb756eb13aaa1ea697142705121",
       "receipts": [
-        "1ff33c48d6c3d8e3b15f2015dceae4c929b2de4b3de2388ff2343ccd0b68ba06",
-        "59a24dfa58773cf858e335747075b8c1a5bcdb724bda86c8130e418d6fb60c07",
+        "9a023cc67073a693ca8e40d2a1df6f68526441a6ab9790c4c05a467afcb804a1",
+        "df4a171f2a3deb0fa239516fd5b55df50048b73c752cc1b1a84e272a842e306d",
       ],
       "roots": [
-        "5f6e940b7109be9567ab1a644fdcd0bed576b50090c27d05b1439a0d9a7ef9a4",
-        "b3f42f27aa697ebb008b996d31cd0a3d4f8486dd034b7414f435c4a316f297a0",
-        "5402cf72bbe0f08ba7ed4b26794eea85744ce205213ac587ec9f5db25224a844",
+        "cd121a0a2ce6352bee11014c018ca8ec7db6b80836be2d582cf5ead00ad8c5f4",
+        "ba0301b28646c97b21b598285f08e4d932ca628c46675b2ed3207ea23b1cec12",
+        "b54ac4adde7fff8ac9db8c698b47af611fb213007d303742b69863861eca2ac9",
       ],
       "snapshot": [
-        "2a141edc61c214a165c711c92ee932bb963520ef0ccce95f4e601c5be21c689f",
+        "7b55215eef0c9dd9343b91539635baad821c5cfd804ee8d9de57513fe526920a",
       ],
-      "transaction": "05fd460f4b9fab68004f07783fd4916d84a4b2de1ef51858762f89eccb6d6aab",
+      "transaction": "fa7cd68f71be224e5de2cbd31af509bef3c0912f44f0b2a86903e9faa17c25e7",
     }
   `);
 });

@@ -5,6 +5,7 @@
  */
 
 import type { PendingPayment, Resolution } from "../../protocol/codec/pending-payment.ts";
+import type { LeaderSchedule } from "../../protocol/consensus/leader-election.ts";
 import type {
   Block,
   Certificate,
@@ -303,6 +304,7 @@ export interface Directory {
   }[];
   /** `F`: the power the current set can lose. */
   readonly faultPower: number;
+  readonly leaders?: LeaderSchedule;
   /** The chain that this one continues, and the newest block that both have. Absent if the chain began empty. */
   readonly restored?: { readonly chainId: Digest; readonly height: number } | undefined;
 }

@@ -20,9 +20,9 @@ const kinds = {
     await site.run(`kubectl uncordon ${node}`);
   },
   rolling: (site: Site, round: number) =>
-    site.patchSpec({ rollout: { strategy: "Rolling" }, consensus: { advanced: { hintTimeout: 51 + round } } }),
+    site.patchSpec({ rollout: { strategy: "Rolling" }, consensus: { advanced: { maxTimeout: 10_001 + round } } }),
   "blue-green": (site: Site, round: number) =>
-    site.patchSpec({ rollout: blueGreen, consensus: { advanced: { hintTimeout: 51 + round } } }),
+    site.patchSpec({ rollout: blueGreen, consensus: { advanced: { maxTimeout: 10_001 + round } } }),
   "scale up": (site: Site) => site.patchSpec({ replicas: 2 }),
   "scale down": (site: Site) => site.patchSpec({ replicas: 1 }),
 };

@@ -32,7 +32,6 @@ export const timeoutPolicy = () => z.enum(["ema", "jacobson", "learned"]);
 /** `spec.consensus.advanced`: the settings that no sample or operations guide asks anyone to change. */
 const advanced = z.strictObject({
   maxTimeout: numericField("maxTimeout"),
-  hintTimeout: numericField("hintTimeout"),
   silentViews: numericField("silentViews"),
   idleInterval: numericField("idleInterval"),
   tickInterval: numericField("tickInterval"),

@@ -65,7 +65,7 @@ test("the defaults that running validators depend on stay as they are", () => {
   const { canary: _, ...plain } = spec;
   expect([revisionText(plain), resourcesOf(plain)]).toMatchInlineSnapshot(`
     [
-      "{"capacity":{"paymentsPerDay":100000},"consensus":{"advanced":{"gossip":"proposals","hintTimeout":50,"idleInterval":10000,"maxTimeout":10000,"settleInterval":200,"silentViews":3,"tickInterval":1000},"minTimeout":150,"timeoutPolicy":"jacobson"},"monitoring":{"logLevel":"info"},"security":{"fsGroup":65532}}",
+      "{"capacity":{"paymentsPerDay":100000},"consensus":{"advanced":{"gossip":"proposals","idleInterval":10000,"maxTimeout":10000,"settleInterval":200,"silentViews":3,"tickInterval":1000},"minTimeout":150,"timeoutPolicy":"jacobson"},"monitoring":{"logLevel":"info"},"security":{"fsGroup":65532}}",
       "4f0d3d87572376dc",
     ]
   `);

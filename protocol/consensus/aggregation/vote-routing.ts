@@ -1,11 +1,11 @@
 /** Decides who receives this member's votes: the view's aggregators, or all members if these fail it. */
 
+import { capTimeout } from "../full-timeout.ts";
 import { maxUnseenViews } from "../member-activity.ts";
 import { viewTimeout } from "../pacemaker.ts";
 import { usesAggregators } from "../parameters.ts";
 import { isRegionPresent } from "../regions/coverage.ts";
 import { type Draft, roundOf, type State, updateRound } from "../state.ts";
-import { capTimeout } from "../timeout-cap.ts";
 import { type Ballot, type SeatIndex, seatIndex, type Vote } from "../types.ts";
 import { aggregatorsOf, isAggregator } from "./aggregators.ts";
 import { setDeadline, takeDueDeadlines } from "./deadlines.ts";

@@ -19,7 +19,7 @@ import type { Membership } from "../chain/seat-mapping.ts";
 import type { Network, PeerName } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
 import type { DriverContext } from "../options.ts";
-import { awaitUnlessSlow, createPeerRanking, slowReplyMs } from "../peers/ranking.ts";
+import { askInTurn, awaitUnlessSlow, createPeerRanking, slowReplyMs } from "../peers/ranking.ts";
 import { createPeerHeights } from "./peer-heights.ts";
 
 export interface BlockSync {
@@ -51,8 +51,8 @@ export interface BlockSyncOptions
   readonly onFatal: (error: unknown) => void;
 }
 
-/** Peers asked for one chain before the core has to ask again. */
-const maxAttempts = 3;
+/** Peers asked for their heights when the core wants a chain and ranges go first. */
+const maxProbes = 3;
 /** Time without a new final or executed block after which all members are asked, ms. */
 const stallTimeoutMs = 5_000;
 const backlogPollMs = 20;
@@ -99,15 +99,15 @@ export function createBlockSync(options: BlockSyncOptions): BlockSync {
   /** Fetches the chain to a certified block, whose hash authenticates every block before it. */
   async function fetchChain(effect: Extract<Effect, { kind: "fetch-blocks" }>): Promise<void> {
     const { likely, rest } = candidatesFor(effect, options);
-    const peers = [...ranking.order(likely), ...ranking.order(rest)].slice(0, maxAttempts);
+    const peers = [...ranking.order(likely), ...ranking.order(rest)];
     wanted = effect;
     isPostponed = isBehind();
-    if (isPostponed) return peers.forEach(scheduleProbe);
-    for (const peer of peers) {
+    if (isPostponed) return peers.slice(0, maxProbes).forEach(scheduleProbe);
+    await askInTurn(clock, peers, state().pacemaker.roundTrip, async (peer) => {
       const reached = await awaitUnlessSlow(clock, fetchChainFrom(peer, effect.tip, effect.above));
-      if (reached) return;
       if (reached === undefined) ranking.recordReply(peer, false);
-    }
+      return reached ?? false;
+    });
   }
 
   /** Feeds the core the upper part of a peer's chain, or all. It asks for the rest. Returns false if there is none. */

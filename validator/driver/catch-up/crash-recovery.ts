@@ -143,8 +143,8 @@ export function fastForwardCore(
 
 /** Copies the state that does not depend on the chain to the core that replaces this one. */
 export function carryOverLocalState(before: State, next: State): State {
-  const { payload, governance, diskHealthy, quarantined, pacemaker, confirmedDate } = before;
-  return { ...next, payload, governance, diskHealthy, quarantined, pacemaker, confirmedDate };
+  const { payload, governance, diskHealthy, quarantined, pacemaker, needs, confirmedDate } = before;
+  return { ...next, payload, governance, diskHealthy, quarantined, pacemaker, needs, confirmedDate };
 }
 
 function verifyStoredCertificate(keys: MemberKeys, certificate: Certificate): Verified<Certificate> {

@@ -142,6 +142,7 @@ function directoryOf(
     duplicateWindow: state.duplicateWindow,
     members: members.map(({ id, power, region, zones }) => ({ seat: id, power, region, zones })),
     faultPower: computeThresholds(members, faultModel).fault,
+    leaders: ledger.epochConfig,
   };
 }
 

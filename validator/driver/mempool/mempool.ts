@@ -17,6 +17,7 @@ import { withPatience } from "../patience.ts";
 import type { StoredBatch } from "./batches/cache.ts";
 import { type BatchFetcherOptions, createBatchFetcher } from "./batches/fetcher.ts";
 import { isForged } from "./batches/message-signatures.ts";
+import { createOffers } from "./batches/offers.ts";
 import { createBatchReceiver } from "./batches/receiver.ts";
 import { createQuotas, type Quotas } from "./batches/storage-quotas.ts";
 import { createBatchStore } from "./batches/store.ts";
@@ -71,6 +72,7 @@ export function createMempool(context: DriverContext, { guard, catchUp, answers 
     zoneCertifier,
     zoneOutage,
     payload,
+    offerOverdue: createOffers(patient),
     /** Notifies quotas, dissemination and waiting clients that these batches are in final blocks. */
     ordered(digests: readonly Digest[]) {
       quotas.release(digests);

@@ -18,14 +18,14 @@ import { createGovernancePool } from "./governance-pool.ts";
 import { createInboundQueue, type InboundQueue } from "./inbound-queue.ts";
 import { createVerifier } from "./signature-verifier.ts";
 
-export type MessagingOptions = Pick<GossipRouterOptions, "announced" | "attested" | "ahead"> &
+export type MessagingOptions = Pick<GossipRouterOptions, "announced" | "offered" | "attested" | "ahead"> &
   Pick<VotingOptions, "onEnd" | "onVoting">;
 
 export type Messaging = ReturnType<typeof createMessaging>;
 
 export function createMessaging(
   context: DriverContext,
-  { announced, attested, ahead, onEnd, onVoting }: MessagingOptions,
+  { announced, offered, attested, ahead, onEnd, onVoting }: MessagingOptions,
 ) {
   const { clock, network, store, limits, observe, auditLogger, runCooperatively, penalizePeer: penalize } = context;
   const { keys, membership, ledger, state, feed } = context;
@@ -65,6 +65,7 @@ export function createMessaging(
     ledger,
     state,
     announced,
+    offered,
     attested,
     ahead,
     feed: (input, onAccepted) => feed(staleStateCheck.recordVotes(input), onAccepted),

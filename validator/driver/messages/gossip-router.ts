@@ -23,6 +23,7 @@ export interface GossipRouterOptions
   readonly auditLogger: Pick<AuditLogger, "logReceived">;
   readonly equivocationDetector: Pick<EquivocationDetector, "receiveDirect" | "receiveRelayed">;
   readonly announced: (by: SeatIndex, digest: Digest, holders: readonly SeatIndex[]) => void;
+  readonly offered: (by: SeatIndex, digests: readonly Digest[]) => void;
   readonly attested: (by: SeatIndex, message: Attestations | CertifiedBatch) => void;
   /** Called when a member mentions an epoch that has not begun here. */
   readonly ahead: (seat: SeatIndex) => void;
@@ -71,6 +72,8 @@ export function createGossipRouter(options: GossipRouterOptions): GossipRouter {
         if (seat === undefined) return;
         options.announced(seat, message.batch.digest, message.batch.holders);
         return feed({ kind: "batch-hinted", digest: message.batch.digest, holders: message.batch.holders });
+      case "offer":
+        return seat === undefined ? undefined : options.offered(seat, message.digests);
       case "attestations":
       case "certified":
         return seat === undefined ? undefined : options.attested(seat, message);
@@ -191,6 +194,7 @@ function epochOf(message: Gossip): number | undefined {
     case "batch":
     case "governance":
     case "wake":
+    case "offer":
       return undefined;
   }
 }

@@ -27,6 +27,36 @@ export function awaitUnlessSlow<T>({ after }: Pick<Clock, "after">, answer: Prom
   });
 }
 
+/** Time for a peer to find what it holds, ms. */
+const lookupMs = 20;
+
+/**
+ * Asks the peers in order until `ask` resolves to true, for answers that are small. Each further peer is waited for half
+ * as long, so that silent or slow ones cost two round trips in all, however many they are. Late answers still count.
+ */
+export async function askInTurn<Peer>(
+  { after }: Pick<Clock, "after">,
+  peers: readonly Peer[],
+  roundTripMs: number,
+  ask: (peer: Peer) => Promise<boolean>,
+): Promise<void> {
+  let isAnswered = false;
+  const answered = Promise.withResolvers<void>();
+  const attempts: Promise<void>[] = [];
+  for (const [turn, peer] of peers.entries()) {
+    const attempt = ask(peer).then((isUseful) => {
+      isAnswered ||= isUseful;
+      if (isUseful) answered.resolve();
+    });
+    attempts.push(attempt);
+    const late = Promise.withResolvers<void>();
+    const cancel = after((roundTripMs + lookupMs) / 2 ** turn, late.resolve);
+    await Promise.race([answered.promise, attempt, late.promise]).finally(cancel);
+    if (isAnswered) return;
+  }
+  await Promise.race([answered.promise, Promise.all(attempts)]);
+}
+
 const initialBackoffMs = 10;
 const maxBackoffMs = 2_000;
 

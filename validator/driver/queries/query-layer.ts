@@ -32,7 +32,7 @@ export interface QueryLayerOptions {
   readonly messaging: Pick<Messaging, "guard" | "voting" | "shadow" | "staleStateCheck" | "governance">;
   readonly mempool: Pick<
     Mempool,
-    "batches" | "index" | "submissions" | "batchReceiver" | "dissemination" | "payload" | "zoneOutage"
+    "batches" | "index" | "submissions" | "batchReceiver" | "dissemination" | "payload" | "zoneOutage" | "offerOverdue"
   >;
   readonly execution: Pick<Execution, "settlement" | "governanceOutcomes" | "rehearsal">;
   /** Newest final height according to other members. */
@@ -142,7 +142,10 @@ function watchComponents(context: DriverContext, options: QueryLayerOptions, dem
       return [...names].map((name) => ({ name, outage: zoneOutage(name) }));
     },
     awaitsSeal: () => sealer?.awaitsSeal() ?? false,
-    onCheck: demand.check,
+    onCheck() {
+      demand.check();
+      options.mempool.offerOverdue();
+    },
     isStaleCheckPending: () => staleStateCheck.isOverdue,
   });
 }

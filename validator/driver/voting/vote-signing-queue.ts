@@ -5,7 +5,15 @@
  */
 import { sealBlock } from "../../../protocol/codec/block.ts";
 import { encodeGossip, type Gossip } from "../../../protocol/codec/gossip.ts";
-import type { Digest, Effect, RegionBallot, Route } from "../../../protocol/consensus/types.ts";
+import type {
+  Ballot,
+  Block,
+  Digest,
+  Effect,
+  RegionBallot,
+  Route,
+  SeatIndex,
+} from "../../../protocol/consensus/types.ts";
 import { versionToDeclare } from "../../../protocol/ledger/rules-by-version.ts";
 import type { Admission } from "../../signing/double-sign-guard.ts";
 import type { Entry, Store } from "../../storage/types.ts";
@@ -46,10 +54,12 @@ export function createOutbox(options: OutboxOptions): Outbox {
   let tail: Promise<void> = Promise.resolve();
   /** Block written with the newest ballots, so that it is not written twice. */
   let written: Digest | undefined;
+  /** Own block whose notarize ballot was written with its proposal. */
+  let prepared: Digest | undefined;
 
-  /** Starts the commit now, which keeps the ballots in order. Calls `then` after this commit and all before it. */
+  /** Starts the commit now, which keeps the ballots in order. Calls `then` after this commit, if any, and all before it. */
   function persistThen(entries: readonly Entry[], then: () => void): void {
-    const durable = persist(entries);
+    const durable = entries.length > 0 ? persist(entries) : undefined;
     tail = tail
       .then(() => durable)
       .then(then)
@@ -62,16 +72,31 @@ export function createOutbox(options: OutboxOptions): Outbox {
     signingGuard.finalized({ epoch: config.epoch, view: finalized.view });
   }
 
+  function entriesOf(ballot: Ballot, block: Block | undefined): readonly Entry[] {
+    if (!block || block.hash === written) return [{ kind: "ballot", ballot }];
+    written = block.hash;
+    return [
+      { kind: "block", block },
+      { kind: "ballot", ballot },
+    ];
+  }
+
+  /** A leader votes for its own block, so writing that ballot with the proposal saves a sync on every payment's way. */
+  function prepareOwnVote(self: SeatIndex, block: Block): readonly Entry[] {
+    const ballot = { kind: "notarize", epoch: block.header.epoch, view: block.header.view, block: block.hash } as const;
+    if (signingGuard.vote(keys().config, self, ballot).kind === "refused") return [];
+    prepared = block.hash;
+    return entriesOf(ballot, block);
+  }
+
   function cast({ ballot, block, reason, to }: Extract<Effect, { kind: "cast" }>): void {
     const { self } = membership();
     if (self === undefined) return;
     syncFinalizedView();
     const sign = unwrapAdmission(signingGuard.vote(keys().config, self, ballot), observe);
     if (!sign) return;
-    const entries: Entry[] = [{ kind: "ballot", ballot }];
-    if (block && block.hash !== written) entries.unshift({ kind: "block", block });
-    written = block?.hash ?? written;
-    persistThen(entries, () => {
+    const isPrepared = ballot.kind === "notarize" && ballot.block === prepared;
+    persistThen(isPrepared ? [] : entriesOf(ballot, block), () => {
       syncFinalizedView();
       const vote = state().quarantined ? undefined : measureStage(clock, observe, "bls-sign", sign);
       if (!vote) return;
@@ -98,7 +123,7 @@ export function createOutbox(options: OutboxOptions): Outbox {
     const block = sealBlock(whole, body, reveal ? signingGuard.reveal(keys().config, header) : undefined);
     const sign = unwrapAdmission(signingGuard.proposal(keys(), { block, finalization }), observe);
     if (!sign) return;
-    persistThen([{ kind: "proposal", proposal: { block, finalization } }], () => {
+    persistThen([{ kind: "proposal", proposal: { block, finalization } }, ...prepareOwnVote(self, block)], () => {
       const current = state();
       if (header.epoch !== current.config.epoch || header.view < current.view) return;
       const proposal = sign();

@@ -4,6 +4,7 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { encodeHeader } from "../../../protocol/codec/block.ts";
 import { encodeCertificate } from "../../../protocol/codec/certificate.ts";
 import { idOf, type PendingPayment } from "../../../protocol/codec/pending-payment.ts";
+import type { LeaderSchedule } from "../../../protocol/consensus/leader-election.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
 import type { MessageOutcome } from "../../../protocol/ledger/payments/message-outcome.ts";
 import { resources } from "../../../protocol/ledger/state/shares/allocation.ts";
@@ -102,7 +103,7 @@ export function paymentStateMessage(state: PaymentState): MessageInitShape<typeo
 }
 
 export function directoryMessage(directory: Directory): MessageInitShape<typeof GetDirectoryResponseSchema> {
-  const { restored, links } = directory;
+  const { restored, links, leaders } = directory;
   return {
     chainId: bytesOf(directory.chainId),
     institutions: directory.institutions.map(({ delegate, home, moves = 0, formerHomes = [], ...institution }) => ({
@@ -137,8 +138,14 @@ export function directoryMessage(directory: Directory): MessageInitShape<typeof 
     duplicateWindow: BigInt(directory.duplicateWindow),
     members: directory.members.map((member) => ({ ...member, power: BigInt(member.power), zones: [...member.zones] })),
     faultPower: BigInt(directory.faultPower),
+    ...(leaders && { leaders: scheduleMessage(leaders) }),
     ...(restored && { restored: { chainId: bytesOf(restored.chainId), height: BigInt(restored.height) } }),
   };
+}
+
+function scheduleMessage({ epoch, beacon, drawn = 0, preferred = [], convicted = [], demoted = [] }: LeaderSchedule) {
+  const seats = { preferred: [...preferred], convicted: [...convicted], demoted: [...demoted] };
+  return { epoch: BigInt(epoch), beacon: bytesOf(beacon), drawn: BigInt(drawn), ...seats };
 }
 
 export function accountsMessage(states: AccountStates): MessageInitShape<typeof GetAccountsResponseSchema> {

@@ -21,21 +21,20 @@ export function followPlan(context: DriverContext, conspiracy: Conspiracy): Driv
   const release = createRelease(context, conspiracy);
   const feed = conspiracy.plan.censors ? createCensoringFeed(context, conspiracy.faulty) : context.feed;
   const sendExtras = createExtras(context, conspiracy.signers, release);
-  const { emptyAfterMs } = conspiracy.plan;
   return {
     ...context,
     network: holdBack(context, release),
     signingGuard: { ...context.signingGuard, lacks: () => false },
     feed(input, onAccepted) {
+      if (input.kind === "start") context.replaceCore(withIdleInterval(context.state(), conspiracy.plan.emptyAfterMs));
       feed(input, onAccepted);
       sendExtras();
     },
-    replaceCore: (state) => context.replaceCore(withIdleInterval(state, emptyAfterMs)),
   };
 }
 
 /** Returns the state of a leader that waits this long for payments, ms. */
-export function withIdleInterval(state: State, idleInterval: number): State {
+function withIdleInterval(state: State, idleInterval: number): State {
   return { ...state, config: { ...state.config, parameters: { ...state.config.parameters, idleInterval } } };
 }
 
@@ -53,9 +52,13 @@ function createRelease({ state, clock, membership }: DriverContext, { plan, faul
     if (isFaulty(view)) return audienceOf(view + 1, seat);
     return seat === leaderOf(view) ? "leader" : audiences[1 + (seat % 3)]!;
   }
+  /** The member never signs both: it would be convicted, and lead no more. */
+  const contradicts = (kind: Kind, view: View) =>
+    kind === "finalize" && audiences.some((to) => delayOf(plan, situationOf(view), "early-nullify", to) !== "forever");
   return (kind, view, peer, send) => {
+    if (contradicts(kind, view)) return;
     const seat = membership().seatOf(peer);
-    if (seat === undefined || faulty.includes(seat)) return send();
+    if (seat === undefined || faulty.includes(seat)) return kind === "early-nullify" ? undefined : send();
     const delay = delayOf(plan, situationOf(view), kind, audienceOf(view, seat));
     if (delay === "forever") return;
     const milliseconds = "ms" in delay ? delay.ms : delay.timeouts * currentTimeout(state());

@@ -4,8 +4,9 @@ import { exitWithUsage, parseScriptArguments } from "../../../lib/script-argumen
 import { runInWorkers, serveJobs } from "../workers.ts";
 import { type LayoutName, layoutNames } from "./layouts.ts";
 import { planSchema } from "./plan.ts";
-import { createSearch, type Finding } from "./search.ts";
-import { type Outcome, runTrial, severityOf, type Trial, type Wait } from "./trial.ts";
+import { createSearch, type Finding, type Search } from "./search.ts";
+import { runTrial, type Trial } from "./trial.ts";
+import { noOutcome, type Outcome, severityOf, type Wait } from "./waits.ts";
 
 const help = `npm run attack -- [--minutes M] [--layout NAME]… [--seed S] [--workers N]
 npm run attack -- --layout NAME --plan JSON
@@ -17,7 +18,7 @@ npm run attack -- --layout NAME --plan JSON
   --workers N    processes that run plans (default: one for each core, ${availableParallelism()} here)
   --plan JSON    replay one plan, as a search prints it
 
-A layout fails if a payment waits longer than docs/internals/consensus.md allows. Its search ends there.
+A layout fails if a payment waits longer than docs/internals/consensus.md allows.
 Exit code: 0 all passed, 1 some failed, 2 wrong arguments.
 `;
 
@@ -43,16 +44,23 @@ function positive(name: "minutes" | "seed" | "workers"): number {
 
 const seconds = (ms: number) => `${(ms / 1000).toFixed(1)} s`;
 const describeWait = ({ ms, boundMs }: Wait) => `${seconds(ms)} (bound ${seconds(boundMs)})`;
-const breaksBound = (finding: Finding | undefined) => finding !== undefined && severityOf(finding.outcome) > 1;
 
-function describe({ layout, plan, outcome: { final, settled, blocks, failure } }: Finding): string {
-  const waits = `final after ${describeWait(final)}, settled after ${describeWait(settled)}, ${blocks} blocks`;
-  return `  ${failure ?? waits}\n  replay: npm run attack -- --layout ${layout} --plan '${JSON.stringify(plan)}'`;
+function describe({ layout, plan, outcome }: Finding): string {
+  const { final, settled, longest, lostViews, blocks, failure } = outcome;
+  const waits = [
+    `final after ${describeWait(final)}`,
+    `settled after ${describeWait(settled)}`,
+    `longest ${describeWait(longest)}`,
+    `${lostViews} views of correct leaders lost`,
+    `${blocks} blocks in all`,
+  ];
+  return `${failure ?? waits.join(", ")}\n    npm run attack -- --layout ${layout} --plan '${JSON.stringify(plan)}'`;
 }
 
-function end(worst: readonly (Finding | undefined)[]): never {
-  const failed = worst.filter((finding) => finding === undefined || breaksBound(finding)).length;
-  console.log(`${worst.length - failed} passed, ${failed} failed`);
+/** Takes the most severe outcome of each layout. */
+function end(outcomes: readonly Outcome[]): never {
+  const failed = outcomes.filter((outcome) => severityOf(outcome) > 1).length;
+  console.log(`${outcomes.length - failed} passed, ${failed} failed`);
   process.exit(failed === 0 ? 0 : 1);
 }
 
@@ -62,32 +70,34 @@ async function replay(layout: LayoutName, text: string): Promise<never> {
   );
   const finding = { layout, plan, outcome: await runTrial({ layout, plan }) };
   console.log(describe(finding));
-  return end([finding]);
+  return end([finding.outcome]);
 }
 
 const progressIntervalMs = 60_000;
+
+const mostSevere = ({ worst }: Search): Outcome => worst.get("closest to its bound")?.outcome ?? noOutcome;
 
 async function searchAll(): Promise<never> {
   const searches = chosen.map((layout) => ({ layout, search: createSearch(layout, positive("seed")), spentMs: 0 }));
   const deadline = performance.now() + 60_000 * positive("minutes");
   const begunAt = new WeakMap<Trial, number>();
   console.log(`seed ${values.seed}`);
-  const progress = () =>
-    searches.map(({ search }) => `${search.trials} plans, ${seconds(search.longestMs)}`).join("; ");
-  setInterval(() => console.log(`longest waits so far: ${progress()}`), progressIntervalMs).unref();
-  const noWait = { ms: 0, boundMs: 1 };
+  setInterval(() => {
+    const plans = searches.reduce((sum, { search }) => sum + search.trials, 0);
+    const severity = Math.max(...searches.map(({ search }) => severityOf(mostSevere(search))));
+    console.log(`${plans} plans so far; the worst wait was ${Math.round(100 * severity)} % of its bound`);
+  }, progressIntervalMs).unref();
   await runInWorkers<Trial, Outcome>({
     script: import.meta.filename,
     args: [],
     workers: positive("workers"),
     next() {
-      const open = searches.filter(({ search }) => !breaksBound(search.worst));
-      const due = open.filter(({ search }) => search.trials === 0 || performance.now() < deadline);
+      const due = searches.filter(({ search }) => search.trials === 0 || performance.now() < deadline);
       const trial = due.toSorted((a, b) => a.spentMs - b.spentMs)[0]?.search.next();
       if (trial) begunAt.set(trial, performance.now());
       return trial;
     },
-    died: (_, failure) => ({ final: noWait, settled: noWait, longestMs: 0, blocks: 0, failure }),
+    died: (_, failure) => ({ ...noOutcome, failure }),
     onResult(outcome, trial) {
       const entry = searches.find(({ layout }) => layout === trial.layout)!;
       entry.spentMs += performance.now() - begunAt.get(trial)!;
@@ -95,12 +105,10 @@ async function searchAll(): Promise<never> {
     },
   });
   for (const { layout, search } of searches) {
-    console.log(
-      `${layout}: ${search.trials} plans, longest wait for finality ${seconds(search.longestMs)}. Closest to its bound:`,
-    );
-    if (search.worst) console.log(describe(search.worst));
+    console.log(`${layout}: ${search.trials} plans`);
+    for (const [aim, finding] of search.worst) console.log(`  ${aim}: ${describe(finding)}`);
   }
-  return end(searches.map(({ search }) => search.worst));
+  return end(searches.map(({ search }) => mostSevere(search)));
 }
 
 if (values.worker) serveJobs(runTrial);

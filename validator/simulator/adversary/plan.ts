@@ -57,15 +57,17 @@ export type Situation = Rule["when"][number];
 export type Kind = Rule["what"][number];
 export type Audience = Rule["to"][number];
 
-/** Returns all, one, or about half of the choices. */
+/** Returns all of the choices, one, all but one, or about half. */
 function drawSome<Choice>(choices: readonly Choice[], dice: Dice): Choice[] {
-  const some = choices.filter(() => dice.chance(0.5));
-  return dice.pick([[...choices], [dice.pick(choices)], some.length > 0 ? some : [...choices]]);
+  // The first choice is drawn more often. Among the audiences it is the leader, who is one member against many.
+  const one = dice.chance(0.3) ? choices[0]! : dice.pick(choices);
+  const half = choices.filter((each) => each === one || dice.chance(0.5));
+  return dice.pick([[...choices], [one], choices.filter((each) => each !== one), half]);
 }
 
 function drawDelay(dice: Dice): Rule["delay"] {
-  const delays = [{ ms: 0 }, { ms: 50 + dice.below(2_000) }, { timeouts: dice.below(120) / 100 }];
-  return dice.chance(0.4) ? "forever" : dice.pick(delays);
+  const delays = [{ ms: 0 }, { ms: 0 }, { ms: 50 + dice.below(2_000) }, { timeouts: dice.below(120) / 100 }];
+  return dice.chance(0.5) ? "forever" : dice.pick(delays);
 }
 
 const ruleParts: { readonly [Part in keyof Rule]: (dice: Dice) => Rule[Part] } = {

@@ -3,62 +3,75 @@ import { createRandom } from "../../../lib/random.ts";
 import { createDice } from "../dice.ts";
 import type { LayoutName } from "./layouts.ts";
 import { drawPlan, type Plan, varyPlan } from "./plan.ts";
-import { type Outcome, severityOf, type Trial } from "./trial.ts";
+import type { Trial } from "./trial.ts";
+import { type Outcome, severityOf } from "./waits.ts";
 
 export interface Finding extends Trial {
   readonly outcome: Outcome;
 }
 
+/**
+ * What the search tries to increase. Time alone favours faulty leaders that are merely slow. An attack on correct
+ * leaders gains little time at first, but shows in the views that they lose.
+ */
+export const aims = {
+  "closest to its bound": severityOf,
+  "longest wait": ({ longest }) => longest.ms,
+  "most lost views": ({ lostViews }) => lostViews,
+} as const satisfies Record<string, (outcome: Outcome) => number>;
+
+export type Aim = keyof typeof aims;
+const aimNames = Object.keys(aims) as readonly Aim[];
+
 export interface Search {
   next(): Trial;
   record(finding: Finding): void;
-  /** The most severe finding so far; undefined before the first. */
-  readonly worst: Finding | undefined;
-  /** Longest wait for finality in any trial, ms. */
-  readonly longestMs: number;
+  /** The worst finding so far for each aim; empty before the first. */
+  readonly worst: ReadonlyMap<Aim, Finding>;
   readonly trials: number;
 }
 
-const keptPlans = 6;
+/** For each aim. */
+const keptPlans = 4;
 /** Trials that begin a climb with plans drawn at random. */
-const drawnPlans = 24;
+const drawnPlans = 30;
 /** Trials without a worse outcome after which a climb ends. One kind of attack would otherwise crowd out all others. */
-const patience = 120;
-
-const bySeverity = (a: Finding, b: Finding) => severityOf(b.outcome) - severityOf(a.outcome);
+const patience = 150;
 
 export function createSearch(layout: LayoutName, seed: number): Search {
   const dice = createDice(createRandom(seed));
-  let kept: readonly Finding[] = [];
-  let worst: Finding | undefined;
-  let [trials, climbFrom, improvedAt, longestMs] = [0, 0, 0, 0];
+  const kept = new Map<Aim, readonly Finding[]>();
+  const worst = new Map<Aim, Finding>();
+  let [trials, climbFrom, improvedAt] = [0, 0, 0];
 
   function nextPlan(): Plan {
     if (trials - climbFrom < drawnPlans || dice.chance(0.1)) return drawPlan(dice);
-    let { plan } = dice.pick(kept);
+    let { plan } = dice.pick(kept.get(dice.pick(aimNames))!);
     // An attack may need several changes before the first has any effect.
     do plan = varyPlan(plan, dice);
     while (dice.chance(0.5));
     return plan;
   }
 
+  function rank(aim: Aim, finding: Finding): void {
+    const score = (each: Finding | undefined) => (each ? aims[aim](each.outcome) : -1);
+    const others = kept.get(aim) ?? [];
+    if (score(finding) > score(worst.get(aim))) worst.set(aim, finding);
+    if (score(finding) > score(others[0])) improvedAt = trials;
+    // The newer of two equal plans goes first, so that the search drifts across a plateau.
+    kept.set(aim, [finding, ...others].sort((a, b) => score(b) - score(a)).slice(0, keptPlans));
+  }
+
   return {
     next: () => ({ layout, plan: nextPlan() }),
     record(finding) {
       trials += 1;
-      longestMs = Math.max(longestMs, finding.outcome.longestMs);
-      if (!worst || bySeverity(finding, worst) < 0) worst = finding;
-      if (!kept[0] || bySeverity(finding, kept[0]) < 0) improvedAt = trials;
-      // The newer of two equal plans goes first, so that the search drifts across a plateau.
-      kept = [finding, ...kept].sort(bySeverity).slice(0, keptPlans);
-      if (trials - improvedAt >= patience) [kept, climbFrom] = [[], trials];
+      for (const aim of aimNames) rank(aim, finding);
+      if (trials - improvedAt < patience) return;
+      kept.clear();
+      climbFrom = trials;
     },
-    get worst() {
-      return worst;
-    },
-    get longestMs() {
-      return longestMs;
-    },
+    worst,
     get trials() {
       return trials;
     },

@@ -80,6 +80,12 @@ export declare type Broadcast = Message<"validator.v1.Broadcast"> & {
      */
     value: Wake;
     case: "wake";
+  } | {
+    /**
+     * @generated from field: validator.v1.Offer offer = 10;
+     */
+    value: Offer;
+    case: "offer";
   } | { case: undefined; value?: undefined };
 };
 
@@ -102,6 +108,26 @@ export declare type Wake = Message<"validator.v1.Wake"> & {
  * Use `create(WakeSchema)` to create a new message.
  */
 export declare const WakeSchema: GenMessage<Wake>;
+
+/**
+ * The sender holds these batches and would propose them, but they have waited too long. Members that lack one fetch it.
+ *
+ * @generated from message validator.v1.Offer
+ */
+export declare type Offer = Message<"validator.v1.Offer"> & {
+  /**
+   * At most 64, of 32 bytes each.
+   *
+   * @generated from field: repeated bytes digests = 1;
+   */
+  digests: Uint8Array[];
+};
+
+/**
+ * Describes the message validator.v1.Offer.
+ * Use `create(OfferSchema)` to create a new message.
+ */
+export declare const OfferSchema: GenMessage<Offer>;
 
 /**
  * @generated from message validator.v1.Proposal

@@ -11,7 +11,7 @@ import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
  * Describes the file validator/v1/peer.proto.
  */
 export const file_validator_v1_peer = /*@__PURE__*/
-  fileDesc("Chd2YWxpZGF0b3IvdjEvcGVlci5wcm90bxIMdmFsaWRhdG9yLnYxIpwDCglCcm9hZGNhc3QSKgoIcHJvcG9zYWwYASABKAsyFi52YWxpZGF0b3IudjEuUHJvcG9zYWxIABIiCgR2b3RlGAIgASgLMhIudmFsaWRhdG9yLnYxLlZvdGVIABIVCgtjZXJ0aWZpY2F0ZRgDIAEoDEgAEjAKBWJhdGNoGAQgASgLMh8udmFsaWRhdG9yLnYxLkJhdGNoQW5ub3VuY2VtZW50SAASOQoKZ292ZXJuYW5jZRgFIAEoCzIjLnZhbGlkYXRvci52MS5Hb3Zlcm5hbmNlVHJhbnNhY3Rpb25IABIlCgdyZWxheWVkGAYgASgLMhIudmFsaWRhdG9yLnYxLlZvdGVIABIyCgxhdHRlc3RhdGlvbnMYByABKAsyGi52YWxpZGF0b3IudjEuQXR0ZXN0YXRpb25zSAASMQoJY2VydGlmaWVkGAggASgLMhwudmFsaWRhdG9yLnYxLkNlcnRpZmllZEJhdGNoSAASIgoEd2FrZRgJIAEoCzISLnZhbGlkYXRvci52MS5XYWtlSABCCQoHY29udGVudCIGCgRXYWtlIlcKCFByb3Bvc2FsEiIKBWJsb2NrGAEgASgLMhMudmFsaWRhdG9yLnYxLkJsb2NrEhEKCXNpZ25hdHVyZRgCIAEoDBIUCgxmaW5hbGl6YXRpb24YAyABKAwiJQoFQmxvY2sSDgoGaGVhZGVyGAEgASgMEgwKBGJvZHkYAiABKAwiYwoEVm90ZRIMCgRraW5kGAEgASgNEg0KBWVwb2NoGAIgASgEEgwKBHZpZXcYAyABKAQSDQoFYmxvY2sYBCABKAwSDgoGc2lnbmVyGAUgASgNEhEKCXNpZ25hdHVyZRgGIAEoDCJjChFCYXRjaEFubm91bmNlbWVudBIOCgZkaWdlc3QYASABKAwSEAoIcGF5bWVudHMYAiABKA0SDQoFYnl0ZXMYAyABKA0SDAoEem9uZRgEIAEoCRIPCgdob2xkZXJzGAUgAygNIlAKDEF0dGVzdGF0aW9ucxIvCgxhdHRlc3RhdGlvbnMYASADKAsyGS52YWxpZGF0b3IudjEuQXR0ZXN0YXRpb24SDwoHb3ZlcmR1ZRgCIAEoCCI+CgtBdHRlc3RhdGlvbhIOCgZkaWdlc3QYASABKAwSDAoEem9uZRgCIAEoCRIRCglzaWduYXR1cmUYAyABKAwiRAoOQ2VydGlmaWVkQmF0Y2gSDQoFZXBvY2gYASABKAQSDgoGZGlnZXN0GAIgASgMEhMKC2NlcnRpZmljYXRlGAMgASgMIiwKFUdvdmVybmFuY2VUcmFuc2FjdGlvbhITCgt0cmFuc2FjdGlvbhgBIAEoDCJJCglCYXRjaFB1c2gSDQoFYmF0Y2gYASABKAwSLQoHcHJpdmF0ZRgCIAMoCzIcLnZhbGlkYXRvci52MS5Qcml2YXRlUGF5bG9hZCIyCg5Qcml2YXRlUGF5bG9hZBIPCgdtZXNzYWdlGAEgASgMEg8KB2NvbnRlbnQYAiABKAwiEAoOQmF0Y2hQdXNoUmVwbHkiRwoTRmV0Y2hCYXRjaGVzUmVxdWVzdBIPCgdkaWdlc3RzGAEgAygMEg8KB3ByaXZhdGUYAiABKAgSDgoGaGVpZ2h0GAMgASgEIj0KEUZldGNoQmF0Y2hlc1JlcGx5EigKB2JhdGNoZXMYASADKAsyFy52YWxpZGF0b3IudjEuQmF0Y2hQdXNoInoKEkZldGNoQmxvY2tzUmVxdWVzdBILCgN0aXAYASABKAwSDQoFYWJvdmUYAiABKAQSDQoFbGltaXQYAyABKA0SDwoHc2V0dGxlZBgEIAEoCBITCgt2aWV3c19hYm92ZRgFIAEoBBITCgt2aWV3c19iZWxvdxgGIAEoBCKmAQoQRmV0Y2hCbG9ja3NSZXBseRIjCgZibG9ja3MYASADKAsyEy52YWxpZGF0b3IudjEuQmxvY2sSFAoMZmluYWxpemF0aW9uGAIgASgMEhgKEGZpbmFsaXplZF9oZWlnaHQYAyABKAQSFQoNbG93ZXN0X2hlaWdodBgEIAEoBBIQCghvdXRjb21lcxgFIAMoDBIUCgxjZXJ0aWZpY2F0ZXMYBiADKAwiWwoWRmV0Y2hDaGVja3BvaW50UmVxdWVzdBIOCgZoZWlnaHQYASABKAQSDAoEcGFydBgCIAEoDRIjCgNpZHMYAyABKAsyFi52YWxpZGF0b3IudjEuSWRDdXJzb3IiJwoISWRDdXJzb3ISDQoFYWJvdmUYASABKAQSDAoEc2tpcBgCIAEoDSKAAQoURmV0Y2hDaGVja3BvaW50UmVwbHkSDgoGaGVpZ2h0GAEgASgEEg0KBXBhcnRzGAIgASgNEg8KB2NvbnRlbnQYAyABKAwSIgoFYmxvY2sYBCABKAsyEy52YWxpZGF0b3IudjEuQmxvY2sSFAoMZmluYWxpemF0aW9uGAUgASgMIjsKEEZldGNoU2lnbmVkUmVwbHkSJwoGc2lnbmVkGAEgAygLMhcudmFsaWRhdG9yLnYxLkJyb2FkY2FzdGIGcHJvdG8z");
+  fileDesc("Chd2YWxpZGF0b3IvdjEvcGVlci5wcm90bxIMdmFsaWRhdG9yLnYxIsIDCglCcm9hZGNhc3QSKgoIcHJvcG9zYWwYASABKAsyFi52YWxpZGF0b3IudjEuUHJvcG9zYWxIABIiCgR2b3RlGAIgASgLMhIudmFsaWRhdG9yLnYxLlZvdGVIABIVCgtjZXJ0aWZpY2F0ZRgDIAEoDEgAEjAKBWJhdGNoGAQgASgLMh8udmFsaWRhdG9yLnYxLkJhdGNoQW5ub3VuY2VtZW50SAASOQoKZ292ZXJuYW5jZRgFIAEoCzIjLnZhbGlkYXRvci52MS5Hb3Zlcm5hbmNlVHJhbnNhY3Rpb25IABIlCgdyZWxheWVkGAYgASgLMhIudmFsaWRhdG9yLnYxLlZvdGVIABIyCgxhdHRlc3RhdGlvbnMYByABKAsyGi52YWxpZGF0b3IudjEuQXR0ZXN0YXRpb25zSAASMQoJY2VydGlmaWVkGAggASgLMhwudmFsaWRhdG9yLnYxLkNlcnRpZmllZEJhdGNoSAASIgoEd2FrZRgJIAEoCzISLnZhbGlkYXRvci52MS5XYWtlSAASJAoFb2ZmZXIYCiABKAsyEy52YWxpZGF0b3IudjEuT2ZmZXJIAEIJCgdjb250ZW50IgYKBFdha2UiGAoFT2ZmZXISDwoHZGlnZXN0cxgBIAMoDCJXCghQcm9wb3NhbBIiCgVibG9jaxgBIAEoCzITLnZhbGlkYXRvci52MS5CbG9jaxIRCglzaWduYXR1cmUYAiABKAwSFAoMZmluYWxpemF0aW9uGAMgASgMIiUKBUJsb2NrEg4KBmhlYWRlchgBIAEoDBIMCgRib2R5GAIgASgMImMKBFZvdGUSDAoEa2luZBgBIAEoDRINCgVlcG9jaBgCIAEoBBIMCgR2aWV3GAMgASgEEg0KBWJsb2NrGAQgASgMEg4KBnNpZ25lchgFIAEoDRIRCglzaWduYXR1cmUYBiABKAwiYwoRQmF0Y2hBbm5vdW5jZW1lbnQSDgoGZGlnZXN0GAEgASgMEhAKCHBheW1lbnRzGAIgASgNEg0KBWJ5dGVzGAMgASgNEgwKBHpvbmUYBCABKAkSDwoHaG9sZGVycxgFIAMoDSJQCgxBdHRlc3RhdGlvbnMSLwoMYXR0ZXN0YXRpb25zGAEgAygLMhkudmFsaWRhdG9yLnYxLkF0dGVzdGF0aW9uEg8KB292ZXJkdWUYAiABKAgiPgoLQXR0ZXN0YXRpb24SDgoGZGlnZXN0GAEgASgMEgwKBHpvbmUYAiABKAkSEQoJc2lnbmF0dXJlGAMgASgMIkQKDkNlcnRpZmllZEJhdGNoEg0KBWVwb2NoGAEgASgEEg4KBmRpZ2VzdBgCIAEoDBITCgtjZXJ0aWZpY2F0ZRgDIAEoDCIsChVHb3Zlcm5hbmNlVHJhbnNhY3Rpb24SEwoLdHJhbnNhY3Rpb24YASABKAwiSQoJQmF0Y2hQdXNoEg0KBWJhdGNoGAEgASgMEi0KB3ByaXZhdGUYAiADKAsyHC52YWxpZGF0b3IudjEuUHJpdmF0ZVBheWxvYWQiMgoOUHJpdmF0ZVBheWxvYWQSDwoHbWVzc2FnZRgBIAEoDBIPCgdjb250ZW50GAIgASgMIhAKDkJhdGNoUHVzaFJlcGx5IkcKE0ZldGNoQmF0Y2hlc1JlcXVlc3QSDwoHZGlnZXN0cxgBIAMoDBIPCgdwcml2YXRlGAIgASgIEg4KBmhlaWdodBgDIAEoBCI9ChFGZXRjaEJhdGNoZXNSZXBseRIoCgdiYXRjaGVzGAEgAygLMhcudmFsaWRhdG9yLnYxLkJhdGNoUHVzaCJ6ChJGZXRjaEJsb2Nrc1JlcXVlc3QSCwoDdGlwGAEgASgMEg0KBWFib3ZlGAIgASgEEg0KBWxpbWl0GAMgASgNEg8KB3NldHRsZWQYBCABKAgSEwoLdmlld3NfYWJvdmUYBSABKAQSEwoLdmlld3NfYmVsb3cYBiABKAQipgEKEEZldGNoQmxvY2tzUmVwbHkSIwoGYmxvY2tzGAEgAygLMhMudmFsaWRhdG9yLnYxLkJsb2NrEhQKDGZpbmFsaXphdGlvbhgCIAEoDBIYChBmaW5hbGl6ZWRfaGVpZ2h0GAMgASgEEhUKDWxvd2VzdF9oZWlnaHQYBCABKAQSEAoIb3V0Y29tZXMYBSADKAwSFAoMY2VydGlmaWNhdGVzGAYgAygMIlsKFkZldGNoQ2hlY2twb2ludFJlcXVlc3QSDgoGaGVpZ2h0GAEgASgEEgwKBHBhcnQYAiABKA0SIwoDaWRzGAMgASgLMhYudmFsaWRhdG9yLnYxLklkQ3Vyc29yIicKCElkQ3Vyc29yEg0KBWFib3ZlGAEgASgEEgwKBHNraXAYAiABKA0igAEKFEZldGNoQ2hlY2twb2ludFJlcGx5Eg4KBmhlaWdodBgBIAEoBBINCgVwYXJ0cxgCIAEoDRIPCgdjb250ZW50GAMgASgMEiIKBWJsb2NrGAQgASgLMhMudmFsaWRhdG9yLnYxLkJsb2NrEhQKDGZpbmFsaXphdGlvbhgFIAEoDCI7ChBGZXRjaFNpZ25lZFJlcGx5EicKBnNpZ25lZBgBIAMoCzIXLnZhbGlkYXRvci52MS5Ccm9hZGNhc3RiBnByb3RvMw");
 
 /**
  * Describes the message validator.v1.Broadcast.
@@ -28,135 +28,142 @@ export const WakeSchema = /*@__PURE__*/
   messageDesc(file_validator_v1_peer, 1);
 
 /**
+ * Describes the message validator.v1.Offer.
+ * Use `create(OfferSchema)` to create a new message.
+ */
+export const OfferSchema = /*@__PURE__*/
+  messageDesc(file_validator_v1_peer, 2);
+
+/**
  * Describes the message validator.v1.Proposal.
  * Use `create(ProposalSchema)` to create a new message.
  */
 export const ProposalSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_peer, 2);
+  messageDesc(file_validator_v1_peer, 3);
 
 /**
  * Describes the message validator.v1.Block.
  * Use `create(BlockSchema)` to create a new message.
  */
 export const BlockSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_peer, 3);
+  messageDesc(file_validator_v1_peer, 4);
 
 /**
  * Describes the message validator.v1.Vote.
  * Use `create(VoteSchema)` to create a new message.
  */
 export const VoteSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_peer, 4);
+  messageDesc(file_validator_v1_peer, 5);
 
 /**
  * Describes the message validator.v1.BatchAnnouncement.
  * Use `create(BatchAnnouncementSchema)` to create a new message.
  */
 export const BatchAnnouncementSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_peer, 5);
+  messageDesc(file_validator_v1_peer, 6);
 
 /**
  * Describes the message validator.v1.Attestations.
  * Use `create(AttestationsSchema)` to create a new message.
  */
 export const AttestationsSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_peer, 6);
+  messageDesc(file_validator_v1_peer, 7);
 
 /**
  * Describes the message validator.v1.Attestation.
  * Use `create(AttestationSchema)` to create a new message.
  */
 export const AttestationSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_peer, 7);
+  messageDesc(file_validator_v1_peer, 8);
 
 /**
  * Describes the message validator.v1.CertifiedBatch.
  * Use `create(CertifiedBatchSchema)` to create a new message.
  */
 export const CertifiedBatchSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_peer, 8);
+  messageDesc(file_validator_v1_peer, 9);
 
 /**
  * Describes the message validator.v1.GovernanceTransaction.
  * Use `create(GovernanceTransactionSchema)` to create a new message.
  */
 export const GovernanceTransactionSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_peer, 9);
+  messageDesc(file_validator_v1_peer, 10);
 
 /**
  * Describes the message validator.v1.BatchPush.
  * Use `create(BatchPushSchema)` to create a new message.
  */
 export const BatchPushSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_peer, 10);
+  messageDesc(file_validator_v1_peer, 11);
 
 /**
  * Describes the message validator.v1.PrivatePayload.
  * Use `create(PrivatePayloadSchema)` to create a new message.
  */
 export const PrivatePayloadSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_peer, 11);
+  messageDesc(file_validator_v1_peer, 12);
 
 /**
  * Describes the message validator.v1.BatchPushReply.
  * Use `create(BatchPushReplySchema)` to create a new message.
  */
 export const BatchPushReplySchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_peer, 12);
+  messageDesc(file_validator_v1_peer, 13);
 
 /**
  * Describes the message validator.v1.FetchBatchesRequest.
  * Use `create(FetchBatchesRequestSchema)` to create a new message.
  */
 export const FetchBatchesRequestSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_peer, 13);
+  messageDesc(file_validator_v1_peer, 14);
 
 /**
  * Describes the message validator.v1.FetchBatchesReply.
  * Use `create(FetchBatchesReplySchema)` to create a new message.
  */
 export const FetchBatchesReplySchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_peer, 14);
+  messageDesc(file_validator_v1_peer, 15);
 
 /**
  * Describes the message validator.v1.FetchBlocksRequest.
  * Use `create(FetchBlocksRequestSchema)` to create a new message.
  */
 export const FetchBlocksRequestSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_peer, 15);
+  messageDesc(file_validator_v1_peer, 16);
 
 /**
  * Describes the message validator.v1.FetchBlocksReply.
  * Use `create(FetchBlocksReplySchema)` to create a new message.
  */
 export const FetchBlocksReplySchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_peer, 16);
+  messageDesc(file_validator_v1_peer, 17);
 
 /**
  * Describes the message validator.v1.FetchCheckpointRequest.
  * Use `create(FetchCheckpointRequestSchema)` to create a new message.
  */
 export const FetchCheckpointRequestSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_peer, 17);
+  messageDesc(file_validator_v1_peer, 18);
 
 /**
  * Describes the message validator.v1.IdCursor.
  * Use `create(IdCursorSchema)` to create a new message.
  */
 export const IdCursorSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_peer, 18);
+  messageDesc(file_validator_v1_peer, 19);
 
 /**
  * Describes the message validator.v1.FetchCheckpointReply.
  * Use `create(FetchCheckpointReplySchema)` to create a new message.
  */
 export const FetchCheckpointReplySchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_peer, 19);
+  messageDesc(file_validator_v1_peer, 20);
 
 /**
  * Describes the message validator.v1.FetchSignedReply.
  * Use `create(FetchSignedReplySchema)` to create a new message.
  */
 export const FetchSignedReplySchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_peer, 20);
+  messageDesc(file_validator_v1_peer, 21);
 

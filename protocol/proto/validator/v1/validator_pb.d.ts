@@ -1647,6 +1647,11 @@ export declare type GetDirectoryResponse = Message<"validator.v1.GetDirectoryRes
    * @generated from field: bool awaits_hub = 14;
    */
   awaitsHub: boolean;
+
+  /**
+   * @generated from field: validator.v1.LeaderSchedule leaders = 15;
+   */
+  leaders?: LeaderSchedule | undefined;
 };
 
 /**
@@ -1654,6 +1659,56 @@ export declare type GetDirectoryResponse = Message<"validator.v1.GetDirectoryRes
  * Use `create(GetDirectoryResponseSchema)` to create a new message.
  */
 export declare const GetDirectoryResponseSchema: GenMessage<GetDirectoryResponse>;
+
+/**
+ * With `members`, all that it takes to compute the leader of each view of the current epoch
+ * (protocol/consensus/leader-election.ts). A message that is submitted to the next leader saves a message delay.
+ *
+ * @generated from message validator.v1.LeaderSchedule
+ */
+export declare type LeaderSchedule = Message<"validator.v1.LeaderSchedule"> & {
+  /**
+   * @generated from field: uint64 epoch = 1;
+   */
+  epoch: bigint;
+
+  /**
+   * 32 bytes.
+   *
+   * @generated from field: bytes beacon = 2;
+   */
+  beacon: Uint8Array;
+
+  /**
+   * Number of views in earlier epochs whose leaders were drawn from the same beacon.
+   *
+   * @generated from field: uint64 drawn = 3;
+   */
+  drawn: bigint;
+
+  /**
+   * Positions in `members`.
+   *
+   * @generated from field: repeated uint32 preferred = 4;
+   */
+  preferred: number[];
+
+  /**
+   * @generated from field: repeated uint32 convicted = 5;
+   */
+  convicted: number[];
+
+  /**
+   * @generated from field: repeated uint32 demoted = 6;
+   */
+  demoted: number[];
+};
+
+/**
+ * Describes the message validator.v1.LeaderSchedule.
+ * Use `create(LeaderScheduleSchema)` to create a new message.
+ */
+export declare const LeaderScheduleSchema: GenMessage<LeaderSchedule>;
 
 /**
  * @generated from message validator.v1.Calendar

@@ -29,10 +29,10 @@ export interface BatchFetcher {
    */
   announced(by: SeatIndex, digest: Digest, holders: readonly SeatIndex[]): void;
   /**
-   * Fetches a batch of this member's zone that another member has attested, with a limited number of attempts. It is
-   * charged like one that the member proposes: a faulty creator may have given it to that member alone.
+   * Fetches batches that another member has found overdue, or attested for this member's zone, with a limited number
+   * of attempts. They are charged like those that it proposes: a faulty creator may have given them to it alone.
    */
-  attested(by: SeatIndex, digest: Digest): void;
+  offered(by: SeatIndex, digests: readonly Digest[]): void;
   /**
    * Asks for the batches that the core awaits and for lost private payloads, and for no others any more. Called before
    * the core starts, also in a new epoch, where seats have new numbers and zones other members.
@@ -50,7 +50,7 @@ export interface BatchFetcherOptions
   readonly batchReceiver: BatchReceiver;
   readonly state: () => Pick<
     State,
-    "rounds" | "blocks" | "finalized" | "fetchingBatches" | "finalBatches" | "awaitedBatches"
+    "rounds" | "blocks" | "finalized" | "fetchingBatches" | "finalBatches" | "awaitedBatches" | "view" | "isPatient"
   >;
   readonly chain: () => Pick<ChainView, "zoneName">;
   readonly guard: Pick<DiskGuard, "persist" | "report">;
@@ -70,6 +70,8 @@ const announcedDelayMs = 200;
 const maxAnnouncedAttempts = 6;
 /** Maximum number of outstanding batches announced by one member. */
 const maxAnnouncedPerMember = 64;
+/** Interval at which batches whose answer is under way are considered again, ms. */
+const recheckMs = 50;
 const initialBackoffMs = 20;
 const maxBackoffMs = 2_000;
 /** Maximum backoff for private payloads that seem lost: a holder may be offline for long. */
@@ -95,8 +97,10 @@ interface FetchState {
   payer: PeerName | undefined;
   /** Name of the seat whose block needs it, if the core asked for it. */
   leader: string | undefined;
-  /** True if no block needs it yet: `leader` has only attested it. */
-  attested: boolean;
+  /** The last view in which its leader was asked for it. */
+  leaderAskedIn: number;
+  /** True if no block needs it yet: `leader` has only offered it. */
+  offered: boolean;
 }
 
 const newFetchState = (): FetchState => ({
@@ -111,7 +115,8 @@ const newFetchState = (): FetchState => ({
   notBefore: 0,
   payer: undefined,
   leader: undefined,
-  attested: false,
+  leaderAskedIn: 0,
+  offered: false,
 });
 
 export function createBatchFetcher(options: BatchFetcherOptions): BatchFetcher {
@@ -146,7 +151,7 @@ export function createBatchFetcher(options: BatchFetcherOptions): BatchFetcher {
   function want(digest: Digest, holders: readonly SeatIndex[], change: Partial<FetchState>): void {
     const entry = wanted.get(digest) ?? newFetchState();
     for (const seat of holders) if (membership().seats[seat] !== undefined) entry.holders.add(seat);
-    wanted.set(digest, Object.assign(entry, { notBefore: 0, payer: undefined, attested: false }, change));
+    wanted.set(digest, Object.assign(entry, { notBefore: 0, payer: undefined, offered: false }, change));
     if (wanted.size <= maxWanted) return;
     const { fetchingBatches } = state();
     for (const [oldest, { final, lost }] of wanted)
@@ -159,11 +164,12 @@ export function createBatchFetcher(options: BatchFetcherOptions): BatchFetcher {
     let earliest = Number.POSITIVE_INFINITY;
     const nextHolder = holderChooser();
     const groups = new Map<SeatIndex, Digest[]>();
+    for (const [digest, entry] of wanted)
+      if (batches.isHeld(digest) || !isNeeded(options, digest, entry)) wanted.delete(digest);
+    askPatientLeader();
     for (const [digest, entry] of wanted) {
-      if (batches.isHeld(digest) || !isNeeded(options, digest, entry)) {
-        wanted.delete(digest);
-        continue;
-      }
+      // A proposal may arrive meanwhile, whose leader is then asked too.
+      if (entry.busy) earliest = Math.min(earliest, now + recheckMs);
       if (entry.busy) continue;
       // The batch has arrived from its author and is being verified, which takes a while for a large one.
       const waits = batchReceiver.isProcessing(digest) || isPostponed(options, digest, entry);
@@ -180,11 +186,34 @@ export function createBatchFetcher(options: BatchFetcherOptions): BatchFetcher {
     }
     for (const [seat, digests] of groups) {
       const prompt = [...requests].filter(({ isLate }) => !isLate);
-      if (prompt.length >= maxConcurrency) return;
+      if (prompt.length >= maxConcurrency) break;
       // An unresponsive member occupies at most half of the request slots, until it counts as slow.
       if (prompt.filter((request) => request.seat === seat).length < maxConcurrency / 2) void fetchFrom(seat, digests);
     }
     if (Number.isFinite(earliest) && !stopped) cancelWake = clock.after(earliest - now, scheduleRequests);
+  }
+
+  /**
+   * Asks the leader of a patient view for all that keeps this member from voting, whoever else is being asked. A correct
+   * leader has its block's batches and has executed those before, whereas faulty holders may answer slowly in turn.
+   */
+  function askPatientLeader(): void {
+    const { isPatient, view, rounds } = state();
+    const round = isPatient ? rounds.get(view) : undefined;
+    if (!round?.proposal || round.own.notarize !== undefined || round.leader === membership().self) return;
+    if (requests.values().some(({ seat }) => seat === round.leader)) return;
+    const isDue = ([digest, entry]: readonly [Digest, FetchState]) =>
+      entry.leaderAskedIn !== view &&
+      !(entry.lost || entry.offered || entry.payer !== undefined) &&
+      !batchReceiver.isProcessing(digest) &&
+      !isPostponed(options, digest, entry);
+    const due = [...wanted.entries().filter(isDue).take(limits.replyBatches)];
+    for (const [, entry] of due) entry.leaderAskedIn = view;
+    if (due.length > 0)
+      void fetchFrom(
+        round.leader,
+        due.map(([digest]) => digest),
+      );
   }
 
   async function fetchFrom(seat: SeatIndex, digests: readonly Digest[]): Promise<void> {
@@ -232,8 +261,7 @@ export function createBatchFetcher(options: BatchFetcherOptions): BatchFetcher {
       entry.busy = false;
       entry.attempts += 1;
       entry.asked.add(seat);
-      if ((entry.payer !== undefined || entry.attested) && entry.attempts >= maxAnnouncedAttempts)
-        wanted.delete(digest);
+      if ((entry.payer !== undefined || entry.offered) && entry.attempts >= maxAnnouncedAttempts) wanted.delete(digest);
       if (nextHolder(entry) !== undefined) continue;
       const rounds = Math.floor(entry.attempts / entry.asked.size);
       entry.asked.clear();
@@ -249,7 +277,8 @@ export function createBatchFetcher(options: BatchFetcherOptions): BatchFetcher {
         if (isHeld || batches.lacks(digest) !== undefined)
           offerToCore(options, digest, isHeld, () => fetcher.fetch([{ digest }], from));
       }
-      scheduleRequests();
+      // A leader proposes at once, so the batch's push may be just behind the proposal.
+      void clock.yield().then(() => stopped || scheduleRequests());
     },
     fetchFinal({ digest }) {
       if (!batches.isHeld(digest)) want(digest, [], { final: true });
@@ -295,12 +324,13 @@ function createHolderChooser(
 
 /** Handles what one member says of batches that no block needs yet, within that member's bounds. */
 function createHintHandlers(
-  { clock, membership, batches, quotas, limits }: BatchFetcherOptions,
+  { clock, membership, state, batches, quotas, limits }: BatchFetcherOptions,
   wanted: ReadonlyMap<Digest, FetchState>,
   request: (digest: Digest, holders: readonly SeatIndex[], change: Partial<FetchState>) => void,
-): Pick<BatchFetcher, "announced" | "attested"> {
+): Pick<BatchFetcher, "announced" | "offered"> {
   const isFull = (isOwn: (entry: FetchState) => boolean) =>
     [...wanted.values()].filter(isOwn).length >= maxAnnouncedPerMember;
+  const isUnknown = (digest: Digest) => !batches.isHeld(digest) && !state().finalBatches.has(digest);
   const later = () => clock.now().monotonic + announcedDelayMs;
   return {
     announced(by, digest, holders) {
@@ -310,12 +340,14 @@ function createHintHandlers(
       if (isFull((entry) => entry.payer === payer) || !quotas.hasCapacity(payer, largest)) return;
       request(digest, holders, { payer, notBefore: later() });
     },
-    attested(by, digest) {
+    offered(by, digests) {
       const leader = membership().seats[by]?.member.id;
       if (leader === undefined) return;
-      if (wanted.has(digest)) wanted.get(digest)?.holders.add(by);
-      else if (!isFull((entry) => entry.attested && entry.leader === leader))
-        request(digest, [by], { leader, attested: true, notBefore: later() });
+      for (const digest of digests) {
+        if (wanted.has(digest)) wanted.get(digest)?.holders.add(by);
+        else if (isUnknown(digest) && !isFull((entry) => entry.offered && entry.leader === leader))
+          request(digest, [by], { leader, offered: true, notBefore: later() });
+      }
     },
   };
 }
@@ -327,11 +359,11 @@ function createHintHandlers(
 function isNeeded(
   { state, batches, quotas }: BatchFetcherOptions,
   digest: Digest,
-  { final, payer, lost, attested, leader = "" }: FetchState,
+  { final, payer, lost, offered, leader = "" }: FetchState,
 ): boolean {
   const isExecutable = batches.lacks(digest) !== undefined;
   if (lost) return isExecutable;
-  if (attested) return quotas.leaderHasCapacity(leader);
+  if (offered) return quotas.leaderHasCapacity(leader);
   if ((final && !isExecutable) || payer !== undefined) return true;
   return state().fetchingBatches.has(digest) || isFinal(state(), digest);
 }

@@ -76,7 +76,7 @@ test("acknowledging a push without private payloads does not count for a member 
 });
 
 test.each([false, true])(
-  "the core is notified once of a batch's holders; the others answer first: %s",
+  "the core hears that a quorum holds a large batch once it knows the batch; the others answer first: %s",
   async (isLast) => {
     const [disk, peers] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     const inputs: Input[] = [];
@@ -84,13 +84,16 @@ test.each([false, true])(
       batches: { isHeld: () => true, store: () => disk.promise },
       feed: (input: Input) => void inputs.push(input),
     });
-    const accepted = dissemination.disseminate(sealed);
+    const accepted = dissemination.disseminate({
+      ...sealed,
+      batch: { ...sealed.batch, bytes: new Uint8Array(1 << 17) },
+    });
     for (const next of isLast ? [peers, disk] : [disk, peers]) {
       next.resolve();
       await new Promise(setImmediate);
     }
     await accepted;
-    expect(inputs.map(({ kind }) => kind)).toEqual(["batch-held", "batch-hinted"]);
+    expect(inputs.slice(-2).map(({ kind }) => kind)).toEqual(["batch-held", "batch-hinted"]);
   },
 );
 

@@ -6,7 +6,7 @@
 
 import { encodeGossip } from "../../../../protocol/codec/gossip.ts";
 import { encodeBatchPush } from "../../../../protocol/codec/peer-requests.ts";
-import { hasEnoughHolders, isLargeBatch } from "../../../../protocol/consensus/batch-index.ts";
+import { isLargeBatch } from "../../../../protocol/consensus/batch-index.ts";
 import { maxAllToAllMembers } from "../../../../protocol/consensus/parameters.ts";
 import type { Digest, SeatIndex } from "../../../../protocol/consensus/types.ts";
 import { powerOf } from "../../../../protocol/consensus/voting-power.ts";
@@ -56,8 +56,6 @@ interface InFlightBatch {
   readonly retrying: Map<PeerName, Encodings>;
   readonly accepted: () => void;
   done: boolean;
-  /** True once the core has been notified of enough holders. */
-  coreNotified?: boolean;
 }
 
 /** Returns the encoded push of a batch, for members inside or outside its zone. */
@@ -76,14 +74,17 @@ export function createDissemination(options: DisseminationOptions): Disseminatio
   const inFlight = new Map<Digest, InFlightBatch>();
 
   function recordHolder(entry: InFlightBatch, seat: SeatIndex): void {
-    const { bytes } = entry.sealed.batch;
-    const { config, totals } = membership();
+    const { bytes, digest } = entry.sealed.batch;
+    const { config, totals, self } = membership();
     const isQuorum = () => powerOf(config, entry.holders) >= totals.quorum;
     const wasQuorum = isQuorum();
     entry.holders.add(seat);
-    notifyCore(options, entry);
     // Leaders propose a large batch only once they hear that a quorum holds it.
-    if (isLargeBatch({ bytes: bytes.length }) && !wasQuorum && isQuorum()) network.broadcast(encodeAnnouncement(entry));
+    if (isLargeBatch({ bytes: bytes.length }) && isQuorum()) {
+      if (!wasQuorum) network.broadcast(encodeAnnouncement(entry));
+      // The core keeps no hint of a batch that is not durable here yet.
+      if (!wasQuorum || seat === self) feed({ kind: "batch-hinted", digest, holders: [...entry.holders] });
+    }
     acceptIfAvailable(entry);
   }
 
@@ -166,7 +167,6 @@ export function createDissemination(options: DisseminationOptions): Disseminatio
       const { self } = membership();
       for (const entry of inFlight.values()) {
         entry.holders.clear();
-        entry.coreNotified = false;
         // A batch that is still being written would be lost in a power cut, so it does not count as held here.
         if (self !== undefined && batches.isHeld(entry.sealed.batch.digest)) entry.holders.add(self);
         pushToAll(entry);
@@ -193,16 +193,6 @@ function encodeAnnouncement({ sealed: { batch, zone }, holders }: InFlightBatch)
 /** Returns the traces of a sealed batch's messages, for the log. */
 export function tracesOf({ entries }: SealedBatch): readonly string[] {
   return entries.map(({ submission }) => submission.traceparents).filter((trace) => trace !== "");
-}
-
-/** Reports the batch's holders to the core once, when they are enough. The core knows it once this member holds it. */
-function notifyCore({ membership, feed }: DisseminationOptions, entry: InFlightBatch): void {
-  const { digest, bytes } = entry.sealed.batch;
-  const members = membership();
-  const isKnown = members.self === undefined || entry.holders.has(members.self);
-  if (entry.coreNotified || !isKnown || !hasEnoughHolders(members, { bytes: bytes.length }, entry.holders)) return;
-  entry.coreNotified = true;
-  feed({ kind: "batch-hinted", digest, holders: [...entry.holders] });
 }
 
 /** Returns the monotonic time since when a block may have the batch; undefined while it waits for its zone. */

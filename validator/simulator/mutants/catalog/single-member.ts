@@ -49,13 +49,13 @@ export const singleMemberMutants: readonly Mutant[] = [
   {
     name: "timeouts never capped",
     breaks: "Pacemaker: a leader holds its block for a stretched timeout",
-    edits: [{ file: "protocol/consensus/timeout-cap.ts", search: "timeout <= floor ||", replace: "true ||" }],
+    edits: [{ file: "protocol/consensus/full-timeout.ts", search: "timeout <= floorMs(state) ?", replace: "true ?" }],
     test: { file: "validator/driver/block-time.slow.test.ts", title: "hold a timely block" },
   },
   {
     name: "timeouts always capped",
     breaks: "Pacemaker: a network that becomes slow stops payments",
-    edits: [{ file: "protocol/consensus/timeout-cap.ts", search: " || mayBeTooShort(state)", replace: "" }],
+    edits: [{ file: "protocol/consensus/full-timeout.ts", search: "if (timeout < full) return;", replace: "return;" }],
     test: { file: "validator/driver/block-time.slow.test.ts", title: "after a calm time" },
   },
   {

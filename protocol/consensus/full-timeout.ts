@@ -1,0 +1,57 @@
+/**
+ * The full timeout: as long as a correct leader needs while faulty members hinder it (internals/consensus.md, Pacemaker).
+ * No view gets more, because a leader can hold its block for a whole timeout. While something is overdue, none gets less.
+ * Only what members with more than F power show can raise it.
+ */
+import { type Draft, roundOf, type State } from "./state.ts";
+import { highestCorroborated, powerOf } from "./voting-power.ts";
+
+/** The full timeout where messages take no time, ms. */
+export const minFullTimeoutMs = 1_000;
+const roundTripsPerTimeout = 4;
+/** The proposal and the way to it are not timed, and take less than twice as long as the votes. */
+const votingTimesPerTimeout = 3;
+/**
+ * Views that may fail with the full timeout, since the last final block, before it doubles with each further one. In a
+ * large set, leaders with more than F power would take too long to fail.
+ */
+const toleratedFailures = 6;
+
+const floorMs = ({ config }: State): number => Math.max(minFullTimeoutMs, 2 * config.parameters.minTimeout);
+
+const byNetworkMs = (state: State): number =>
+  floorMs(state) + roundTripsPerTimeout * (state.pacemaker.roundTrip + state.pacemaker.writeDelay);
+
+/** Returns the full timeout, ms. */
+export function fullTimeout(state: State): number {
+  const { config, totals, needs, fullFailures } = state;
+  const reports = [...needs].map(([seat, value]) => ({ value, power: powerOf(config, [seat]) }));
+  const timeout = Math.max(byNetworkMs(state), highestCorroborated(reports, totals.fault) ?? 0);
+  return Math.min(config.parameters.maxTimeout, timeout * 2 ** Math.max(0, fullFailures - toleratedFailures));
+}
+
+/** Returns whether slow or failed views have raised the full timeout. */
+export const hasGrown = (state: State): boolean => fullTimeout(state) > byNetworkMs(state);
+
+/** Returns the timeout, or the full one if that is shorter. In ms. */
+export const capTimeout = (state: State, timeout: number): number =>
+  timeout <= floorMs(state) ? timeout : Math.min(timeout, fullTimeout(state));
+
+function recordNeed({ state }: Draft, milliseconds: number): void {
+  state.needs = new Map(state.needs).set(roundOf(state, state.view).leader, milliseconds);
+}
+
+/** Takes the time from the current view's proposal to its notarization, ms. */
+export const recordVotingTime = (draft: Draft, milliseconds: number): void =>
+  recordNeed(draft, votingTimesPerTimeout * milliseconds);
+
+/**
+ * Notes that the current view has timed out after `timeout` ms. `hadReason`: its leader, if correct, had something to
+ * propose from the start. A leader that idles because only this member has a batch shows nothing about the network.
+ */
+export function recordTimeout(draft: Draft, timeout: number, hadReason: boolean): void {
+  const full = fullTimeout(draft.state);
+  if (timeout < full) return;
+  draft.state.fullFailures += 1;
+  if (hadReason) recordNeed(draft, 2 * full);
+}

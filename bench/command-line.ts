@@ -56,6 +56,11 @@ age
   --rate N          payments a second during that time (default 1000)
   --soak MINUTES    how long memory is measured (default 0.5)
 
+join
+  The time that a new validator needs to copy an old chain, without delay and with round trips of 100 ms. 3 runs.
+  --age TIME        as above
+  --rate N          as above
+
 scale
   Cost and latency of a block with 4 to 150 simulated members. 3 runs of some minutes.
   --write FILE      as above, and puts the plots beside that file
@@ -75,12 +80,12 @@ shards
   --seats N         of every chain (default 1, which fits two cores); from 4 on, the fault model is Byzantine
 
 All figures
-  --runs N          each on a new chain, except in documents, start, age, hub and shards
+  --runs N          each on a new chain, except in documents, start, age, join, hub and shards
   --seconds S       measured time
   --warmup S        time before it
   --json FILE       writes everything that was measured
   --directory DIR   for the data (default .bench): a disk, not memory
-  --profile DIR     every pod leaves a CPU profile there (not in start, age, scale, operator and hub)
+  --profile DIR     every pod leaves a CPU profile there (not in start, age, join, scale, operator and hub)
   --help`;
 
 type OptionName = keyof typeof schema.shape;
@@ -107,6 +112,7 @@ const settings: Readonly<Record<FigureName, Settings>> = {
   wan: { seconds: 10, warmup: 8, takes: ["honest", "profile"] },
   roles: { seconds: 10, warmup: 8, takes: ["profile"] },
   age: { seconds: 5, warmup: 2, takes: ["age", "rate", "soak"] },
+  join: { seconds: 0, warmup: 0, takes: ["age", "rate"] },
   scale: { seconds: 0, warmup: 0, takes: ["write"] },
   operator: { seconds: 60, warmup: 0, takes: ["swarms"] },
   hub: { seconds: 4, warmup: 8, takes: ["shards"] },

@@ -2,6 +2,7 @@
 import { mkdirSync } from "node:fs";
 import { hostSpeed } from "../lib/testing/cpu-speed.ts";
 import { compareAges } from "./age/compare-ages.ts";
+import { measureJoins } from "./age/join.ts";
 import { measureBounds } from "./bounds/figure.ts";
 import { parseOptions, usage } from "./command-line.ts";
 import { measureCost } from "./cost/figure.ts";
@@ -28,6 +29,7 @@ const figures: Readonly<Record<FigureName, (context: Context) => Promise<void>>>
   wan: measureWan,
   roles: measureRoles,
   age: compareAges,
+  join: measureJoins,
   scale: measureScale,
   operator: measureOperator,
   hub: measureHub,

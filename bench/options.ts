@@ -25,6 +25,7 @@ const figureName = z.enum([
   "wan",
   "roles",
   "age",
+  "join",
   "scale",
   "operator",
   "hub",

@@ -6,7 +6,6 @@ import { bundledPrograms } from "../../devnet/bundled-programs.ts";
 import { idsInWindow } from "../../protocol/ledger/state/remembered-ids/capacity.ts";
 import { duplicateWindowDays } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { eraBlocks } from "../../protocol/ledger/trees/receipt-history-tree.ts";
-import type { Validator } from "../../testkit/bare/validator.ts";
 import { anonymousBytes, cpuSeconds } from "../../testkit/process-stats.ts";
 import { reservePorts } from "../../testkit/swarm/ports.ts";
 import { type LoadGenerator, messagesFor, startGenerator } from "../load/generator-process-control.ts";
@@ -16,7 +15,7 @@ import { inOwnDirectory } from "../turns.ts";
 import { type AgeFigures, type ChainFigures, renderAgeReport } from "./age-report.ts";
 import { type Ballast, idsOf } from "./aged-volume.ts";
 import { measureFullWindow } from "./full-window.ts";
-import { type AgedChain, prepareChain } from "./validator-processes.ts";
+import { type AgedChain, prepareChain, startMembers, timeStart, untilReady } from "./validator-processes.ts";
 
 /** Payments per second over the life of the chain. */
 const defaultRate = 1_000;
@@ -27,7 +26,7 @@ const days = duplicateWindowDays.default;
 const mean = (values: readonly number[]) => values.reduce((sum, value) => sum + value, 0) / values.length;
 
 /** Returns ballast with at least two ids for each payment, and a capacity that it nearly fills: the worst case. */
-function planBallast({ age, rate = defaultRate }: Context): Ballast {
+export function planBallast({ age, rate = defaultRate }: Context): Ballast {
   const eras = Math.ceil((age * blocksPerSecond) / eraBlocks);
   const paymentsPerBlock = Math.ceil((2 * rate) / blocksPerSecond / 3);
   let paymentsPerDay = 0;
@@ -35,31 +34,15 @@ function planBallast({ age, rate = defaultRate }: Context): Ballast {
   return { eras, paymentsPerBlock, paymentsPerDay };
 }
 
-/** Starts a validator, and returns the seconds until it has caught up with the other. */
-async function timeStart(validator: Validator, other: Validator): Promise<number> {
-  const began = performance.now();
-  validator.start();
-  await validator.until(({ executedHeight }) => executedHeight > 0n);
-  const head = (await other.until(() => true)).executedHeight;
-  await validator.until(({ executedHeight }) => executedHeight >= head);
-  return (performance.now() - began) / 1_000;
-}
-
 async function measureStarts({ members, learner }: AgedChain) {
   const [first, last] = [members[0]!, members.at(-1)!];
-  const allReady = () =>
-    Promise.all(members.map(({ until }) => until(({ voting, notReady }) => voting && notReady === "")));
-  for (const { start } of members) start();
-  await allReady();
-  // Only a final block proves the first checkpoint.
-  const head = (await first.until(() => true)).executedHeight;
-  await first.until(({ executedHeight }) => executedHeight > head);
+  await startMembers(members);
   const joinSeconds = await timeStart(learner, first);
   await learner.kill();
   rmSync(learner.dataDir, { recursive: true });
   await last.kill();
   const restartSeconds = await timeStart(last, first);
-  await allReady();
+  await untilReady(members);
   return { joinSeconds, restartSeconds };
 }
 

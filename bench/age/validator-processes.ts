@@ -1,13 +1,13 @@
 import { cpSync, linkSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { createIdentity, createValidator, type ProcessOptions } from "../../testkit/bare/validator.ts";
+import { createIdentity, createValidator, type ProcessOptions, type Validator } from "../../testkit/bare/validator.ts";
 import { baseHeight } from "../../validator/driver/chain/open-ledger.ts";
 import type { SwarmTarget } from "../load/generator-ipc-messages.ts";
 import { type AgeContext, type Ballast, writeAgedVolume } from "./aged-volume.ts";
 
 export type AgedChain = Awaited<ReturnType<typeof prepareChain>>;
 
-const seats = ["eu-west", "us-east", "ap-south", "eu-north", "learner"];
+export const seats = ["eu-west", "us-east", "ap-south", "eu-north", "learner"];
 
 /** Writes the volumes and starts nothing. The members share their files of old ids as hard links. */
 export async function prepareChain(options: AgeContext & ProcessOptions, ballast: Ballast) {
@@ -39,4 +39,26 @@ export async function prepareChain(options: AgeContext & ProcessOptions, ballast
     for (const { dataDir } of all) rmSync(dataDir, { recursive: true, force: true });
   }
   return { members, learner: all.at(-1)!, template, target, close };
+}
+
+export const untilReady = (members: readonly Validator[]) =>
+  Promise.all(members.map(({ until }) => until(({ voting, notReady }) => voting && notReady === "")));
+
+/** Resolves once a new validator can join. */
+export async function startMembers(members: readonly Validator[]): Promise<void> {
+  for (const { start } of members) start();
+  await untilReady(members);
+  // Only a final block proves the first checkpoint.
+  const head = (await members[0]!.until(() => true)).executedHeight;
+  await members[0]!.until(({ executedHeight }) => executedHeight > head);
+}
+
+/** Starts a validator, and returns the seconds until it has caught up with the other. */
+export async function timeStart(validator: Validator, other: Validator): Promise<number> {
+  const began = performance.now();
+  validator.start();
+  await validator.until(({ executedHeight }) => executedHeight > 0n);
+  const head = (await other.until(() => true)).executedHeight;
+  await validator.until(({ executedHeight }) => executedHeight >= head);
+  return (performance.now() - began) / 1_000;
 }

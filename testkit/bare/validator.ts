@@ -25,6 +25,8 @@ export interface ProcessOptions {
   /** The validator's bundle. */
   readonly program: string;
   readonly signal: AbortSignal;
+  /** Returns the port to dial between these two processes, such as a proxy's. Default: the port that listens. */
+  readonly route?: (ends: readonly [from: string, to: string], port: number) => number;
 }
 
 const host = "127.0.0.1";
@@ -47,22 +49,24 @@ export async function createIdentity(dataDir: string, id: string) {
 
 /** `names`: all processes. One named `SEAT-next` may take over that seat. */
 export function createValidator(
-  { directory, portBase, program, signal }: ProcessOptions,
+  { directory, portBase, program, signal, route = (_, port) => port }: ProcessOptions,
   seat: string,
   paymentsPerDay: number | undefined,
   names: readonly string[],
 ) {
   const dataDir = join(directory, seat);
   const portOf = (name: string) => portBase + 3 * names.indexOf(name);
-  const addresses = (name: string) => [`/ip4/${host}/tcp/${portOf(name)}`];
+  const addressOf = (port: number) => `/ip4/${host}/tcp/${port}`;
   const config = {
     ...{ seat, region: seat, dataDir, paymentsPerDay, genesis: join(directory, "genesis.json") },
-    p2p: { listen: addresses(seat) },
+    p2p: { listen: [addressOf(portOf(seat))] },
     peers: names
       .filter((name) => name !== seat)
       .map((name) => ({
         seat: name,
-        addresses: names.filter((each) => [name, `${name}-next`].includes(each)).flatMap(addresses),
+        addresses: names
+          .filter((each) => [name, `${name}-next`].includes(each))
+          .map((each) => addressOf(route([seat, each], portOf(each)))),
       })),
     rpc: { host, port: portOf(seat) + 1 },
     metrics: { host, port: portOf(seat) + 2 },

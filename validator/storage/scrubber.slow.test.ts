@@ -5,7 +5,7 @@ import { epoch, height, view, zeroDigest } from "../../protocol/consensus/types.
 import { createSimDisk, type SimDisk } from "../simulator/ports/sim-disk.ts";
 import { type Disk, DiskError } from "./disk-interface.ts";
 import { readAt } from "./file-helpers.ts";
-import { roundBytes, sliceBytes } from "./scrubber.ts";
+import { sliceBytes } from "./scrubber.ts";
 import { corruptionOf, type StorageFault } from "./storage-errors.ts";
 import { openStore, type StoreOptions } from "./store.ts";
 import { bytesFrom, digestOf, finalEntry, testBlock, testCertificate, testOutcome, unwrapStore } from "./testing.ts";
@@ -273,21 +273,25 @@ test("a round reads a bounded amount, the next goes on, and a large log does not
   for (const [path, size] of [oldest, checkpoint]) disk.flip(path, size - 20, 1);
   read = 0;
   await store.scrub(noPause);
-  expect(read).toBeLessThan(1.1 * roundBytes);
+  expect(read).toBeLessThan(5 * sliceBytes);
   expect(found).toMatchObject([{ path: checkpoint[0] }]);
-  await store.scrub(noPause);
+  // Each of the log's 20 groups has four slices, and one more is read to learn its length.
+  for (let round = 0; round < 110; round++) await store.scrub(noPause);
   expect(found.map(({ path }) => path)).toContain(oldest[0]);
 });
 
 test("damage is found in a slice that was good in an earlier pass", async () => {
   const { disk, store, found } = await start({ segmentBytes: 4 << 20 });
   for (let at = 1; at <= 6; at++) await addBlock(store, at, sliceBytes / 2);
-  await store.scrub(noPause);
+  const scrubAll = async () => {
+    for (let round = 0; round < 5; round++) await store.scrub(noPause);
+  };
+  await scrubAll();
   expect(found).toEqual([]);
   const [path] = filesIn(disk, "log")[0]!;
   disk.flip(path, sliceBytes, 1);
-  await store.scrub(noPause);
-  expect(found).toMatchObject([{ path }]);
+  await scrubAll();
+  expect(found[0]).toMatchObject({ path });
 });
 
 test("a disk that fails to read is not corrupt, and not healthy either", async () => {

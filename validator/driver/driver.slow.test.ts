@@ -15,7 +15,6 @@ import { verifyProof } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { decodeHandover } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import { parseHandoverSet } from "../../protocol/ledger/proofs/validator-set-handover.ts";
 import { receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
-import { idsPart } from "./catch-up/checkpoint-transfer.ts";
 import type { Reply } from "./io-interfaces.ts";
 import { startSwarm } from "./testing/swarm.ts";
 import {
@@ -284,10 +283,11 @@ test("a peer that leaves remembered ids out of its checkpoint is refused with th
       if (reply?.kind === "ok" && (reply.value.blocks[0]?.header.height ?? 0) <= 15)
         return encodeBlocks({ ...reply.value, blocks: [], finalization: undefined, lowestHeight: height(16) });
       const part = protocol === "fetch-checkpoint" ? decodeCheckpointPart(truth) : undefined;
-      if (part?.kind !== "ok" || part.value.content[0] !== idsPart) return truth;
+      // Replies with remembered ids have no numbered parts.
+      if (part?.kind !== "ok" || part.value.parts > 0 || part.value.content.length === 0) return truth;
       byzantine ??= index;
       if (index !== byzantine) return truth;
-      const content = Uint8Array.of(idsPart, ...part.value.content.subarray(1 + exportedIdBytes));
+      const content = part.value.content.subarray(exportedIdBytes);
       return encodeCheckpointPart({ ...part.value, content });
     }),
   });

@@ -85,7 +85,8 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
   core.replace(withHeldBatches(recovered, mempool.batches));
   auditLogger.logRecovered(core.state, signingGuard);
   const target = () => catchUp.blocks.target;
-  const answers: QueryLayer = createQueryLayer(context, { messaging, mempool, execution, target, sealer });
+  const joining = () => catchUp.describeJoin();
+  const answers: QueryLayer = createQueryLayer(context, { messaging, mempool, execution, target, joining, sealer });
   const { proofs, status } = answers;
   const { ordered } = mempool;
   const commits = createCommits({ store, observe, state, shadow, ordered, executor, checkpoints, proofs, status });

@@ -32,7 +32,7 @@ export function withSlowJoins(
   const slow: StagedIds = {
     ...staged,
     add: (ids, certified) => staged.add(ids, certified).then(disturb),
-    adopt: () => staged.adopt().then(disturb),
+    adopt: (forRestart) => staged.adopt(forRestart).then(disturb),
   };
   return Object.create(store, { stageIds: { value: () => slow } });
 }

@@ -184,9 +184,16 @@ function historyRoot(closedRoot: Uint8Array, currentRoot: Uint8Array, count: num
   return mixedRoot(hash(concat(closedRoot, currentRoot)), count);
 }
 
+/** A join hashes a leaf for every block, and new memory for the library would take most of that time. */
+const leafInput = new Uint8Array(64);
+const leafOutput = new Uint8Array(32);
+
 /** Returns a block's leaf, over the root of its receipts and the digest of its ids, 32 bytes each. */
 export function historyLeaf(receipts: Uint8Array, ids: Uint8Array): Uint8Array {
-  return hash(concat(receipts, ids));
+  leafInput.set(receipts);
+  leafInput.set(ids, 32);
+  hashInto(leafInput, leafOutput);
+  return leafOutput.slice();
 }
 
 /** Returns the root that follows from a leaf and its path; undefined if the path does not fit the index. */

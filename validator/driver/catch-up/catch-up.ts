@@ -9,6 +9,7 @@
 import type { Block, Certificate } from "../../../protocol/consensus/types.ts";
 import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
 import type { Execution } from "../execution/execution.ts";
+import type { PeerName } from "../io-interfaces.ts";
 import type { Mempool } from "../mempool/mempool.ts";
 import type { Messaging } from "../messages/consensus-messaging.ts";
 import type { DriverContext } from "../options.ts";
@@ -40,7 +41,6 @@ export function createCatchUp(context: DriverContext, options: CatchUpOptions) {
   const { guard, voting } = options.messaging;
   const { executor, neededPayloads } = options.execution;
   const { answers, peers } = options;
-  const restore = createRestore(context, options);
   const memberDiscovery = createMemberDiscovery({
     clock,
     network,
@@ -55,6 +55,8 @@ export function createCatchUp(context: DriverContext, options: CatchUpOptions) {
     isConnected: (peer) => peers().isConnected(peer),
     onFound: () => peers().dial(),
   });
+  const members = () => memberDiscovery.membership().others.map(({ peer }) => peer);
+  const { restore, describe } = createRestore(context, options, members);
   const blocks = createBlockSync({
     clock,
     network,
@@ -76,6 +78,7 @@ export function createCatchUp(context: DriverContext, options: CatchUpOptions) {
   let backfills: readonly { stop(): Promise<void> }[] = [];
   return {
     blocks,
+    describeJoin: describe,
     memberDiscovery,
     fetchViews: createViewSync({ clock, network, limits, penalizePeer, keys, membership, state, feed }),
     /** Starts to fetch blocks, eras and payloads older than those on the volume. */
@@ -92,13 +95,18 @@ export function createCatchUp(context: DriverContext, options: CatchUpOptions) {
   };
 }
 
-/** Returns the function that puts a peer's checkpoint in place of ledger and core. */
-function createRestore(context: DriverContext, { messaging, mempool, execution, commits }: CatchUpOptions) {
+/** Returns what puts a peer's checkpoint in place of ledger and core. */
+function createRestore(
+  context: DriverContext,
+  { messaging, mempool, execution, commits }: CatchUpOptions,
+  peers: () => readonly PeerName[],
+) {
   const { guard, voting, shadow, outbox } = messaging;
   const { batches, index, submissions, ordered } = mempool;
   const { executor, settlement, checkpoints } = execution;
   return createCheckpointSync({
     ...context,
+    peers,
     guard,
     outbox,
     batches,

@@ -16,7 +16,7 @@ import {
   tamperWithReplies,
   withoutBlocksBelow,
 } from "../testing/swarm-helpers.ts";
-import { idsPart, statePart } from "./checkpoint-transfer.ts";
+import { statePart } from "./checkpoint-transfer.ts";
 
 /** No peer serves blocks below this height any more. */
 const lowest = 20;
@@ -57,8 +57,8 @@ test("an endless checkpoint delays a syncing validator for seconds only", async 
   await expectSameRoots(swarm, [...allMembers, 4]);
 });
 
-/** A learner needs a checkpoint, and the first member that it asks for one sends such parts without an end. */
-async function syncFromByzantinePeer(partAfter: (truth: Uint8Array) => Uint8Array, parts?: number) {
+/** A learner needs a checkpoint, and the first member that it asks for state, or for ids, sends such parts without an end. */
+async function syncFromByzantinePeer(of: "state" | "ids", nextPart: () => Uint8Array, parts?: number) {
   let byzantine: number | undefined;
   const swarm = createSwarm({
     ...swarmOptions,
@@ -66,13 +66,13 @@ async function syncFromByzantinePeer(partAfter: (truth: Uint8Array) => Uint8Arra
     port: tamperWithReplies((index, protocol, truth) => {
       if (protocol === "fetch-blocks" && swarm.nodes[4]!.store) return withoutBlocksBelow(lowest, truth);
       const part = protocol === "fetch-checkpoint" ? decodeCheckpointPart(truth) : undefined;
-      if (part?.kind !== "ok") return truth;
+      if (part?.kind !== "ok" || (part.value.parts > 0 ? "state" : "ids") !== of) return truth;
       byzantine ??= index;
       if (index !== byzantine) return truth;
       return encodeCheckpointPart({
         ...part.value,
         parts: parts ?? part.value.parts,
-        content: partAfter(part.value.content),
+        content: nextPart(),
       });
     }),
   });
@@ -84,19 +84,20 @@ async function syncFromByzantinePeer(partAfter: (truth: Uint8Array) => Uint8Arra
   await swarm.until(() => swarm.status(4).executedHeight > 0, 700_000);
   expect(events.filter(({ kind }) => kind === "disk")).toEqual([]);
   await expectSameRoots(swarm, [...allMembers, 4]);
-  return refused(swarm).filter(
-    (event) => event.kind === "checkpoint-refused" && event.peer === swarm.nodes[byzantine!]!.name,
+  return events.filter(
+    (event) =>
+      (event.kind === "checkpoint-refused" || event.kind === "peer-penalized") &&
+      event.peer === swarm.nodes[byzantine!]!.name,
   );
 }
 
-test("endless remembered ids do not fill a syncing validator's volume, and it uses another peer's checkpoint", async () => {
+test("endless remembered ids do not fill a syncing validator's volume, and it takes other peers' ids", async () => {
   let sent = 0;
   /** Returns a full part with made-up ids of the next block. */
   const moreIds = () => {
-    const content = new Uint8Array(1 + idsPerPart * exportedIdBytes);
+    const content = new Uint8Array(idsPerPart * exportedIdBytes);
     const view = new DataView(content.buffer);
-    content[0] = idsPart;
-    for (let at = 1; at < content.length; at += exportedIdBytes) {
+    for (let at = 0; at < content.length; at += exportedIdBytes) {
       view.setUint32(at, ++sent, true);
       // The first two are the halves of a receipts root, without which they would be refused at once.
       const position = (sent - 1) % idsPerPart;
@@ -106,21 +107,25 @@ test("endless remembered ids do not fill a syncing validator's volume, and it us
     }
     return content;
   };
-  const refusals = await syncFromByzantinePeer((truth) => (truth[0] === statePart ? truth : moreIds()));
-  expect(sent).toBeGreaterThan(100_000);
-  expect(refusals).toMatchObject([{ reason: "its remembered ids leave too little space" }]);
+  const events = await syncFromByzantinePeer("ids", moreIds);
+  expect(sent).toBeGreaterThan(0);
+  expect(events).toMatchObject([{ kind: "peer-penalized", reason: expect.stringContaining("wrong-ids") }]);
 });
 
 test("an endless state does not fill a syncing validator's memory, and it uses another peer's checkpoint", async () => {
   const content = new Uint8Array(7 << 20);
   content[0] = statePart;
   let sent = 0;
-  const refusals = await syncFromByzantinePeer(() => {
-    sent += content.length;
-    // Without the validator's bound, this keeps the test from running out of memory.
-    if (sent > 100 << 20) throw new Error("enough");
-    return content;
-  }, 60_000);
+  const refusals = await syncFromByzantinePeer(
+    "state",
+    () => {
+      sent += content.length;
+      // Without the validator's bound, this keeps the test from running out of memory.
+      if (sent > 100 << 20) throw new Error("enough");
+      return content;
+    },
+    60_000,
+  );
   expect(sent).toBeLessThan(80 << 20);
   expect(refusals).toMatchObject([{ reason: "its state is larger than is taken at first" }]);
 });
@@ -129,6 +134,7 @@ test("a learner follows although peers drop the checkpoint and its blocks while 
   const interval = 5;
   const heightOf = (node: number) => swarm.nodes[node]!.driver?.services.status().executedHeight ?? 0;
   const ranges: StagedRange[] = [];
+  const reasons: string[] = [];
   /** Checking takes as long as the chain needed for half of the blocks. */
   const slow = (staged: StagedIds): StagedIds => ({
     ...staged,
@@ -138,6 +144,10 @@ test("a learner follows although peers drop the checkpoint and its blocks while 
       while (heightOf(0) < until) await new Promise<void>((resolve) => swarm.nodes[4]!.clock.after(500, resolve));
       if (ranges.length === 1) expect(swarm.nodes[0]!.store!.lowestHeight).toBeGreaterThan(range.height + 1);
       return staged.begin(range);
+    },
+    add(ids, certified) {
+      reasons.push(swarm.status(4).notReady);
+      return staged.add(ids, certified);
     },
   });
   const swarm: Swarm = createSwarm({
@@ -155,6 +165,8 @@ test("a learner follows although peers drop the checkpoint and its blocks while 
   await swarm.until(() => ranges.length > 0, 60_000);
   await submitUntilAccepted(swarm, 0, "during");
   await swarm.until(() => heightOf(4) === heightOf(0), 600_000);
+  expect(reasons[0]).toMatch(/^catching up: .* 0 % of the blocks, the time left is not known yet$/);
+  expect(swarm.status(4).notReady).toMatch(/^a learner/);
   expect(ranges[1]?.above).toBeGreaterThanOrEqual(ranges[0]!.height);
   expect(swarm.nodes[4]!.store!.ids.size).toBe(swarm.nodes[0]!.store!.ids.size);
   await expectSameRoots(swarm, [...allMembers, 4]);

@@ -26,6 +26,7 @@ import {
 } from "./checkpoint-transfer.ts";
 import { none } from "./checkpoint-verification.ts";
 import { fastForwardCore } from "./crash-recovery.ts";
+import { describeJoin, type JoinProgress } from "./remembered-ids/progress.ts";
 
 export interface CheckpointSyncOptions
   extends TransferOptions,
@@ -41,15 +42,20 @@ export interface CheckpointSyncOptions
   readonly onMoved: () => void;
 }
 
-/**
- * Returns a function that fetches, verifies and installs a member's newest checkpoint above a height, and resolves to
- * true if this validator now runs from it.
- */
-export function createCheckpointSync(
-  options: CheckpointSyncOptions,
-): (peer: PeerName, above: Height) => Promise<boolean> {
+export interface CheckpointSync {
+  /** Fetches, verifies and installs a member's newest checkpoint above a height. True if this validator runs from it. */
+  restore(peer: PeerName, above: Height): Promise<boolean>;
+  /** Says how far that has come; "" unless a certified state is here. */
+  describe(): string;
+}
+
+export function createCheckpointSync(options: CheckpointSyncOptions): CheckpointSync {
   const { clock, store, guard, executor, outbox, settlement, checkpoints, state, ledger, keys, feed } = options;
   const allowance: TransferBudget = { maxDurationMs: 15_000, stateBytes: 64 << 20 };
+  let progress: JoinProgress | undefined;
+  const onProgress = (newest: JoinProgress | undefined) => {
+    progress = newest;
+  };
 
   /** Returns the final blocks in the log above the height, including those that become final meanwhile. */
   async function finalBlocksAbove(height: Height): Promise<readonly Block[]> {
@@ -93,11 +99,14 @@ export function createCheckpointSync(
   /**
    * Ends execution on the old ledger, then adds the checkpoint's remembered ids to the store's. The other way round, the
    * block under way would find its own payments executed, and this member would come to a state of its own.
+   * Returns the checkpoint's own block if this process can go on from it; undefined if it has to restart.
    */
-  async function abandonLedger(staged: StagedIds): Promise<void> {
+  async function abandonLedger(fetched: FetchedCheckpoint, staged: StagedIds): Promise<Block | undefined> {
     await executor.abandon();
     await outbox.idle();
-    await guard.retry(staged.adopt);
+    const first = !options.joinAnchor && isOfEpoch(fetched, keys()) ? fetched.blocks[0] : undefined;
+    await guard.retry(() => staged.adopt(first === undefined));
+    return first;
   }
 
   /** Moves to a checkpoint of a later epoch: writes it to disk, from which the process restarts as after a crash. */
@@ -146,7 +155,8 @@ export function createCheckpointSync(
   /** Fetches a checkpoint to which this member can move; undefined if there is none, or the volume has a fault. */
   async function fetchUsable(peer: PeerName, above: Height, staged: StagedIds): Promise<FetchedCheckpoint | undefined> {
     const began = clock.now().monotonic;
-    const fetched = await fetchCheckpoint({ ...options, staged, allowance }, peer, above).catch(reportDiskFault);
+    const terms = { staged, allowance, onProgress };
+    const fetched = await fetchCheckpoint({ ...options, ...terms }, peer, above).catch(reportDiskFault);
     if (fetched?.kind === "none" && clock.now().monotonic - began > allowance.maxDurationMs)
       allowance.maxDurationMs *= 2;
     if (fetched?.kind === "byzantine") options.penalizePeer(peer, `${fetched.fault}: ${fetched.reason}`);
@@ -155,22 +165,25 @@ export function createCheckpointSync(
     return usable?.kind === "fetched" ? usable : undefined;
   }
 
-  async function applyCheckpoint(fetched: FetchedCheckpoint): Promise<boolean> {
+  async function applyCheckpoint(fetched: FetchedCheckpoint, first: Block | undefined): Promise<boolean> {
     const from = ledger().executed.height;
-    const [first] = fetched.blocks;
-    const isSameEpoch = first !== undefined && !options.joinAnchor && isOfEpoch(fetched, keys());
-    await (isSameEpoch ? fastForward(fetched, first) : installLaterEpoch(fetched));
+    await (first ? fastForward(fetched, first) : installLaterEpoch(fetched));
     options.observe({ kind: "catch-up", from, to: fetched.checkpoint.height, source: "checkpoint" });
-    if (!isSameEpoch) options.onMoved();
-    return isSameEpoch;
+    if (!first) options.onMoved();
+    return first !== undefined;
   }
 
-  return async (peer, above) => {
+  async function restore(peer: PeerName, above: Height): Promise<boolean> {
     const staged = store.stageIds();
     const fetched = await fetchUsable(peer, toHeight(Math.max(ledger().executed.height, above)), staged);
-    if (fetched) await abandonLedger(staged);
+    const first = fetched && (await abandonLedger(fetched, staged));
     await staged.end().catch(reportDiskFault);
-    return fetched !== undefined && applyCheckpoint(fetched);
+    return fetched !== undefined && applyCheckpoint(fetched, first);
+  }
+
+  return {
+    restore: (peer, above) => restore(peer, above).finally(() => onProgress(undefined)),
+    describe: () => (progress ? describeJoin(progress, clock.now().monotonic) : ""),
   };
 }
 

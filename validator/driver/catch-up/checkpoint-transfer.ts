@@ -13,10 +13,7 @@ import {
   type Verified,
 } from "../../../protocol/consensus/types.ts";
 import { verifyFinalization } from "../../../protocol/crypto/quorum-certificate-verification.ts";
-import { exportedIdBytes, idsPerPart } from "../../../protocol/ledger/proofs/remembered-ids-verification.ts";
-import type { StagedIds } from "../../storage/remembered-ids/staging.ts";
 import { baseHeight } from "../chain/open-ledger.ts";
-import { saveEra } from "../execution/receipt-history-store.ts";
 import type { Network, PeerName } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
 import type { DriverContext } from "../options.ts";
@@ -28,18 +25,13 @@ import {
   none,
   type VerifiedCheckpoint,
   verifyCheckpointState,
-  wrongIds,
 } from "./checkpoint-verification.ts";
 import { extractHandovers } from "./handover-transfer.ts";
 import { beginTransfer, type Transfer } from "./minimum-rate-transfer.ts";
-import { receiveIds } from "./remembered-id-receiver.ts";
+import { type IdTransferOptions, transferIds } from "./remembered-ids/transfer.ts";
 
-/**
- * The first byte of a checkpoint part says what follows: ledger state, remembered ids, or handovers (`handoversPart`).
- */
+/** The first byte of a checkpoint's numbered part says what follows: ledger state, or handovers (`handoversPart`). */
 export const statePart = 0;
-
-export const idsPart = 1;
 
 export interface FetchedCheckpoint extends VerifiedCheckpoint {
   /**
@@ -55,7 +47,8 @@ export type CheckpointFetch =
   | Exclude<CheckpointCheck, { kind: "verified" }>;
 
 export interface TransferOptions
-  extends Pick<DriverContext, "clock" | "keys" | "chain" | "store" | "joinAnchor" | "ledger" | "observe"> {
+  extends Pick<DriverContext, "clock" | "keys" | "chain" | "store" | "joinAnchor" | "ledger" | "observe">,
+    Pick<IdTransferOptions, "peers" | "penalizePeer" | "onFatal"> {
   readonly network: Pick<Network, "request">;
   readonly limits: Pick<Limits, "requestTimeoutMs" | "replyBlocks">;
 }
@@ -71,17 +64,13 @@ export interface TransferBudget {
   stateBytes: number;
 }
 
-/** Parts of ids between two reports of progress: eight million ids. */
-const progressParts = 256;
-
-interface TransferTerms {
-  readonly staged: StagedIds;
+interface TransferTerms extends Pick<IdTransferOptions, "staged" | "onProgress"> {
   readonly allowance: TransferBudget;
 }
 
 /**
- * Fetches a member's newest checkpoint above the height. Its remembered ids are then verified, but only staged. Rejects
- * with `StorageFaultError` when the disk fails.
+ * Fetches a member's newest checkpoint above the height. Its remembered ids come from all members, and are then
+ * verified, but only staged. Rejects with `StorageFaultError` when the disk fails.
  */
 export async function fetchCheckpoint(
   options: TransferOptions & TransferTerms,
@@ -92,36 +81,10 @@ export async function fetchCheckpoint(
   const transfer = beginTransfer(options, peer, allowance.maxDurationMs);
   // The peer soon drops the state and its blocks. The ids take longest, but stay for the whole duplicate window.
   const fetched = await fetchState(options, transfer, peer, above);
-  return fetched.kind === "fetched" ? fetchIds(options, transfer, fetched) : fetched;
-}
-
-/** Fetches the ids that are neither executed here nor staged by an earlier attempt. */
-async function fetchIds(
-  { store, staged, ledger, observe }: TransferOptions & TransferTerms,
-  transfer: Transfer,
-  fetched: Extract<CheckpointFetch, { kind: "fetched" }>,
-): Promise<CheckpointFetch> {
-  const { height } = fetched.checkpoint;
-  if (height <= ledger().executed.height) return none("this validator has executed as many blocks by now");
-  const closed = (era: number, leaves: Uint8Array) => saveEra(store, era, leaves);
-  const receiver = await receiveIds(fetched.ledger, { staged, closed, executed: ledger().history });
-  for (let parts = 0; ; parts++) {
-    const { cursor } = receiver;
-    if (parts % progressParts === 0) observe({ kind: "checkpoint-ids", from: cursor.above, to: height });
-    const bytes = await transfer("fetch-checkpoint", encodeFetchCheckpoint({ height, part: 0, ids: cursor }));
-    if (!bytes) return none("it stopped answering, or is too slow");
-    const reply = decodeCheckpointPart(bytes);
-    if (reply.kind === "refused") return byzantine("malformed", reply.error.reason);
-    if (reply.value.height !== height) return none("it has dropped the checkpoint's oldest ids");
-    if (reply.value.content[0] !== idsPart) return byzantine("malformed", "remembered ids that are none");
-    // The certified state does not include the number of an era's ids, so a peer could send far too many.
-    if (await staged.isFull()) return none("its remembered ids leave too little space");
-    const part = reply.value.content.subarray(1);
-    const isLast = part.length < idsPerPart * exportedIdBytes;
-    const fault = (await receiver.add(part)) ?? (isLast ? await receiver.finish() : undefined);
-    if (fault) return wrongIds(fault);
-    if (isLast) return fetched;
-  }
+  if (fetched.kind !== "fetched") return fetched;
+  const { history: executed } = options.ledger();
+  if (fetched.checkpoint.height <= executed.count) return none("this validator has executed as many blocks by now");
+  return (await transferIds({ ...options, executed, transfer }, fetched.ledger)) ?? fetched;
 }
 
 /** Fetches and verifies a checkpoint's state and blocks. */

@@ -3,9 +3,12 @@
  * be refreshed after every seat was replaced. Each era is checked against its root in the ledger's state.
  */
 import { createWriter } from "../../../protocol/codec/binary-reader-writer.ts";
+import type { History } from "../../../protocol/ledger/trees/receipt-history-tree.ts";
 import { StorageFaultError } from "../../storage/storage-errors.ts";
 import { findMissingEra, saveEra } from "../execution/receipt-history-store.ts";
+import type { PeerName } from "../io-interfaces.ts";
 import type { BackfillOptions } from "./backfill.ts";
+import type { TransferPorts } from "./minimum-rate-transfer.ts";
 
 /** Delay before the first request, ms: catching up goes first. */
 const initialDelayMs = 5_000;
@@ -18,9 +21,25 @@ const missDelayMs = 1_000;
 /** Number of such eras in a row after which the search begins again at the newest. */
 const maxMisses = 8;
 
+/** Returns a closed era's leaves, verified; undefined if the peer does not give them. Wrong ones are penalized. */
+export async function requestEraLeaves(
+  { network, limits, penalizePeer }: TransferPorts & Pick<BackfillOptions, "penalizePeer">,
+  history: History,
+  peer: PeerName,
+  era: number,
+): Promise<Uint8Array | undefined> {
+  const request = createWriter(8);
+  request.u64(era);
+  const reply = await network.request(peer, "fetch-leaves", request.finish(), limits.requestTimeoutMs);
+  if (reply.kind !== "ok" || reply.bytes.length === 0) return undefined;
+  if (history.hasEra(era, reply.bytes)) return reply.bytes;
+  penalizePeer(peer, "leaves that are not those of the era");
+  return undefined;
+}
+
 /** `stop` resolves when no write is under way. */
 export function createEraBackfill(options: BackfillOptions): { stop(): Promise<void> } {
-  const { clock, network, store, guard, ledger, limits } = options;
+  const { clock, store, guard, ledger } = options;
   let stopped = false;
   let next = Number.POSITIVE_INFINITY;
   let misses = 0;
@@ -30,16 +49,11 @@ export function createEraBackfill(options: BackfillOptions): { stop(): Promise<v
   let cancel = clock.after(initialDelayMs, run);
 
   async function fetchEra(era: number): Promise<Uint8Array | undefined> {
-    const out = createWriter(8);
-    out.u64(era);
-    const request = out.finish();
     const peers = options.peers();
     for (let asked = 0; asked < peers.length && !stopped; asked++, turn++) {
       const peer = peers[turn % peers.length] as string;
-      const reply = await network.request(peer, "fetch-leaves", request, limits.requestTimeoutMs);
-      if (reply.kind !== "ok" || reply.bytes.length === 0) continue;
-      if (ledger().history.hasEra(era, reply.bytes)) return reply.bytes;
-      options.penalizePeer(peer, "leaves that are not those of the era");
+      const leaves = await requestEraLeaves(options, ledger().history, peer, era);
+      if (leaves) return leaves;
     }
     return undefined;
   }

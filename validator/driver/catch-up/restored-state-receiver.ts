@@ -16,8 +16,9 @@ import { decodeSnapshot, encodeSnapshot, type SnapshotContent } from "../../../p
 import type { RestorePoint } from "../../../protocol/ledger/state/genesis.ts";
 import type { Store } from "../../storage/types.ts";
 import { type Chain, openFork } from "../chain/open-ledger.ts";
+import { saveEra } from "../execution/receipt-history-store.ts";
 import { maxStateBytes } from "./checkpoint-verification.ts";
-import { type IdReceiver, receiveIds } from "./remembered-id-receiver.ts";
+import { type IdReceiver, receiveIds } from "./remembered-ids/receiver.ts";
 
 /** `index` counts from 0. Index 0 starts over, because the sender may have been interrupted. */
 export interface StatePart {
@@ -58,6 +59,8 @@ export function createStateReceiver(chain: Chain, statement: RestorePoint, store
   /** Undefined before the first id comes. */
   let receiver: IdReceiver | undefined;
   const staged = store.stageIds();
+  // With the leaves, later validators can join from all peers at once.
+  const closed = (era: number, leaves: Uint8Array) => saveEra(store, era, leaves);
 
   async function reset(): Promise<void> {
     next = 0;
@@ -80,7 +83,7 @@ export function createStateReceiver(chain: Chain, statement: RestorePoint, store
 
   async function addIds(part: Uint8Array): Promise<StateReceiverResult> {
     const found = receiver ? undefined : openOriginalState();
-    receiver ??= found && (await receiveIds(found.ledger, { staged }));
+    receiver ??= found && (await receiveIds(found.ledger, { staged, closed }));
     if (!receiver) return refused("the state is not the one that the recovery statement names");
     // After wrong ids or a fault of the disk, the sender has to start over.
     const following = next;
@@ -99,7 +102,7 @@ export function createStateReceiver(chain: Chain, statement: RestorePoint, store
     if (!recovery) return refused("the recovery statement is missing or malformed");
     const first = signedFirstState(chain, content, recovery);
     if (first.kind === "refused") return first;
-    const wrong = await (receiver ?? (await receiveIds(ledger, { staged }))).finish();
+    const wrong = await (receiver ?? (await receiveIds(ledger, { staged, closed }))).finish();
     if (wrong) return refused(`the remembered ids: ${wrong}`);
     const height = toHeight(statement.height);
     await staged.adopt();

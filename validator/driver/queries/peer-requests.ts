@@ -23,7 +23,7 @@ import {
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import type { IdCursor } from "../../../protocol/ledger/proofs/remembered-ids-verification.ts";
 import type { HeldCheckpoint } from "../../storage/types.ts";
-import { idsPart, statePart } from "../catch-up/checkpoint-transfer.ts";
+import { statePart } from "../catch-up/checkpoint-transfer.ts";
 import { encodeHandovers, handoversPart } from "../catch-up/handover-transfer.ts";
 import { serveOutcome } from "../catch-up/outcome-transfer.ts";
 import { type PayloadSource, servePayload } from "../catch-up/payload-transfer.ts";
@@ -268,11 +268,8 @@ export function createPeerRequestHandler(
 const noCheckpoint = { height: toHeight(0), parts: 0, content: new Uint8Array(0), proof: undefined };
 
 async function serveIds({ ids }: HeldCheckpoint, cursor: IdCursor, height: Height): Promise<Uint8Array> {
-  const part = await ids.read(cursor, height);
-  return encodeCheckpointPart({
-    ...noCheckpoint,
-    ...(part && { height, content: concat(Uint8Array.of(idsPart), part) }),
-  });
+  const content = await ids.read(cursor, height);
+  return encodeCheckpointPart({ ...noCheckpoint, ...(content && { height, content }) });
 }
 
 const serveSeals = async ({ sealer }: PeerRequestOptions, protocol: StreamProtocol, bytes: Uint8Array) =>

@@ -37,6 +37,8 @@ export interface QueryLayerOptions {
   readonly execution: Pick<Execution, "settlement" | "governanceOutcomes" | "rehearsal">;
   /** Newest final height according to other members. */
   readonly target: () => Height;
+  /** Says how far the move to a peer's checkpoint has come; "" if none is under way. */
+  readonly joining: () => string;
   readonly sealer: Sealer | undefined;
 }
 
@@ -120,7 +122,7 @@ function confirmDate({ clock, feed }: DriverContext, date: number): string {
 
 /** Creates the validator's status from what each component knows. */
 function watchComponents(context: DriverContext, options: QueryLayerOptions, demand: BlockDemand) {
-  const { messaging, mempool, execution, target, sealer } = options;
+  const { messaging, mempool, execution, target, joining, sealer } = options;
   const { clock, network, membership, ledger, state } = context;
   const { voting, staleStateCheck } = messaging;
   const { submissions, dissemination, zoneOutage } = mempool;
@@ -132,6 +134,7 @@ function watchComponents(context: DriverContext, options: QueryLayerOptions, dem
     state,
     submissions,
     target,
+    joining,
     settlement: execution.settlement,
     executed: () => ledger().executed,
     waitingSince: () => dissemination.waitingSince,

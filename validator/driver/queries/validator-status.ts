@@ -40,6 +40,8 @@ export interface StatusOptions extends Pick<DriverContext, "clock" | "network" |
   readonly submissions: SubmissionQueue;
   /** Newest final height according to other members. */
   readonly target: () => Height;
+  /** Says how far the move to a peer's checkpoint has come; "" if none is under way. */
+  readonly joining: () => string;
   /** Why the volume or the rules keep this validator from voting; "" if neither does. */
   readonly fault: () => string;
   /** Returns whether own execution computed another root than a final header names. */
@@ -84,6 +86,7 @@ export function createStatus(options: StatusOptions): Status {
     const { finalized } = state();
     if (options.fault() !== "") return options.fault();
     if (isQuarantined()) return "quarantined: a quorum certified another state root than this validator's";
+    if (options.joining() !== "") return options.joining();
     if (self === undefined) return "a learner: its key is not in the validator set";
     const power = connectedPower();
     if (power < totals.quorum) return `members with ${power} power are connected, a quorum needs ${totals.quorum}`;

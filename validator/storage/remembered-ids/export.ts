@@ -51,7 +51,7 @@ export function exportIds(
         throw error;
       }
     }
-    return concat(...found);
+    return found.length === 1 ? found[0]! : concat(...found);
   }
 
   return {

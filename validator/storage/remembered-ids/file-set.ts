@@ -59,12 +59,17 @@ export function listForScrubbing(set: IdFileSet): readonly ScrubbedFile[] {
     }));
 }
 
-/** Reads a file's index into the table, and adds the file to the open run. */
-async function attach(set: IdFileSet, segment: Omit<IdSegment, keyof IndexSummary>, wanted: number): Promise<void> {
+/** Reads a file's index into the table, unless its rows are given, and adds the file to the open run. */
+async function attach(
+  set: IdFileSet,
+  segment: Omit<IdSegment, keyof IndexSummary>,
+  wanted: number,
+  index?: Uint32Array,
+): Promise<void> {
   const { file, count } = segment;
   const run = reserveRun(set, count, wanted);
   const { summary, add } = summarizeIndex(count, count < smallFileIds(run));
-  for await (const rows of scanRows(file, indexSection(count))) {
+  for await (const rows of index ? [index] : scanRows(file, indexSection(count))) {
     add(rows);
     addToTable(run.table, rows, run.number);
   }
@@ -77,9 +82,19 @@ export async function appendTable(set: IdFileSet, table: IdTable): Promise<void>
   if (count === 0) return;
   const output = await set.files.create();
   await set.files.dropOnFailure(output, async () => {
-    await writeSegment(output.file, entries.subarray(0, count * entryWords), index.subarray(0, count * indexWords));
+    const sorted = await writeSegment(
+      output.file,
+      entries.subarray(0, count * entryWords),
+      index.subarray(0, count * indexWords),
+    );
     const heights = { minHeight: fullHeight(entries[heightWord]!, newest), maxHeight: newest, ceiling: newest };
-    await attach(set, { ...output, ...heights, count, sync: "due" }, set.capacity());
+    // Filling a table takes long, and reading the rows back in chunks lets votes through meanwhile.
+    await attach(
+      set,
+      { ...output, ...heights, count, sync: "due" },
+      set.capacity(),
+      set.searchable ? undefined : sorted,
+    );
   });
   dropOldest(table, count);
 }

@@ -11,7 +11,7 @@ import {
   tagWord,
 } from "../../../protocol/ledger/state/remembered-ids/layout.ts";
 import type { IdLocation } from "../../../protocol/ledger/state/remembered-ids/store.ts";
-import { entryWords, indexWords } from "./pages.ts";
+import { bytesOf, entryWords, indexWords } from "./pages.ts";
 
 /**
  * Secret for each volume, so that an attacker cannot choose UETRs that collide. 12 words: odd multipliers and offsets.
@@ -123,9 +123,12 @@ export function insertEntry(
  * Adds a peer's entries in block order, of heights up to `newest`, only to be written. They get no slots: a peer could
  * repeat one id, and each copy would probe past all others.
  */
-export function appendEntries(table: IdTable, seed: HashSeed, words: Uint32Array, newest: number): void {
-  while (table.count * entryWords + words.length > table.entries.length) growTable(table);
-  table.entries.set(words, table.count * entryWords);
+export function appendEntries(table: IdTable, seed: HashSeed, bytes: Uint8Array, newest: number): void {
+  const start = table.count * entryWords;
+  const end = start + bytes.length / 4;
+  while (end > table.entries.length) growTable(table);
+  const words = table.entries.subarray(start, end);
+  bytesOf(words).set(bytes);
   for (let at = 0; at < words.length; at += entryWords) {
     const a = words[at]! | 0;
     const b = words[at + 1]! | 0;

@@ -118,6 +118,8 @@ export async function openRememberedIds(
   let forgotten = 0;
   /** The newest checkpoint taken from a peer. The ids that it had forgotten never came. */
   let adopted = { height: 0, forgotten: 0 };
+  /** A peer's ids that only the next process will look up. */
+  let handedOver: IdManifest | undefined;
   const mutex = createMutex();
   const serially = <T>(work: () => Promise<T>): Promise<T> => mutex(work).catch(rethrowAsFault(directory));
 
@@ -141,7 +143,8 @@ export async function openRememberedIds(
 
   async function checkpoint(height: number): Promise<Uint8Array> {
     await appendTable(own, table);
-    const segments = await syncFiles(own, height);
+    const taken = handedOver?.height === height ? handedOver : undefined;
+    const segments = [...(await syncFiles(own, taken?.forgotten ?? height)), ...(taken?.segments ?? [])];
     const missing = Math.max(own.forgotten, height >= adopted.height ? adopted.forgotten : 0);
     const manifest = { height, forgotten: missing, window, seed, segments };
     files.pinned.set(height, manifest);
@@ -162,10 +165,11 @@ export async function openRememberedIds(
     await appendFiles(own, manifest.segments);
   }
 
-  async function adopt(staged: IdManifest, range: StagedRange): Promise<void> {
+  async function adopt(staged: IdManifest, range: StagedRange, forRestart: boolean): Promise<void> {
     await appendTable(own, table);
+    if (forRestart) handedOver = staged;
     // Execution may have gone on during the transfer, and may have ended within a block.
-    await replaceAbove(own, staged.forgotten, staged.segments);
+    else await replaceAbove(own, staged.forgotten, staged.segments);
     adopted = range;
   }
 
@@ -238,7 +242,7 @@ export async function openRememberedIds(
       },
       add: (ids, certified) => serially(() => staging.add(ids, certified)),
       isFull: () => serially(staging.isFull),
-      adopt: () => serially(staging.adopt),
+      adopt: (forRestart) => serially(() => staging.adopt(forRestart)),
       end: () => serially(staging.end),
     },
     close: () => mutex(files.close),

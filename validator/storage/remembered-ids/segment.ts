@@ -49,19 +49,21 @@ export function summarizeIndex(count: number, withFilter: boolean) {
   return { summary: { fences, filter }, add };
 }
 
-/** Writes ids in block order and their unsorted index rows to an empty file. */
-export async function writeSegment(file: DiskFile, entries: Uint32Array, index: Uint32Array): Promise<void> {
+/** Writes ids in block order and their unsorted index rows to an empty file. Returns those rows, sorted. */
+export async function writeSegment(file: DiskFile, entries: Uint32Array, index: Uint32Array): Promise<Uint32Array> {
   const count = entries.length / entryWords;
   await createSectionWriter(file, entrySection(count))(entries);
-  await createSectionWriter(file, indexSection(count))(sortIndex(index));
+  const sorted = sortIndex(index);
+  await createSectionWriter(file, indexSection(count))(sorted);
+  return sorted;
 }
 
 /** Few enough buckets that the next row of each stays in the processor's cache. */
 const radixBits = 11;
 const radixMask = (1 << radixBits) - 1;
 const bucketStarts = new Int32Array(radixMask + 2);
-/** Fits a full table of the default size. New memory would cost a page fault for every 341 rows. */
-const sortScratch = new Uint32Array(indexWords << 18);
+/** Fits a file of a peer's ids. New memory would cost a page fault for every 341 rows. */
+const sortScratch = new Uint32Array(indexWords << 19);
 
 /** Returns the rows sorted by their hashes, with a stable radix sort. */
 export function sortIndex(rows: Uint32Array): Uint32Array {
@@ -130,16 +132,31 @@ export function lowerPage(fences: Uint32Array, h: number): number {
   return Math.max(0, low - 1);
 }
 
-/** Returns the number of a file's entries of blocks up to this height, without those above its ceiling. */
+/** Entries that one step of a search reads: five pages cost little more than one. */
+const searchedRows = 512;
+
+/**
+ * Returns the number of a file's entries of blocks up to this height, without those above its ceiling. Blocks are mostly
+ * of similar size, so the search reads where the height should be. Every other step halves the range, in case
+ * they are not.
+ */
 export async function countUpTo(file: DiskFile, row: SegmentRow, height: number): Promise<number> {
   const last = Math.min(height, row.ceiling);
+  const section = entrySection(row.count);
   let low = last >= row.maxHeight ? row.count : 0;
   let high = last < row.minHeight ? 0 : row.count;
-  while (low < high) {
-    const middle = Math.floor((low + high) / 2);
-    const entry = await readRows(file, entrySection(row.count), middle, middle + 1);
-    if (fullHeight(entry[heightWord]!, row.maxHeight) <= last) low = middle + 1;
-    else high = middle;
+  let [lowHeight, highHeight] = [row.minHeight, row.maxHeight + 1];
+  for (let step = 0; low < high; step++) {
+    const share = step > 2 && step % 2 === 1 ? 0.5 : (last + 1 - lowHeight) / (highHeight - lowHeight);
+    const guess = Math.min(high - 1, low + Math.floor(share * (high - low)));
+    const from = Math.max(low, guess - searchedRows / 2);
+    const to = Math.min(high, from + searchedRows);
+    const rows = await readRows(file, section, from, to);
+    const heightOf = (entry: number) => fullHeight(rows[(entry - from) * entryWords + heightWord]!, row.maxHeight);
+    let end = from;
+    while (end < to && heightOf(end) <= last) end++;
+    if (end > from) [low, lowHeight] = [end, heightOf(end - 1)];
+    if (end < to) [high, highHeight] = [end, heightOf(end)];
   }
   return low;
 }

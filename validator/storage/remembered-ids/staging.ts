@@ -10,7 +10,6 @@ import { asStorageFault } from "../storage-errors.ts";
 import { appendFiles, appendTable, dropAbove, type IdFileSet, mergeFiles, syncFiles } from "./file-set.ts";
 import { appendEntries, createTable, type HashSeed } from "./hash-table.ts";
 import { decodeManifest, encodeManifest, type IdManifest } from "./manifest.ts";
-import { wordsOf } from "./pages.ts";
 
 /** The ids wanted for a checkpoint. */
 export interface StagedRange {
@@ -30,8 +29,11 @@ export interface StagedIds {
   add(ids: Uint8Array, certified: number): Promise<void>;
   /** Returns whether uncertified ids have taken half of the space that was free before them. */
   isFull(): Promise<boolean>;
-  /** Makes the ids the store's own, once all are certified. May be repeated after a fault. */
-  adopt(): Promise<void>;
+  /**
+   * Makes the ids the store's own, once all are certified. May be repeated after a fault. With `forRestart` only the
+   * checkpoint of their height gets them, and no lookup: the next process has to build the table anyway.
+   */
+  adopt(forRestart?: boolean): Promise<void>;
   /** Ends the transfer. Certified eras that were not adopted stay for the next one. */
   end(): Promise<void>;
 }
@@ -44,7 +46,7 @@ export interface StagingOptions {
   /** Number of ids in a new file. A crash loses at most so many certified ones. */
   readonly fileIds: number;
   readonly seed: () => HashSeed;
-  readonly adopt: (staged: IdManifest, range: StagedRange) => Promise<void>;
+  readonly adopt: (staged: IdManifest, range: StagedRange, forRestart: boolean) => Promise<void>;
 }
 
 /** Returns the manifest of an earlier process's transfer. A damaged one counts as missing. */
@@ -116,7 +118,7 @@ export function createStaging(options: StagingOptions): StagedIds & { expire(hei
     },
     async add(ids, certified) {
       const current = transfer!;
-      appendEntries(table, seed(), wordsOf(ids), current.range.height);
+      appendEntries(table, seed(), ids, current.range.height);
       if (certified > current.certified) Object.assign(current, { certified, minFreeBytes: (await disk.free()) / 2 });
       const { count } = table;
       if (count < fileIds) return;
@@ -124,8 +126,8 @@ export function createStaging(options: StagingOptions): StagedIds & { expire(hei
       await mergeFiles(set, count);
     },
     isFull: async () => transfer !== undefined && (await disk.free()) < transfer.minFreeBytes,
-    async adopt() {
-      await options.adopt(await save(), transfer!.range);
+    async adopt(forRestart = false) {
+      await options.adopt(await save(), transfer!.range, forRestart);
       isWhole = false;
     },
     async end() {

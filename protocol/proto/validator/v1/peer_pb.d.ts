@@ -560,7 +560,8 @@ export declare type FetchCheckpointRequest = Message<"validator.v1.FetchCheckpoi
   part: number;
 
   /**
-   * If present, asks instead for the next 32,768 remembered ids of blocks up to `height`, in block order.
+   * If present, asks instead for the next 32,768 remembered ids of blocks up to `height`, in block order. They are
+   * the whole `content` of the reply.
    *
    * @generated from field: validator.v1.IdCursor ids = 3;
    */

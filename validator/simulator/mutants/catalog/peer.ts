@@ -46,9 +46,9 @@ export const peerMutants: readonly Mutant[] = [
     breaks: "a checkpoint's remembered ids must be those of the certified history",
     edits: [
       {
-        file: "validator/driver/catch-up/checkpoint-transfer.ts",
-        search: "if (fault) return wrongIds(fault);",
-        replace: "",
+        file: "validator/driver/catch-up/remembered-ids/download.ts",
+        search: "blocks && checkBlocks(blocks.ids, chunk.above, blocks.upTo, chunk.leaves!);",
+        replace: "undefined;",
       },
     ],
     test: { file: "validator/driver/driver.slow.test.ts", title: "leaves remembered ids out of its checkpoint" },

@@ -28,8 +28,8 @@ function adoptCheckpointOnVote(swarm: () => Swarm): Pick<HarnessOptions, "signin
     store(member, store) {
       const stageIds = () => {
         const staged = store.stageIds();
-        const adopt = async () => {
-          await staged.adopt();
+        const adopt = async (forRestart?: boolean) => {
+          await staged.adopt(forRestart);
           swarm().nodes[member]!.syncDelay = 1_000;
           await new Promise<void>((resolve) => {
             resumeAdoption = resolve;

@@ -1,12 +1,12 @@
-/** Checks the remembered ids of a certified state as they arrive, and stages them. */
-import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
+/** Checks the remembered ids of a certified state as they arrive from a backup, and stages them. */
+import type { SettlementLedger } from "../../../../protocol/ledger/block-execution.ts";
 import {
   createIdChecker,
   type IdCursor,
   type IdsCheck,
-} from "../../../protocol/ledger/proofs/remembered-ids-verification.ts";
-import { eraBlocks, type History } from "../../../protocol/ledger/trees/receipt-history-tree.ts";
-import type { StagedIds } from "../../storage/remembered-ids/staging.ts";
+} from "../../../../protocol/ledger/proofs/remembered-ids-verification.ts";
+import { eraBlocks } from "../../../../protocol/ledger/trees/receipt-history-tree.ts";
+import type { StagedIds, StagedRange } from "../../../storage/remembered-ids/staging.ts";
 
 /** Both functions return why the ids are wrong, or undefined. They reject with `StorageFaultError`. */
 export interface IdReceiver {
@@ -19,22 +19,22 @@ export interface IdReceiver {
 
 export interface IdReceiverOptions {
   readonly staged: StagedIds;
-  /** History of the blocks executed here, whose ids the store has. It must not be longer than the state's. */
-  readonly executed?: History;
   /** Receives the leaves of each closed era once they are certified. */
   readonly closed?: (era: number, leaves: Uint8Array) => Promise<void>;
 }
 
-/** Begins a transfer, which the caller ends with `staged.end`. */
-export async function receiveIds(
-  { history, forgotten, state }: Pick<SettlementLedger, "history" | "forgotten" | "state">,
-  { staged, executed, closed }: IdReceiverOptions,
-): Promise<IdReceiver> {
-  const own = executed?.count ?? 0;
-  const ownLeaves = executed?.leavesOf(Math.floor(own / eraBlocks));
-  const range = { above: Math.max(own, forgotten), height: history.count, forgotten, window: state.duplicateWindow };
-  let certified = await staged.begin(range);
-  const checker = createIdChecker(history, certified, certified === own ? ownLeaves : undefined);
+export type CertifiedLedger = Pick<SettlementLedger, "history" | "forgotten" | "state">;
+
+/** Returns what a store lacks of the ledger's ids if it has executed so many blocks. */
+export function neededIds({ history, forgotten, state }: CertifiedLedger, executed: number): StagedRange {
+  return { above: Math.max(executed, forgotten), height: history.count, forgotten, window: state.duplicateWindow };
+}
+
+/** Begins a transfer to an empty store, which the caller ends with `staged.end`. */
+export async function receiveIds(ledger: CertifiedLedger, { staged, closed }: IdReceiverOptions): Promise<IdReceiver> {
+  const { history } = ledger;
+  let certified = await staged.begin(neededIds(ledger, 0));
+  const checker = createIdChecker(history, certified);
 
   async function stage(checked: IdsCheck, isLast: boolean): Promise<string | undefined> {
     if (checked.kind === "wrong") return checked.reason;

@@ -219,6 +219,8 @@ export interface Report {
   readonly dialErrors?: readonly { readonly seat: string; readonly address: string; readonly reason: DialFailure }[];
   /** True while its chain of seals does not reach the current validator set, but still can. */
   readonly awaitsSeal?: boolean;
+  /** Its own words on how far it has caught up, such as `catching up: block 5 of 90`; absent if it has none. */
+  readonly catchingUp?: string;
   /** True once it has found damage on its volume. */
   readonly storageCorrupt?: boolean;
   /** How block time and its clock disagree; absent if they do not. */

@@ -17,7 +17,14 @@ import type { Claim, Report } from "../../plan/observed-state-types.ts";
 export interface ClaimedStatus
   extends Pick<
     Report,
-    "archive" | "awaitsSeal" | "dateProblem" | "dialErrors" | "stallMs" | "storageCorrupt" | "wrappingKeyId"
+    | "archive"
+    | "awaitsSeal"
+    | "catchingUp"
+    | "dateProblem"
+    | "dialErrors"
+    | "stallMs"
+    | "storageCorrupt"
+    | "wrappingKeyId"
   > {
   readonly role: Report["role"];
   readonly voting: boolean;
@@ -68,6 +75,7 @@ export function readStatus(status: GetStatusResponse): ClaimedStatus {
   return {
     ...(dialErrors.length > 0 && { dialErrors }),
     ...(status.awaitsSeal && { awaitsSeal: true }),
+    ...(status.notReady.startsWith("catching up: ") && { catchingUp: sanitizeText(status.notReady) }),
     ...(status.storageCorrupt && { storageCorrupt: true }),
     ...(status.stallMs > 0 && { stallMs: status.stallMs }),
     ...(keyId.test(status.wrappingKeyId) && { wrappingKeyId: status.wrappingKeyId }),

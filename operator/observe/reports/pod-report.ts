@@ -77,6 +77,7 @@ export function digestOf(report: Report | undefined): string {
     report.paymentsPerDay,
     archived,
     report.awaitsSeal,
+    role === "learner" && report.catchingUp,
     report.storageCorrupt,
     report.dateProblem,
     report.dialErrors,

@@ -156,8 +156,13 @@ export function waitForCatchUp(chain: Chain, { name, pod, report, keys }: Identi
   const { sets } = report ?? {};
   const follows =
     sets?.kind === "verified" && sets.value.current.learners.some(({ peerKey }) => peerKey === keys?.peerKey);
+  const progress = report?.catchingUp ? ` It reports "${report.catchingUp}".` : "";
   if (!follows)
-    return wait("Membership", "CatchingUp", `${name} is new, and still catching up with the other validators.`);
+    return wait(
+      "Membership",
+      "CatchingUp",
+      `${name} is new, and still catching up with the other validators.${progress}`,
+    );
   const height = heightOf(report);
   if (report?.role === "learner" && height >= chain.height - maxLearnerLag) return undefined;
   const seen =
@@ -165,7 +170,7 @@ export function waitForCatchUp(chain: Chain, { name, pod, report, keys }: Identi
   return wait(
     "Membership",
     "CatchingUp",
-    `${name} ${seen}; it gets its seat when it is at most ${maxLearnerLag} blocks behind.`,
+    `${name} ${seen}; it gets its seat when it is at most ${maxLearnerLag} blocks behind.${progress}`,
   );
 }
 

@@ -13,6 +13,7 @@ npm run bench -- --figure singles --window 2000 --runs 1 --seconds 1 --warmup 0
 npm run bench -- --figure wan --honest --runs 1 --seconds 1 --warmup 0
 npm run bench -- --figure roles --runs 1 --seconds 1 --warmup 0`,
   "bench of shards": "npm run bench -- --figure shards --counts 2 --runs 1 --seconds 1 --warmup 0",
-  "bench of an old chain":
-    "npm run bench -- --figure age --age 1m --rate 10 --runs 1 --seconds 1 --warmup 0 --soak 0.02",
+  "bench of an old chain": `
+npm run bench -- --figure age --age 1m --rate 10 --runs 1 --seconds 1 --warmup 0 --soak 0.02
+npm run bench -- --figure join --age 1m --rate 10 --runs 1`,
 };

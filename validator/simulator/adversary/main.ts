@@ -46,13 +46,13 @@ const seconds = (ms: number) => `${(ms / 1000).toFixed(1)} s`;
 const describeWait = ({ ms, boundMs }: Wait) => `${seconds(ms)} (bound ${seconds(boundMs)})`;
 
 function describe({ layout, plan, outcome }: Finding): string {
-  const { final, settled, longest, lostViews, blocks, failure } = outcome;
+  const { final, settled, longest, lostViews, overtakingBlocks, blocks, failure } = outcome;
   const waits = [
     `final after ${describeWait(final)}`,
     `settled after ${describeWait(settled)}`,
     `longest ${describeWait(longest)}`,
     `${lostViews} views of correct leaders lost`,
-    `${blocks} blocks in all`,
+    `${overtakingBlocks} of ${blocks} blocks passed one payment by`,
   ];
   return `${failure ?? waits.join(", ")}\n    npm run attack -- --layout ${layout} --plan '${JSON.stringify(plan)}'`;
 }

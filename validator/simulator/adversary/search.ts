@@ -12,12 +12,13 @@ export interface Finding extends Trial {
 
 /**
  * What the search tries to increase. Time alone favours faulty leaders that are merely slow. An attack on correct
- * leaders gains little time at first, but shows in the views that they lose.
+ * leaders gains little time at first, but shows in the views that they lose and in the blocks that pass a payment by.
  */
 export const aims = {
   "closest to its bound": severityOf,
   "longest wait": ({ longest }) => longest.ms,
   "most lost views": ({ lostViews }) => lostViews,
+  "most blocks without a payment": ({ overtakingBlocks }) => overtakingBlocks,
 } as const satisfies Record<string, (outcome: Outcome) => number>;
 
 export type Aim = keyof typeof aims;

@@ -18,6 +18,8 @@ export interface Outcome {
   readonly longest: Wait;
   /** Views of correct leaders that were nullified while a payment waited. */
   readonly lostViews: number;
+  /** Most blocks that became final while one payment did not. */
+  readonly overtakingBlocks: number;
   /** Number of final blocks. */
   readonly blocks: number;
   /** Why the trial broke off, if it did. */
@@ -25,7 +27,14 @@ export interface Outcome {
 }
 
 const noWait: Wait = { ms: 0, boundMs: 1 };
-export const noOutcome: Outcome = { final: noWait, settled: noWait, longest: noWait, lostViews: 0, blocks: 0 };
+export const noOutcome: Outcome = {
+  final: noWait,
+  settled: noWait,
+  longest: noWait,
+  lostViews: 0,
+  overtakingBlocks: 0,
+  blocks: 0,
+};
 
 const shareOfBound = ({ ms, boundMs }: Wait): number => ms / boundMs;
 const worseOf = (a: Wait, b: Wait): Wait => (shareOfBound(b) > shareOfBound(a) ? b : a);
@@ -37,6 +46,8 @@ export const severityOf = ({ final, settled, failure }: Outcome): number =>
 interface Payment {
   /** Virtual time, ms. */
   readonly heldAt: number;
+  /** The final height at that time. */
+  readonly heldAtHeight: number;
   /** The longest run of faulty views that it has met. */
   faultyViews: number;
   isFinal: boolean;
@@ -69,12 +80,14 @@ export function createWaits(delayMs: number, now: () => number): Waits {
     const wait = { ms, boundMs: finalityBoundMs(circumstances) };
     outcome.final = worseOf(outcome.final, wait);
     if (ms > outcome.longest.ms) outcome.longest = wait;
+    outcome.overtakingBlocks = Math.max(outcome.overtakingBlocks, outcome.blocks - payment.heldAtHeight);
   }
 
   return {
     outcome,
     held(digest) {
-      if (!seen.has(digest)) waiting.set(digest, { heldAt: now(), faultyViews, isFinal: false });
+      if (!seen.has(digest))
+        waiting.set(digest, { heldAt: now(), heldAtHeight: outcome.blocks, faultyViews, isFinal: false });
       seen.add(digest);
     },
     entered(isFaulty) {

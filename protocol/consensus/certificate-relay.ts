@@ -7,7 +7,7 @@
 import { aggregatorsOf } from "./aggregation/aggregators.ts";
 import { longTurnViews } from "./leader-election.ts";
 import { type Draft, roundOf, type State, updateRound } from "./state.ts";
-import type { Certificate, SeatIndex, View } from "./types.ts";
+import type { Certificate, SeatIndex, View, Vote } from "./types.ts";
 import { view as toView } from "./types.ts";
 
 /** Minimum delay between getting a certificate and relaying it. */
@@ -64,6 +64,16 @@ function allEntered(state: State): boolean {
 
 const allFinalized = (state: State, view: View): boolean =>
   roundOf(state, view).votes.finalize.size === state.config.members.length;
+
+/**
+ * Answers a member that has given up on a view in which this one still idles. It may be waiting for a region whose faulty
+ * member has shown its signature only to others, and would wait until the chain's rest is over.
+ */
+export function answerImpatience({ state, effects }: Draft, { view, signer }: Vote): void {
+  const certificate = roundOf(state, state.finalized.view).finalization;
+  if (view !== state.view || state.busyFrom !== undefined || !certificate) return;
+  effects.push({ kind: "broadcast", message: { kind: "certificate", certificate }, to: [signer] });
+}
 
 /**
  * Brings the others into the current view at once: a member sends the certificates that lead to it to the leader, and

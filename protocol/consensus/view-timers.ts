@@ -27,12 +27,10 @@ import { abandonView } from "./voting-rules.ts";
  * A member that has voted for its block has nothing left to wait for.
  */
 export function currentTimeout(state: State): number {
-  const { pacemaker, config, self, totals, view, finalized, pacedFrom } = state;
+  const { pacemaker, config, self, view, finalized, pacedFrom } = state;
   const { minTimeout, maxTimeout } = config.parameters;
-  const { votes, own } = roundOf(state, view);
-  const { nullify } = votes;
-  const isLost = nullify.size > 0 && powerOf(config, state.gone.union(nullify)) > totals.fault;
-  if (isLost && own.notarize !== undefined) return minTimeout;
+  const isLost = isViewLost(state);
+  if (isLost && roundOf(state, view).own.notarize !== undefined) return minTimeout;
   const sinceFinal = turnsBetween(config, Math.max(finalized.view, pacedFrom), view);
   const timeout =
     state.isPatient && !isLost
@@ -41,6 +39,12 @@ export function currentTimeout(state: State): number {
   // A distant leader hears of the view later, and its block comes later. It could feign that, so this has a limit.
   const distance = pacemaker.roundTrips.get(roundOf(state, view).leader)?.mean ?? 0;
   return Math.min(maxTimeout, timeout + Math.min(distance, 2 * minTimeout)) + allowanceMs(state);
+}
+
+/** Returns whether members with more than F power have given up on the current view or are gone. */
+function isViewLost(state: State): boolean {
+  const { nullify } = roundOf(state, state.view).votes;
+  return nullify.size > 0 && powerOf(state.config, state.gone.union(nullify)) > state.totals.fault;
 }
 
 /**
@@ -62,7 +66,7 @@ export function followsFailedView({ view, finalized }: State, parent: Parent): b
  * ends idling. So does a batch or an unfinalized block, once pacing is over (internals/consensus.md, Idling).
  */
 function idleUntil(state: State): number | undefined {
-  if (roundOf(state, state.view).proposal) return undefined;
+  if (roundOf(state, state.view).proposal || isViewLost(state)) return undefined;
   const justified = justifiedParent(state, state.view);
   if (justified.kind === "unjustified") return undefined;
   const { parent } = justified;

@@ -1,7 +1,15 @@
 /** The index of batches: which are held here and may be proposed, and which a block still needs. */
 import { ancestry, batchesOf, batchHeightsOf, countPayments, maxBlockPayments } from "./block-tree.ts";
 import { interleaveRoundRobin } from "./fair-interleaving.ts";
-import { type Draft, ignoreInput, maxIndexedBatches, type PayloadEntry, roundOf, type State } from "./state.ts";
+import {
+  type Draft,
+  ignoreInput,
+  maxIndexedBatches,
+  overdueEverywhereAfterMs,
+  type PayloadEntry,
+  roundOf,
+  type State,
+} from "./state.ts";
 import type { BatchReference, Block, Digest, Height, Input, SeatIndex } from "./types.ts";
 import { powerOf } from "./voting-power.ts";
 
@@ -225,12 +233,13 @@ export function pruneUnneededBatches(draft: Draft): void {
  * Notes that a quorum gave up on this member's own block. If other blocks became final since the last time, the network
  * works, and others may have refused a batch: an old block ordered it, which this member forgot when it restarted.
  */
-export function recordRefusal({ state }: Draft, { body }: Block): void {
+export function recordRefusal({ state, time }: Draft, { body }: Block): void {
   const at = state.finalized.height;
   const payload = new Map(state.payload);
   for (const { digest } of body.batches) {
     const entry = payload.get(digest);
-    if (entry && entry.refused?.at !== at)
+    // Until every member gives the batch the full timeout, faulty ones can make any block with it fail.
+    if (entry && entry.dueAt + overdueEverywhereAfterMs <= time.monotonic && entry.refused?.at !== at)
       payload.set(digest, { ...entry, refused: { times: (entry.refused?.times ?? 0) + 1, at } });
   }
   state.payload = payload;

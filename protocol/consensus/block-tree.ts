@@ -2,8 +2,20 @@
 import { withinOrderQuota } from "./governance-selection.ts";
 import { isRegionPresent } from "./regions/coverage.ts";
 import { executedAt, newestExecuted, roundOf, type State } from "./state.ts";
-import type { Anchor, BatchReference, Block, CoverageChange, Digest, Header, Height, Proposal, View } from "./types.ts";
+import type {
+  Anchor,
+  BatchReference,
+  Block,
+  CoverageChange,
+  Digest,
+  Header,
+  Height,
+  Proposal,
+  SeatIndex,
+  View,
+} from "./types.ts";
 import { view as toView } from "./types.ts";
+import { powerOf } from "./voting-power.ts";
 
 /** The fields of a parent that its child is checked against. The parent is a block or the epoch's anchor. */
 export interface Parent {
@@ -222,9 +234,20 @@ export function batchesOf(blocks: readonly Block[]): Set<Digest> {
 /** A leader that has not executed a change yet may repeat it. The ledger ignores that, so it must not cost a view. */
 function degradesPresentRegion(state: State, { kind, regions, certificate }: CoverageChange): boolean {
   const isRepeated = certificate.modeSeq < (newestExecuted(state)?.coverage.modeSeq ?? 0);
-  return (
-    kind === "degrade-region" &&
-    !isRepeated &&
-    regions.some((region) => isRegionPresent(state.coverage, state.config, region))
-  );
+  const isHealthy = (region: string) =>
+    isRegionPresent(state.coverage, state.config, region) && !wasJustSuspected(state, region);
+  return kind === "degrade-region" && !isRepeated && regions.some(isHealthy);
+}
+
+/** Time for which a correct leader may still act on suspicions that are no longer repeated, ms. */
+const suspicionLingersMs = 3_000;
+
+/**
+ * Returns whether a correct member has suspected the region until a moment ago. A faulty member could otherwise show its
+ * signature to one voter just before each correct leader's block, which that voter would then refuse with its payments.
+ */
+function wasJustSuspected({ suspectedAt, enteredAt, config, totals }: State, region: string): boolean {
+  const isRecent = (seat: SeatIndex) =>
+    (suspectedAt.get(seat)?.get(region) ?? Number.NEGATIVE_INFINITY) >= enteredAt - suspicionLingersMs;
+  return powerOf(config, suspectedAt.keys().filter(isRecent)) > totals.fault;
 }

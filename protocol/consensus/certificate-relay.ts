@@ -6,6 +6,7 @@
  */
 import { aggregatorsOf } from "./aggregation/aggregators.ts";
 import { longTurnViews } from "./leader-election.ts";
+import { usesAggregators } from "./parameters.ts";
 import { type Draft, roundOf, type State, updateRound } from "./state.ts";
 import type { Certificate, SeatIndex, View, Vote } from "./types.ts";
 import { view as toView } from "./types.ts";
@@ -76,15 +77,16 @@ export function answerImpatience({ state, effects }: Draft, { view, signer }: Vo
 }
 
 /**
- * Brings the others into the current view at once: a member sends the certificates that lead to it to the leader, and
- * the leader to all. Faulty members could otherwise start some members' timeouts long before the leader can propose.
+ * Brings the others into the current view at once, by the certificates that lead to it. Faulty members could otherwise
+ * start some members' timeouts long before the leader can propose. In a large set only the leader sends them to all.
+ * Each other member sends them to the leader, and to the aggregators, which publish them.
  */
 export function summonToView({ state, effects }: Draft): void {
   const { config, self, view: current } = state;
   const { leader } = roundOf(state, current);
-  // Aggregators publish what they get, which also serves if the leader is faulty.
   const relays = new Set([leader, ...aggregatorsOf(config, toView(current - 1))]);
-  const route = leader === self ? {} : { to: [...relays].filter((seat) => seat !== self) };
+  const isDirect = leader === self || !usesAggregators(config);
+  const route = isDirect ? {} : { to: [...relays].filter((seat) => seat !== self) };
   // Members ask for the certificates of a longer run of failed views.
   for (let view = current - 1; view >= Math.max(1, current - 1 - longTurnViews); view--) {
     const { notarization, nullification, finalization } = roundOf(state, toView(view));

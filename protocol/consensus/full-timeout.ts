@@ -3,6 +3,7 @@
  * No view gets more, because a leader can hold its block for a whole timeout. While something is overdue, none gets less.
  * Only what members with more than F power show can raise it.
  */
+import { turnsBetween } from "./leader-election.ts";
 import { type Draft, roundOf, type State } from "./state.ts";
 import { highestCorroborated, powerOf } from "./voting-power.ts";
 
@@ -12,10 +13,15 @@ const roundTripsPerTimeout = 4;
 /** The proposal and the way to it are not timed, and take less than twice as long as the votes. */
 const votingTimesPerTimeout = 3;
 /**
- * Views that may fail with the full timeout, since the last final block, before it doubles with each further one. In a
+ * Turns that may fail with the full timeout, since the last final block, before it doubles with each further one. In a
  * large set, leaders with more than F power would take too long to fail.
  */
 const toleratedFailures = 6;
+/**
+ * How far views that end with a block can raise the full timeout, ms. Faulty members can delay some of those, whereas
+ * they cannot make a correct leader fail while all are patient.
+ */
+const maxUnprovenMs = 3_000;
 
 const floorMs = ({ config }: State): number => Math.max(minFullTimeoutMs, 2 * config.parameters.minTimeout);
 
@@ -24,10 +30,11 @@ const byNetworkMs = (state: State): number =>
 
 /** Returns the full timeout, ms. */
 export function fullTimeout(state: State): number {
-  const { config, totals, needs, fullFailures } = state;
+  const { config, totals, needs, fullFailures, finalized, view } = state;
   const reports = [...needs].map(([seat, value]) => ({ value, power: powerOf(config, [seat]) }));
   const timeout = Math.max(byNetworkMs(state), highestCorroborated(reports, totals.fault) ?? 0);
-  return Math.min(config.parameters.maxTimeout, timeout * 2 ** Math.max(0, fullFailures - toleratedFailures));
+  const failedTurns = Math.min(fullFailures, turnsBetween(config, finalized.view, view));
+  return Math.min(config.parameters.maxTimeout, timeout * 2 ** Math.max(0, failedTurns - toleratedFailures));
 }
 
 /** Returns whether slow or failed views have raised the full timeout. */
@@ -42,16 +49,18 @@ function recordNeed({ state }: Draft, milliseconds: number): void {
 }
 
 /** Takes the time from the current view's proposal to its notarization, ms. */
-export const recordVotingTime = (draft: Draft, milliseconds: number): void =>
-  recordNeed(draft, votingTimesPerTimeout * milliseconds);
+export function recordVotingTime(draft: Draft, milliseconds: number): void {
+  const known = draft.state.needs.get(roundOf(draft.state, draft.state.view).leader) ?? 0;
+  recordNeed(draft, Math.min(votingTimesPerTimeout * milliseconds, Math.max(known, maxUnprovenMs)));
+}
 
 /**
- * Notes that the current view has timed out after `timeout` ms. `hadReason`: its leader, if correct, had something to
- * propose from the start. A leader that idles because only this member has a batch shows nothing about the network.
+ * Notes that the current view has timed out after `timeout` ms. Unless all members were patient, that shows nothing about
+ * what its leader needs: the leader may have idled, or faulty members may have made others give up early.
  */
-export function recordTimeout(draft: Draft, timeout: number, hadReason: boolean): void {
+export function recordTimeout(draft: Draft, timeout: number, wereAllPatient: boolean): void {
   const full = fullTimeout(draft.state);
   if (timeout < full) return;
   draft.state.fullFailures += 1;
-  if (hadReason) recordNeed(draft, 2 * full);
+  if (wereAllPatient) recordNeed(draft, 2 * full);
 }

@@ -64,7 +64,10 @@ function receiveRegionVote(draft: Draft, from: SeatIndex, vote: RegionVote): voi
     return ignoreInput(draft, "region-vote-of-another-mode");
   const regions = regionsIn(state.config, vote.regions);
   if (regions.length === 0) return ignoreInput(draft, "region-unknown");
-  if (vote.kind === "suspect") refuteSuspicion(draft, regions);
+  if (vote.kind === "suspect") {
+    noteSuspicion(draft, from, regions);
+    refuteSuspicion(draft, regions);
+  }
   const key = regionSlotName(vote);
   const slot = new Map(state.coverage.slots.get(key));
   if (slot.has(vote.signer)) return ignoreInput(draft, "vote-duplicate");
@@ -74,6 +77,12 @@ function receiveRegionVote(draft: Draft, from: SeatIndex, vote: RegionVote): voi
   state.coverage = { ...state.coverage, slots: new Map(state.coverage.slots).set(key, slot) };
   if (before < state.totals.quorum && powerOf(state.config, slot.keys()) >= state.totals.quorum)
     assembleRegionBallot(draft, vote);
+}
+
+function noteSuspicion({ state, time }: Draft, by: SeatIndex, regions: readonly string[]): void {
+  const times = new Map(state.suspectedAt.get(by));
+  for (const region of regions) times.set(region, time.monotonic);
+  state.suspectedAt = new Map(state.suspectedAt).set(by, times);
 }
 
 /** Keeps one vote on several regions for each member and kind: a faulty member could vote on every subset. */

@@ -178,7 +178,7 @@ test("a repeatedly refused batch is backed off for ever more blocks, but never d
   const batch = { digest: hashOf("old"), payments: 1, bytes: 300, zone: "" };
   const one = startMember();
   one.feed({ kind: "batch-held", batch, creator: others[0] });
-  const draft = { state: { ...one.state() }, time: { monotonic: 0, wall: 0 }, effects: [] };
+  const draft = { state: { ...one.state() }, time: { monotonic: 3_000, wall: 0 }, effects: [] };
   const own = block(1, { body: { batches: [batch] } });
   const blocksWithout: number[] = [];
   let at = 0;

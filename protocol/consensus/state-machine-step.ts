@@ -129,6 +129,7 @@ export function startEpoch(
     graceViews: new Set(),
     lateness: new Map(),
     shareAt: undefined,
+    suspectedAt: new Map(),
     refutedAt: undefined,
     deadlines: [],
     seenIn: toView(0),

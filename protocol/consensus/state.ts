@@ -30,6 +30,10 @@ import type { PowerThresholds } from "./voting-power.ts";
 export const earlyViews = 32;
 /** Capacity of the batch index. The data plane stops accepting new batches before that. */
 export const maxIndexedBatches = 4_096;
+/** A batch is overdue this long after a leader could first have proposed it, ms (`overdue.ts`). */
+export const overdueAfterMs = 1_000;
+/** This long after that moment it is overdue on every correct member, even if only this one was given it, ms. */
+export const overdueEverywhereAfterMs = 3_000;
 
 /** A batch that is durable here and not in a final block, so that a leader may propose it. */
 export interface PayloadEntry {
@@ -176,6 +180,8 @@ export interface State {
   readonly lateness: ReadonlyMap<SeatIndex, number>;
   /** Monotonic time at which the `share` timer is due; undefined while it does not run (`certificate-relay.ts`). */
   readonly shareAt: number | undefined;
+  /** Monotonic time of each member's newest vote to suspect each region. */
+  readonly suspectedAt: ReadonlyMap<SeatIndex, ReadonlyMap<string, number>>;
   /** Monotonic time when this member last sent a finalization because others had suspected one of its regions. */
   readonly refutedAt: number | undefined;
   /** Earliest first, at most one of each kind per view. Empty without aggregators. */

@@ -10,7 +10,7 @@ import { selectGovernance } from "./governance-selection.ts";
 import { mayIdleUntil } from "./idling.ts";
 import { longTurnViews, turnsBetween } from "./leader-election.ts";
 import { isLeaderSilent } from "./member-activity.ts";
-import { isOverdue, wasOverdueAt } from "./overdue.ts";
+import { areAllPatient, isOverdue } from "./overdue.ts";
 import { viewTimeout } from "./pacemaker.ts";
 import { mayPaceUntil } from "./pacing.ts";
 import { usesAggregators } from "./parameters.ts";
@@ -164,7 +164,7 @@ export function onViewTimer(draft: Draft): void {
     return;
   }
   effects.push({ kind: "observe", event: { kind: "timed-out", view: state.view, leader: round.leader } });
-  recordTimeout(draft, currentTimeout(state), wasOverdueAt(state, state.enteredAt));
+  recordTimeout(draft, currentTimeout(state), areAllPatient(state));
   abandonView(draft, state.view, "timeout");
 }
 

@@ -10,6 +10,7 @@ const configurations = {
   BlockTime: "INIT Init\nNEXT Next\nINVARIANTS TimeIsBounded SomeCorrectLeaderIsAccepted\n",
   TimeGap: "INIT Init\nNEXT Next\nINVARIANTS OnlyAQuorumMovesTime ConfirmersVote\n",
   Progress: "SPECIFICATION Spec\nPROPERTY PaymentBecomesFinal\n",
+  Patience: "INIT Init\nNEXT Next\nINVARIANT PaymentIsFinalInTime\n",
   Zones: "INIT Init\nNEXT Next\nINVARIANTS HeldByItsZone OthersNeverWait\n",
   FinalAnswers: "INIT Init\nNEXT Next\nINVARIANTS RejectionIsFinal UsedIdHasAnAnswer\n",
   Sweeps: "INIT Init\nNEXT Next\nINVARIANTS Backed Arrives\n",

@@ -5,6 +5,7 @@ export interface Check {
   readonly model:
     | "Simplex"
     | "Progress"
+    | "Patience"
     | "Coverage"
     | "BlockTime"
     | "TimeGap"
@@ -147,6 +148,17 @@ export const checks: readonly Check[] = [
     "certificates-are-not-shared",
     "timeouts-do-not-grow",
   ]),
+  { model: "Patience", what: "a payment is final in time after one faulty view", constants: "FaultyViews = 1" },
+  { model: "Patience", what: "and after two long turns and the view between", constants: "FaultyViews = 15" },
+  { model: "Patience", what: "and after a faulty primary's turn", constants: "FaultyViews = 7" },
+  ...mutantsOf("Patience", undefined, [
+    "any-final-block-counts-as-progress",
+    "overdue-batches-are-not-offered",
+    "certificates-are-relayed-late",
+    "a-slow-peer-is-waited-for",
+    "the-leader-is-not-asked",
+    "timeouts-are-not-capped",
+  ]).map((check) => ({ ...check, constants: "FaultyViews = 2" })),
   { model: "Coverage", what: "a region is lost, and comes back" },
   ...mutantsOf("Coverage", undefined, [
     "one-vote-degrades-a-region",

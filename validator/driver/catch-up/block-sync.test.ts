@@ -8,8 +8,8 @@ import { testBlock } from "../../storage/testing.ts";
 import { createMembership } from "../chain/seat-mapping.ts";
 import { type BlockSyncOptions, createBlockSync } from "./block-sync.ts";
 
-test("a block that the core requests is fetched from a holder within a second, however slow its signer is", async () => {
-  const config = testConfig({ powers: [1, 1, 1, 1] });
+test("a block that the core requests is fetched from a holder within two round trips, however many peers are slow", async () => {
+  const config = testConfig({ powers: Array<number>(40).fill(1) });
   const membersOf = (each: EpochConfig) => createMembership(each, config.members[0]?.peerKey ?? "", (key) => key);
   // A later epoch is known, in which others have the seats.
   const [own, later] = [membersOf(config), membersOf({ ...config, members: config.members.toReversed() })];
@@ -24,12 +24,12 @@ test("a block that the core requests is fetched from a holder within a second, h
     clock: createSimClock(world),
     membership: () => later,
     peerAt: own.peerOf,
-    state: () => ({ finalized: { height: height(0) } }),
+    state: () => ({ finalized: { height: height(0) }, pacemaker: { roundTrip: 80 } }),
     executed: () => height(0),
     network: {
       request(peer: string) {
         asked.push(peer);
-        return peer === signer ? new Promise(() => {}) : Promise.resolve({ kind: "ok", bytes });
+        return asked.length < 30 ? new Promise(() => {}) : Promise.resolve({ kind: "ok", bytes });
       },
     },
     feed: (input: Input) => fed.push(input),
@@ -37,7 +37,7 @@ test("a block that the core requests is fetched from a holder within a second, h
   };
   const blocks = createBlockSync(options as BlockSyncOptions);
   blocks.fetch({ kind: "fetch-blocks", tip: block.hash, above: height(0), from: [seatIndex(3)] });
-  await world.runFor(1_100);
+  await world.runFor(200);
   expect(fed).toMatchObject([{ kind: "blocks", blocks: [{ hash: block.hash }] }]);
   expect(asked[0]).toBe(signer);
   blocks.stop();

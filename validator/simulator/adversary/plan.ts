@@ -4,6 +4,7 @@
  */
 import { z } from "zod";
 import type { Dice } from "../dice.ts";
+import { timelyDelayMs } from "./bound.ts";
 
 /** The view that a message belongs to, by who leads it and the views around it. */
 const situations = ["faulty", "last-faulty", "first-correct", "correct"] as const;
@@ -44,6 +45,8 @@ export const planSchema = z.object({
   hasOutlier: z.boolean(),
   /** Time between two messages of clients, ms. The longest lets the chain rest. */
   paymentEveryMs: z.number(),
+  /** How long clients pay, ms. Some attacks first have to stretch or shrink the timeouts. */
+  payingMs: z.number(),
   /** True if every other message goes to a faulty member. */
   paysAtFaulty: z.boolean(),
   /** True if blocks cost CPU time, so that leaders pace them. */
@@ -85,9 +88,10 @@ const planParts: { readonly [Part in keyof Plan]: (dice: Dice) => Plan[Part] } =
   emptyAfterMs: (dice) => dice.pick([1, 1, 100, 10_000]),
   feignedDistance: (dice) => dice.pick([0, 1, 100]),
   seed: (dice) => dice.below(1_000_000),
-  delayMs: (dice) => dice.pick([10, 40, 100]),
+  delayMs: (dice) => dice.pick([10, 40, timelyDelayMs]),
   hasOutlier: (dice) => dice.chance(0.3),
   paymentEveryMs: (dice) => dice.pick([250, 1_000, 6_000]),
+  payingMs: (dice) => dice.pick([10_000, 10_000, 10_000, 30_000]),
   paysAtFaulty: (dice) => dice.chance(0.3),
   isPaced: (dice) => dice.chance(0.3),
   timeoutPolicy: (dice) => dice.pick(planSchema.shape.timeoutPolicy.options),

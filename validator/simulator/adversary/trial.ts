@@ -14,8 +14,8 @@ export interface Trial {
   readonly plan: Plan;
 }
 
-/** The faulty members attack for this long before the first payment, and then clients pay for this long, ms. */
-const [warmUpMs, payingMs] = [3_000, 10_000];
+/** The faulty members attack for this long before the first payment, ms. */
+const warmUpMs = 3_000;
 const pingIntervalMs = 1_000;
 const checkIntervalMs = 50;
 /** Share of a core that a paced member seems to use. */
@@ -30,7 +30,7 @@ export async function runTrial({ layout: name, plan }: Trial): Promise<Outcome> 
   const layout: Layout = layouts[name];
   const correct = correctSeats(layout);
   const contexts: DriverContext[] = [];
-  const waits = createWaits(plan.delayMs, () => swarm.world.now());
+  const waits = createWaits(() => swarm.world.now());
   const swarm: Swarm = createSwarm({
     seed: plan.seed,
     members: layout.regions.length,
@@ -95,10 +95,10 @@ function connect({ nodes, network, world }: Swarm, { faulty }: Layout, plan: Pla
 
 /** Schedules the clients' messages, and returns the time by which the last has reached a correct member, if it will. */
 function pay({ world, submit, message }: Swarm, layout: Layout, plan: Plan): number {
-  for (let sent = 0; sent * plan.paymentEveryMs < payingMs; sent++) {
+  for (let sent = 0; sent * plan.paymentEveryMs < plan.payingMs; sent++) {
     const seats = plan.paysAtFaulty && sent % 2 === 0 ? layout.faulty : correctSeats(layout);
     const send = () => submit(seats[sent % seats.length]!, message({ id: `payment ${sent}`, payments: 2 }));
     world.schedule(warmUpMs + sent * plan.paymentEveryMs, send);
   }
-  return world.now() + warmUpMs + payingMs;
+  return world.now() + warmUpMs + plan.payingMs;
 }

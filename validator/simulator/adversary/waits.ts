@@ -65,8 +65,8 @@ export interface Waits {
   readonly outcome: Outcome;
 }
 
-/** `delayMs`: the longest one-way delay between correct members. `now` returns virtual time, ms. */
-export function createWaits(delayMs: number, now: () => number): Waits {
+/** `now` returns virtual time, ms. */
+export function createWaits(now: () => number): Waits {
   const seen = new Set<Digest>();
   const waiting = new Map<Digest, Payment>();
   let faultyViews = 0;
@@ -74,7 +74,7 @@ export function createWaits(delayMs: number, now: () => number): Waits {
 
   function measure(payment: Payment, { config }: State): void {
     const ms = Math.round(now() - payment.heldAt);
-    const circumstances = { delayMs, usesAggregators: usesAggregators(config), faultyViews: payment.faultyViews };
+    const circumstances = { usesAggregators: usesAggregators(config), faultyViews: payment.faultyViews };
     outcome.settled = worseOf(outcome.settled, { ms, boundMs: settlementBoundMs(circumstances) });
     if (payment.isFinal) return;
     const wait = { ms, boundMs: finalityBoundMs(circumstances) };

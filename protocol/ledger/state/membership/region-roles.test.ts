@@ -70,7 +70,8 @@ test("a primary that fails again waits twice as long, at most five minutes", () 
   const holds = Array.from({ length: 6 }, () => {
     expect(run(40, { mute: [0], seconds: 0.01 })).toEqual([1]);
     expect(run(80, { seconds: 0.01 })).toEqual([1]);
-    expect(run(120, { seconds: 10 })).toEqual([0]);
+    // It returns with its next block, and is drawn for only one eighth view in three.
+    expect(run(240, { seconds: 10 })).toEqual([0]);
     return chain.ledger.state.attendance?.holdMs;
   });
   expect(holds).toEqual([15_000, 30_000, 60_000, 120_000, 240_000, 300_000]);

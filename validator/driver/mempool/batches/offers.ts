@@ -4,7 +4,7 @@
  */
 import { encodeGossip, maxOffered } from "../../../../protocol/codec/gossip.ts";
 import { isOrderable } from "../../../../protocol/consensus/batch-index.ts";
-import { overdueAfterMs, overdueAt } from "../../../../protocol/consensus/overdue.ts";
+import { overdueAfterMs } from "../../../../protocol/consensus/state.ts";
 import type { Digest } from "../../../../protocol/consensus/types.ts";
 import type { DriverContext } from "../../options.ts";
 
@@ -24,7 +24,10 @@ export function createOffers({
   /** Returns the batches with the time of their next offer, earliest first. */
   function upcoming() {
     const entries = [...state().payload.values()].filter((entry) => isOrderable(state(), entry));
-    const timed = entries.map((entry) => ({ entry, at: repeatAt.get(entry.batch.digest) ?? overdueAt(entry) }));
+    const timed = entries.map((entry) => ({
+      entry,
+      at: repeatAt.get(entry.batch.digest) ?? entry.dueAt + overdueAfterMs,
+    }));
     return timed.sort((a, b) => a.at - b.at);
   }
 

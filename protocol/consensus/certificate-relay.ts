@@ -72,8 +72,10 @@ const allFinalized = (state: State, view: View): boolean =>
  */
 export function answerImpatience({ state, effects }: Draft, { view, signer }: Vote): void {
   const certificate = roundOf(state, state.finalized.view).finalization;
-  if (view !== state.view || state.busyFrom !== undefined || !certificate) return;
-  effects.push({ kind: "broadcast", message: { kind: "certificate", certificate }, to: [signer] });
+  const isIdle = state.busyFrom === undefined && roundOf(state, state.view).giveUp === undefined;
+  if (view !== state.view || !isIdle || !certificate) return;
+  const route = usesAggregators(state.config) && { to: [signer] };
+  effects.push({ kind: "broadcast", message: { kind: "certificate", certificate }, ...route });
 }
 
 /**

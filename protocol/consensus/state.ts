@@ -158,7 +158,7 @@ export interface State {
   readonly needs: ReadonlyMap<SeatIndex, number>;
   /** Views that have timed out here with the full timeout since the last final block. */
   readonly fullFailures: number;
-  /** True once something has been overdue in the current view (`overdue.ts`), which then gets the full timeout. */
+  /** True while something is overdue (`overdue.ts`). The current view then gets the full timeout. */
   readonly isPatient: boolean;
   /** Smoothed CPU time of a small block here, ms; 0 until one was measured. */
   readonly blockCost: number;

@@ -99,12 +99,15 @@ function computeViewDeadline(draft: Draft): number {
   return idle + currentTimeout(state);
 }
 
-/** Makes the current view patient if something is overdue. */
+/**
+ * Makes this member patient for as long as something is overdue. That may end within the view, when its parent becomes
+ * final: otherwise one full timeout would make the next payments overdue, and so on for as long as a leader is mute.
+ */
 function noticeOverdue(draft: Draft): void {
   const { state, time } = draft;
-  if (state.isPatient || !isOverdue(state, time.monotonic)) return;
-  state.isPatient = true;
-  summonToView(draft);
+  const wasPatient = state.isPatient;
+  state.isPatient = isOverdue(state, time.monotonic);
+  if (state.isPatient && !wasPatient) summonToView(draft);
 }
 
 /** Keeps the view timer at the view's deadline. Gives up at once on a leader known to be silent or gone. */

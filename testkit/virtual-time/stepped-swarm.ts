@@ -115,7 +115,8 @@ export class SteppedSwarm {
     const handlers = handlersOf(() => swarm.validator.services);
     const { members, faultPower } = testDirectory(options.seats);
     const asSwarm: Script = {
-      getDirectory: async (_, truth) => ({ ...(await truth()), members, faultPower }),
+      // The seats stand for one validator, whose leaders are not theirs.
+      getDirectory: async (_, truth) => ({ ...(await truth()), members, faultPower, leaders: undefined }),
       submit: (request, truth) =>
         swarm.settlesAwaited && isAwaited(request.message, request.private)
           ? swarm.validator.settleAlone(truth)

@@ -115,7 +115,8 @@ test("a primary that is prompt only in the view that another leader reports on i
       },
     }),
   };
-  const swarm: Swarm = createByzantineSwarm(0, late, { ...fourRegions, parameters: { minTimeout: 500 } });
+  // In a paced view a leader may take 400 ms, so only the views in which chance leaves the chain unpaced would count.
+  const swarm: Swarm = createByzantineSwarm(0, late, { ...fourRegions, parameters: { minTimeout: 500, maxPace: 0 } });
   await payUntilLedBy(await start(swarm), 2, 1, 90_000);
   expect(swarm.status(2).standings).toMatchObject([{ id: "seat-0", reason: "slow", demoted: true }]);
 });

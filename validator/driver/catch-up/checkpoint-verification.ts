@@ -16,7 +16,7 @@ import {
 import type { Checkpoint, Store } from "../../storage/types.ts";
 import { type Chain, ledgerFromCheckpoint } from "../chain/open-ledger.ts";
 import { followHandovers, type StoredHandover } from "./handover-transfer.ts";
-import { receiveIds } from "./remembered-ids/receiver.ts";
+import { receiveIds } from "./remembered-id-receiver.ts";
 
 /**
  * The fault of a checkpoint, in order: its shape, the handovers to its epoch, its certificate, the state, the remembered

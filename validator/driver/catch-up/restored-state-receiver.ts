@@ -18,7 +18,7 @@ import type { Store } from "../../storage/types.ts";
 import { type Chain, openFork } from "../chain/open-ledger.ts";
 import { saveEra } from "../execution/receipt-history-store.ts";
 import { maxStateBytes } from "./checkpoint-verification.ts";
-import { type IdReceiver, receiveIds } from "./remembered-ids/receiver.ts";
+import { type IdReceiver, receiveIds } from "./remembered-id-receiver.ts";
 
 /** `index` counts from 0. Index 0 starts over, because the sender may have been interrupted. */
 export interface StatePart {

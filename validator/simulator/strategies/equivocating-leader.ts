@@ -28,7 +28,7 @@ export const equivocatingLeader: Strategy = {
         const both = member.random() < 0.3;
         support(both ? [...one, ...rest] : one, proposal);
         support(rest, other);
-        if (rest.length > 0 && (both || one.length > 0)) member.attacked();
+        if (rest.length > 0) member.attacked();
       },
     };
   },

@@ -161,7 +161,7 @@ describe("evidence in a block", () => {
     const chain = chainOf();
     const { bytes } = evidenceTransaction(chain.chainId, memberOf(chain, 3), doubleVote(chain))!;
     expect(bytesToHex(sha256(bytes))).toMatchInlineSnapshot(
-      `"da83ce6f3a96b49a4f53f63fb7431d655d4b31446fc31464e89f1612d32676d4"`,
+      `"b80e3133c4ef4daf88439873fa5d3cc303c1c86e515114b48f4bfdc42d94b5cb"`,
     );
   });
 });

@@ -7,9 +7,9 @@ import { saveEra } from "../../execution/receipt-history-store.ts";
 import type { DriverContext } from "../../options.ts";
 import { none, wrongIds } from "../checkpoint-verification.ts";
 import type { Transfer } from "../minimum-rate-transfer.ts";
+import { type CertifiedLedger, neededIds } from "../remembered-id-receiver.ts";
 import { type DownloadOptions, downloadIds } from "./download.ts";
 import type { JoinProgress } from "./progress.ts";
-import { type CertifiedLedger, neededIds } from "./receiver.ts";
 import { type Refusal, requestPart } from "./requests.ts";
 import { type BlockRange, eraAbove } from "./schedule.ts";
 

@@ -1,15 +1,15 @@
 import { beforeAll, expect, test } from "vitest";
-import { createRandom } from "../../../../lib/random.ts";
-import { exportedIdBytes } from "../../../../protocol/ledger/proofs/remembered-ids-verification.ts";
-import { testChain } from "../../../../protocol/ledger/testing/chain.ts";
-import { syntheticBlocks } from "../../../../protocol/ledger/testing/synthetic-blocks.ts";
-import { createHistory, eraBlocks } from "../../../../protocol/ledger/trees/receipt-history-tree.ts";
-import { createSimDisk, type SimDisk } from "../../../simulator/ports/sim-disk.ts";
-import type { IdExport } from "../../../storage/remembered-ids/export.ts";
-import { type DurableRememberedIds, openRememberedIds } from "../../../storage/remembered-ids/remembered-ids.ts";
-import { StorageFaultError } from "../../../storage/storage-errors.ts";
-import { bytesFrom } from "../../../storage/testing.ts";
-import { receiveIds } from "./receiver.ts";
+import { createRandom } from "../../../lib/random.ts";
+import { exportedIdBytes } from "../../../protocol/ledger/proofs/remembered-ids-verification.ts";
+import { testChain } from "../../../protocol/ledger/testing/chain.ts";
+import { syntheticBlocks } from "../../../protocol/ledger/testing/synthetic-blocks.ts";
+import { createHistory, eraBlocks } from "../../../protocol/ledger/trees/receipt-history-tree.ts";
+import { createSimDisk, type SimDisk } from "../../simulator/ports/sim-disk.ts";
+import type { IdExport } from "../../storage/remembered-ids/export.ts";
+import { type DurableRememberedIds, openRememberedIds } from "../../storage/remembered-ids/remembered-ids.ts";
+import { StorageFaultError } from "../../storage/storage-errors.ts";
+import { bytesFrom } from "../../storage/testing.ts";
+import { receiveIds } from "./remembered-id-receiver.ts";
 
 const height = 3 * eraBlocks + 100;
 const { ids: truth, leaves } = syntheticBlocks(0, height, 1);

@@ -1,12 +1,12 @@
 /** Checks the remembered ids of a certified state as they arrive from a backup, and stages them. */
-import type { SettlementLedger } from "../../../../protocol/ledger/block-execution.ts";
+import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
 import {
   createIdChecker,
   type IdCursor,
   type IdsCheck,
-} from "../../../../protocol/ledger/proofs/remembered-ids-verification.ts";
-import { eraBlocks } from "../../../../protocol/ledger/trees/receipt-history-tree.ts";
-import type { StagedIds, StagedRange } from "../../../storage/remembered-ids/staging.ts";
+} from "../../../protocol/ledger/proofs/remembered-ids-verification.ts";
+import { eraBlocks } from "../../../protocol/ledger/trees/receipt-history-tree.ts";
+import type { StagedIds, StagedRange } from "../../storage/remembered-ids/staging.ts";
 
 /** Both functions return why the ids are wrong, or undefined. They reject with `StorageFaultError`. */
 export interface IdReceiver {

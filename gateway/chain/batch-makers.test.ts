@@ -102,14 +102,17 @@ test.each(["slow", "full"] as const)("when all other sites are %s, only four pay
 });
 
 /** A small swarm with roles, as its validators describe it. `send` takes the newest block, and gives the accepting seat. */
-function smallSwarm(slowSeat?: number) {
-  const config = { ...testConfig({ powers: [1, 2, 2, 2] }), preferred: [seatIndex(2)], drawn: 5 };
+function smallSwarm(primaryMs = 0, preferred = 2) {
+  const config = { ...testConfig({ powers: [1, 2, 2, 2] }), preferred: [seatIndex(preferred)], drawn: 5 };
   const members = config.members.map(({ id, power, region }) => ({ seat: id, power, region, zones: [] }));
   const empty = { institutions: [], accounts: [], zones: [], expiryWindow: 0, duplicateWindow: 0 };
   const message = directoryMessage({ ...empty, chainId: config.chainId, members, faultPower: 2, leaders: config });
   const directory = readDirectory(create(GetDirectoryResponseSchema, message));
   const validators = members.map(({ seat }, n) => {
-    const submit = async () => (n === slowSeat ? new Promise(() => {}) : { outcome: Outcome.ACCEPTED, height: 0n });
+    async function submit() {
+      if (n === preferred && primaryMs > 0) await new Promise((resolve) => setTimeout(resolve, primaryMs));
+      return { outcome: Outcome.ACCEPTED, height: 0n };
+    }
     return { seat, client: { submit } } as unknown as Validator;
   });
   async function send(epoch: number, at: number): Promise<number> {
@@ -130,12 +133,20 @@ test("in a small swarm a message goes to the next leader, if the gateway knows t
   expect(new Set(await Promise.all(views.map((at) => send(config.epoch + 1, at))))).toEqual(new Set([0]));
 });
 
-test("a primary that holds submissions delays one of them by 1.5 s, and gets none for a minute", async () => {
-  const { config, send } = smallSwarm(2);
+test.each([
+  [9_000, 0],
+  [1_400, 2],
+])("a primary that holds submissions for %i ms delays one of them, and gets none for a minute", async (ms, winner) => {
+  const { config, send } = smallSwarm(ms);
   expect(electLeader(config, view(4))).toBe(2);
   const sent = send(config.epoch, 3);
   await vi.advanceTimersByTimeAsync(1_500);
-  expect(await sent).toBe(0);
+  expect(await sent).toBe(winner);
   await vi.advanceTimersByTimeAsync(59_000);
+  expect(await send(config.epoch, 3)).toBe(0);
+});
+
+test("a directory from which no leader can be drawn stops no submission", async () => {
+  const { config, send } = smallSwarm(0, 9);
   expect(await send(config.epoch, 3)).toBe(0);
 });

@@ -5,7 +5,7 @@
  */
 
 import { type FailoverTarget, isFailing } from "../../client/failover.ts";
-import { electLeader } from "../../protocol/consensus/leader-election.ts";
+import { electLeader, type LeaderSchedule } from "../../protocol/consensus/leader-election.ts";
 import { maxAllToAllMembers } from "../../protocol/consensus/parameters.ts";
 import { view } from "../../protocol/consensus/types.ts";
 import type { Directory } from "./participant-directory.ts";
@@ -26,6 +26,7 @@ type Members = Pick<Directory, "powers" | "regionOf">;
 
 /** As `performance.now()`. */
 const avoidedUntil = new WeakMap<Candidate, number>();
+const isLarge = (members: Members | undefined) => (members?.powers.size ?? 0) > maxAllToAllMembers;
 const isAvoided = (target: Candidate) => (avoidedUntil.get(target) ?? 0) > performance.now();
 
 /** Returns the validators of the seat that is asked first; none if any will do. `position`: of the newest block. */
@@ -35,8 +36,7 @@ export function preferredMaker<Target extends Candidate>(
   position: RecentBlocks["position"],
 ): readonly Target[] {
   if (directory === undefined) return [];
-  const isLarge = directory.powers.size > maxAllToAllMembers;
-  return isLarge ? nearestMaker(validators, directory) : nextLeader(validators, directory, position);
+  return isLarge(directory) ? nearestMaker(validators, directory) : nextLeader(validators, directory, position);
 }
 
 /**
@@ -49,7 +49,7 @@ function nextLeader<Target extends Candidate>(
   position: RecentBlocks["position"],
 ): readonly Target[] {
   if (!leaders || position?.epoch !== BigInt(leaders.epoch)) return [];
-  const seat = leaders.members[electLeader(leaders, view(Number(position.view) + 1))]?.id;
+  const seat = leaderAfter(leaders, Number(position.view));
   return validators.filter((each) => each.seat === seat && !each.isRemote && !isAvoided(each) && !isFailing(each));
 }
 
@@ -79,6 +79,28 @@ function nearestMaker<Target extends Candidate>(validators: readonly Target[], m
   const distance = (target: Target) => target.roundTripMs?.() ?? Number.POSITIVE_INFINITY;
   const [nearest] = (own.length > 0 ? own : usable).toSorted((a, b) => distance(a) - distance(b) || 0);
   return usable.filter(({ seat }) => seat === nearest?.seat);
+}
+
+/** Returns undefined if no seat can be drawn. Where one validator is believed, that must not stop submissions. */
+function leaderAfter(leaders: LeaderSchedule, last: number): string | undefined {
+  try {
+    return leaders.members[electLeader(leaders, view(last + 1))]?.id;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Longest time in which a leader anywhere on earth accepts a message, unless it is busy or slow on purpose, ms. */
+const SLOW_LEADER_MS = 500;
+
+/** Avoids the preferred validators if another has accepted the message, or if a leader took too long to. */
+export function judgeMaker(
+  preferred: readonly Candidate[],
+  directory: Members | undefined,
+  accepted: { readonly seat: string; readonly afterMs: number },
+): void {
+  const isSlowLeader = !isLarge(directory) && accepted.afterMs > SLOW_LEADER_MS;
+  if (accepted.seat !== preferred[0]?.seat || isSlowLeader) avoidMaker(preferred, "declined");
 }
 
 /** Stops preferring these validators for a while. They still get messages by failover. */

@@ -22,7 +22,7 @@ import { SubmitResponse_Outcome } from "../../protocol/proto/validator/v1/valida
 import type { GatewayConfig } from "../runtime/config.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import { certificateRenewalDeadline, watchTlsFiles } from "../runtime/tls-certificate-reload.ts";
-import { avoidMaker, preferredMaker } from "./batch-makers.ts";
+import { judgeMaker, preferredMaker } from "./batch-makers.ts";
 import { agreeOnDirectory, type Directory, type DirectoryReply } from "./participant-directory.ts";
 import type { RecentBlocks } from "./recent-blocks.ts";
 
@@ -201,9 +201,12 @@ export async function submitWithFailover(
   };
   const isLarge = message.length + content.length > MAX_MAKER_BYTES;
   const maker = isLarge ? [] : preferredMaker(validators, options.directory, options.position);
+  const began = performance.now();
   const fresh = await failOver(validators, options.first, attempt, undefined, maker);
-  if (fresh !== undefined && fresh.seat !== maker[0]?.seat) avoidMaker(maker, "declined");
-  if (fresh !== undefined) return fresh;
+  if (fresh !== undefined) {
+    judgeMaker(maker, options.directory, { seat: fresh.seat, afterMs: performance.now() - began });
+    return fresh;
+  }
   if (executed !== undefined) return executed;
   // A bank reads DU03 as "paid", so one validator's word is not enough for it.
   const first = refusals.find(({ code }) => code !== "DU03") ?? refusals[0];

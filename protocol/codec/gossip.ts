@@ -90,7 +90,7 @@ export const maxGossipLength = 352 * 1024;
 /** Maximum number of attestations in one message. */
 export const maxAttestations = 32;
 /** Maximum number of batches in one offer. */
-export const maxOffered = 64;
+export const maxOffered = 256;
 const maxHolders = 1_024;
 
 export function encodeGossip(message: Gossip): Uint8Array {

@@ -4,7 +4,7 @@
  * Only what members with more than F power show can raise it.
  */
 import { turnsBetween } from "./leader-election.ts";
-import { type Draft, roundOf, type State } from "./state.ts";
+import { type Draft, roundOf, type State, updateRound } from "./state.ts";
 import { highestCorroborated, powerOf } from "./voting-power.ts";
 
 /** The full timeout where messages take no time, ms. */
@@ -62,5 +62,6 @@ export function recordTimeout(draft: Draft, timeout: number, wereAllPatient: boo
   const full = fullTimeout(draft.state);
   if (timeout < full) return;
   draft.state.fullFailures += 1;
+  updateRound(draft, draft.state.view, { hadFullTimeout: true });
   if (wereAllPatient) recordNeed(draft, 2 * full);
 }

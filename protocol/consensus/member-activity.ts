@@ -134,12 +134,17 @@ function resetTimeoutOnRejoin({ state, time }: Draft, lastCurrentAt: number): vo
 
 /**
  * Returns whether the current view's leader is known to be silent: it signed nothing for a timeout, and either for
- * `silentViews` views or in its own last turn.
+ * `silentViews` views or in its own last turn. Faulty leaders can keep a correct member from signing, by withholding
+ * their batches from it. So a patient member skips only one that has signed nothing since it was waited for in full.
  */
 export function isLeaderSilent(state: State, now: number, timeout: number): boolean {
   const { leader } = roundOf(state, state.view);
   const last = state.activity.get(leader);
   if (leader === state.self || last === undefined || now - last.at <= timeout) return false;
+  if (state.isPatient)
+    return state.rounds
+      .values()
+      .some((round) => round.leader === leader && round.view > last.view && round.hadFullTimeout);
   if (hasMissedViews(state, last)) return true;
   for (let view = last.view + 1; view < state.view; view++)
     if (roundOf(state, toView(view)).leader === leader) return true;

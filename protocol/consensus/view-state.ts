@@ -31,6 +31,8 @@ export interface Round {
   readonly own: OwnVotes;
   /** The first reason to give up on the view; undefined while there is none. */
   readonly giveUp: NullifyReason | undefined;
+  /** True if the view has timed out here although it had the full timeout. */
+  readonly hadFullTimeout?: true;
   /** Votes by kind, one per member, unverified until a certificate is made of them. */
   readonly votes: Readonly<Record<VoteKind, ReadonlyMap<SeatIndex, Vote>>>;
   /** Kinds whose quorum is with the verifier. */

@@ -38,10 +38,11 @@ test("a site that votes but never proposes stays demoted when it replaces its se
     return message?.kind === "ok" && message.value.kind === "proposal" ? undefined : bytes;
   });
   const demoted = () => swarm.status(0).standings.flatMap(({ id, demoted }) => (demoted ? id : []));
-  const undemoted = await pay(swarm, 20);
+  const undemoted = await pay(swarm, 40);
   while (demoted().length === 0 && swarm.world.now() < 120_000) await pay(swarm, 20);
   expect(demoted()).toEqual(["seat-3"]);
-  const before = await pay(swarm, 30);
+  // A demoted seat still leads now and then, which must not decide the percentile.
+  const before = await pay(swarm, 150);
   expect(undemoted).toBeGreaterThan(5 * before);
 
   const keys = publicKeysOf(swarm.signersOf(4), { site: "site-3", seat: "site-3-b" });
@@ -56,5 +57,5 @@ test("a site that votes but never proposes stays demoted when it replaces its se
   expect(await swarm.driver(0).services.submitGovernance(bytes)).toMatchObject({ kind: "accepted" });
   await swarm.until(() => swarm.status(0).epoch > epoch, 20_000);
   expect(demoted()).toEqual(["site-3-b"]);
-  expect(await pay(swarm, 30)).toBeLessThan(2 * before);
+  expect(await pay(swarm, 150)).toBeLessThan(2 * before);
 });

@@ -56,7 +56,7 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
     },
     onEnd: () => execution.executor.stop(),
     announced: (by, digest, holders) => mempool.batchFetcher.announced(by, digest, holders),
-    offered: (by, digests) => mempool.batchFetcher.offered(by, digests),
+    offered: (by, digests) => mempool.takeOffer(by, digests),
     attested: (by, message) => mempool.zoneCertifier.receive(by, message),
     ahead(seat) {
       catchUp.blocks.probePeer(seat);

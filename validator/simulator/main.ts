@@ -2,6 +2,9 @@
 import { availableParallelism } from "node:os";
 import { exitWithUsage, parseScriptArguments } from "../../lib/script-arguments.ts";
 import { parseSlice } from "../../lib/testing/slice.ts";
+import { parseLayouts, replayPlan, searchPlans } from "./adversary/command.ts";
+import { layoutNames } from "./adversary/layouts.ts";
+import { runTrial } from "./adversary/trial.ts";
 import { createAttackTally } from "./attack-tally.ts";
 import { featureNames, features } from "./features/all.ts";
 import { runMutants, selectMutants } from "./mutants/run.ts";
@@ -14,6 +17,7 @@ import { runInWorkers, serveJobs } from "./workers.ts";
 const help = `npm run simulate -- [--seeds N] [--from K] [--workers N] [--strategy NAME]…
 npm run simulate -- --minutes M [--from K] [--workers N] [--strategy NAME]…
 npm run simulate -- --seed S [--everything] [--strategy NAME]…
+npm run simulate -- --adversary [--minutes M] [--from K] [--workers N] [--layout NAME]… [--plan JSON]
 npm run simulate -- --mutants [--only TEXT]… [--slice K/N] [--workers N]
 
   --seeds N        how many seeds (default 100)
@@ -29,6 +33,11 @@ npm run simulate -- --mutants [--only TEXT]… [--slice K/N] [--workers N]
   --without A,B    without these; "all" leaves only those of --with
   --members N      with this many members, instead of 4, 5, 7 or 17 as the seed draws
   --large          with 17 to 50 members, among them lying and silent aggregators
+  --adversary      search for what faulty members can do to delay payments, for two minutes by default. A layout fails
+                   if a payment waits longer than docs/internals/consensus.md allows
+  --layout NAME    with --adversary: only these, instead of all:
+                   ${layoutNames.join(", ")}
+  --plan JSON      with --adversary and one layout: replay this plan, as a search prints it
   --mutants        break the protocol on purpose in copies of the source: each mutant has to be caught
   --only TEXT      with --mutants: those whose name, scenario or test file contains TEXT
   --slice K/N      with --mutants: the Kth of N slices, which together hold all of them
@@ -49,6 +58,9 @@ const { values } = parseScriptArguments(help, {
     without: { type: "string" },
     members: { type: "string" },
     large: { type: "boolean", default: false },
+    adversary: { type: "boolean", default: false },
+    layout: { type: "string", multiple: true },
+    plan: { type: "string" },
     mutants: { type: "boolean", default: false },
     only: { type: "string", multiple: true, default: [] },
     slice: { type: "string", default: "1/1" },
@@ -178,7 +190,17 @@ async function runMany({ first, count, limit, workers }: Search): Promise<never>
   process.exit(failed.length + gaps.length === 0 ? 0 : 1);
 }
 
-if (values.worker) {
+async function runAdversary(): Promise<never> {
+  const layouts = parseLayouts(values.layout);
+  if (values.plan !== undefined) return replayPlan(layouts, values.plan);
+  const { first: seed, limit: limitMs, workers } = parseSearch({ minutes: "2", ...values });
+  return searchPlans({ layouts, seed, limitMs, workers, script: import.meta.filename, args: ["--adversary"] });
+}
+
+if (values.adversary) {
+  if (values.worker) serveJobs(runTrial);
+  else await runAdversary();
+} else if (values.worker) {
   serveJobs(async (seed: number) => ({ ...(await runSeed(seed, options)), logLines: [] }));
 } else if (values.mutants) {
   for (const text of values.only) if (selectMutants([text]).length === 0) exitWithUsage(`no mutant matches ${text}`);

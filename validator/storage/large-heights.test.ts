@@ -3,7 +3,7 @@ import { createRandom } from "../../lib/random.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
 import { findPayment } from "../../protocol/ledger/state/remembered-ids/payment-ids.ts";
 import { batchOf, message, testChain } from "../../protocol/ledger/testing/chain.ts";
-import { receiveIds } from "../driver/catch-up/remembered-ids/receiver.ts";
+import { receiveIds } from "../driver/catch-up/remembered-id-receiver.ts";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
 import { openRememberedIds } from "./remembered-ids/remembered-ids.ts";
 import { bytesFrom } from "./testing.ts";

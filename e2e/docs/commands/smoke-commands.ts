@@ -13,6 +13,7 @@ grep -q '^LH:[1-9]' .cache/coverage/lcov.info`,
 npm run simulate -- --seeds 1 --from 5000 --workers 1 --strategy twins --strategy equivocating-leader --members 7
 npm run simulate -- --large --seed 4
 npm run simulate -- --minutes 0.01
+npm run simulate -- --adversary --minutes 0.01 --layout faulty-primary
 npm run simulate -- --seed 42 --everything --with theft,restore --without all`,
   explore: "npm run explore -- --scenario repair --max-states 500 --walks 1",
   "a devnet with shards": "npm start -- --shards 2 --once",

@@ -75,7 +75,9 @@ export function createIdChecker(
       if (to < ids.length && heightAt(to) <= done) return wrong("ids out of order, or of no block");
       if (done === history.count || (to === ids.length && !isLast)) break;
       const leaf = to === from ? emptyLeaf : leafOf(view, from, (to - from) / exportedIdBytes);
-      if (leaf === undefined) return wrong(`the ids of block ${done + 1} make no block`);
+      // An empty block has no ids. Its root's halves would give the same leaf, and crowd the index with equal ids.
+      if (leaf === undefined || (to > from && bytesEqual(leaf, emptyLeaf)))
+        return wrong(`the ids of block ${done + 1} make no block`);
       leaves.set(leaf, 32 * (done % eraBlocks));
       done += 1;
       if (done % eraBlocks !== 0) continue;

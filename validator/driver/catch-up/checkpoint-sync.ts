@@ -45,17 +45,29 @@ export interface CheckpointSyncOptions
 export interface CheckpointSync {
   /** Fetches, verifies and installs a member's newest checkpoint above a height. True if this validator runs from it. */
   restore(peer: PeerName, above: Height): Promise<boolean>;
-  /** Says how far that has come; "" unless a certified state is here. */
+  /** Says how far that has come; "" unless a certified state is here, or a learner's last attempt has just failed. */
   describe(): string;
 }
+
+/** Longer than it takes until the next attempt has a state, ms. */
+const failureShownMs = 30_000;
 
 export function createCheckpointSync(options: CheckpointSyncOptions): CheckpointSync {
   const { clock, store, guard, executor, outbox, settlement, checkpoints, state, ledger, keys, feed } = options;
   const allowance: TransferBudget = { maxDurationMs: 15_000, stateBytes: 64 << 20 };
   let progress: JoinProgress | undefined;
+  /** Why the last attempt that had a certified state ended, and when, on the monotonic clock. */
+  let failure: { readonly reason: string; readonly at: number } | undefined;
   const onProgress = (newest: JoinProgress | undefined) => {
     progress = newest;
   };
+
+  function describe(): string {
+    const now = clock.now().monotonic;
+    if (progress) return describeJoin(progress, now);
+    const isRecent = failure !== undefined && now - failure.at < failureShownMs;
+    return isRecent ? `catching up: the last attempt to copy the ledger has failed: ${failure?.reason}` : "";
+  }
 
   /** Returns the final blocks in the log above the height, including those that become final meanwhile. */
   async function finalBlocksAbove(height: Height): Promise<readonly Block[]> {
@@ -162,6 +174,10 @@ export function createCheckpointSync(options: CheckpointSyncOptions): Checkpoint
     if (fetched?.kind === "byzantine") options.penalizePeer(peer, `${fetched.fault}: ${fetched.reason}`);
     const usable = fetched && checkUsable(fetched, keys(), ledger().executed.height);
     if (usable?.kind === "none") options.observe({ kind: "checkpoint-refused", peer, reason: usable.reason });
+    // A validator that has its seat and the blocks may be ready although it has found no checkpoint.
+    const isJoining = state().self === undefined && progress !== undefined;
+    if (usable?.kind === "fetched") failure = undefined;
+    else if (usable && isJoining) failure = { reason: usable.reason, at: clock.now().monotonic };
     return usable?.kind === "fetched" ? usable : undefined;
   }
 
@@ -183,7 +199,7 @@ export function createCheckpointSync(options: CheckpointSyncOptions): Checkpoint
 
   return {
     restore: (peer, above) => restore(peer, above).finally(() => onProgress(undefined)),
-    describe: () => (progress ? describeJoin(progress, clock.now().monotonic) : ""),
+    describe,
   };
 }
 

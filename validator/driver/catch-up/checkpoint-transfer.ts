@@ -84,7 +84,12 @@ export async function fetchCheckpoint(
   if (fetched.kind !== "fetched") return fetched;
   const { history: executed } = options.ledger();
   if (fetched.checkpoint.height <= executed.count) return none("this validator has executed as many blocks by now");
-  return (await transferIds({ ...options, executed, transfer }, fetched.ledger)) ?? fetched;
+  return (
+    (await transferIds(
+      { ...options, executed, transfer, maxSoleSourceMs: options.allowance.maxDurationMs },
+      fetched.ledger,
+    )) ?? fetched
+  );
 }
 
 /** Fetches and verifies a checkpoint's state and blocks. */

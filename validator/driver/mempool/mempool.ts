@@ -17,7 +17,7 @@ import { withPatience } from "../patience.ts";
 import type { StoredBatch } from "./batches/cache.ts";
 import { type BatchFetcherOptions, createBatchFetcher } from "./batches/fetcher.ts";
 import { isForged } from "./batches/message-signatures.ts";
-import { createOffers } from "./batches/offers.ts";
+import { createOfferer, createOfferTaker } from "./batches/offers.ts";
 import { createBatchReceiver } from "./batches/receiver.ts";
 import { createQuotas, type Quotas } from "./batches/storage-quotas.ts";
 import { createBatchStore } from "./batches/store.ts";
@@ -72,7 +72,8 @@ export function createMempool(context: DriverContext, { guard, catchUp, answers 
     zoneCertifier,
     zoneOutage,
     payload,
-    offerOverdue: createOffers(patient),
+    offerOverdue: createOfferer(patient),
+    takeOffer: createOfferTaker({ ...patient, batches, quotas, batchReceiver }),
     /** Notifies quotas, dissemination and waiting clients that these batches are in final blocks. */
     ordered(digests: readonly Digest[]) {
       quotas.release(digests);

@@ -46,7 +46,7 @@ export interface ZoneCertifierOptions
     "clock" | "network" | "membership" | "state" | "feed" | "signingGuard" | "penalize" | "onFatal"
   > {
   readonly batches: Pick<BatchStore, "isComplete" | "load">;
-  readonly batchFetcher: Pick<BatchFetcher, "offered">;
+  readonly batchFetcher: Pick<BatchFetcher, "attested">;
   readonly guard: Pick<DiskGuard, "report">;
   readonly certified: (batch: Digest) => void;
   /** Releases what is kept for a batch that this member no longer expects in a block. */
@@ -236,7 +236,7 @@ async function answerOverdue(certifier: Certifier, from: SeatIndex, overdue: rea
     const own = batches.isComplete(digest) && (await batches.load(digest)) && attest(certifier, { digest, zone });
     if (own) certifier.send(own);
     // While no batch of the zone can be ordered, those that a faulty member names would pile up.
-    else if (absentSeats(state(), zone) === undefined) batchFetcher.offered(from, [digest]);
+    else if (absentSeats(state(), zone) === undefined) batchFetcher.attested(from, digest);
   }
 }
 

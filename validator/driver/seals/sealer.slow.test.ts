@@ -20,6 +20,8 @@ import type { SwarmOptions } from "../testing/swarm.ts";
 import { awaitResult } from "../testing/swarm-helpers.ts";
 import { anchorOf } from "../testing/trust-anchor.ts";
 
+const damage = (bytes: Uint8Array) => bytes.with(-100, bytes.at(-100)! ^ 1);
+
 /** Seal keys for all, and a network that damages the replies which a node gets while `isDamaged` says so. */
 const withSeals = (isDamaged: (node: number, protocol: StreamProtocol) => boolean): Partial<SwarmOptions> => ({
   seals: true,
@@ -28,7 +30,13 @@ const withSeals = (isDamaged: (node: number, protocol: StreamProtocol) => boolea
     async request(...call) {
       const reply = await port.request(...call);
       if (reply.kind !== "ok" || reply.bytes.length === 0 || !isDamaged(node, call[1])) return reply;
-      return { ...reply, bytes: reply.bytes.with(-100, reply.bytes.at(-100)! ^ 1) };
+      // A reply may have two seals, and either may close a gap.
+      const seals = call[1] === "fetch-seals" ? decodeSeals(reply.bytes) : undefined;
+      const forged = seals?.map((seal) => ({
+        ...seal,
+        shares: new Map([...seal.shares].map(([key, share]) => [key, damage(share)])),
+      }));
+      return { ...reply, bytes: forged ? encodeSeals(forged) : damage(reply.bytes) };
     },
   }),
 });

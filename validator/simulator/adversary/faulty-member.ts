@@ -45,7 +45,8 @@ function createRelease({ state, clock, membership }: DriverContext, { plan, faul
   const leaderOf = (view: number) => electLeader(state().config, toView(Math.max(1, view)));
   const isFaulty = (view: number) => faulty.includes(leaderOf(view));
   function situationOf(view: number): Situation {
-    if (isFaulty(view)) return isFaulty(view + 1) ? "faulty" : "last-faulty";
+    if (isFaulty(view) && !isFaulty(view + 1)) return "last-faulty";
+    if (isFaulty(view)) return [2, 3, 4].every((ahead) => isFaulty(view + ahead)) ? "faulty" : "late-faulty";
     return isFaulty(view - 1) ? "first-correct" : "correct";
   }
   function audienceOf(view: number, seat: number): Audience {

@@ -6,8 +6,8 @@ import { z } from "zod";
 import type { Dice } from "../dice.ts";
 import { timelyDelayMs } from "./bound.ts";
 
-/** The view that a message belongs to, by who leads it and the views around it. */
-const situations = ["faulty", "last-faulty", "first-correct", "correct"] as const;
+/** The view that a message belongs to, by who leads it and the views around it. `late-faulty`: the three before the last. */
+const situations = ["faulty", "late-faulty", "last-faulty", "first-correct", "correct"] as const;
 
 /** What a correct member would send. Without a rule it is sent at once. */
 const duties = ["proposal", "notarize", "finalize", "nullify", "certificate", "batch", "answer", "other"] as const;
@@ -49,6 +49,8 @@ export const planSchema = z.object({
   payingMs: z.number(),
   /** True if every other message goes to a faulty member. */
   paysAtFaulty: z.boolean(),
+  /** True if a faulty member makes a batch of its own in each of its views, which it can withhold from some. */
+  makesBatches: z.boolean(),
   /** True if blocks cost CPU time, so that leaders pace them. */
   isPaced: z.boolean(),
   timeoutPolicy: z.enum(["jacobson", "ema", "learned"]),
@@ -93,6 +95,7 @@ const planParts: { readonly [Part in keyof Plan]: (dice: Dice) => Plan[Part] } =
   paymentEveryMs: (dice) => dice.pick([250, 1_000, 6_000]),
   payingMs: (dice) => dice.pick([10_000, 10_000, 10_000, 30_000]),
   paysAtFaulty: (dice) => dice.chance(0.3),
+  makesBatches: (dice) => dice.chance(0.3),
   isPaced: (dice) => dice.chance(0.3),
   timeoutPolicy: (dice) => dice.pick(planSchema.shape.timeoutPolicy.options),
 };

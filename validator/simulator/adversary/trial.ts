@@ -3,6 +3,7 @@ import { electLeader } from "../../../protocol/consensus/leader-election.ts";
 import type { State } from "../../../protocol/consensus/state.ts";
 import { type Observation, seatIndex } from "../../../protocol/consensus/types.ts";
 import type { DriverContext } from "../../driver/options.ts";
+import type { DriverEvent } from "../../driver/service-interfaces.ts";
 import { createSwarm, type Swarm } from "../../driver/testing/swarm.ts";
 import { followPlan } from "./faulty-member.ts";
 import { type Layout, type LayoutName, layouts } from "./layouts.ts";
@@ -30,6 +31,7 @@ export async function runTrial({ layout: name, plan }: Trial): Promise<Outcome> 
   const layout: Layout = layouts[name];
   const correct = correctSeats(layout);
   const contexts: DriverContext[] = [];
+  let paidUntil = 0;
   const waits = createWaits(() => swarm.world.now());
   const swarm: Swarm = createSwarm({
     seed: plan.seed,
@@ -40,6 +42,7 @@ export async function runTrial({ layout: name, plan }: Trial): Promise<Outcome> 
     clock: () => ({ cpu: plan.isPaced ? pacedCpu : 0 }),
     observe(node, event) {
       swarm.nodes[node]!.events.length = 0;
+      if (plan.makesBatches && layout.faulty.includes(node)) payIfLeading(swarm, node, event, paidUntil);
       if (node === correct[0] && event.kind === "consensus")
         reportView(event.event, contexts[node]!.state(), layout, waits);
     },
@@ -51,7 +54,7 @@ export async function runTrial({ layout: name, plan }: Trial): Promise<Outcome> 
   });
   connect(swarm, layout, plan, contexts);
   await swarm.startAll();
-  const paidUntil = pay(swarm, layout, plan);
+  paidUntil = pay(swarm, layout, plan);
   for (;;) {
     await swarm.world.runFor(checkIntervalMs);
     const [failure] = correct.flatMap((seat) => swarm.nodes[seat]!.failures);
@@ -64,6 +67,13 @@ export async function runTrial({ layout: name, plan }: Trial): Promise<Outcome> 
 function reportView(event: Observation, { config }: State, { faulty }: Layout, waits: Waits): void {
   if (event.kind === "entered-view") waits.entered(faulty.includes(event.leader));
   if (event.kind === "nullified" && !faulty.includes(electLeader(config, event.view))) waits.lost();
+}
+
+/** Has a faulty member make a batch when it enters a view that it leads, until this virtual time. */
+function payIfLeading({ world, submit, message }: Swarm, node: number, event: DriverEvent, until: number): void {
+  const isLeading = event.kind === "consensus" && event.event.kind === "entered-view" && event.event.leader === node;
+  if (isLeading && world.now() < until)
+    world.schedule(0, () => submit(node, message({ id: `own ${world.now()}`, institution: 1 })));
 }
 
 function reportBatches(context: DriverContext, waits: Waits): DriverContext {

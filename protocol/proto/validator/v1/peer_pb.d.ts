@@ -116,7 +116,7 @@ export declare const WakeSchema: GenMessage<Wake>;
  */
 export declare type Offer = Message<"validator.v1.Offer"> & {
   /**
-   * At most 64, of 32 bytes each.
+   * At most 256, of 32 bytes each.
    *
    * @generated from field: repeated bytes digests = 1;
    */

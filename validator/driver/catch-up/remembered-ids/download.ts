@@ -17,6 +17,7 @@ import {
   createSchedule,
   dropPeer,
   eraAbove,
+  hasSoleSource,
   isStuck,
   minLateMs,
   nextRequests,
@@ -30,6 +31,8 @@ export interface DownloadOptions extends Pick<DriverContext, "penalizePeer" | "o
   readonly limits: Pick<Limits, "requestTimeoutMs">;
   /** Returns the members that may be asked. */
   readonly peers: () => readonly PeerName[];
+  /** How long one peer is waited for, in all, with chunks that every other has failed to give, ms. */
+  readonly maxSoleSourceMs: number;
 }
 
 /** Eras whose leaves are fetched ahead, 128 KiB each. */
@@ -39,7 +42,8 @@ const lateCheckMs = minLateMs / 2;
 
 /**
  * Yields the chunks of the certified history's blocks above a height, in block order, and goes on fetching while the
- * caller handles one. A chunk has no ids if no peer has its era's leaves. Ends early if no peer gives the next chunk.
+ * caller handles one. A chunk has no ids if no peer has its era's leaves. Ends early if no peer gives the next chunk,
+ * or one alone does for too long: a faulty peer may have chosen a state whose oldest ids the others have just dropped.
  */
 export async function* downloadIds(options: DownloadOptions, history: History, above: number): AsyncGenerator<Chunk> {
   const { clock, limits, onFatal } = options;
@@ -48,6 +52,7 @@ export async function* downloadIds(options: DownloadOptions, history: History, a
   const findLeaves = createLeafFinder(options, history, peers);
   let nextEra = eraAbove(above);
   let openRequests = 0;
+  let soleSourceMs = 0;
   let isOver = false;
   let wake = () => {};
 
@@ -58,7 +63,8 @@ export async function* downloadIds(options: DownloadOptions, history: History, a
   async function fetchChunk(peer: PeerName, chunk: Chunk): Promise<void> {
     // All open requests may share this validator's link, and other peers step in long before a timeout.
     const requestTimeoutMs = limits.requestTimeoutMs * ++openRequests;
-    const reply = await requestBlocks(beginTransfer({ ...options, limits: { requestTimeoutMs } }, peer), chunk);
+    const transfer = beginTransfer({ ...options, limits: { requestTimeoutMs } }, peer);
+    const reply = await requestBlocks(transfer, chunk, () => !chunk.ids && !isOver);
     openRequests -= 1;
     if (isOver) return;
     const blocks = reply.kind === "blocks" && !chunk.ids ? reply : undefined;
@@ -85,11 +91,13 @@ export async function* downloadIds(options: DownloadOptions, history: History, a
       askPeers();
       const chunk = takeChunk(schedule);
       if (chunk) yield chunk;
-      else if (isStuck(schedule)) return;
+      else if (isStuck(schedule) || soleSourceMs > options.maxSoleSourceMs) return;
       else {
         const woken = Promise.withResolvers<void>();
+        const [since, isAlone] = [clock.now().monotonic, hasSoleSource(schedule)];
         wake = woken.resolve;
         await woken.promise.finally(clock.after(lateCheckMs, wake));
+        if (isAlone) soleSourceMs += clock.now().monotonic - since;
       }
     }
   } finally {

@@ -41,10 +41,12 @@ export async function requestPart(
 export async function requestBlocks(
   transfer: Transfer,
   { above, upTo: wanted }: BlockRange,
+  isNeeded: () => boolean,
 ): Promise<{ readonly kind: "blocks"; readonly ids: Uint8Array; readonly upTo: number } | Refusal> {
   const parts: Uint8Array[] = [];
   let upTo = wanted;
   for (let skip = 0; skip <= idsPerPart + maxBlockIds; skip += idsPerPart) {
+    if (!isNeeded()) return none("another peer has given these ids");
     const part = await requestPart(transfer, { above, skip }, upTo);
     if (part.kind !== "part") return part;
     parts.push(part.ids);

@@ -157,9 +157,16 @@ export function takeChunk(schedule: Schedule): Chunk | undefined {
   return first;
 }
 
-/** Returns whether every peer has failed to give the next chunk. */
-export function isStuck(schedule: Schedule): boolean {
+/** Returns the number of peers that may still give the next chunk; infinite unless that is awaited from peers. */
+function remainingSources(schedule: Schedule): number {
   const [first] = schedule.chunks;
-  if (!first || first.ids || !first.leaves) return false;
-  return notAskedFor(first, schedule).length === 0 && first.requests.every(({ isOpen }) => !isOpen);
+  if (!first || first.ids || !first.leaves) return Number.POSITIVE_INFINITY;
+  return notAskedFor(first, schedule).length + first.requests.filter(({ isOpen }) => isOpen).length;
 }
+
+/** Returns whether every peer has failed to give the next chunk. */
+export const isStuck = (schedule: Schedule): boolean => remainingSources(schedule) === 0;
+
+/** Returns whether all peers but one have. */
+export const hasSoleSource = (schedule: Schedule): boolean =>
+  schedule.sources.length > 1 && remainingSources(schedule) === 1;

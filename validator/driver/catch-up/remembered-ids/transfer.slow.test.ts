@@ -65,7 +65,9 @@ interface Exchange {
 }
 
 /** Returns how an answer departs from the honest one. */
-type Conduct = (exchange: Exchange) => { readonly content?: Uint8Array; readonly delayMs?: number } | undefined;
+type Conduct = (
+  exchange: Exchange,
+) => { readonly content?: Uint8Array; readonly delayMs?: number; readonly isRefused?: true } | undefined;
 
 async function join(conduct: Conduct = () => undefined, disk = createSimDisk(createRandom(2)), stagingMs = 0) {
   const world = createSimWorld(1);
@@ -81,7 +83,7 @@ async function join(conduct: Conduct = () => undefined, disk = createSimDisk(cre
     if (departure) seen.attacks += 1;
     const delayMs = departure?.delayMs ?? roundTripMs;
     await sleep(Math.min(delayMs, timeoutMs));
-    return delayMs < timeoutMs ? (departure?.content ?? content) : undefined;
+    return delayMs < timeoutMs && !departure?.isRefused ? (departure?.content ?? content) : undefined;
   }
 
   const request: Network["request"] = async (peer, protocol, bytes, timeoutMs) => {
@@ -119,6 +121,7 @@ async function join(conduct: Conduct = () => undefined, disk = createSimDisk(cre
       executed: createHistory(),
       transfer: beginTransfer(ports, "a"),
       peers: () => peers,
+      maxSoleSourceMs: 15_000,
       penalizePeer: (peer) => void penalized.add(peer),
       onProgress: (progress) => void statuses.push(describeJoin(progress, clock.now().monotonic)),
       onFatal: (error) => expect.unreachable(String(error)),
@@ -220,6 +223,16 @@ test("a join that no peer helps any more ends, and goes on after a power cut wit
   expect(second.lowest).toBe(2 * eraBlocks);
   expect(second.statuses[0]).toContain("66 %");
   await expectAllIds(second);
+});
+
+test("a slow peer that alone has the ids ends the attempt, so that the next takes another's state", async () => {
+  const joined = await join(({ peer, wants, timeoutMs }) => {
+    if (wants === "leaves") return undefined;
+    // The others' requests fail at once.
+    return peer === "a" ? { delayMs: Math.min(4_000, timeoutMs - 1) } : { isRefused: true };
+  });
+  expect(joined.refusal).toMatchObject({ kind: "none" });
+  expect(joined.ms).toBeLessThan(30_000);
 });
 
 const withoutSecondEra: Conduct = ({ wants, above }) =>

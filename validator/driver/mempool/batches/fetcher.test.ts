@@ -15,8 +15,10 @@ const nothing = { kind: "ok", bytes: encodeBatches([]) };
 const replyEmpty = async () => nothing;
 const holdBatch = async () => ({ kind: "held" }) as const;
 
+type Changes = Record<string, unknown> & { readonly state?: () => object };
+
 /** Creates the first member's fetcher in virtual time. `answer`: a peer's reply to a request. */
-function createTestFetcher(seats: number, answer: (peer: string) => Promise<unknown>, changes: object) {
+function createTestFetcher(seats: number, answer: (peer: string) => Promise<unknown>, changes: Changes) {
   const config = testConfig({ powers: Array(seats).fill(1) });
   const world = createSimWorld(1);
   const members = createMembership(config, config.members[0]?.peerKey ?? "", (key) => key);
@@ -36,6 +38,7 @@ function createTestFetcher(seats: number, answer: (peer: string) => Promise<unkn
     guard: { persist: async () => {} },
     limits: { replyBatches: 16, requestTimeoutMs: 5_000, batchBytes: 1, batchPrivateBytes: 1 },
     ...changes,
+    state: () => ({ rounds: new Map(), ...changes.state?.() }),
   };
   const peers = config.members.map(({ peerKey }) => peerKey);
   return { world, peers, fed, asked, ...createBatchFetcher(options as BatchFetcherOptions) };

@@ -29,10 +29,10 @@ export interface BatchFetcher {
    */
   announced(by: SeatIndex, digest: Digest, holders: readonly SeatIndex[]): void;
   /**
-   * Fetches batches that another member has found overdue, or attested for this member's zone, with a limited number
-   * of attempts. They are charged like those that it proposes: a faulty creator may have given them to it alone.
+   * Fetches a batch of this member's zone that another member has attested, with a limited number of attempts. It is
+   * charged like one that the member proposes: a faulty creator may have given it to that member alone.
    */
-  offered(by: SeatIndex, digests: readonly Digest[]): void;
+  attested(by: SeatIndex, digest: Digest): void;
   /**
    * Asks for the batches that the core awaits and for lost private payloads, and for no others any more. Called before
    * the core starts, also in a new epoch, where seats have new numbers and zones other members.
@@ -40,6 +40,8 @@ export interface BatchFetcher {
   begin(): void;
   stop(): void;
 }
+
+type PatientParts = "view" | "isPatient" | "executed";
 
 export interface BatchFetcherOptions
   extends Pick<DriverContext, "clock" | "membership" | "feed" | "onFatal" | "penalizePeer"> {
@@ -50,7 +52,7 @@ export interface BatchFetcherOptions
   readonly batchReceiver: BatchReceiver;
   readonly state: () => Pick<
     State,
-    "rounds" | "blocks" | "finalized" | "fetchingBatches" | "finalBatches" | "awaitedBatches" | "view" | "isPatient"
+    "rounds" | "blocks" | "finalized" | "fetchingBatches" | "finalBatches" | "awaitedBatches" | PatientParts
   >;
   readonly chain: () => Pick<ChainView, "zoneName">;
   readonly guard: Pick<DiskGuard, "persist" | "report">;
@@ -72,6 +74,10 @@ const maxAnnouncedAttempts = 6;
 const maxAnnouncedPerMember = 64;
 /** Interval at which batches whose answer is under way are considered again, ms. */
 const recheckMs = 50;
+/** Open requests to a patient view's leader: enough for all batches of a block. */
+const maxLeaderRequests = 24;
+/** A member that is more blocks behind with execution is catching up, and would only load each leader in turn. */
+const maxBlocksBehind = 128;
 const initialBackoffMs = 20;
 const maxBackoffMs = 2_000;
 /** Maximum backoff for private payloads that seem lost: a holder may be offline for long. */
@@ -99,8 +105,8 @@ interface FetchState {
   leader: string | undefined;
   /** The last view in which its leader was asked for it. */
   leaderAskedIn: number;
-  /** True if no block needs it yet: `leader` has only offered it. */
-  offered: boolean;
+  /** True if no block needs it yet: `leader` has only attested it. */
+  attested: boolean;
 }
 
 const newFetchState = (): FetchState => ({
@@ -116,7 +122,7 @@ const newFetchState = (): FetchState => ({
   payer: undefined,
   leader: undefined,
   leaderAskedIn: 0,
-  offered: false,
+  attested: false,
 });
 
 export function createBatchFetcher(options: BatchFetcherOptions): BatchFetcher {
@@ -151,7 +157,7 @@ export function createBatchFetcher(options: BatchFetcherOptions): BatchFetcher {
   function want(digest: Digest, holders: readonly SeatIndex[], change: Partial<FetchState>): void {
     const entry = wanted.get(digest) ?? newFetchState();
     for (const seat of holders) if (membership().seats[seat] !== undefined) entry.holders.add(seat);
-    wanted.set(digest, Object.assign(entry, { notBefore: 0, payer: undefined, offered: false }, change));
+    wanted.set(digest, Object.assign(entry, { notBefore: 0, payer: undefined, attested: false }, change));
     if (wanted.size <= maxWanted) return;
     const { fetchingBatches } = state();
     for (const [oldest, { final, lost }] of wanted)
@@ -166,11 +172,13 @@ export function createBatchFetcher(options: BatchFetcherOptions): BatchFetcher {
     const groups = new Map<SeatIndex, Digest[]>();
     for (const [digest, entry] of wanted)
       if (batches.isHeld(digest) || !isNeeded(options, digest, entry)) wanted.delete(digest);
-    askPatientLeader();
+    for (const [seat, digests] of requestsToLeader(options, wanted, requests)) void fetchFrom(seat, digests);
     for (const [digest, entry] of wanted) {
-      // A proposal may arrive meanwhile, whose leader is then asked too.
-      if (entry.busy) earliest = Math.min(earliest, now + recheckMs);
-      if (entry.busy) continue;
+      if (entry.busy) {
+        // A proposal may arrive meanwhile, whose leader is then asked too.
+        earliest = Math.min(earliest, now + recheckMs);
+        continue;
+      }
       // The batch has arrived from its author and is being verified, which takes a while for a large one.
       const waits = batchReceiver.isProcessing(digest) || isPostponed(options, digest, entry);
       const notBefore = waits ? now + initialBackoffMs : entry.notBefore;
@@ -193,39 +201,15 @@ export function createBatchFetcher(options: BatchFetcherOptions): BatchFetcher {
     if (Number.isFinite(earliest) && !stopped) cancelWake = clock.after(earliest - now, scheduleRequests);
   }
 
-  /**
-   * Asks the leader of a patient view for all that keeps this member from voting, whoever else is being asked. A correct
-   * leader has its block's batches and has executed those before, whereas faulty holders may answer slowly in turn.
-   */
-  function askPatientLeader(): void {
-    const { isPatient, view, rounds } = state();
-    const round = isPatient ? rounds.get(view) : undefined;
-    if (!round?.proposal || round.own.notarize !== undefined || round.leader === membership().self) return;
-    if (requests.values().some(({ seat }) => seat === round.leader)) return;
-    const isDue = ([digest, entry]: readonly [Digest, FetchState]) =>
-      entry.leaderAskedIn !== view &&
-      !(entry.lost || entry.offered || entry.payer !== undefined) &&
-      !batchReceiver.isProcessing(digest) &&
-      !isPostponed(options, digest, entry);
-    const due = [...wanted.entries().filter(isDue).take(limits.replyBatches)];
-    for (const [, entry] of due) entry.leaderAskedIn = view;
-    if (due.length > 0)
-      void fetchFrom(
-        round.leader,
-        due.map(([digest]) => digest),
-      );
-  }
-
   async function fetchFrom(seat: SeatIndex, digests: readonly Digest[]): Promise<void> {
     const members = membership();
     const peer = peerAt(options, seat);
     if (peer === undefined) return;
     const request = { seat, isLate: false };
     requests.add(request);
-    for (const digest of digests) {
-      const entry = wanted.get(digest);
-      if (entry) entry.busy = true;
-    }
+    const { view, rounds } = state();
+    const change = { busy: true, ...(rounds.get(view)?.leader === seat && { leaderAskedIn: view }) };
+    for (const digest of digests) Object.assign(wanted.get(digest) ?? {}, change);
     // A reply may arrive after its batches were given up. Their announcer is still charged.
     const entries = new Map(digests.map((digest) => [digest, wanted.get(digest)]));
     const payerOf = (digest: Digest) => (wanted.get(digest) ?? entries.get(digest))?.payer;
@@ -261,7 +245,8 @@ export function createBatchFetcher(options: BatchFetcherOptions): BatchFetcher {
       entry.busy = false;
       entry.attempts += 1;
       entry.asked.add(seat);
-      if ((entry.payer !== undefined || entry.offered) && entry.attempts >= maxAnnouncedAttempts) wanted.delete(digest);
+      if ((entry.payer !== undefined || entry.attested) && entry.attempts >= maxAnnouncedAttempts)
+        wanted.delete(digest);
       if (nextHolder(entry) !== undefined) continue;
       const rounds = Math.floor(entry.attempts / entry.asked.size);
       entry.asked.clear();
@@ -306,6 +291,37 @@ export function createBatchFetcher(options: BatchFetcherOptions): BatchFetcher {
 }
 
 /**
+ * Returns the requests for all that keeps a patient member from voting, whoever else is being asked. A correct leader has
+ * its block's batches and has executed those before, whereas faulty holders may answer slowly in turn.
+ */
+function requestsToLeader(
+  options: BatchFetcherOptions,
+  wanted: ReadonlyMap<Digest, FetchState>,
+  open: ReadonlySet<{ readonly seat: SeatIndex }>,
+): readonly (readonly [SeatIndex, readonly Digest[]])[] {
+  const { state, membership, batchReceiver, limits } = options;
+  const { isPatient, view, rounds, finalized, executed } = state();
+  const round = isPatient ? rounds.get(view) : undefined;
+  if (!round?.proposal || round.own.notarize !== undefined || round.leader === membership().self) return [];
+  if (finalized.height - (executed.at(-1)?.height ?? 0) > maxBlocksBehind) return [];
+  const isDue = ([digest, entry]: readonly [Digest, FetchState]) =>
+    entry.leaderAskedIn !== view &&
+    !(entry.lost || entry.attested || entry.payer !== undefined) &&
+    !batchReceiver.isProcessing(digest) &&
+    !isPostponed(options, digest, entry);
+  const room = Math.max(0, maxLeaderRequests - [...open].filter(({ seat }) => seat === round.leader).length);
+  const due = [...wanted].filter(isDue).map(([digest]) => digest);
+  return inReplies(due, limits)
+    .slice(0, room)
+    .map((digests) => [round.leader, digests]);
+}
+
+/** Splits the digests into groups that one reply can answer. */
+export function inReplies(digests: readonly Digest[], { replyBatches }: Pick<Limits, "replyBatches">): Digest[][] {
+  return [...Map.groupBy(digests, (_, at) => Math.floor(at / replyBatches)).values()];
+}
+
+/**
  * Returns a function that gives the next member to ask for a batch: likely holders first, then the others, and members
  * that were of no use last. It ranks the members once, because a faulty leader can name hundreds of batches.
  */
@@ -324,13 +340,12 @@ function createHolderChooser(
 
 /** Handles what one member says of batches that no block needs yet, within that member's bounds. */
 function createHintHandlers(
-  { clock, membership, state, batches, quotas, limits }: BatchFetcherOptions,
+  { clock, membership, batches, quotas, limits }: BatchFetcherOptions,
   wanted: ReadonlyMap<Digest, FetchState>,
   request: (digest: Digest, holders: readonly SeatIndex[], change: Partial<FetchState>) => void,
-): Pick<BatchFetcher, "announced" | "offered"> {
+): Pick<BatchFetcher, "announced" | "attested"> {
   const isFull = (isOwn: (entry: FetchState) => boolean) =>
     [...wanted.values()].filter(isOwn).length >= maxAnnouncedPerMember;
-  const isUnknown = (digest: Digest) => !batches.isHeld(digest) && !state().finalBatches.has(digest);
   const later = () => clock.now().monotonic + announcedDelayMs;
   return {
     announced(by, digest, holders) {
@@ -340,14 +355,12 @@ function createHintHandlers(
       if (isFull((entry) => entry.payer === payer) || !quotas.hasCapacity(payer, largest)) return;
       request(digest, holders, { payer, notBefore: later() });
     },
-    offered(by, digests) {
+    attested(by, digest) {
       const leader = membership().seats[by]?.member.id;
       if (leader === undefined) return;
-      for (const digest of digests) {
-        if (wanted.has(digest)) wanted.get(digest)?.holders.add(by);
-        else if (isUnknown(digest) && !isFull((entry) => entry.offered && entry.leader === leader))
-          request(digest, [by], { leader, offered: true, notBefore: later() });
-      }
+      if (wanted.has(digest)) wanted.get(digest)?.holders.add(by);
+      else if (!isFull((entry) => entry.attested && entry.leader === leader))
+        request(digest, [by], { leader, attested: true, notBefore: later() });
     },
   };
 }
@@ -359,11 +372,11 @@ function createHintHandlers(
 function isNeeded(
   { state, batches, quotas }: BatchFetcherOptions,
   digest: Digest,
-  { final, payer, lost, offered, leader = "" }: FetchState,
+  { final, payer, lost, attested, leader = "" }: FetchState,
 ): boolean {
   const isExecutable = batches.lacks(digest) !== undefined;
   if (lost) return isExecutable;
-  if (offered) return quotas.leaderHasCapacity(leader);
+  if (attested) return quotas.leaderHasCapacity(leader);
   if ((final && !isExecutable) || payer !== undefined) return true;
   return state().fetchingBatches.has(digest) || isFinal(state(), digest);
 }
@@ -414,14 +427,18 @@ function peerAt({ membership, catchUp }: BatchFetcherOptions, seat: SeatIndex): 
   return (others.find(({ member }) => member.id === id) ?? others[seat % others.length])?.peer;
 }
 
-function requestFrom({ network, limits }: BatchFetcherOptions, peer: PeerName, digests: readonly Digest[]) {
+export function requestFrom(
+  { network, limits }: Pick<BatchFetcherOptions, "network" | "limits">,
+  peer: PeerName,
+  digests: readonly Digest[],
+) {
   const bytes = encodeFetchBatches({ digests, private: true, height: height(0) });
   return network.request(peer, "fetch-batches", bytes, limits.requestTimeoutMs);
 }
 
 /** Returns the digests that the member's answer covers. An answer that grows too large is cut short. */
-async function handleReply(
-  options: BatchFetcherOptions,
+export async function handleReply(
+  options: Pick<BatchFetcherOptions, "batchReceiver" | "penalizePeer">,
   peer: PeerName,
   digests: readonly Digest[],
   reply: Reply,
@@ -440,7 +457,7 @@ async function handleReply(
  * covers all, and is read no further.
  */
 async function receiveBatches(
-  { batchReceiver, penalizePeer }: BatchFetcherOptions,
+  { batchReceiver, penalizePeer }: Pick<BatchFetcherOptions, "batchReceiver" | "penalizePeer">,
   peer: PeerName,
   digests: readonly Digest[],
   pushes: readonly BatchPush[],

@@ -13,6 +13,7 @@ import type { State } from "../../../../protocol/consensus/state.ts";
 import type { Digest, SeatIndex } from "../../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../../protocol/crypto/hash.ts";
 import type { ChainView } from "../../chain/executed-state-view.ts";
+import type { Membership } from "../../chain/seat-mapping.ts";
 import type { PeerName } from "../../io-interfaces.ts";
 import type { DriverContext } from "../../options.ts";
 import { measureSteps } from "../../stage-timing.ts";
@@ -32,6 +33,8 @@ export interface FetchCauses {
   readonly payerOf: (digest: Digest) => PeerName | undefined;
   /** Returns the name of the seat whose block needs it, if the core asked for it. */
   readonly leaderOf: (digest: Digest) => string | undefined;
+  /** True if that seat has only offered them, so that no block needs them yet. */
+  readonly isOffered?: true;
 }
 
 export interface BatchReceiver {
@@ -51,7 +54,7 @@ export interface BatchReceiverOptions
   extends Pick<DriverContext, "clock" | "runCooperatively" | "membership" | "feed" | "observe"> {
   readonly batches: BatchStore;
   readonly chain: () => ChainView;
-  readonly quotas: Pick<Quotas, "hasCapacity" | "charge" | "chargeLeader">;
+  readonly quotas: Pick<Quotas, "hasCapacity" | "charge" | "chargeLeader" | "chargeOffer">;
   readonly state: () => Pick<State, "finalBatches">;
 }
 
@@ -68,6 +71,7 @@ interface AdmittedBatch {
   readonly inside: boolean;
   readonly payer?: PeerName | undefined;
   readonly leader?: string | undefined;
+  readonly isOffered?: boolean | undefined;
 }
 
 export function createBatchReceiver(options: BatchReceiverOptions): BatchReceiver {
@@ -127,11 +131,12 @@ export function createBatchReceiver(options: BatchReceiverOptions): BatchReceive
       // The author may be in another epoch, in which it counts this member as a holder in the zone.
       return privates.every(({ message }) => batches.hasPrivate(toHex(message))) ? { kind: "held" } : notKept;
     },
-    async receiveFetched(push, isWanted, { payerOf, leaderOf }) {
+    async receiveFetched(push, isWanted, { payerOf, leaderOf, isOffered }) {
       const batch = admitBatch(await inSteps(undefined, checkPeerBatch(push.batch)), isWanted, options);
       if ("kind" in batch) return batch;
       const { digest } = batch.batch;
-      return processOnce({ ...batch, payer: payerOf(digest), leader: leaderOf(digest) }, push.privates, undefined);
+      const cause = { payer: payerOf(digest), leader: leaderOf(digest), isOffered };
+      return processOnce({ ...batch, ...cause }, push.privates, undefined);
     },
     isProcessing: (digest) => processing.has(digest),
   };
@@ -145,7 +150,7 @@ async function storeBatch(
   creator: SeatIndex | undefined,
 ): Promise<ReceiveResult> {
   const { clock, runCooperatively, batches, membership, feed, observe } = options;
-  const { batch, zone, payer } = admitted;
+  const { batch, zone } = admitted;
   const { digest } = batch;
   if (!chargeQuota(options, admitted)) return quotaExceeded;
   const stored: StoredBatch = { batch, authenticUnder: batch.messages.map(() => undefined) };
@@ -161,10 +166,14 @@ async function storeBatch(
     feed({ kind: "batch-partial", batch: referenceOf(batch, zone) });
     return payloadsMissing;
   }
-  // The member charged for a batch has claimed to hold it.
-  const author = payer === undefined ? creator : membership().seatOf(payer);
-  feed({ kind: "batch-held", batch: referenceOf(batch, zone), creator: author });
+  feed({ kind: "batch-held", batch: referenceOf(batch, zone), creator: authorOf(admitted, membership()) ?? creator });
   return { kind: "held" };
+}
+
+/** Returns the member that is charged for a batch and has claimed to hold it. Leaders take each member's in turn. */
+function authorOf({ payer, leader, isOffered }: AdmittedBatch, { seatOf, seats }: Membership): SeatIndex | undefined {
+  if (payer !== undefined) return seatOf(payer);
+  return isOffered ? seats.find(({ member }) => member.id === leader)?.seat : undefined;
 }
 
 /** Admits a well-formed batch, if this member can validate it. */
@@ -183,13 +192,17 @@ function admitBatch(
 }
 
 /** Charges a batch to its payer, or to the leader that proposed it. Returns false if the payer's quota is exhausted. */
-function chargeQuota({ quotas, state }: BatchReceiverOptions, { batch, payer, leader }: AdmittedBatch): boolean {
+function chargeQuota(
+  { quotas, state }: BatchReceiverOptions,
+  { batch, payer, leader, isOffered }: AdmittedBatch,
+): boolean {
   // A final block may have the batch already. Nothing would end the charge then.
   if (state().finalBatches.has(batch.digest)) return true;
   // Private bytes count also where only others store them. Members of a residency zone would otherwise charge a leader
   // outside it for what it could not see.
   const bytes = batch.bytes.length + batch.privateBytes;
   if (payer !== undefined) return quotas.charge(payer, batch.digest, bytes);
+  if (leader !== undefined && isOffered) return quotas.chargeOffer(leader, batch.digest, bytes);
   if (leader !== undefined) quotas.chargeLeader(leader, batch.digest, bytes);
   return true;
 }

@@ -21,6 +21,13 @@ export interface Quotas {
   chargeLeader(leader: string, digest: Digest, bytes: number): void;
   /** Returns whether this leader's account has capacity, so that its proposals may bring further batches. */
   leaderHasCapacity(leader: string): boolean;
+  /** Returns whether a batch of this size would be taken now from the offers of the seat with this name. */
+  offersHaveCapacity(seat: string, bytes: number): boolean;
+  /**
+   * Charges a batch that came only because this seat offered it, like `chargeLeader` but to an account that is as large as
+   * a member's. Returns false and changes nothing if that is exhausted.
+   */
+  chargeOffer(seat: string, digest: Digest, bytes: number): boolean;
   /** Returns the member that was charged when the batch arrived, also after `release`; undefined after a restart. */
   payerOf(digest: Digest): PeerName | undefined;
   /** Releases the quota of batches that are in a final block. */
@@ -51,7 +58,7 @@ export interface QuotasOptions {
 }
 
 interface Charge {
-  /** Undefined if the batch came for a leader's block. */
+  /** Undefined if the batch came for a leader's block, or by an offer. */
   readonly member?: PeerName;
   /** Name of the member's seat, which new keys do not change, or of its account as a leader. */
   readonly account: string;
@@ -67,6 +74,8 @@ const maxPayers = 2 * maxIndexedBatches;
 const penaltyMs = 600_000;
 
 const leaderAccount = (leader: string) => `leader ${leader}`;
+/** A member offers what others have made, so this must not use up the quota for its own batches. */
+const offerAccount = (seat: string) => `offers ${seat}`;
 
 /**
  * Counts the bytes that accounts' batches repeat. Clients may send a message to every member at once, so an honest one
@@ -128,6 +137,16 @@ export function createQuotas({ clock, membership, limits, isFull }: QuotasOption
     else used.delete(account);
   }
 
+  function chargeWithoutAuthor(account: string, digest: Digest, bytes: number): void {
+    const before = charged.get(digest);
+    if (before && (before.member !== undefined || before.bytes >= bytes)) return;
+    if (before) removeCharge(digest, before);
+    addTimedCharge(penaltyMs, digest, { account, bytes });
+  }
+
+  const offersHaveCapacity = (seat: string, bytes: number) =>
+    !isFull?.() && accountHasCapacity(offerAccount(seat), bytes);
+
   function release(digests: readonly Digest[]): void {
     for (const digest of digests) {
       const charge = charged.get(digest);
@@ -137,14 +156,16 @@ export function createQuotas({ clock, membership, limits, isFull }: QuotasOption
 
   return {
     hasCapacity: (member, bytes) => !isFull?.() && accountHasCapacity(accountOf(member), bytes),
-    chargeLeader(leader, digest, bytes) {
-      const before = charged.get(digest);
-      if (before && (before.member !== undefined || before.bytes >= bytes)) return;
-      if (before) removeCharge(digest, before);
-      addTimedCharge(penaltyMs, digest, { account: leaderAccount(leader), bytes });
+    chargeLeader: (leader, digest, bytes) => chargeWithoutAuthor(leaderAccount(leader), digest, bytes),
+    offersHaveCapacity,
+    chargeOffer(seat, digest, bytes) {
+      const fits = offersHaveCapacity(seat, bytes);
+      if (fits) chargeWithoutAuthor(offerAccount(seat), digest, bytes);
+      return fits;
     },
     leaderHasCapacity(leader) {
       // Byzantine members can make an honest leader propose batches sent only to it, up to all their quotas together.
+      // They are less than a third, so there is room for what they offer too.
       const { count, bytes } = usedBy(leaderAccount(leader));
       return count < maxIndexedBatches && bytes < limits.pendingBytesPerPeer * membership().seats.length;
     },

@@ -1,45 +1,17 @@
-/** `npm run attack`: searches for what faulty members can do to delay payments. Ends with `N passed, N failed`. */
-import { availableParallelism } from "node:os";
-import { exitWithUsage, parseScriptArguments } from "../../../lib/script-arguments.ts";
-import { runInWorkers, serveJobs } from "../workers.ts";
+/** `npm run simulate -- --adversary`: searches for what faulty members can do to delay payments, or replays one plan. */
+import { exitWithUsage } from "../../../lib/script-arguments.ts";
+import { runInWorkers, type Work } from "../workers.ts";
 import { type LayoutName, layoutNames } from "./layouts.ts";
 import { planSchema } from "./plan.ts";
 import { createSearch, type Finding, type Search } from "./search.ts";
 import { runTrial, type Trial } from "./trial.ts";
 import { noOutcome, type Outcome, severityOf, type Wait } from "./waits.ts";
 
-const help = `npm run attack -- [--minutes M] [--layout NAME]… [--seed S] [--workers N]
-npm run attack -- --layout NAME --plan JSON
-
-  --minutes M    search for M minutes, which the layouts share (default 2)
-  --layout NAME  attack only these (default: all):
-                 ${layoutNames.join(", ")}
-  --seed S       with one worker, a seed repeats its search (default: taken from the clock)
-  --workers N    processes that run plans (default: one for each core, ${availableParallelism()} here)
-  --plan JSON    replay one plan, as a search prints it
-
-A layout fails if a payment waits longer than docs/internals/consensus.md allows.
-Exit code: 0 all passed, 1 some failed, 2 wrong arguments.
-`;
-
-const { values } = parseScriptArguments(help, {
-  options: {
-    minutes: { type: "string", default: "2" },
-    layout: { type: "string", multiple: true, default: [...layoutNames] },
-    seed: { type: "string", default: String(Date.now() % 2 ** 32) },
-    workers: { type: "string", default: String(availableParallelism()) },
-    plan: { type: "string" },
-    worker: { type: "boolean", default: false },
-  },
-});
-
-const chosen = values.layout.map(
-  (name): LayoutName => layoutNames.find((known) => known === name) ?? exitWithUsage(`there is no layout ${name}`),
-);
-
-function positive(name: "minutes" | "seed" | "workers"): number {
-  const value = Number(values[name]);
-  return value > 0 ? value : exitWithUsage(`--${name} is a number above 0`);
+/** Returns the layouts with these names, or all without any. */
+export function parseLayouts(names: readonly string[] = layoutNames): readonly LayoutName[] {
+  return names.map(
+    (name) => layoutNames.find((known) => known === name) ?? exitWithUsage(`there is no layout ${name}`),
+  );
 }
 
 const seconds = (ms: number) => `${(ms / 1000).toFixed(1)} s`;
@@ -54,7 +26,7 @@ function describe({ layout, plan, outcome }: Finding): string {
     `${lostViews} views of correct leaders lost`,
     `${overtakingBlocks} of ${blocks} blocks passed one payment by`,
   ];
-  return `${failure ?? waits.join(", ")}\n    npm run attack -- --layout ${layout} --plan '${JSON.stringify(plan)}'`;
+  return `${failure ?? waits.join(", ")}\n    npm run simulate -- --adversary --layout ${layout} --plan '${JSON.stringify(plan)}'`;
 }
 
 /** Takes the most severe outcome of each layout. */
@@ -64,7 +36,8 @@ function end(outcomes: readonly Outcome[]): never {
   process.exit(failed === 0 ? 0 : 1);
 }
 
-async function replay(layout: LayoutName, text: string): Promise<never> {
+export async function replayPlan([layout, other]: readonly LayoutName[], text: string): Promise<never> {
+  if (!layout || other) return exitWithUsage("--plan needs one --layout");
   const plan = await Promise.try(() => planSchema.parse(JSON.parse(text))).catch(() =>
     exitWithUsage("--plan is no plan"),
   );
@@ -77,20 +50,25 @@ const progressIntervalMs = 60_000;
 
 const mostSevere = ({ worst }: Search): Outcome => worst.get("closest to its bound")?.outcome ?? noOutcome;
 
-async function searchAll(): Promise<never> {
-  const searches = chosen.map((layout) => ({ layout, search: createSearch(layout, positive("seed")), spentMs: 0 }));
-  const deadline = performance.now() + 60_000 * positive("minutes");
+interface SearchOptions extends Pick<Work<Trial, Outcome>, "script" | "args" | "workers"> {
+  readonly layouts: readonly LayoutName[];
+  readonly seed: number;
+  /** Time after which no further plan is tried, ms. The layouts share it equally, and each gets at least one plan. */
+  readonly limitMs: number;
+}
+
+export async function searchPlans({ layouts, seed, limitMs, ...processes }: SearchOptions): Promise<never> {
+  const searches = layouts.map((layout) => ({ layout, search: createSearch(layout, seed), spentMs: 0 }));
+  const deadline = performance.now() + limitMs;
   const begunAt = new WeakMap<Trial, number>();
-  console.log(`seed ${values.seed}`);
+  console.log(`seed ${seed}`);
   setInterval(() => {
     const plans = searches.reduce((sum, { search }) => sum + search.trials, 0);
     const severity = Math.max(...searches.map(({ search }) => severityOf(mostSevere(search))));
     console.log(`${plans} plans so far; the worst wait was ${Math.round(100 * severity)} % of its bound`);
   }, progressIntervalMs).unref();
   await runInWorkers<Trial, Outcome>({
-    script: import.meta.filename,
-    args: [],
-    workers: positive("workers"),
+    ...processes,
     next() {
       const due = searches.filter(({ search }) => search.trials === 0 || performance.now() < deadline);
       const trial = due.toSorted((a, b) => a.spentMs - b.spentMs)[0]?.search.next();
@@ -110,8 +88,3 @@ async function searchAll(): Promise<never> {
   }
   return end(searches.map(({ search }) => mostSevere(search)));
 }
-
-if (values.worker) serveJobs(runTrial);
-else if (values.plan === undefined) await searchAll();
-else if (chosen.length === 1) await replay(chosen[0]!, values.plan);
-else exitWithUsage("--plan needs one --layout");

@@ -4,6 +4,8 @@ import { buildProposalTransaction } from "../ledger/state/governance/transaction
 import { decisionOf, governor } from "../ledger/testing/chain.ts";
 import { evidenceMagic } from "./governance/transaction-header.ts";
 import { selectGovernance } from "./governance-selection.ts";
+import { electLeader } from "./leader-election.ts";
+import { roundOf } from "./state.ts";
 import {
   casts,
   config,
@@ -12,7 +14,7 @@ import {
   startMember,
   block as toBlock,
 } from "./testing/single-member-harness.ts";
-import { type Effect, type GovernanceTransaction, view } from "./types.ts";
+import { type Effect, type GovernanceTransaction, seatIndex, type View, view } from "./types.ts";
 
 const actions = {
   close: { kind: "set-parameters", parameters: {} },
@@ -54,6 +56,21 @@ test("after a view that failed with a change of the epoch, the next leader leave
   expect(inNextView()).toEqual([funding, change]);
   one.feed(propose(toBlock(1, { body: { governance: [change] } })));
   expect(inNextView()).toEqual([funding]);
+});
+
+test.each([0, 3, 8])("a primary that fails with changes on purpose cannot keep them out, after %i draws", (drawn) => {
+  const withRoles = { ...config, preferred: [seatIndex(0)], drawn };
+  const one = startMember(withRoles, seatIndex(1));
+  const change = decision(0, "close");
+  one.feed({ kind: "governance", transaction: change, chargedTo: "" });
+  const failed = [1, 2, 3]
+    .map(view)
+    .map((at) => ({ ...roundOf(one.state(), at), giveUp: "invalid-proposal" as const }));
+  const rounds = new Map(failed.map((round) => [round.view, round]));
+  const carries = (at: View) =>
+    selectGovernance({ ...one.state(), rounds, view: at }, config.anchor.hash, []).length > 0;
+  const views = Array.from({ length: 32 }, (_, n) => view(4 + n)).filter(carries);
+  expect(views.map((at) => electLeader(withRoles, at) === 0)).toEqual([false, false]);
 });
 
 /** Returns a request of a bank: its number, then as many bytes as it takes. */

@@ -13,6 +13,7 @@ import {
   laneOf,
   sameBytes,
 } from "./governance/transaction-header.ts";
+import { isSixteenth } from "./leader-election.ts";
 import { lateViews } from "./parameters.ts";
 import { type Draft, ignoreInput, roundOf, type State } from "./state.ts";
 import type { Block, Digest, GovernanceTransaction } from "./types.ts";
@@ -117,17 +118,17 @@ function hasFailedWithChange({ notarization, finalization, proposal, giveUp }: R
   return proposal ? proposal.block.body.governance.some(isChange) : giveUp === "invalid-proposal";
 }
 
-/** Failed changes within `lateViews` views after which only one view in `retryViews` carries a change. */
+/** Failed changes within `lateViews` views after which only one view in 16 carries a change. */
 const maxFailedChanges = 3;
-const retryViews = 16;
 
 /**
  * Returns whether this view's leader leaves out pooled changes of the epoch. Members may disagree for days on whether
  * one leaves a live quorum, and each failed view doubles the timeout for which payments wait. Some views are never
- * affected, because a faulty leader can fail on purpose to put off its expulsion.
+ * affected, because a faulty leader can fail on purpose to put off its expulsion. With roles they must not be
+ * the views of a preferred seat.
  */
-function areChangesHeldBack({ governance, rounds, view }: State): boolean {
-  if (view % retryViews === 0 || !governance.some(({ transaction }) => isChange(transaction))) return false;
+function areChangesHeldBack({ config, governance, rounds, view }: State): boolean {
+  if (isSixteenth(config, view) || !governance.some(({ transaction }) => isChange(transaction))) return false;
   const recent = [...rounds.values()].filter((round) => round.view < view && round.view >= view - lateViews);
   const failed = recent.filter(hasFailedWithChange);
   return failed.length >= maxFailedChanges || failed.some((round) => round.view === view - 1);

@@ -44,6 +44,10 @@ export function turnsBetween(config: LeaderSchedule, from: number, to: number): 
   return turnOf(positionOf(config, to)) - turnOf(positionOf(config, from));
 }
 
+/** Returns whether the view is the last of two cycles. That is one view in 16, and never a preferred seat's. */
+export const isSixteenth = (config: LeaderSchedule, view: View): boolean =>
+  (positionOf(config, view) + 1) % (2 * cycleViews) === 0;
+
 /** Returns the view in which this view's turn began. It is below 1 if that was in an earlier epoch. */
 export function firstViewOfTurn(config: LeaderSchedule, view: View): number {
   const offset = positionOf(config, view) % cycleViews;

@@ -16,7 +16,6 @@ import { mayReach } from "./time-gap.ts";
 import { reportTurn } from "./turn-timing.ts";
 import type { Block, Body, CoverageChange, Header, Time } from "./types.ts";
 import { height as toHeight, view as toView } from "./types.ts";
-import type { Round } from "./view-state.ts";
 import { currentTimeout, followsFailedView } from "./view-timers.ts";
 import { powerOf } from "./voting-power.ts";
 
@@ -42,8 +41,8 @@ export function proposeCurrent(draft: Draft): void {
   const pair = selectStateRoot(state, parent);
   const lagging = parent.height - pair.rootHeight > state.config.parameters.maxExecutionLag;
   const full = parent.closing ? emptyBody : fillBody(state, parent, chain.blocks, lagging, time.monotonic);
-  const isStalled = isRefused(state.rounds.get(toView(state.view - 1))) && time.wall - parent.time > stalledAfterMs;
-  const body = paymentsFirst(state, full) ?? (isStalled ? governanceFirst(full) : full);
+  const isStalled = wasRefused(state) && time.wall - parent.time > stalledAfterMs;
+  const body = isStalled ? governanceFirst(full) : full;
   const wanted = body.batches.length > 0 || body.governance.length > 0 || body.coverage.length > 0;
   if (!wanted) {
     const wait = payloadWaitMs(state, parent, lagging, time);
@@ -83,22 +82,10 @@ export function proposeCurrent(draft: Draft): void {
   });
 }
 
-/** Returns whether the view had a block and ended without it. */
-const isRefused = (round: Round | undefined): boolean =>
-  round?.proposal !== undefined && round.nullification !== undefined && round.notarization === undefined;
-
-const changesSet = ({ governance }: Body): boolean => governance.at(-1)?.closesEpoch === true;
-
-/**
- * Leaves out a change of the set if the last refused block had one, and these payments were waiting already. Voters refuse
- * a change that needs a member which they do not see voting, and a faulty member can hide from just one of them.
- */
-function paymentsFirst({ rounds, payload }: State, body: Body): Body | undefined {
-  if (!changesSet(body)) return undefined;
-  const [last] = [...rounds.values()].filter(isRefused).sort((a, b) => b.view - a.view);
-  if (!last?.proposal || !changesSet(last.proposal.block.body)) return undefined;
-  const hasWaited = body.batches.some(({ digest }) => payload.get(digest)!.dueAt <= (last.proposalAt ?? 0));
-  return hasWaited ? { ...body, governance: body.governance.slice(0, -1) } : undefined;
+/** Returns whether the last view had a block and ended without it. */
+function wasRefused(state: State): boolean {
+  const last = state.rounds.get(toView(state.view - 1));
+  return last?.proposal !== undefined && last.nullification !== undefined && last.notarization === undefined;
 }
 
 /** Age of the parent from which a refused block is followed by one with governance alone. */

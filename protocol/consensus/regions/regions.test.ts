@@ -101,11 +101,15 @@ function finalize(one: TestMember, from: Block, count: number, signers: readonly
 }
 
 describe("suspicions", () => {
-  test("are withdrawn when the region signs again, so silences months apart do not add up", () => {
+  test.each([
+    ["months apart, silences do not add up", 4_000, "nullify"],
+    ["a moment later, a correct leader's block may still act on them", 100, "notarize"],
+  ])("are withdrawn when the region signs again: %s", (_name, afterMs, reaction) => {
     const one = startMember();
     one.feed(propose(first));
     one.feed(certified("finalize", 1, first, [b, c, self]));
     for (const seat of [b, c]) one.feed(suspect(seat, a));
+    one.wait(afterMs);
     const last = finalize(one, first, 1, [a, b, c, self].sort());
     expect(one.state().coverage.slots.get(regionSlotName(suspicion(b, a)))).toBeUndefined();
     const { signer: _, ...ballot } = suspicion(b, a);
@@ -114,8 +118,9 @@ describe("suspicions", () => {
       regions: [regionOf(a)],
       certificate: { ...ballot, signers: [b, c, self] },
     } as const;
+    one.stepWall(last.header.time - 100_000 - afterMs);
     const degrading = childOf(last, { body: { coverage: [change] } });
-    expect(casts(one.feed(propose(degrading)))).toEqual([`nullify ${degrading.header.view}`]);
+    expect(casts(one.feed(propose(degrading)))).toEqual([`${reaction} ${degrading.header.view}`]);
   });
 
   test("are answered with the region's signature, whatever finalizations a degraded region shows instead", () => {

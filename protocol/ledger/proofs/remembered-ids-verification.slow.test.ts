@@ -1,9 +1,11 @@
 import { describe, expect, test } from "vitest";
 import { createMemoryIds } from "../state/remembered-ids/in-memory.ts";
+import { receiptsRootKind } from "../state/remembered-ids/kinds.ts";
 import { placeOf, tagOf } from "../state/remembered-ids/layout.ts";
 import type { RememberedIds } from "../state/remembered-ids/store.ts";
 import { batchOf, bundle, delegating, message, testChain } from "../testing/chain.ts";
 import { eraBlocks, type History } from "../trees/receipt-history-tree.ts";
+import { receiptsRoot } from "../trees/receipt-tree.ts";
 import { createIdChecker, exportedIdBytes } from "./remembered-ids-verification.ts";
 
 /** Creates a chain and records its ids as a peer's export gives them. */
@@ -94,6 +96,19 @@ describe("remembered ids of a peer", () => {
     const beyond = (exported[0] ?? new Uint8Array(0)).slice();
     beyond[20] = 200;
     expectWrong([...exported, beyond], "of no block");
+  });
+
+  test("are wrong with a receipts root for an empty block, although that gives the same leaf", () => {
+    const { history, exported } = runSampleChain();
+    const root = receiptsRoot(new Uint8Array(0));
+    const halves = [0, 1].map((half) => {
+      const id = Buffer.concat([root.subarray(16 * half, 16 * half + 16)], exportedIdBytes);
+      for (const [at, word] of [tagOf(receiptsRootKind, 0), 2, half].entries())
+        id.writeUInt32LE(word >>> 0, 16 + 4 * at);
+      return id;
+    });
+    const third = exported.findIndex((id) => id[20] === 3);
+    expect(check(history, 0, exported.toSpliced(third, 0, ...halves))).toBe("the ids of block 2 make no block");
   });
 
   test("are compared era by era once the oldest eras are forgotten", () => {

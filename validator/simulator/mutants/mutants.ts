@@ -13,6 +13,7 @@ import { linkMutants } from "./catalog/link.ts";
 import { nettingMutants } from "./catalog/netting.ts";
 import { overloadMutants } from "./catalog/overload.ts";
 import { pacingMutants } from "./catalog/pacing.ts";
+import { patienceMutants } from "./catalog/patience.ts";
 import { peerMutants } from "./catalog/peer.ts";
 import { pendingMutants } from "./catalog/pending.ts";
 import { reputationMutants } from "./catalog/reputation.ts";
@@ -244,6 +245,7 @@ export const mutants: readonly Mutant[] = [
   ...singleMemberMutants,
   ...reputationMutants,
   ...pacingMutants,
+  ...patienceMutants,
   ...overloadMutants,
   ...keyMutants,
   ...zoneMutants,

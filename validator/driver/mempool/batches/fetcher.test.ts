@@ -116,6 +116,25 @@ test("the announcer of a batch is charged for it, even if it arrives after the l
   expect(paying).toEqual([peers[6]]);
 });
 
+test("a patient member asks the leader for a whole block at once, while a slow member is being asked", async () => {
+  const round = { leader: 3, proposal: undefined as object | undefined, own: {} };
+  const batches = Array.from({ length: 256 }, (_, n) => ({ digest: digestOf(n) }));
+  const fetchingBatches = new Map(batches.map(({ digest }) => [digest, "a leader"]));
+  const chain = { finalized: { height: 0 }, executed: [], finalBatches: new Map(), awaitedBatches: new Map() };
+  const { world, peers, asked, fetch } = createTestFetcher(4, () => new Promise(() => {}), {
+    state: () => ({ ...chain, fetchingBatches, isPatient: true, view: 1, rounds: new Map([[1, round]]) }),
+    batches: { isHeld: () => false, lacks: () => undefined },
+    batchReceiver: { isProcessing: () => false },
+    quotas: { leaderHasCapacity: () => true },
+  });
+  fetch(batches, [seatIndex(1)]);
+  await world.runFor(100);
+  expect(new Set(asked)).toEqual(new Set([peers[1]]));
+  round.proposal = {};
+  await world.runFor(50);
+  expect(asked.filter((peer) => peer === peers[3])).toHaveLength(16);
+});
+
 test("however many members are silent, the others are asked within a second", async () => {
   const { world, peers, asked, fetch } = lackingAll(() => new Promise(() => {}));
   for (const [n, silent] of [1, 1, 2, 2].entries()) fetch([{ digest: digestOf(n) }], [seatIndex(silent)]);

@@ -174,11 +174,7 @@ export function createBatchFetcher(options: BatchFetcherOptions): BatchFetcher {
       if (batches.isHeld(digest) || !isNeeded(options, digest, entry)) wanted.delete(digest);
     for (const [seat, digests] of requestsToLeader(options, wanted, requests)) void fetchFrom(seat, digests);
     for (const [digest, entry] of wanted) {
-      if (entry.busy) {
-        // A proposal may arrive meanwhile, whose leader is then asked too.
-        earliest = Math.min(earliest, now + recheckMs);
-        continue;
-      }
+      if (entry.busy) continue;
       // The batch has arrived from its author and is being verified, which takes a while for a large one.
       const waits = batchReceiver.isProcessing(digest) || isPostponed(options, digest, entry);
       const notBefore = waits ? now + initialBackoffMs : entry.notBefore;
@@ -198,6 +194,8 @@ export function createBatchFetcher(options: BatchFetcherOptions): BatchFetcher {
       // An unresponsive member occupies at most half of the request slots, until it counts as slow.
       if (prompt.filter((request) => request.seat === seat).length < maxConcurrency / 2) void fetchFrom(seat, digests);
     }
+    // A proposal may arrive while an answer is awaited, and its leader is then asked too.
+    if (requests.size > 0) earliest = Math.min(earliest, now + recheckMs);
     if (Number.isFinite(earliest) && !stopped) cancelWake = clock.after(earliest - now, scheduleRequests);
   }
 

@@ -199,6 +199,15 @@ test("unordered batches from a leader's proposals are bounded, and not charged t
   expect([quotas.leaderHasCapacity("first"), quotas.hasCapacity("b", 10_001)]).toEqual([true, false]);
 });
 
+test("a member's offers have a quota as large as that of its own batches, and blame nobody", () => {
+  const quotas = quotasIn(createSimWorld(1));
+  expect([1, 2, 3].map((n) => quotas.chargeOffer("first", named(n), 10_000))).toEqual([true, true, false]);
+  expect([quotas.hasCapacity("a", 20_000), quotas.leaderHasCapacity("first")]).toEqual([true, true]);
+  expect([quotas.offersHaveCapacity("second", 20_000), quotas.payerOf(named(1))]).toEqual([true, undefined]);
+  quotas.release([named(1)]);
+  expect(quotas.chargeOffer("first", named(3), 10_000)).toBe(true);
+});
+
 test("private payloads that come after their batch are charged, too", () => {
   const { charge, hasCapacity, release, payerOf } = quotasIn(createSimWorld(1));
   const [first, second] = [digest("01".repeat(32)), digest("02".repeat(32))];

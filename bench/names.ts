@@ -10,6 +10,7 @@ export const scenarioNames = [
   "grpc",
   "light",
   "alone",
+  "alone-of-8",
   "idle",
   "files",
   "instant",

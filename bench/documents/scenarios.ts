@@ -3,7 +3,7 @@
 import type { ScenarioName } from "../names.ts";
 import type { Load, Round } from "./round.ts";
 
-export type VariantName = "quickstart" | "screening" | "second-keys" | "exports" | "sites" | "production";
+export type VariantName = "quickstart" | "eight" | "screening" | "second-keys" | "exports" | "sites" | "production";
 
 export interface Scenario {
   readonly variant: VariantName;
@@ -19,11 +19,14 @@ export interface Scenario {
 
 const saturated = (window: number, payments = 1): Load => ({ kind: "closed", window, payments });
 
+const alone = { transport: "grpc", load: { kind: "alone" }, compared: ["p50", "validators"], stretch: 2 } as const;
+
 export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
   post: { variant: "quickstart", transport: "http", load: saturated(1_400) },
   grpc: { variant: "quickstart", transport: "grpc", load: saturated(3_000), compared: ["rate", "gateways"] },
   light: { variant: "quickstart", transport: "grpc", load: { kind: "open", rate: 100 }, compared: ["cores"] },
-  alone: { variant: "quickstart", transport: "grpc", load: { kind: "alone" }, compared: ["p50"], stretch: 2 },
+  alone: { variant: "quickstart", ...alone },
+  "alone-of-8": { variant: "eight", ...alone },
   idle: { variant: "quickstart", transport: "grpc", load: { kind: "idle" }, compared: ["cores"], stretch: 2 },
   files: { variant: "quickstart", transport: "http", load: saturated(4, 1_000) },
   // A payment that times out fails the run, so this window has to drain well within the scheme's ten seconds.

@@ -30,6 +30,8 @@ const bics = [frankfurt, newYork, singapore, stockholm];
 
 const quickstart: Variant = async (launch) => [await launch("quickstart")];
 
+const eight: Variant = async (launch) => [await launch("quickstart", { replicas: 8 })];
+
 const secondKeys: Variant = async (launch) => [
   await launch("quickstart", {}, { prepare: (cluster) => createSecondKeys(cluster, "quickstart", bics) }),
 ];
@@ -97,6 +99,7 @@ const withSecret = (name: string, texts: object): SwarmOptions => ({
 
 const variants: Readonly<Record<VariantName, Variant>> = {
   quickstart,
+  eight,
   screening,
   "second-keys": secondKeys,
   exports: exported,

@@ -23,6 +23,14 @@ export function scheduleRelay(draft: Draft): void {
   scheduleRelayAt(draft, time.monotonic + Math.max(minRelayDelayMs, state.pacemaker.viewDuration?.mean ?? 0));
 }
 
+/** Ends the relay once the last view's block is final with every member's vote, so that the timer wakes nobody. */
+export function cancelNeedlessRelay({ state, effects }: Draft): void {
+  const { shareAt, finalized, view } = state;
+  if (shareAt === undefined || finalized.view !== view - 1 || missingVoters(state, finalized.view).length > 0) return;
+  state.shareAt = undefined;
+  effects.push({ kind: "clear-timer", timer: "share" });
+}
+
 function scheduleRelayAt({ state, time, effects }: Draft, due: number): void {
   if (state.shareAt !== undefined && state.shareAt <= due) return;
   state.shareAt = due;
@@ -44,8 +52,10 @@ export function onShareTimer(draft: Draft): void {
   const { leader, proposal } = roundOf(state, state.view);
   // The next proposal carries the finalization, unless the swarm idles.
   if (!final || (proposal?.finalization !== undefined && proposal.finalization.view >= final.view)) return;
-  // The votes of correct members have gone to all, and are a quorum. One copy makes up for any that were lost.
-  if (leader !== state.self && allFinalized(state, final.view)) return;
+  // If every running member has voted, the correct ones' votes have gone to all, and are a quorum. One copy is enough for
+  // a member that is just coming back.
+  const missing = missingVoters(state, final.view);
+  if (missing.every((seat) => state.gone.has(seat)) && (missing.length === 0 || leader !== state.self)) return;
   const due = state.finalAt + state.config.parameters.settleInterval;
   if (time.monotonic < due) scheduleRelayAt(draft, due);
   else send(final);
@@ -63,8 +73,11 @@ function allEntered(state: State): boolean {
   });
 }
 
-const allFinalized = (state: State, view: View): boolean =>
-  roundOf(state, view).votes.finalize.size === state.config.members.length;
+/** Returns the members whose finalize vote of the view has not come. */
+function missingVoters(state: State, view: View): readonly SeatIndex[] {
+  const { finalize } = roundOf(state, view).votes;
+  return state.config.members.map((_, seat) => seat as SeatIndex).filter((seat) => !finalize.has(seat));
+}
 
 /**
  * Answers a member that has given up on a view in which this one still idles. It may be waiting for a region whose faulty

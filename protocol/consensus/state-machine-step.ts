@@ -18,7 +18,7 @@ import {
   isNewCertificate,
   reevaluateCoverage,
 } from "./certificate-handling.ts";
-import { onShareTimer } from "./certificate-relay.ts";
+import { cancelNeedlessRelay, onShareTimer } from "./certificate-relay.ts";
 import { carryOverClocks, noStall, recordClockSample } from "./clock-skew.ts";
 import { dropGovernance, poolGovernance } from "./governance-selection.ts";
 import { discountRest, onWake } from "./idling.ts";
@@ -179,6 +179,7 @@ function assertProgress(before: State, after: State): void {
 function applyRules(draft: Draft): void {
   assembleAfterGrace(draft);
   advanceFinality(draft);
+  cancelNeedlessRelay(draft);
   finalizeNotarized(draft);
   notarizeCurrent(draft);
   updateViewTimers(draft);

@@ -61,7 +61,7 @@ async function countSteps(members: number, at: "leader" | "other") {
 
 test.each([4, 8, 16])("among %i members a lone payment takes five hops and four syncs", async (members) => {
   const others = members - 1;
-  const expected = { batch: others, proposal: others, vote: 2 * members * others, certificate: others };
+  const expected = { batch: others, proposal: others, vote: 2 * members * others };
   for (const counts of await countSteps(members, "leader")) expect(counts).toEqual({ hops: 5, syncs: 4, ...expected });
   for (const counts of await countSteps(members, "other")) expect(counts).toEqual({ hops: 6, syncs: 4, ...expected });
 });

@@ -271,15 +271,12 @@ export function unorderedBatches(state: State, tip: Digest): readonly PayloadEnt
 
 /**
  * Returns since when a batch can be proposed on top of `tip`, in monotonic milliseconds: in the future if the first
- * batch still waits for hints, undefined if there is none (internals/consensus.md, Idling).
+ * is a large one that too few members hold yet, undefined if there is none (internals/consensus.md, Idling).
  */
 export const proposableSince = (state: State, tip: Digest) =>
   earliest(unorderedBatches(state, tip), ({ readyAt }) => readyAt);
 
-/**
- * Like `proposableSince`, but for view timers: by this time a leader proposes if it hears of holders as early as the
- * others do.
- */
+/** Like `proposableSince`, but for view timers: by this time a correct leader has proposed the batch. */
 export const dueSince = (state: State, tip: Digest) => earliest(unorderedBatches(state, tip), ({ dueAt }) => dueAt);
 
 const earliest = (entries: readonly PayloadEntry[], moment: (entry: PayloadEntry) => number): number | undefined =>

@@ -83,7 +83,7 @@ function missingVoters(state: State, view: View): readonly SeatIndex[] {
  * Answers a member that has given up on a view in which this one still idles. It may be waiting for a region whose faulty
  * member has shown its signature only to others, and would wait until the chain's rest is over.
  */
-export function answerImpatience({ state, effects }: Draft, { view, signer }: Vote): void {
+export function answerEarlyNullify({ state, effects }: Draft, { view, signer }: Vote): void {
   const certificate = roundOf(state, state.finalized.view).finalization;
   const isIdle = state.busyFrom === undefined && roundOf(state, state.view).giveUp === undefined;
   if (view !== state.view || !isIdle || !certificate) return;

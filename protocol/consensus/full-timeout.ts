@@ -1,7 +1,7 @@
 /**
  * The full timeout: as long as a correct leader needs while faulty members hinder it (internals/consensus.md, Pacemaker).
- * No view gets more, because a leader can hold its block for a whole timeout. While something is overdue, none gets less.
- * Only what members with more than F power show can raise it.
+ * It caps a view's timeout, because a leader can hold its block for all of that. While something is overdue, it is the
+ * timeout. It rises with what members with more than F power show, and after many failed turns in a row.
  */
 import { turnsBetween } from "./leader-election.ts";
 import { type Draft, roundOf, type State, updateRound } from "./state.ts";
@@ -21,7 +21,7 @@ const toleratedFailures = 6;
  * How far views that end with a block can raise the full timeout, ms. Faulty members can delay some of those, whereas
  * they cannot make a correct leader fail while all are patient.
  */
-const maxUnprovenMs = 3_000;
+const maxFromVotingMs = 3_000;
 
 const floorMs = ({ config }: State): number => Math.max(minFullTimeoutMs, 2 * config.parameters.minTimeout);
 
@@ -51,7 +51,7 @@ function recordNeed({ state }: Draft, milliseconds: number): void {
 /** Takes the time from the current view's proposal to its notarization, ms. */
 export function recordVotingTime(draft: Draft, milliseconds: number): void {
   const known = draft.state.needs.get(roundOf(draft.state, draft.state.view).leader) ?? 0;
-  recordNeed(draft, Math.min(votingTimesPerTimeout * milliseconds, Math.max(known, maxUnprovenMs)));
+  recordNeed(draft, Math.min(votingTimesPerTimeout * milliseconds, Math.max(known, maxFromVotingMs)));
 }
 
 /**

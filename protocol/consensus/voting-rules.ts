@@ -5,7 +5,7 @@ import { answerFallback, routeVote } from "./aggregation/vote-routing.ts";
 import { arePaymentsHeld, fetchMissingBatches, isPayloadHeld, withoutRepeated } from "./batch-index.ts";
 import { ancestry, validateProposal } from "./block-tree.ts";
 import { assembleIfQuorum, extendWithHeldVotes, fetchBlock, fetchViews } from "./certificate-handling.ts";
-import { answerImpatience } from "./certificate-relay.ts";
+import { answerEarlyNullify } from "./certificate-relay.ts";
 import { judgeBlockTime } from "./clock-skew.ts";
 import { hasTurnFailed } from "./failed-turn.ts";
 import { turnsBetween } from "./leader-election.ts";
@@ -194,7 +194,7 @@ function recordVote(draft: Draft, vote: Vote, isSuspect: boolean): void {
   if (other) return checkConflict(draft, round, other, vote);
   if (isSuspect) return void draft.effects.push({ kind: "verify-activity", vote });
   updateRound(draft, vote.view, { votes: { ...round.votes, [vote.kind]: new Map(slot).set(vote.signer, vote) } });
-  if (vote.kind === "nullify" && vote.signer !== state.self) answerImpatience(draft, vote);
+  if (vote.kind === "nullify" && vote.signer !== state.self) answerEarlyNullify(draft, vote);
   if (usesAggregators(state.config)) return assembleIfQuorum(draft, vote);
   if (vote.kind === "finalize") measureLateness(draft, vote);
   if (vote.kind === "finalize" && round.finalization?.block === vote.block) {

@@ -91,7 +91,7 @@ CorrectView ==
 (* A correct creator pushes its batch to all. A faulty one gives it to member 1, which offers it when it is overdue. *)
 Init ==
   /\ first \in {0, -Resend} /\ last = 0 /\ run = 0 /\ finalAt = Never
-  /\ spread \in {Delay, IF Mutant = "overdue-batches-are-not-offered" THEN Never ELSE Overdue + 2 + 3 * Delay}
+  /\ spread \in {Delay, IF Mutant = "overdue-batches-are-not-offered" THEN Never ELSE Overdue + 6 + 3 * Delay}
 
 Next == finalAt = Never /\ (FaultyView \/ CorrectView)
 

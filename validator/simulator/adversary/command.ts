@@ -29,7 +29,7 @@ function describe({ layout, plan, outcome }: Finding): string {
   return `${failure ?? waits.join(", ")}\n    npm run simulate -- --adversary --layout ${layout} --plan '${JSON.stringify(plan)}'`;
 }
 
-/** Takes the most severe outcome of each layout. */
+/** Prints the verdict and exits, with 1 if a wait exceeded its bound. `outcomes`: the most severe of each layout. */
 function end(outcomes: readonly Outcome[]): never {
   const failed = outcomes.filter((outcome) => severityOf(outcome) > 1).length;
   console.log(`${outcomes.length - failed} passed, ${failed} failed`);

@@ -24,6 +24,7 @@ export function followPlan(context: DriverContext, conspiracy: Conspiracy): Driv
   return {
     ...context,
     network: holdBack(context, release),
+    // The member may sign votes that its core never cast, and must not take them for signs of a stale volume.
     signingGuard: { ...context.signingGuard, lacks: () => false },
     feed(input, onAccepted) {
       if (input.kind === "start") context.replaceCore(withIdleInterval(context.state(), conspiracy.plan.emptyAfterMs));
@@ -98,7 +99,7 @@ function holdBack({ network, state, membership }: DriverContext, release: Releas
 
 const peersOf = (membership: DriverContext["membership"]) => membership().others.map(({ peer }) => peer);
 
-/** Returns a function that offers the plan the extras of each view, once the core has entered it. */
+/** Returns a function that lets the plan send the extras of each view, once the core has entered it. */
 function createExtras({ state, network, membership }: DriverContext, signers: Signers, release: Release): () => void {
   let offeredIn = "";
   function offer(kind: Kind, view: View, message: () => Gossip): void {
@@ -123,6 +124,7 @@ function createExtras({ state, network, membership }: DriverContext, signers: Si
 function createCensoringFeed({ state, feed, clock }: DriverContext, faulty: readonly number[]): DriverContext["feed"] {
   const isCensored = (input: Input) => input.kind === "batch-held" && !faulty.includes(input.creator ?? -1);
   return function censor(input, onAccepted) {
+    // A hint would make the core fetch the batch and propose it.
     if (input.kind === "batch-hinted") return;
     if (input.kind !== "batch-held" || !isCensored(input)) return feed(input, onAccepted);
     const { leader, own } = roundOf(state(), state().view);

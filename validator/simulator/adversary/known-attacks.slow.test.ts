@@ -1,4 +1,4 @@
-/** Plans that once kept payments out, or would without one rule. Each must still be carried out, and must fail to. */
+/** Plans that once kept payments out, or would without one rule. Each must take place, and end within the bound. */
 import { expect, test } from "vitest";
 import type { LayoutName } from "./layouts.ts";
 import { audiences, type Plan, type Rule } from "./plan.ts";

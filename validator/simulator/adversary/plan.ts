@@ -6,7 +6,10 @@ import { z } from "zod";
 import type { Dice } from "../dice.ts";
 import { timelyDelayMs } from "./bound.ts";
 
-/** The view that a message belongs to, by who leads it and the views around it. `late-faulty`: the three before the last. */
+/**
+ * The view that a message belongs to, by who leads it and the views around it. Of a faulty primary's seven views, the
+ * first three are `faulty`, the next three `late-faulty` and the seventh `last-faulty`; `first-correct` follows.
+ */
 const situations = ["faulty", "late-faulty", "last-faulty", "first-correct", "correct"] as const;
 
 /** What a correct member would send. Without a rule it is sent at once. */

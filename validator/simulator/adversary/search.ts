@@ -1,4 +1,7 @@
-/** Keeps the plans that delay payments most, and breeds the next ones from them. */
+/**
+ * Keeps the plans that delay payments most, and varies them. A climb begins with plans drawn at random and ends when
+ * varying gains no more; the next one begins afresh.
+ */
 import { createRandom } from "../../../lib/random.ts";
 import { createDice } from "../dice.ts";
 import type { LayoutName } from "./layouts.ts";
@@ -18,7 +21,7 @@ export const aims = {
   "closest to its bound": severityOf,
   "longest wait": ({ longest }) => longest.ms,
   "most lost views": ({ lostViews }) => lostViews,
-  "most blocks without a payment": ({ overtakingBlocks }) => overtakingBlocks,
+  "most blocks that passed one payment by": ({ overtakingBlocks }) => overtakingBlocks,
 } as const satisfies Record<string, (outcome: Outcome) => number>;
 
 export type Aim = keyof typeof aims;
@@ -32,12 +35,12 @@ export interface Search {
   readonly trials: number;
 }
 
-/** For each aim. */
+/** Plans that a climb keeps for each aim. */
 const keptPlans = 4;
 /** Trials that begin a climb with plans drawn at random. */
 const drawnPlans = 30;
 /** Trials without a worse outcome after which a climb ends. One kind of attack would otherwise crowd out all others. */
-const patience = 150;
+const maxTrialsWithoutGain = 150;
 
 export function createSearch(layout: LayoutName, seed: number): Search {
   const dice = createDice(createRandom(seed));
@@ -68,7 +71,7 @@ export function createSearch(layout: LayoutName, seed: number): Search {
     record(finding) {
       trials += 1;
       for (const aim of aimNames) rank(aim, finding);
-      if (trials - improvedAt < patience) return;
+      if (trials - improvedAt < maxTrialsWithoutGain) return;
       kept.clear();
       climbFrom = trials;
     },

@@ -103,7 +103,7 @@ function connect({ nodes, network, world }: Swarm, { faulty }: Layout, plan: Pla
   world.schedule(pingIntervalMs, ping);
 }
 
-/** Schedules the clients' messages, and returns the time by which the last has reached a correct member, if it will. */
+/** Schedules the clients' messages, and returns the virtual time by which all are sent, ms. */
 function pay({ world, submit, message }: Swarm, layout: Layout, plan: Plan): number {
   for (let sent = 0; sent * plan.paymentEveryMs < plan.payingMs; sent++) {
     const seats = plan.paysAtFaulty && sent % 2 === 0 ? layout.faulty : correctSeats(layout);

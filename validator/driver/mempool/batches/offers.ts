@@ -1,6 +1,7 @@
 /**
- * Spreads overdue batches. A faulty creator may have given a batch to one member alone, and one that has restarted pushes
- * its own no more. Such a batch would wait until its holder leads. So the holder offers it, and the others fetch it.
+ * Spreads overdue batches. A faulty creator may have given its batch to one member alone, and a correct one that has
+ * restarted does not push again. Such a batch would wait until its holder leads. So the holder offers it to all, and
+ * those that lack it fetch it.
  */
 import { encodeGossip, maxOffered } from "../../../../protocol/codec/gossip.ts";
 import { isOrderable } from "../../../../protocol/consensus/batch-index.ts";
@@ -60,7 +61,7 @@ const minOfferIntervalMs = 250;
 /** An offered batch that its creator has pushed to all may still arrive within this time, ms. */
 const firstRequestMs = 100;
 /** All members that offer one batch are asked within this further time, ms. Each waits half as long as the one before. */
-const lastRequestMs = 300;
+const lastRequestMs = 250;
 /** Offers of one member that are being fetched. Further ones are dropped, and repeated by a correct member. */
 const maxOpenOffers = 4;
 

@@ -1,12 +1,13 @@
 /** The index of batches keeps what can be ordered, whatever one member invents or piles up. */
 import { describe, expect, test } from "vitest";
-import { selectBatches } from "./batch-index.ts";
+import { isOrderable, selectBatches, withinQuota } from "./batch-index.ts";
 import { maxIndexedBatches } from "./state.ts";
 import { hashOf } from "./testing/cluster.ts";
 import {
   block,
   casts,
   certified,
+  childOf,
   config,
   leaderOfFirst,
   others,
@@ -22,6 +23,7 @@ const held = (name: string, creator: SeatIndex | undefined) =>
 const entry = (name: string, maker: string) => ({
   batch: batch(name),
   maker,
+  isBorrowed: false,
   holders: new Set<SeatIndex>(),
   readyAt: 0,
   dueAt: 0,
@@ -45,6 +47,50 @@ test("batches of a notarized block are waited for after its view", () => {
   one.feed(propose(first));
   one.feed(certified("notarize", 1, first));
   expect([...one.state().fetchingBatches.keys()]).toEqual([batch("slow").digest]);
+});
+
+describe("a batch that only a failed block has brought", () => {
+  function borrow() {
+    const one = startMember();
+    one.feed(propose(block(1, { body: { batches: [batch("borrowed")] } })));
+    expect(casts(one.feed({ ...held("borrowed", undefined), isBorrowed: true }))).toEqual(["notarize 1"]);
+    one.feed(certified("nullify", 1, undefined));
+    return { one, entry: () => one.state().payload.get(batch("borrowed").digest) };
+  }
+
+  test("is neither proposed nor offered until a member pays for it", () => {
+    const { one, entry } = borrow();
+    expect(isOrderable(one.state(), entry()!)).toBe(false);
+    one.feed(held("borrowed", others[1]));
+    one.feed({ ...held("borrowed", undefined), isBorrowed: true });
+    expect(isOrderable(one.state(), entry()!)).toBe(true);
+  });
+
+  test("is dropped by the first final block after a minute", () => {
+    const { one, entry } = borrow();
+    const second = block(2);
+    const kept = [second, childOf(second)].map((each) => {
+      one.feed(propose(each));
+      one.wait(30_000);
+      one.feed(certified("finalize", each.header.view, each));
+      return entry() !== undefined;
+    });
+    expect(kept).toEqual([true, false]);
+  });
+});
+
+test("a leader whose block of overdue batches was refused proposes only its own next", () => {
+  const one = startMember(config, leaderOfFirst);
+  const names = ["own", "another's"];
+  const first = block(1, { body: { batches: names.map(batch) } });
+  one.feed(held("own", leaderOfFirst));
+  one.feed(held("another's", self));
+  one.feed(propose(first));
+  const chosen = () => withinQuota(one.state(), [...one.state().payload.values()]).map((each) => each.batch);
+  one.wait(3_000);
+  expect(chosen()).toEqual(names.map(batch));
+  one.feed(certified("nullify", 1, undefined));
+  expect(chosen()).toEqual([batch("own")]);
 });
 
 test("a full index evicts from the member with the most batches", () => {

@@ -29,7 +29,7 @@ export const isLargeBatch = ({ bytes }: Pick<BatchReference, "bytes">): boolean 
 type BatchInput = Extract<Input, { kind: `batch-${string}` }>;
 
 export function handleBatchInput(draft: Draft, input: BatchInput): void {
-  if (input.kind === "batch-held") onBatchHeld(draft, input.batch, input.creator);
+  if (input.kind === "batch-held") onBatchHeld(draft, input);
   else if (input.kind === "batch-partial") onBatchPartial(draft, input.batch);
   else if (input.kind === "batch-hinted") onBatchHinted(draft, input.digest, input.holders);
   else if (input.kind === "batch-certified") onBatchCertified(draft, input);
@@ -40,7 +40,8 @@ export function handleBatchInput(draft: Draft, input: BatchInput): void {
  * Adds a batch that is durable here. Its creator counts as a holder too, because it stores a batch while it sends it. A
  * batch fetched for a block is charged to the block's proposer, and always finds a place.
  */
-function onBatchHeld(draft: Draft, batch: BatchReference, creator: SeatIndex | undefined): void {
+function onBatchHeld(draft: Draft, input: Extract<Input, { kind: "batch-held" }>): void {
+  const { batch, creator, isBorrowed = false } = input;
   const { state, time } = draft;
   const { digest } = batch;
   if (state.awaitedBatches.has(digest)) state.awaitedBatches = without(state.awaitedBatches, [digest]);
@@ -52,14 +53,16 @@ function onBatchHeld(draft: Draft, batch: BatchReference, creator: SeatIndex | u
     state.repeatedBatches = new Set(state.repeatedBatches).add(digest);
     return;
   }
-  if (state.payload.has(digest)) return ignoreInput(draft, "batch-already-held");
+  const known = state.payload.get(digest);
+  if (known && (isBorrowed || !known.isBorrowed)) return ignoreInput(draft, "batch-already-held");
   const maker = creator === undefined ? (proposer ?? "") : memberId(state, creator);
-  if (!ensureCapacity(draft, maker, proposer !== undefined)) return ignoreInput(draft, "payload-index-full");
+  if (!known && !ensureCapacity(draft, maker, proposer !== undefined)) return ignoreInput(draft, "payload-index-full");
   const holders = new Set([state.self, creator].filter((seat) => seat !== undefined));
   // A small batch is already on its way to the others, and arrives about when the proposal does.
   const dueAt = time.monotonic + (isLargeBatch(batch) ? largeBatchTimeoutMs : 0);
-  setEntry(draft, withReadiness(state, { batch, maker, holders, readyAt: dueAt, dueAt }, time.monotonic));
-  if (batch.zone !== "") draft.effects.push({ kind: "certify-batch", batch });
+  const entry = { batch, ...known, maker, isBorrowed, holders, readyAt: dueAt, dueAt };
+  setEntry(draft, withReadiness(state, entry, time.monotonic));
+  if (batch.zone !== "" && !known) draft.effects.push({ kind: "certify-batch", batch });
 }
 
 /** Makes a zone's batch proposable. No leader is to blame for the time that the zone took. */
@@ -239,10 +242,24 @@ export function recordRefusal({ state, time }: Draft, { body }: Block): void {
   for (const { digest } of body.batches) {
     const entry = payload.get(digest);
     // Until every member gives the batch the full timeout, faulty ones can make any block with it fail.
-    if (entry && entry.dueAt + overdueEverywhereAfterMs <= time.monotonic && entry.refused?.at !== at)
+    if (!entry || entry.dueAt + overdueEverywhereAfterMs > time.monotonic) continue;
+    state.isQuotaInDoubt ||= !isOwn(state, entry);
+    if (entry.refused?.at !== at)
       payload.set(digest, { ...entry, refused: { times: (entry.refused?.times ?? 0) + 1, at } });
   }
   state.payload = payload;
+}
+
+const isOwn = (state: State, { maker }: PayloadEntry): boolean =>
+  state.self !== undefined && maker === memberId(state, state.self);
+
+/**
+ * Returns the batches for this member's next block. If the others refused its last one, its quota as a leader may be used
+ * up. Its own batches need none, because it has pushed them.
+ */
+export function withinQuota(state: State, entries: readonly PayloadEntry[]): readonly PayloadEntry[] {
+  const own = state.isQuotaInDoubt ? entries.filter((entry) => isOwn(state, entry)) : [];
+  return own.length > 0 ? own : entries;
 }
 
 /**
@@ -258,7 +275,7 @@ const maxDoublings = 5;
 
 /** Returns whether only a leader is missing for this batch to be ordered. */
 export const isOrderable = (state: State, entry: PayloadEntry): boolean =>
-  !awaitsZone(state, entry) && !isBackedOff(state, entry);
+  !entry.isBorrowed && !awaitsZone(state, entry) && !isBackedOff(state, entry);
 
 /** Returns the proposable batches that no block between the finalized one and `tip` orders, in order of arrival. */
 export function unorderedBatches(state: State, tip: Digest): readonly PayloadEntry[] {
@@ -307,6 +324,18 @@ export function selectBatches(entries: readonly PayloadEntry[], maxBatches: numb
   });
   return selected.slice(0, maxBatches);
 }
+
+/** Drops the borrowed batches that were due long ago, unless a block that may still become final names them. */
+export function dropBorrowedBatches({ state, time }: Draft): void {
+  const isStale = ({ isBorrowed, dueAt }: PayloadEntry) => isBorrowed && dueAt + borrowedForMs <= time.monotonic;
+  const stale = new Set([...state.payload.values().filter(isStale)].map(({ batch }) => batch.digest));
+  if (stale.size === 0) return;
+  const named = batchesOf([...state.blocks.values()].filter(({ header }) => header.view > state.finalized.view));
+  state.payload = without(state.payload, stale.difference(named));
+}
+
+/** A zone's batch that was borrowed for its certificate is proposed within this time, unless the chain stalls, ms. */
+const borrowedForMs = 60_000;
 
 /** Drops the batches of final blocks and remembers their digests, so that late copies are recognized. */
 export function dropFinalBatches(draft: Draft, blocks: readonly Block[]): void {

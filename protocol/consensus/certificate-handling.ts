@@ -8,6 +8,7 @@ import { aggregatorsOf, isAggregator } from "./aggregation/aggregators.ts";
 import { gatherFinalizeVotes, improvesOn } from "./aggregation/finalize-votes.ts";
 import { fallbackMs } from "./aggregation/vote-routing.ts";
 import {
+  dropBorrowedBatches,
   dropFinalBatches,
   fetchMissingBatches,
   proposableSince,
@@ -306,6 +307,7 @@ export function commitTo(draft: Draft, tip: Verified<Certificate>): Digest | und
   state.fullFailures = 0;
   effects.push({ kind: "observe", event: { kind: "finalized", view, height, block: last.hash } });
   dropFinalBatches(draft, committed);
+  dropBorrowedBatches(draft);
   dropGovernance(
     draft,
     committed.flatMap((block) => block.body.governance),

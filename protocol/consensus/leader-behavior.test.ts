@@ -192,15 +192,23 @@ describe("leaders", () => {
 describe("the leader after a view that went wrong", () => {
   const leads = electLeader(config, view(2));
 
+  const transaction = { bytes: new Uint8Array(100), closesEpoch: false };
+  const failedLeaders = (before: number) =>
+    new Set([1, 2, 3, 4, 5, 6].slice(0, before - 1).map((at) => electLeader(config, view(at))));
+  const afterTwoLeaders = [3, 4, 5, 6, 7].find((at) => failedLeaders(at).size > 1)!;
+
   test.each([
-    ["its payments", [], 1],
-    ["governance alone, if any waits", [{ bytes: new Uint8Array(100), closesEpoch: false }], 0],
-  ])("proposes %s", (_, governance, batches) => {
-    const one = startMember(config, leads);
-    one.feed(propose(block(1)));
-    one.feed({ kind: "batch-held", batch, creator: seatIndex((leads + 1) % 4) });
-    for (const transaction of governance) one.feed({ kind: "governance", transaction, chargedTo: "" });
-    const proposed = one.feed(certified("nullify", 1, undefined)).find((effect) => effect.kind === "propose");
+    ["its payments", afterTwoLeaders, [], 1],
+    ["governance alone, if any waits", afterTwoLeaders, [transaction], 0],
+    ["governance and its payments, if only a leader that may be faulty has failed", 2, [transaction], 1],
+  ])("proposes %s", (_, at, governance, batches) => {
+    const seat = electLeader(config, view(at));
+    const one = startMember(config, seat);
+    for (let failed = 1; failed < at - 1; failed++) one.feed(certified("nullify", failed, undefined));
+    one.feed(propose(block(at - 1)));
+    one.feed({ kind: "batch-held", batch, creator: seatIndex((seat + 1) % 4) });
+    for (const each of governance) one.feed({ kind: "governance", transaction: each, chargedTo: "" });
+    const proposed = one.feed(certified("nullify", at - 1, undefined)).find((effect) => effect.kind === "propose");
     expect(proposed?.body).toMatchObject({ governance, batches: { length: batches } });
   });
 

@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { fullTimeout } from "./full-timeout.ts";
 import { roundOf } from "./state.ts";
+import { hashOf } from "./testing/cluster.ts";
 import {
   batch,
   block,
@@ -52,6 +53,24 @@ test("a view gets the full timeout once a batch has waited a second, and only un
   expect(currentTimeout(one.state())).toBe(1_000);
   one.feed(certified("finalize", 2, second));
   expect(currentTimeout(one.state())).toBeLessThan(500);
+});
+
+test("a change of coverage makes members patient after a second, until a final block names its root", () => {
+  const one = startQuickMember(withRoles, voter);
+  const first = block(1, { proposer: primary });
+  one.feed(propose(first));
+  one.feed(certified("finalize", 1, first));
+  const [root, at] = [hashOf("degraded"), first.header.height];
+  const coverage = { modeSeq: 1, degraded: [] };
+  one.feed({ kind: "executed", height: at, root, coverage, closesEpoch: false, dueAt: undefined, lacking: [] });
+  expect(one.state().isPatient).toBe(false);
+  one.wait(1_000);
+  one.stepWall(-1_000);
+  const second = childOf(first, { proposer: primary, rootHeight: at, root });
+  one.feed(propose(second));
+  expect(one.state().isPatient).toBe(true);
+  one.feed(certified("finalize", 2, second));
+  expect(one.state().isPatient).toBe(false);
 });
 
 /** Lets the current view time out and be nullified. */

@@ -1,7 +1,7 @@
 /** The leader's turn (rule 0): what to propose on which parent, and how long to wait for something to propose. */
 
 import { assert } from "../../lib/assert.ts";
-import { selectBatches, unorderedBatches } from "./batch-index.ts";
+import { selectBatches, unorderedBatches, withinQuota } from "./batch-index.ts";
 import { ancestry, justifiedParent, mustClose, type Parent } from "./block-tree.ts";
 import { fetchBlock, fetchViews } from "./certificate-handling.ts";
 import { minFullTimeoutMs } from "./full-timeout.ts";
@@ -41,7 +41,7 @@ export function proposeCurrent(draft: Draft): void {
   const pair = selectStateRoot(state, parent);
   const lagging = parent.height - pair.rootHeight > state.config.parameters.maxExecutionLag;
   const full = parent.closing ? emptyBody : fillBody(state, parent, chain.blocks, lagging, time.monotonic);
-  const isStalled = wasRefused(state) && time.wall - parent.time > stalledAfterMs;
+  const isStalled = areBlocksRefused(state) && time.wall - parent.time > stalledAfterMs;
   const body = isStalled ? governanceFirst(full) : full;
   const wanted = body.batches.length > 0 || body.governance.length > 0 || body.coverage.length > 0;
   if (!wanted) {
@@ -73,6 +73,7 @@ export function proposeCurrent(draft: Draft): void {
   assert(body.batches.length <= config.parameters.maxBlockBatches, "a leader keeps the limit that it is judged by");
   updateRound(draft, state.view, { own: { ...round.own, proposed: true } });
   state.idleDeadline = undefined;
+  state.isQuotaInDoubt = false;
   effects.push({
     kind: "propose",
     header,
@@ -82,10 +83,15 @@ export function proposeCurrent(draft: Draft): void {
   });
 }
 
-/** Returns whether the last view had a block and ended without it. */
-function wasRefused(state: State): boolean {
-  const last = state.rounds.get(toView(state.view - 1));
-  return last?.proposal !== undefined && last.nullification !== undefined && last.notarization === undefined;
+/**
+ * Returns whether the last view had a block and ended without it, and a correct leader has failed since the last final
+ * block. Faulty leaders could otherwise take the payments out of the next block by failing themselves.
+ */
+function areBlocksRefused({ config, totals, rounds, finalized, view }: State): boolean {
+  const last = rounds.get(toView(view - 1));
+  if (last?.proposal === undefined || last.nullification === undefined || last.notarization !== undefined) return false;
+  const failed = rounds.values().filter((round) => round.view > finalized.view && round.nullification !== undefined);
+  return powerOf(config, new Set(failed.map(({ leader }) => leader))) > totals.fault;
 }
 
 /** Age of the parent from which a refused block is followed by one with governance alone. */
@@ -124,7 +130,10 @@ function fillBody(state: State, parent: Parent, chain: readonly Block[], lagging
   const batches = lagging
     ? []
     : selectBatches(
-        unorderedBatches(state, parent.hash).filter((entry) => entry.readyAt <= now),
+        withinQuota(
+          state,
+          unorderedBatches(state, parent.hash).filter((entry) => entry.readyAt <= now),
+        ),
         parameters.maxBlockBatches,
       ).map((entry) => entry.batch);
   const coverage = coverageChanges(state, chain);

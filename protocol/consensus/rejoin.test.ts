@@ -100,8 +100,8 @@ test("timeouts that grew during a member's absence reset when it returns, but no
       one.feed(certified("nullify", one.state().view, undefined));
     }
   };
-  // Three views double to the full timeout, six fail with it, and four more double it to the limit.
-  pass(13);
+  // Six views fail with the full timeout, and four more double it to the limit. Those of silent leaders do not count.
+  pass(20);
   const longest = config.parameters.maxTimeout;
   expect(currentTimeout(one.state())).toBe(longest);
   const nullify = (at: number) => one.feed(voteInput(a, vote("nullify", at, a, undefined)));
@@ -109,7 +109,7 @@ test("timeouts that grew during a member's absence reset when it returns, but no
   expect(currentTimeout(one.state())).toBe(longest);
   nullify(one.state().view);
   expect(currentTimeout(one.state())).toBeLessThanOrEqual(1_000);
-  pass(13);
+  pass(20);
   nullify(one.state().view);
   expect(currentTimeout(one.state())).toBe(longest);
 });

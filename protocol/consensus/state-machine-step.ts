@@ -119,6 +119,8 @@ export function startEpoch(
     turns: { recent: previous?.turns.recent ?? [] },
     needs: previous ? byNextSeats(previous.needs, previous.config, config) : new Map(),
     fullFailures: 0,
+    isQuotaInDoubt: false,
+    changeWaitsSince: previous?.changeWaitsSince,
     isPatient: false,
     blockCost: previous?.blockCost ?? 0,
     wokenAt: 0,

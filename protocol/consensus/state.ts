@@ -42,6 +42,11 @@ export interface PayloadEntry {
   readonly certifiedIn?: Epoch;
   /** Id of the member that the batch is charged to when the index is full; "" after a restart. */
   readonly maker: string;
+  /**
+   * True while the batch is here only because another member's block or attestation named it. This member then neither
+   * proposes nor offers it: the others would charge that to its quotas, which a faulty member could so use up.
+   */
+  readonly isBorrowed: boolean;
   /** Members that claim to hold a large batch. */
   readonly holders: ReadonlySet<SeatIndex>;
   /**
@@ -158,6 +163,10 @@ export interface State {
   readonly needs: ReadonlyMap<SeatIndex, number>;
   /** Views that have timed out here with the full timeout since the last final block. */
   readonly fullFailures: number;
+  /** True if this member's last block had others' overdue batches, and a quorum gave up on it. */
+  readonly isQuotaInDoubt: boolean;
+  /** Monotonic time since when governance or a change of coverage has waited for a block, ms. */
+  readonly changeWaitsSince: number | undefined;
   /** True while something is overdue (`overdue.ts`). The current view then gets the full timeout. */
   readonly isPatient: boolean;
   /** Smoothed CPU time of a small block here, ms; 0 until one was measured. */

@@ -346,9 +346,14 @@ export type Input =
   | { readonly kind: "activity-verified"; readonly vote: Verified<Vote> }
   /**
    * The batch is durable here, with its private part if this member is in its zone, unless that part is lost. `creator`:
-   * absent if fetched.
+   * absent if fetched. `isBorrowed`: it came for a block or a zone's certificate, and nobody has pushed or offered it.
    */
-  | { readonly kind: "batch-held"; readonly batch: BatchReference; readonly creator: SeatIndex | undefined }
+  | {
+      readonly kind: "batch-held";
+      readonly batch: BatchReference;
+      readonly creator: SeatIndex | undefined;
+      readonly isBorrowed?: boolean;
+    }
   /** The batch is durable here, without private payloads that this member should have. */
   | { readonly kind: "batch-partial"; readonly batch: BatchReference }
   /** Answers `certify-batch`, and again in each later epoch. The signatures were checked. */

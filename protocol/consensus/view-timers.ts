@@ -10,7 +10,7 @@ import { selectGovernance } from "./governance-selection.ts";
 import { mayIdleUntil } from "./idling.ts";
 import { longTurnViews, turnsBetween } from "./leader-election.ts";
 import { isLeaderSilent } from "./member-activity.ts";
-import { areAllPatient, isOverdue } from "./overdue.ts";
+import { areAllPatient, isOverdue, trackWaitingChanges } from "./overdue.ts";
 import { viewTimeout } from "./pacemaker.ts";
 import { mayPaceUntil } from "./pacing.ts";
 import { usesAggregators } from "./parameters.ts";
@@ -106,6 +106,7 @@ function computeViewDeadline(draft: Draft): number {
 function noticeOverdue(draft: Draft): void {
   const { state, time } = draft;
   const wasPatient = state.isPatient;
+  trackWaitingChanges(draft);
   state.isPatient = isOverdue(state, time.monotonic);
   if (state.isPatient && !wasPatient) summonToView(draft);
 }

@@ -35,7 +35,7 @@ test("an endless checkpoint delays a syncing validator for seconds only", async 
         if (protocol === "fetch-blocks" && swarm.nodes[4]!.store)
           return withoutBlocksBelow(lowest, await handler(from, protocol, bytes));
         const request = protocol === "fetch-checkpoint" ? decodeFetchCheckpoint(bytes) : undefined;
-        if (request?.kind !== "ok") return handler(from, protocol, bytes);
+        if (request?.kind !== "ok" || request.value.ids) return handler(from, protocol, bytes);
         asked.push(index);
         if (index !== asked[0]) return handler(from, protocol, bytes);
         truth ??= decodeCheckpointPart(await handler(from, protocol, bytes));

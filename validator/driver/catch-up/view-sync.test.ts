@@ -74,3 +74,26 @@ test("the sender of a malformed reply is penalized, not the next holder of its s
   const [first] = await requestViews(Uint8Array.of(255), "before the answer");
   expect(first).toBe(members[0]!.peerKey);
 });
+
+test.each([
+  [false, 1],
+  [true, 2],
+])("while a peer is slow to answer, a member with patience %s has %i requests open", async (isPatient, requests) => {
+  const { keys, membership, state } = epochOf(0);
+  const asked: string[] = [];
+  let patience = false;
+  const options: unknown = {
+    clock: { now: () => ({ monotonic: 0, wall: 0 }) },
+    network: { request: (peer: string) => new Promise(() => asked.push(peer)) },
+    keys: () => keys,
+    membership: () => membership,
+    state: () => ({ ...state, isPatient: patience }),
+    limits: { requestTimeoutMs: 1_000 },
+  };
+  const fetchViews = createViewSync(options as ViewSyncOptions);
+  for (const leader of [0, 1, 1]) {
+    void fetchViews({ kind: "fetch-views", above: view(0), below: view(200 + leader), from: seatIndex(leader) });
+    patience = isPatient;
+  }
+  expect(asked).toEqual(members.slice(0, requests).map(({ peerKey }) => peerKey));
+});

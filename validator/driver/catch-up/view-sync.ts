@@ -20,16 +20,17 @@ export interface ViewSyncOptions
   readonly limits: Pick<Limits, "requestTimeoutMs">;
 }
 
+type FetchViews = Extract<Effect, { kind: "fetch-views" }>;
+
 /** Certificates verified before yielding to the event loop, about 30 ms. */
 const certificatesPerSlice = 16;
 
 /** Performs the core's `fetch-views`: tries the members in turn until one has new certificates. */
-export function createViewSync(
-  options: ViewSyncOptions,
-): (effect: Extract<Effect, { kind: "fetch-views" }>) => Promise<void> {
+export function createViewSync(options: ViewSyncOptions): (effect: FetchViews) => Promise<void> {
   const { clock, network, membership, keys, state, feed, penalizePeer, limits } = options;
   const ranking = createPeerRanking<PeerName>(clock);
   let inProgress = false;
+  let leaderAskedIn = 0;
 
   async function requestCertificates(peer: PeerName, views: ViewRange): Promise<readonly Certificate[]> {
     const request = encodeFetchBlocks({ tip: undefined, above: height(0), limit: 0, settled: false, views });
@@ -65,7 +66,7 @@ export function createViewSync(
     return verified;
   }
 
-  return async ({ above, below, from }) => {
+  async function askAll({ above, below, from }: FetchViews): Promise<void> {
     if (inProgress) return;
     inProgress = true;
     const { others } = membership();
@@ -79,7 +80,18 @@ export function createViewSync(
       return feed({ kind: "views", certificates });
     }
     inProgress = false;
-  };
+  }
+
+  /** A patient member asks the leader once, whoever else is being asked: faulty members may answer slowly in turn. */
+  async function askLeader({ above, below, from }: FetchViews): Promise<void> {
+    const leader = membership().others.find(({ seat }) => seat === from)?.peer;
+    if (!state().isPatient || leader === undefined || leaderAskedIn === below) return;
+    leaderAskedIn = below;
+    const certificates = await verify(leader, await requestCertificates(leader, { above, below }));
+    if (certificates.length > 0) feed({ kind: "views", certificates });
+  }
+
+  return async (effect) => void (await Promise.all([askAll(effect), askLeader(effect)]));
 }
 
 /** Returns this member's certificates of these views, ascending, as many as fit. */

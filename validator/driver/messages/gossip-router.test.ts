@@ -7,6 +7,7 @@ import { blockWith } from "../../../protocol/codec/testing/builders.ts";
 import { electLeader } from "../../../protocol/consensus/leader-election.ts";
 import { roundOf } from "../../../protocol/consensus/state.ts";
 import { startEpoch, step } from "../../../protocol/consensus/state-machine-step.ts";
+import { asVerified } from "../../../protocol/consensus/testing/cluster.ts";
 import { height, type Input, type SeatIndex, seatIndex, view, zeroDigest } from "../../../protocol/consensus/types.ts";
 import { signProposal } from "../../../protocol/crypto/proposal-verification.ts";
 import { testMembers } from "../../../protocol/crypto/testing/members.ts";
@@ -23,10 +24,13 @@ const limits = { clock, messagesPerPeer: 4, bytesPerPeer: 1 << 20 };
 /**
  * A member in a view that has timed out. `inputs`: the core's inputs; `checked`: transactions looked at in proposals.
  */
-function createReceiver(runCooperatively = createCooperativeScheduler(clock)) {
+function createReceiver(
+  runCooperatively = createCooperativeScheduler(clock),
+  round: Partial<ReturnType<typeof roundOf>> = {},
+) {
   const executed = { height: height(0), root: zeroDigest, coverage: { degraded: [], modeSeq: 0 } };
   let state = startEpoch(config, seatIndex(0), executed);
-  state = { ...state, rounds: new Map([[turn, { ...roundOf(state, turn), giveUp: "timeout" }]]) };
+  state = { ...state, rounds: new Map([[turn, { ...roundOf(state, turn), giveUp: "timeout", ...round }]]) };
   const inputs: string[] = [];
   const checked: number[] = [];
   const handle = createGossipRouter({
@@ -69,6 +73,26 @@ test("of a leader's proposals only those of its turn are checked, and only until
     await setImmediate();
   }
   expect([checked, inputs]).toEqual([[4], ["invalid-proposal"]]);
+});
+
+test("a proposal's finalization counts although a copy without it came first", async () => {
+  const leader = electLeader(config, turn);
+  const { chainId, anchor, epoch } = config;
+  const block = blockWith({ chainId, view: turn, parent: anchor.hash, proposer: leader, root: anchor.root });
+  const stripped = signProposal(set.peer(leader), config, { block, finalization: undefined });
+  const signers = [0, 1, 2].map(seatIndex);
+  const finalization = {
+    kind: "finalize",
+    epoch,
+    view: turn,
+    block: block.hash,
+    signers,
+    signature: new Uint8Array(96),
+  } as const;
+  const { push, inputs } = createReceiver(undefined, { proposal: asVerified(stripped) });
+  push(`${leader}`, encodeGossip({ kind: "proposal", proposal: { ...stripped, finalization } }));
+  await setImmediate();
+  expect(inputs).toEqual(["certificate"]);
 });
 
 test("messages that cost their sender nothing wait for its time share, and do not delay votes", async () => {

@@ -158,7 +158,13 @@ async function handleProposal(
   const { clock, observe, membership, keys, state, equivocationDetector, auditLogger, feed, penalize } = options;
   const received = message.proposal;
   const { header, hash } = received.block;
-  if (state().rounds.get(header.view)?.proposal?.block.hash === hash) return;
+  if (state().rounds.get(header.view)?.proposal?.block.hash === hash) {
+    // The leader's signature does not cover the finalization, so a relay may have stripped it from the first copy.
+    const { finalization: certificate } = received;
+    if (certificate && certificate.view > state().finalized.view)
+      feed({ kind: "certificate", from: seat, certificate });
+    return;
+  }
   if (proposalIgnoreReason(state(), header) !== undefined)
     return equivocationDetector.receiveRelayed(from, statementOfProposal(received));
   const work = measureSteps(clock, observe, "bls-verify", verifyProposal(keys(), received, options.ledger()));

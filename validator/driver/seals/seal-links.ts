@@ -18,7 +18,8 @@ import type { DriverContext } from "../options.ts";
 export type SealOptions = DriverContext &
   Pick<Messaging, "guard" | "voting"> & { readonly hasStopped: () => boolean; readonly onLink: () => void };
 export type SealLinks = Awaited<ReturnType<typeof openSealLinks>>;
-type Gap = ReturnType<typeof findGaps>[number];
+/** `since`: block time of the seal that first showed the gap to this process, ms. Newer seals replace `link`. */
+type Gap = ReturnType<typeof findGaps>[number] & { readonly since: number };
 
 /** All links are in memory: about 1,500 of four seats, or 25 of the largest set. */
 const maxLinkBytes = 32 << 20;
@@ -30,7 +31,12 @@ export async function openSealLinks(options: SealOptions) {
   const { store, chain, guard, hasStopped } = options;
   const genesis = initialChainState(chain.genesis, chain.chainId).set;
   let links: readonly Seal[] = (await store.seals.load()).flatMap((bytes) => decodeSeals(bytes) ?? []);
-  let gaps = findGaps(genesis, links);
+  const gapsAfter = (known: readonly Gap[]): readonly Gap[] =>
+    findGaps(genesis, links).map((gap) => ({
+      ...gap,
+      since: known.find(({ before }) => before.epoch === gap.before.epoch)?.since ?? gap.link.header.time,
+    }));
+  let gaps = gapsAfter([]);
   let turn = 0;
   let isRepairing = false;
   const writes = createMutex();
@@ -44,7 +50,7 @@ export async function openSealLinks(options: SealOptions) {
       const all = [...links.filter(({ header }) => header.epoch !== epoch), seal];
       all.sort((a, b) => a.header.epoch - b.header.epoch);
       links = thinLinks(genesis, all, maxLinkBytes);
-      gaps = findGaps(genesis, links);
+      gaps = gapsAfter(gaps);
       options.onLink();
       for (const old of new Set(all).difference(new Set(links)))
         await guard.retry(() => store.seals.remove(old.header.epoch));

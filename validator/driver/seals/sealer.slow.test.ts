@@ -109,6 +109,7 @@ test("a validator that missed every change reports the gap, closes it with valid
   expect(real.swarm.status(7).awaitsSeal).toBe(true);
   // A gap that stays must not hold the operator back for good.
   await real.skip(3_600_000);
+  await real.swarm.until(() => sealsAt(7).status().age < 60_000, 60_000);
   expect([sealsAt(7).status().gaps, real.swarm.status(7).awaitsSeal]).toEqual([1, false]);
   expect(verify(real, await sealedProofOf(real))).toMatchObject({ undecided: "signers-not-trusted" });
   damaged = [];

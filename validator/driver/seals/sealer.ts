@@ -90,7 +90,7 @@ export async function createSealer(options: SealOptions & { readonly settled: ()
     },
     awaitsSeal(): boolean {
       const { set } = options.ledger().state;
-      const hasGap = links.gaps().some(({ before, link }) => link.header.time + gapWaitMs > time && canSeal(before));
+      const hasGap = links.gaps().some(({ before, since }) => since + gapWaitMs > time && canSeal(before));
       return hasGap || (links.lacks(set) && canSeal(set));
     },
     serveShare: (block: Uint8Array) => rounds.find(({ hash }) => hash === toHex(block.subarray(0, 32)))?.share(),

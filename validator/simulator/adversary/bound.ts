@@ -13,5 +13,8 @@ interface Circumstances {
 export const finalityBoundMs = ({ faultyViews, usesAggregators }: Circumstances): number =>
   usesAggregators ? 11_000 + (faultyViews + 1) * 9_000 : 6_000 + (faultyViews + 1) * 4_000;
 
-/** Settlement may also wait for the block that degrades a faulty member's region, which takes as long again. */
+/**
+ * Settlement may also wait for the blocks that degrade a faulty member's region. The search allows them as long again,
+ * which is less than their worst case, so that a plan that comes near it is looked at.
+ */
 export const settlementBoundMs = (circumstances: Circumstances): number => 2 * finalityBoundMs(circumstances);

@@ -51,7 +51,7 @@ test("a needed batch that is on the volume is given to the core without a reques
   });
   fetch([batch], []);
   await new Promise(setImmediate);
-  expect(fed).toEqual([{ kind: "batch-held", batch: referenceOf(batch, "EU"), creator: undefined }]);
+  expect(fed).toEqual([{ kind: "batch-held", batch: referenceOf(batch, "EU"), creator: undefined, isBorrowed: true }]);
   expect(asked).toEqual([]);
 });
 
@@ -233,7 +233,10 @@ test("a silent peer delays giving up on a notarized block's private payloads by 
   const partial = { kind: "batch-partial", batch: referenceOf(batch, "") };
   expect(fed).toEqual([partial]);
   await world.runFor(200);
-  expect(fed).toEqual([partial, { kind: "batch-held", batch: referenceOf(batch, ""), creator: undefined }]);
+  expect(fed).toEqual([
+    partial,
+    { kind: "batch-held", batch: referenceOf(batch, ""), creator: undefined, isBorrowed: true },
+  ]);
 });
 
 test("a slow or unhelpful member does not block a fetch, and is ranked lower", async () => {

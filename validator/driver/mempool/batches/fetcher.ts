@@ -495,7 +495,9 @@ function offerToCore(
     // An old block may have ordered it, and the log would soon drop it.
     await guard.persist([{ kind: "batch", digest, bytes: stored.batch.bytes }]);
     const batch = referenceOf(stored.batch, zone);
-    feed(isHeld ? { kind: "batch-held", batch, creator: undefined } : { kind: "batch-partial", batch });
+    feed(
+      isHeld ? { kind: "batch-held", batch, creator: undefined, isBorrowed: true } : { kind: "batch-partial", batch },
+    );
   });
   offered.catch((error: unknown) => guard.report(error) || onFatal(error));
 }

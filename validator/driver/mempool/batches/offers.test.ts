@@ -51,7 +51,7 @@ function createTaker(hasCapacity = true) {
   const options: unknown = {
     clock: createSimClock(world),
     membership: () => members,
-    state: () => ({ finalBatches: new Map() }),
+    state: () => ({ finalBatches: new Map(), payload: new Map() }),
     network: { request: (peer: string) => new Promise(() => asked.push(members.seatOf(peer)!)) },
     batches: { isHeld: () => false },
     batchReceiver: { isProcessing: () => false },
@@ -61,10 +61,10 @@ function createTaker(hasCapacity = true) {
   return { world, asked, take: createOfferTaker(options as Parameters<typeof createOfferTaker>[0]) };
 }
 
-test("members that offer a batch are asked within 400 ms, until one of them must be correct", async () => {
+test("members that offer a batch are asked within 350 ms, until one of them must be correct", async () => {
   const { world, asked, take } = createTaker();
   for (let seat = 1; seat < 10; seat++) take(seatIndex(seat), digestsOf(1));
-  await world.runFor(400);
+  await world.runFor(350);
   expect(asked).toEqual([1, 2, 3, 4]);
 });
 

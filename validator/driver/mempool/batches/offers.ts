@@ -11,6 +11,7 @@ import type { Digest, SeatIndex } from "../../../../protocol/consensus/types.ts"
 import { powerOf } from "../../../../protocol/consensus/voting-power.ts";
 import type { DriverContext } from "../../options.ts";
 import { type BatchFetcherOptions, handleReply, inReplies, requestFrom } from "./fetcher.ts";
+import { isTaken } from "./receiver.ts";
 import type { Quotas } from "./storage-quotas.ts";
 
 /** Longest time between two offers of a batch, ms. */
@@ -76,10 +77,12 @@ interface OfferTakerOptions
  * faulty member's offer or announcement can take the place of a correct one's.
  */
 export function createOfferTaker(options: OfferTakerOptions): (by: SeatIndex, digests: readonly Digest[]) => void {
-  const { clock, membership, state, batches, batchReceiver, quotas, limits } = options;
+  const { clock, membership, state, batchReceiver, quotas, limits } = options;
   const open = new Set<{ readonly by: SeatIndex; readonly digests: ReadonlySet<Digest> }>();
+  /** A batch that is arriving for a block will only be borrowed. */
+  const isArriving = (digest: Digest) => batchReceiver.isProcessing(digest) && !state().fetchingBatches.has(digest);
   const isMissing = (digest: Digest) =>
-    !batches.isHeld(digest) && !batchReceiver.isProcessing(digest) && !state().finalBatches.has(digest);
+    !isTaken(options, digest) && !isArriving(digest) && !state().finalBatches.has(digest);
   const offerersOf = (digest: Digest) =>
     new Set([...open].filter(({ digests }) => digests.has(digest)).map(({ by }) => by));
 

@@ -55,7 +55,7 @@ export interface BatchReceiverOptions
   readonly batches: BatchStore;
   readonly chain: () => ChainView;
   readonly quotas: Pick<Quotas, "hasCapacity" | "charge" | "chargeLeader" | "chargeOffer">;
-  readonly state: () => Pick<State, "finalBatches">;
+  readonly state: () => Pick<State, "finalBatches" | "payload">;
 }
 
 const byzantine = (reason: string): ReceiveResult => ({ kind: "refused", reason, byzantine: true });
@@ -73,6 +73,12 @@ interface AdmittedBatch {
   readonly leader?: string | undefined;
   readonly isOffered?: boolean | undefined;
 }
+
+/** Returns whether a batch is held, and not just borrowed. A push or an offer of a borrowed one has to pay for it. */
+export const isTaken = ({ batches, state }: Pick<BatchReceiverOptions, "batches" | "state">, digest: Digest): boolean =>
+  batches.isHeld(digest) && state().payload.get(digest)?.isBorrowed !== true;
+
+const isCharged = ({ payer, isOffered }: AdmittedBatch): boolean => payer !== undefined || isOffered === true;
 
 export function createBatchReceiver(options: BatchReceiverOptions): BatchReceiver {
   const { clock, runCooperatively, batches, membership, feed, observe, quotas } = options;
@@ -93,7 +99,7 @@ export function createBatchReceiver(options: BatchReceiverOptions): BatchReceive
   ): Promise<ReceiveResult> {
     const { digest } = admitted.batch;
     const first = processing.get(digest);
-    if (first && (await first).kind === "held") return first;
+    if (first && (await first).kind === "held" && (!isCharged(admitted) || isTaken(options, digest))) return first;
     const result = verifyPayloads(admitted, payloads, from);
     processing.set(digest, result);
     return result.finally(() => processing.delete(digest));
@@ -123,7 +129,7 @@ export function createBatchReceiver(options: BatchReceiverOptions): BatchReceive
       if ("kind" in batch) return batch;
       const { digest } = batch.batch;
       const { privates } = push.value;
-      if (batches.isHeld(digest)) feed({ kind: "batch-hinted", digest, holders: [from] });
+      if (isTaken(options, digest)) feed({ kind: "batch-hinted", digest, holders: [from] });
       else {
         const received = await processOnce({ ...batch, payer }, privates, from);
         if (received.kind === "refused") return received;
@@ -154,7 +160,7 @@ async function storeBatch(
   const { digest } = batch;
   if (!chargeQuota(options, admitted)) return quotaExceeded;
   const stored: StoredBatch = { batch, authenticUnder: batch.messages.map(() => undefined) };
-  const wasHere = batches.lacks(batch.digest) !== undefined;
+  const wasHere = batches.isHeld(digest) || batches.lacks(digest) !== undefined;
   const storing = batches.store(stored, privates);
   const checked = checkSignatures(stored, options, () => processing.has(digest));
   // These checks are scheduled under their own sender, so they delay no batch that is being awaited.
@@ -166,7 +172,8 @@ async function storeBatch(
     feed({ kind: "batch-partial", batch: referenceOf(batch, zone) });
     return payloadsMissing;
   }
-  feed({ kind: "batch-held", batch: referenceOf(batch, zone), creator: authorOf(admitted, membership()) ?? creator });
+  const author = authorOf(admitted, membership()) ?? creator;
+  feed({ kind: "batch-held", batch: referenceOf(batch, zone), creator: author, isBorrowed: author === undefined });
   return { kind: "held" };
 }
 

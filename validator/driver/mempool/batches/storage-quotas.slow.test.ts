@@ -1,15 +1,19 @@
 /** The storage that one member can make the others use is bounded, however its batches arrive. */
 import { expect, test } from "vitest";
-import { buildBatch } from "../../../../protocol/codec/batch.ts";
+import { type Batch, buildBatch } from "../../../../protocol/codec/batch.ts";
+import { sealBlock } from "../../../../protocol/codec/block.ts";
+import { decodeGossip, encodeGossip } from "../../../../protocol/codec/gossip.ts";
 import { parseMessage } from "../../../../protocol/codec/payment-message.ts";
 import { encodeBatchPush } from "../../../../protocol/codec/peer-requests.ts";
 import { unwrap } from "../../../../protocol/codec/testing/unwrap.ts";
 import { digest, type Member } from "../../../../protocol/consensus/types.ts";
+import { signProposal } from "../../../../protocol/crypto/proposal-verification.ts";
 import { createSimClock, createSimWorld, type SimWorld } from "../../../simulator/ports/sim-clock.ts";
 import { createBatchInjector, storedBytes } from "../../testing/batch-injector.ts";
 import { createSwarm, type Swarm, startSwarm } from "../../testing/swarm.ts";
 import { submitAndAwait } from "../../testing/swarm-helpers.ts";
 import { type BatchUsage, createQuotas } from "./storage-quotas.ts";
+import { referenceOf } from "./store.ts";
 
 const limits = { pendingBytesPerPeer: 20_000, batchBytes: 2_000, batchPrivateBytes: 1_000 };
 
@@ -56,6 +60,49 @@ test("a zone's private payloads count towards their author's quota outside the z
   await swarm.world.runFor(100);
   // Each batch has 320 bytes, so all of them would fit without private payloads.
   expect(storedBytes(swarm, 0)).toBe(15 * 320);
+});
+
+test("batches that a faulty leader shows to one member are not passed on in that member's name", async () => {
+  const giver = createBatchInjector(3);
+  let shown: readonly Batch[] = [];
+  const swarm: Swarm = createSwarm({
+    seed: 1,
+    port: giver.port,
+    wrapContext(context, node) {
+      const { network, state } = context;
+      function broadcast(bytes: Uint8Array): void {
+        const message = unwrap(decodeGossip(bytes));
+        if (message.kind !== "proposal" || shown.length > 0) return network.broadcast(bytes);
+        shown = giver.make(swarm, 3, { signed: false });
+        const { header, body } = message.proposal.block;
+        const block = sealBlock(
+          header,
+          { ...body, batches: shown.map((each) => referenceOf(each, "")) },
+          header.reveal,
+        );
+        const proposal = signProposal(swarm.signersOf(3).peer, state().config, { ...message.proposal, block });
+        network.send([swarm.nodes[0]!.name], encodeGossip({ kind: "proposal", proposal }));
+      }
+      return node === 3 ? { ...context, network: { ...network, broadcast } } : context;
+    },
+  });
+  await swarm.startAll();
+  await swarm.until(() => storedBytes(swarm, 0) > 0, 120_000);
+  await swarm.world.runFor(30_000);
+  expect([1, 2].map((node) => storedBytes(swarm, node))).toEqual([0, 0]);
+
+  // A push pays for the batch, which is then ordered like any other.
+  const push = encodeBatchPush({ batch: shown[0]!.bytes, privates: [] });
+  void swarm.nodes[3]!.port.request(swarm.nodes[0]!.name, "batch", push, 1_000);
+  await swarm.until(() => [1, 2].every((node) => storedBytes(swarm, node) === shown[0]!.bytes.length), 3_000);
+});
+
+test("an offer takes over the charge for a batch that came for a block", () => {
+  const quotas = createQuotas({ clock: createSimClock(createSimWorld(1)), membership: () => ({ seats: [] }), limits });
+  const borrowed = digest("ab".repeat(32));
+  quotas.chargeLeader("a", borrowed, limits.pendingBytesPerPeer);
+  expect(quotas.chargeOffer("a", borrowed, limits.pendingBytesPerPeer)).toBe(true);
+  expect(quotas.offersHaveCapacity("a", 1)).toBe(false);
 });
 
 test("final blocks release the quota", async () => {

@@ -160,12 +160,15 @@ export function createQuotas({ clock, membership, limits, isFull }: QuotasOption
     offersHaveCapacity,
     chargeOffer(seat, digest, bytes) {
       const fits = offersHaveCapacity(seat, bytes);
-      if (fits) chargeWithoutAuthor(offerAccount(seat), digest, bytes);
-      return fits;
+      if (!fits) return false;
+      // A batch that came for a block is now the offer's to pay for.
+      if (charged.get(digest)?.member === undefined) release([digest]);
+      chargeWithoutAuthor(offerAccount(seat), digest, bytes);
+      return true;
     },
     leaderHasCapacity(leader) {
-      // Byzantine members can make an honest leader propose batches sent only to it, up to all their quotas together.
-      // They are less than a third, so there is room for what they offer too.
+      // Byzantine members can make an honest leader propose what they push or offer to it alone, but not what their blocks
+      // bring. If they still use this up, the leader falls back to its own batches (`withinQuota`).
       const { count, bytes } = usedBy(leaderAccount(leader));
       return count < maxIndexedBatches && bytes < limits.pendingBytesPerPeer * membership().seats.length;
     },

@@ -28,6 +28,12 @@ export const patienceMutants: readonly Mutant[] = [
     test: rule("silent"),
   },
   {
+    name: "borrowed batches are passed on",
+    breaks: "Member quotas: a faulty leader uses up every correct leader's quota, and no block gets votes",
+    edits: [{ file: "protocol/consensus/batch-index.ts", search: "!entry.isBorrowed && ", replace: "" }],
+    test: { file: "validator/driver/mempool/batches/storage-quotas.slow.test.ts", title: "shows to one member" },
+  },
+  {
     name: "one leader raises the full timeout",
     breaks: "The full timeout: faulty leaders hold their blocks ever longer",
     edits: [{ file: "protocol/consensus/full-timeout.ts", search: "(reports, totals.fault)", replace: "(reports, 0)" }],

@@ -221,8 +221,8 @@ async function closeBooks(world: HostileWorld): Promise<void> {
 /** Lets the features do their worst to the last chain, after which the governors must still be able to stop a bank. */
 async function runFinale(world: HostileWorld, { workloads }: Run): Promise<Violation | undefined> {
   for (const { finale } of workloads) await finale?.(world);
-  // A shard leaves suspensions to its hub.
-  if (world.tip.state.links?.shard) world.council.demand({ kind: "set-parameters", parameters: { idleInterval: 200 } });
+  // A shard leaves suspensions to its hub. The chain refuses a value that it already has, so this one is used nowhere else.
+  if (world.tip.state.links?.shard) world.council.demand({ kind: "set-parameters", parameters: { idleInterval: 210 } });
   else world.council.demand({ kind: "suspend-institution", bic: bicOf(1) });
   await world.until(world.council.isIdle);
   const history = world.history();

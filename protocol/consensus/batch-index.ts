@@ -41,7 +41,9 @@ export function handleBatchInput(draft: Draft, input: BatchInput): void {
  * batch fetched for a block is charged to the block's proposer, and always finds a place.
  */
 function onBatchHeld(draft: Draft, input: Extract<Input, { kind: "batch-held" }>): void {
-  const { batch, creator, isBorrowed = false } = input;
+  const { batch, creator } = input;
+  // A zone's members have signed that they keep its batch until it is ordered.
+  const isBorrowed = input.isBorrowed === true && batch.zone === "";
   const { state, time } = draft;
   const { digest } = batch;
   if (state.awaitedBatches.has(digest)) state.awaitedBatches = without(state.awaitedBatches, [digest]);
@@ -60,9 +62,9 @@ function onBatchHeld(draft: Draft, input: Extract<Input, { kind: "batch-held" }>
   const holders = new Set([state.self, creator].filter((seat) => seat !== undefined));
   // A small batch is already on its way to the others, and arrives about when the proposal does.
   const dueAt = time.monotonic + (isLargeBatch(batch) ? largeBatchTimeoutMs : 0);
-  const entry = { batch, ...known, maker, isBorrowed, holders, readyAt: dueAt, dueAt };
+  const entry = { batch, maker, isBorrowed, holders, readyAt: dueAt, dueAt };
   setEntry(draft, withReadiness(state, entry, time.monotonic));
-  if (batch.zone !== "" && !known) draft.effects.push({ kind: "certify-batch", batch });
+  if (batch.zone !== "") draft.effects.push({ kind: "certify-batch", batch });
 }
 
 /** Makes a zone's batch proposable. No leader is to blame for the time that the zone took. */
@@ -326,15 +328,17 @@ export function selectBatches(entries: readonly PayloadEntry[], maxBatches: numb
 }
 
 /** Drops the borrowed batches that were due long ago, unless a block that may still become final names them. */
-export function dropBorrowedBatches({ state, time }: Draft): void {
+export function dropBorrowedBatches({ state, time, effects }: Draft): void {
   const isStale = ({ isBorrowed, dueAt }: PayloadEntry) => isBorrowed && dueAt + borrowedForMs <= time.monotonic;
   const stale = new Set([...state.payload.values().filter(isStale)].map(({ batch }) => batch.digest));
   if (stale.size === 0) return;
   const named = batchesOf([...state.blocks.values()].filter(({ header }) => header.view > state.finalized.view));
-  state.payload = without(state.payload, stale.difference(named));
+  const digests = [...stale.difference(named)];
+  state.payload = without(state.payload, digests);
+  if (digests.length > 0) effects.push({ kind: "drop-batches", digests });
 }
 
-/** A zone's batch that was borrowed for its certificate is proposed within this time, unless the chain stalls, ms. */
+/** How long a borrowed batch is kept, ms. Another leader may soon name it again. */
 const borrowedForMs = 60_000;
 
 /** Drops the batches of final blocks and remembers their digests, so that late copies are recognized. */

@@ -43,7 +43,7 @@ export interface PayloadEntry {
   /** Id of the member that the batch is charged to when the index is full; "" after a restart. */
   readonly maker: string;
   /**
-   * True while the batch is here only because another member's block or attestation named it. This member then neither
+   * True while the batch is here only because another member's block named it. This member then neither
    * proposes nor offers it: the others would charge that to its quotas, which a faulty member could so use up.
    */
   readonly isBorrowed: boolean;

@@ -346,7 +346,7 @@ export type Input =
   | { readonly kind: "activity-verified"; readonly vote: Verified<Vote> }
   /**
    * The batch is durable here, with its private part if this member is in its zone, unless that part is lost. `creator`:
-   * absent if fetched. `isBorrowed`: it came for a block or a zone's certificate, and nobody has pushed or offered it.
+   * absent if fetched. `isBorrowed`: it came for a block, and nobody has pushed or offered it.
    */
   | {
       readonly kind: "batch-held";
@@ -462,6 +462,8 @@ export type Effect =
   | { readonly kind: "fetch-batches"; readonly batches: readonly BatchReference[]; readonly from: readonly SeatIndex[] }
   /** Collect the zone's attestations of this held batch, which cannot be proposed without them. */
   | { readonly kind: "certify-batch"; readonly batch: BatchReference }
+  /** Forget these borrowed batches, as if they had never come. */
+  | { readonly kind: "drop-batches"; readonly digests: readonly Digest[] }
   /** Fetch the chain that ends in `tip`, from `above` (exclusive) on. */
   | { readonly kind: "fetch-blocks"; readonly tip: Digest; readonly above: Height; readonly from: readonly SeatIndex[] }
   /** Fetch the certificates of the views between these two, which peers no longer repeat. Asked once until answered. */

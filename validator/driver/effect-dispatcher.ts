@@ -15,7 +15,7 @@ export interface EffectsOptions {
     Messaging,
     "outbox" | "verify" | "evidenceReporter" | "equivocationDetector" | "staleStateCheck"
   >;
-  readonly mempool: Pick<Mempool, "batchFetcher" | "zoneCertifier">;
+  readonly mempool: Pick<Mempool, "batchFetcher" | "zoneCertifier" | "drop">;
   readonly execution: Pick<Execution, "settlement">;
   readonly answers: Pick<QueryLayer, "status">;
   readonly catchUp: Pick<CatchUp, "blocks" | "fetchViews">;
@@ -62,6 +62,8 @@ export function createEffectDispatcher(
         return mempool.batchFetcher.fetch(effect.batches, effect.from);
       case "certify-batch":
         return mempool.zoneCertifier.certify(effect.batch);
+      case "drop-batches":
+        return mempool.drop(effect.digests);
       case "fetch-blocks":
         return catchUp.blocks.fetch(effect);
       case "fetch-views":

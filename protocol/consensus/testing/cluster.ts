@@ -210,6 +210,7 @@ export function createCluster(options: ClusterOptions): Cluster {
         node.timers.delete(effect.timer);
         return;
       case "certify-batch":
+      case "drop-batches":
         return;
       case "fetch-batches":
         for (const batch of effect.batches) at(5, () => feed(node, { kind: "batch-held", batch, creator: undefined }));

@@ -80,6 +80,16 @@ export function createMempool(context: DriverContext, { guard, catchUp, answers 
       for (const digest of digests) for (const part of [dissemination, zoneCertifier]) part.done(digest);
       if (digests.length > 0) payload.ordered(digests);
     },
+    /** Forgets batches that the core has dropped, so that a push, an offer or a client can bring them anew. */
+    drop(digests: readonly Digest[]) {
+      for (const digest of digests) {
+        batches.forget(digest);
+        const unindexed = batches
+          .load(digest)
+          .then((stored) => stored && !batches.isHeld(digest) && index.remove(stored.batch));
+        unindexed.catch((error: unknown) => guard.report(error) || context.onFatal(error));
+      }
+    },
     /** Charges the senders of an executed block's batches for the wasted bytes in them. */
     paidFor(applied: readonly StoredBatch[], outcomes: readonly MessageOutcome[]) {
       quotas.chargeWaste(measureBatchUsage(applied, outcomes));

@@ -75,8 +75,10 @@ interface AdmittedBatch {
 }
 
 /** Returns whether a batch is held, and not just borrowed. A push or an offer of a borrowed one has to pay for it. */
-export const isTaken = ({ batches, state }: Pick<BatchReceiverOptions, "batches" | "state">, digest: Digest): boolean =>
-  batches.isHeld(digest) && state().payload.get(digest)?.isBorrowed !== true;
+export const isTaken = (
+  { batches, state }: { readonly batches: Pick<BatchStore, "isHeld"> } & Pick<BatchReceiverOptions, "state">,
+  digest: Digest,
+): boolean => batches.isHeld(digest) && state().payload.get(digest)?.isBorrowed !== true;
 
 const isCharged = ({ payer, isOffered }: AdmittedBatch): boolean => payer !== undefined || isOffered === true;
 

@@ -62,7 +62,8 @@ test("a zone's private payloads count towards their author's quota outside the z
   expect(storedBytes(swarm, 0)).toBe(15 * 320);
 });
 
-test("batches that a faulty leader shows to one member are not passed on in that member's name", async () => {
+/** Runs a swarm until its last member, as a leader, has shown the first alone a block with three batches of its own. */
+async function startBorrowing() {
   const giver = createBatchInjector(3);
   let shown: readonly Batch[] = [];
   const swarm: Swarm = createSwarm({
@@ -73,7 +74,7 @@ test("batches that a faulty leader shows to one member are not passed on in that
       function broadcast(bytes: Uint8Array): void {
         const message = unwrap(decodeGossip(bytes));
         if (message.kind !== "proposal" || shown.length > 0) return network.broadcast(bytes);
-        shown = giver.make(swarm, 3, { signed: false });
+        shown = giver.make(swarm, 3, { life: 600_000 });
         const { header, body } = message.proposal.block;
         const block = sealBlock(
           header,
@@ -88,13 +89,22 @@ test("batches that a faulty leader shows to one member are not passed on in that
   });
   await swarm.startAll();
   await swarm.until(() => storedBytes(swarm, 0) > 0, 120_000);
-  await swarm.world.runFor(30_000);
+  return { swarm, shown };
+}
+
+test.each([
+  ["still borrowed", 30_000],
+  ["dropped", 90_000],
+])("a batch that a faulty leader shows to one member, %s, is ordered only once it is paid for", async (_, waitMs) => {
+  const { swarm, shown } = await startBorrowing();
+  await swarm.world.runFor(waitMs);
   expect([1, 2].map((node) => storedBytes(swarm, node))).toEqual([0, 0]);
 
-  // A push pays for the batch, which is then ordered like any other.
   const push = encodeBatchPush({ batch: shown[0]!.bytes, privates: [] });
   void swarm.nodes[3]!.port.request(swarm.nodes[0]!.name, "batch", push, 1_000);
-  await swarm.until(() => [1, 2].every((node) => storedBytes(swarm, node) === shown[0]!.bytes.length), 3_000);
+  await swarm.until(() => swarm.settled(1) === 1, 3_000);
+  const resent = swarm.submit(0, shown[1]!.messages[0]!.bytes);
+  await swarm.until(() => resent.result?.kind === "accepted" && swarm.settled(1) === 2, 1_000);
 });
 
 test("an offer takes over the charge for a batch that came for a block", () => {

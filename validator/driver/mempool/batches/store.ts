@@ -18,6 +18,8 @@ export interface PrivatePart {
 }
 
 export interface BatchStore {
+  /** Stops counting a batch as stored, because nothing keeps the log from dropping it. */
+  forget(digest: Digest): void;
   /**
    * Returns whether the batch is durable here, with the private parts that this member should hold in the current
    * epoch.
@@ -56,6 +58,9 @@ export interface BatchStoreOptions {
 /** Maximum number of tracked batches without their private parts: more than are pending or recently final. */
 const maxPartialBatches = 2 * maxIndexedBatches;
 
+/** Maximum number of forgotten batches that are tracked: more than leaders' quotas let in between two prunings. */
+const maxForgottenBatches = 8 * maxIndexedBatches;
+
 export function createBatchStore({ store, guard, limits, ownZone, held }: BatchStoreOptions): BatchStore {
   const cache = createBatchCache(limits);
   const storing = new Map<Digest, Promise<void>>();
@@ -63,7 +68,11 @@ export function createBatchStore({ store, guard, limits, ownZone, held }: BatchS
   /** Zones of batches that are here without all of their private parts. Another epoch may ask this member for them. */
   const partial = createCache<Digest, number>(maxPartialBatches);
 
-  const isStored = (digest: Digest) => store.hasBatch(digest) && !storing.has(digest);
+  /** Batches that are in the log only until it is pruned. */
+  const forgotten = createCache<Digest, true>(maxForgottenBatches);
+
+  const isKept = (digest: Digest) => store.hasBatch(digest) && forgotten.peek(digest) === undefined;
+  const isStored = (digest: Digest) => isKept(digest) && !storing.has(digest);
 
   function lacks(digest: Digest): string | undefined {
     const zone = partial.peek(digest);
@@ -80,9 +89,10 @@ export function createBatchStore({ store, guard, limits, ownZone, held }: BatchS
 
   async function persist(stored: StoredBatch, privates: readonly PrivatePart[]): Promise<void> {
     const { digest, bytes } = stored.batch;
-    const wasHere = store.hasBatch(digest);
+    const wasHere = isKept(digest);
     const entries: Entry[] = privates.map(({ message, content }) => ({ kind: "private", message, content }));
     await guard.persist([...entries, { kind: "batch", digest, bytes }]);
+    forgotten.delete(digest);
     cache.add(stored);
     trackMissingPayloads(stored.batch);
     if (lacks(digest) === undefined) held(stored.batch, wasHere);
@@ -115,6 +125,7 @@ export function createBatchStore({ store, guard, limits, ownZone, held }: BatchS
       if (of === undefined) trackMissingPayloads(parsed.value);
       return { batch: parsed.value, authenticUnder: parsed.value.messages.map(() => undefined) };
     },
+    forget: (digest) => void forgotten.set(digest, true),
     executed: cache.executed,
     recent: cache.get,
     recentDigests: cache.digests,

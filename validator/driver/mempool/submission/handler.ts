@@ -13,6 +13,7 @@ import type { DriverContext } from "../../options.ts";
 import type { SubmitResult, ValidatorServices } from "../../service-interfaces.ts";
 import { measureSteps } from "../../stage-timing.ts";
 import { isSignedBy } from "../batches/message-signatures.ts";
+import { isTaken } from "../batches/receiver.ts";
 import type { BatchStore } from "../batches/store.ts";
 import { createAdmission } from "./admission.ts";
 import { type Dissemination, tracesOf } from "./dissemination.ts";
@@ -42,12 +43,12 @@ export interface SubmitHandlerOptions
   readonly executedAt: (institution: number, messageIdHash: Uint8Array) => Height | undefined;
   readonly paidAt: ValidatorServices["paidAt"];
   readonly auditLogger: Pick<AuditLogger, "logBatch">;
-  readonly state: () => Pick<State, "finalBatches">;
+  readonly state: () => Pick<State, "finalBatches" | "payload">;
   /** Returns why nothing can be accepted now; "" if messages can. */
   readonly notReady: () => string;
   /** Returns why no new message of this residency zone can be accepted now; "" if one can. */
   readonly zoneOutage: (zone: string) => string;
-  readonly batches: Pick<BatchStore, "lacks">;
+  readonly batches: Pick<BatchStore, "isHeld">;
 }
 
 /** Thousands of messages may wait to be checked. There are two queues, so that payments do not wait for files. */
@@ -182,8 +183,8 @@ export function createSubmitHandler(options: SubmitHandlerOptions): SubmitHandle
     // Another message under this id that only waits refuses nothing: a faulty member may have forged it, and would forge
     // the next one once it is executed. Whichever the chain executes first uses the id up.
     // A batch that this member stored before it joined the zone may never be certified.
-    if (held?.hash === name && options.batches.lacks(held.batch) === undefined)
-      return whenOrdered(held.batch, submission);
+    // Nobody may ever propose one that is only borrowed.
+    if (held?.hash === name && isTaken(options, held.batch)) return whenOrdered(held.batch, submission);
     return checkExecuted(options, submission);
   }
 

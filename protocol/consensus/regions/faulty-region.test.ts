@@ -56,10 +56,11 @@ test("a region that signs only while it is not required holds up settlement ever
   expect(outages.length).toBeLessThan(9);
 });
 
-test("a region that accuses itself and signs for one member only does not delay the others' blocks", () => {
+test("a region that accuses itself and signs for one member only is degraded, and does not delay the others' blocks", () => {
   const { cluster, kept } = withByzantineMember(() => false);
   const regions = regionBitmap(cluster.config, [`region-${byzantine}`]);
   let [newest, seen, longest] = [0, 0, 0];
+  let wasDegraded = false;
   for (let step = 0; step < 2_000; step++) {
     if (step % 5 === 0) cluster.batch(step % 3);
     cluster.runFor(10);
@@ -71,8 +72,9 @@ test("a region that accuses itself and signs for one member only does not delay 
     for (const seat of [b, c]) cluster.input(seat, { kind: "region-vote", from: byzantine, vote: suspicion });
     if (cluster.height(a) > newest) [newest, seen] = [cluster.height(a), cluster.now()];
     longest = Math.max(longest, cluster.now() - seen);
+    wasDegraded ||= isDegraded(cluster);
   }
   expect(kept.vote, "a finalize vote was withheld").toBeDefined();
-  expect(isDegraded(cluster)).toBe(false);
+  expect(wasDegraded).toBe(true);
   expect(longest).toBeLessThan(250);
 });

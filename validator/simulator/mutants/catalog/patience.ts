@@ -29,7 +29,8 @@ export const patienceMutants: readonly Mutant[] = [
   },
   {
     name: "borrowed batches are passed on",
-    breaks: "Member quotas: a faulty leader uses up every correct leader's quota, and no block gets votes",
+    breaks:
+      "How long a payment can wait: a faulty leader uses up every correct leader's quota, and no block gets votes",
     edits: [{ file: "protocol/consensus/batch-index.ts", search: "!entry.isBorrowed && ", replace: "" }],
     test: { file: "validator/driver/mempool/batches/storage-quotas.slow.test.ts", title: "shows to one member" },
   },

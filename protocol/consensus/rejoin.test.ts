@@ -11,6 +11,7 @@ import {
   casts,
   certificate,
   certified,
+  childOf,
   config,
   coverage,
   createMember,
@@ -195,4 +196,13 @@ test("a repeatedly refused batch is backed off for ever more blocks, but never d
     blocksWithout.push(at - from);
   }
   expect(blocksWithout).toEqual([0, 8, 16, 32, 64, 128, 128, 128, 128]);
+});
+
+test("a second answer with the same blocks causes no further request", () => {
+  const one = startMember();
+  const second = childOf(block(1));
+  one.feed(certified("finalize", 2, second));
+  const answer = () => one.feed({ kind: "blocks", blocks: [second], finalization: undefined });
+  const requests = [answer(), answer()].map((effects) => effects.filter(({ kind }) => kind === "fetch-blocks").length);
+  expect(requests).toEqual([1, 0]);
 });

@@ -393,8 +393,9 @@ function receiveBlocks(draft: Draft, { blocks, finalization }: Extract<Input, { 
     const { epoch, view } = block.header;
     if (epoch === state.config.epoch && view > state.finalized.view - lateViews) known.set(block.hash, block);
   }
+  // Several peers may answer one request. If each answer let the core ask again, requests would multiply.
+  if (known.size > state.blocks.size) state.fetchingBlocks = new Set();
   state.blocks = known;
-  state.fetchingBlocks = new Set();
   for (const block of blocks) {
     const round = roundOf(state, block.header.view);
     if (round.notarization?.block === block.hash || round.finalization?.block === block.hash)

@@ -56,7 +56,7 @@ export const singleMemberMutants: readonly Mutant[] = [
     name: "timeouts always capped",
     breaks: "Pacemaker: a network that becomes slow stops payments",
     edits: [{ file: "protocol/consensus/full-timeout.ts", search: "if (timeout < full) return;", replace: "return;" }],
-    test: { file: "validator/driver/block-time.slow.test.ts", title: "after a calm time" },
+    test: { file: "protocol/consensus/overdue.test.ts", title: "the full timeout doubles" },
   },
   {
     name: "one late leader believed",

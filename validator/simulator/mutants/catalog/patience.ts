@@ -7,11 +7,11 @@ const rule = (title: string) => ({ file: "protocol/consensus/overdue.test.ts", t
 export const patienceMutants: readonly Mutant[] = [
   {
     name: "any final block counts as progress",
-    breaks: "How long a payment can wait: a faulty primary makes every correct leader fail",
+    breaks: "How long a payment can wait: a faulty primary makes correct leaders fail",
     edits: [
       { file: "protocol/consensus/view-timers.ts", search: "isOverdue(state, time.monotonic)", replace: "false" },
     ],
-    test: attack("in the dark"),
+    test: rule("once a batch has waited"),
   },
   {
     name: "overdue batches are not offered",

@@ -101,6 +101,15 @@ function finalize(one: TestMember, from: Block, count: number, signers: readonly
 }
 
 describe("suspicions", () => {
+  test("of a region that signs are answered with its signature", () => {
+    const one = startMember();
+    const all = [a, b, c, self].sort();
+    one.feed(propose(first));
+    one.feed(certified("finalize", 1, first, all));
+    const message = { kind: "certificate", certificate: certificate("finalize", 1, first, all) };
+    expect(one.feed(suspect(b, a))).toContainEqual({ kind: "broadcast", message });
+  });
+
   test.each([
     ["months apart, silences do not add up", 4_000, "nullify"],
     ["a moment later, a correct leader's block may still act on them", 100, "notarize"],

@@ -162,7 +162,7 @@ export const peerMutants: readonly Mutant[] = [
         replace: "if (false) rebroadcast",
       },
     ],
-    test: { file: "protocol/consensus/regions/faulty-region.test.ts", title: "accuses itself" },
+    test: { file: "protocol/consensus/regions/regions.test.ts", title: "answered with its signature" },
   },
   {
     name: "nullified views not fetched",

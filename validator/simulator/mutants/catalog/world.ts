@@ -68,7 +68,7 @@ export const worldMutants: readonly Mutant[] = [
     search: "received[account]! += BigInt(amount);",
     replace: "",
   }),
-  foundBy("money arrives", "links,funding", 1, "links: a shard takes out what it likes", {
+  foundBy("money arrives", "links,funding", 6, "links: a shard takes out what it likes", {
     file: "protocol/ledger/links/sweeps.ts",
     search: "Math.min(due, allowed, ",
     replace: "Math.min(due, ",

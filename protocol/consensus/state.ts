@@ -280,6 +280,6 @@ export function executedAt(state: State, height: Height): ExecutedState | undefi
   return state.executed.find((entry) => entry.height === height);
 }
 
-export function newestExecuted(state: State): ExecutedState | undefined {
+export function newestExecuted(state: Pick<State, "executed">): ExecutedState | undefined {
   return state.executed.at(-1);
 }

@@ -106,14 +106,14 @@ test("the announcer of a batch is charged for it, even if it arrives after the l
       await new Promise<void>((resolve) => world.schedule(4_900, resolve));
       return sample;
     },
-    async (_push, _isWanted, { payerOf }) => {
-      paying.push(payerOf(batch.digest));
+    async (_push, _isWanted, causeOf) => {
+      paying.push(causeOf(batch.digest));
       return { kind: "held" };
     },
   );
   announced(seatIndex(6), batch.digest, [seatIndex(6)]);
   await world.runFor(6_000);
-  expect(paying).toEqual([peers[6]]);
+  expect(paying).toEqual([{ kind: "sent", payer: peers[6] }]);
 });
 
 test("a patient member asks the leader for a whole block at once, while a slow member is being asked", async () => {

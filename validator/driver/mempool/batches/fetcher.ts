@@ -1,7 +1,7 @@
 /** Fetches batches that a block needs and this member lacks, from one likely holder after the other. */
 import { type BatchPush, decodeBatches, encodeFetchBatches } from "../../../../protocol/codec/peer-requests.ts";
 import { certifiedBatches } from "../../../../protocol/consensus/batch-index.ts";
-import type { State } from "../../../../protocol/consensus/state.ts";
+import { newestExecuted, type State } from "../../../../protocol/consensus/state.ts";
 import { type BatchReference, type Digest, height, type SeatIndex } from "../../../../protocol/consensus/types.ts";
 import { powerOf } from "../../../../protocol/consensus/voting-power.ts";
 import type { ChainView } from "../../chain/executed-state-view.ts";
@@ -11,7 +11,7 @@ import type { Network, PeerName, Reply } from "../../io-interfaces.ts";
 import type { Limits } from "../../limits.ts";
 import type { DriverContext } from "../../options.ts";
 import { awaitUnlessSlow, createPeerRanking, type PeerRanking } from "../../peers/ranking.ts";
-import type { BatchReceiver, FetchCauses } from "./receiver.ts";
+import type { BatchReceiver, CauseOf } from "./receiver.ts";
 import type { Quotas } from "./storage-quotas.ts";
 import { type BatchStore, referenceOf } from "./store.ts";
 
@@ -210,10 +210,12 @@ export function createBatchFetcher(options: BatchFetcherOptions): BatchFetcher {
     for (const digest of digests) Object.assign(wanted.get(digest) ?? {}, change);
     // A reply may arrive after its batches were given up. Their announcer is still charged.
     const entries = new Map(digests.map((digest) => [digest, wanted.get(digest)]));
-    const payerOf = (digest: Digest) => (wanted.get(digest) ?? entries.get(digest))?.payer;
+    const causeOf: CauseOf = (digest) => {
+      const payer = (wanted.get(digest) ?? entries.get(digest))?.payer;
+      return payer === undefined ? { kind: "needed", leader: entries.get(digest)?.leader } : { kind: "sent", payer };
+    };
     const reply = requestFrom(options, peer, digests);
-    const leaderOf = (digest: Digest) => entries.get(digest)?.leader;
-    const answer = reply.then((response) => handleReply(options, peer, digests, response, { payerOf, leaderOf }));
+    const answer = reply.then((response) => handleReply(options, peer, digests, response, causeOf));
     // Only the peer's own time counts: checking a large answer may take longer.
     const isPrompt = (await awaitUnlessSlow(clock, reply)) !== undefined;
     request.isLate = !isPrompt;
@@ -298,10 +300,10 @@ function requestsToLeader(
   open: ReadonlySet<{ readonly seat: SeatIndex }>,
 ): readonly (readonly [SeatIndex, readonly Digest[]])[] {
   const { state, membership, batchReceiver, limits } = options;
-  const { isPatient, view, rounds, finalized, executed } = state();
+  const { isPatient, view, rounds, finalized } = state();
   const round = isPatient ? rounds.get(view) : undefined;
   if (!round?.proposal || round.own.notarize !== undefined || round.leader === membership().self) return [];
-  if (finalized.height - (executed.at(-1)?.height ?? 0) > maxBlocksBehind) return [];
+  if (finalized.height - (newestExecuted(state())?.height ?? 0) > maxBlocksBehind) return [];
   const isDue = ([digest, entry]: readonly [Digest, FetchState]) =>
     entry.leaderAskedIn !== view &&
     !(entry.lost || entry.attested || entry.payer !== undefined) &&
@@ -440,11 +442,12 @@ export async function handleReply(
   peer: PeerName,
   digests: readonly Digest[],
   reply: Reply,
-  causes: FetchCauses,
+  causeOf: CauseOf,
 ): Promise<readonly Digest[]> {
   if (reply.kind === "failed") return [];
   const pushes = decodeBatches(reply.bytes);
-  if (pushes.kind === "ok") return digests.slice(0, await receiveBatches(options, peer, digests, pushes.value, causes));
+  if (pushes.kind === "ok")
+    return digests.slice(0, await receiveBatches(options, peer, digests, pushes.value, causeOf));
   // The seat may be another member's by now.
   options.penalizePeer(peer, pushes.error.reason);
   return digests;
@@ -459,7 +462,7 @@ async function receiveBatches(
   peer: PeerName,
   digests: readonly Digest[],
   pushes: readonly BatchPush[],
-  causes: FetchCauses,
+  causeOf: CauseOf,
 ): Promise<number> {
   let last = -1;
   for (const push of pushes) {
@@ -467,7 +470,7 @@ async function receiveBatches(
       last = Math.max(last, digests.indexOf(digest));
       return digests.includes(digest);
     };
-    const received = await batchReceiver.receiveFetched(push, isWanted, causes);
+    const received = await batchReceiver.receiveFetched(push, isWanted, causeOf);
     if (received.kind === "held" || !received.byzantine) continue;
     penalizePeer(peer, received.reason);
     return digests.length;

@@ -99,9 +99,9 @@ export function createOfferTaker(options: OfferTakerOptions): (by: SeatIndex, di
     const offer = { by, digests: new Set(digests) };
     open.add(offer);
     await new Promise<void>((resolve) => clock.after(firstRequestMs + lastRequestMs * (1 - 2 ** -earlier), resolve));
-    const causes = { payerOf: () => undefined, leaderOf: () => sender.member.id, isOffered: true } as const;
+    const cause = { kind: "offered", payer: sender.peer, leader: sender.member.id } as const;
     const fetch = async (some: readonly Digest[]) =>
-      handleReply(options, sender.peer, some, await requestFrom(options, sender.peer, some), causes);
+      handleReply(options, sender.peer, some, await requestFrom(options, sender.peer, some), () => cause);
     await Promise.all(inReplies(digests.filter(isMissing), limits).map(fetch)).finally(() => open.delete(offer));
   }
 

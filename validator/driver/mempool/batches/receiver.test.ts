@@ -17,7 +17,7 @@ const pushOf = (items: typeof samplePrivate) => ({
   privates: [{ message: messageHash(samplePayments.bytes), content: encodePrivatePayload(items) }],
 });
 
-const ofBlock = { payerOf: () => undefined, leaderOf: () => undefined };
+const ofBlock = () => ({ kind: "needed", leader: undefined }) as const;
 
 function createTestReceiver(finalBatches = new Map(), changes: object = {}) {
   const clock = createSimClock(createSimWorld(1));
@@ -29,7 +29,7 @@ function createTestReceiver(finalBatches = new Map(), changes: object = {}) {
     runCooperatively: createCooperativeScheduler(clock),
     batches: {
       isHeld: () => stored > 0,
-      lacks: () => undefined,
+      isStored: () => stored > 0,
       hasPrivate: () => stored > 0,
       async store() {
         stored += 1;
@@ -76,7 +76,7 @@ test("a kept batch does not keep the frame that brought it in memory", async () 
   let kept: Uint8Array | undefined;
   const batches = {
     isHeld: () => kept !== undefined,
-    lacks: () => undefined,
+    isStored: () => false,
     hasPrivate: () => true,
     recent: () => undefined,
     async store(stored: StoredBatch) {
@@ -132,18 +132,18 @@ test("a batch brings no more private bytes than it states", async () => {
 });
 
 test("a leader's account is not charged for a batch that comes after its block is final", async () => {
-  const causes = { ...ofBlock, leaderOf: () => "a leader" };
+  const causeOf = () => ({ kind: "needed", leader: "a leader" }) as const;
   const early = createTestReceiver();
-  await early.receiveFetched(pushOf(samplePrivate), () => true, causes);
+  await early.receiveFetched(pushOf(samplePrivate), () => true, causeOf);
   expect(early.charged.length).toBe(1);
   const late = createTestReceiver(new Map([[batch.digest, 1]]));
-  expect(await late.receiveFetched(pushOf(samplePrivate), () => true, causes)).toEqual({ kind: "held" });
+  expect(await late.receiveFetched(pushOf(samplePrivate), () => true, causeOf)).toEqual({ kind: "held" });
   expect(late.charged).toEqual([]);
 });
 
 const batchesIn = (memory: Map<Digest, StoredBatch>) => ({
   isHeld: (digest: Digest) => memory.has(digest),
-  lacks: () => undefined,
+  isStored: () => false,
   hasPrivate: () => true,
   store: async (stored: StoredBatch) => void memory.set(stored.batch.digest, stored),
   recent: (digest: Digest) => memory.get(digest),

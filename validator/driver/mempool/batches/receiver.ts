@@ -13,7 +13,6 @@ import type { State } from "../../../../protocol/consensus/state.ts";
 import type { Digest, SeatIndex } from "../../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../../protocol/crypto/hash.ts";
 import type { ChainView } from "../../chain/executed-state-view.ts";
-import type { Membership } from "../../chain/seat-mapping.ts";
 import type { PeerName } from "../../io-interfaces.ts";
 import type { DriverContext } from "../../options.ts";
 import { measureSteps } from "../../stage-timing.ts";
@@ -27,15 +26,16 @@ type ReceiveResult =
   /** `byzantine`: no honest member sends such a batch. */
   | { readonly kind: "refused"; readonly reason: string; readonly byzantine: boolean };
 
-/** Why batches were fetched. */
-export interface FetchCauses {
-  /** Returns the member to whose quota the batch is charged; undefined if a block needs it. */
-  readonly payerOf: (digest: Digest) => PeerName | undefined;
-  /** Returns the name of the seat whose block needs it, if the core asked for it. */
-  readonly leaderOf: (digest: Digest) => string | undefined;
-  /** True if that seat has only offered them, so that no block needs them yet. */
-  readonly isOffered?: true;
-}
+/** Why a batch has come, which decides whose quota pays for it. `leader`: the name of a seat. */
+export type Cause =
+  /** `payer` has pushed or announced it. */
+  | { readonly kind: "sent"; readonly payer: PeerName }
+  /** `payer` wants it in this member's next block, and pays from the quota for offers of its own seat, `leader`. */
+  | { readonly kind: "offered"; readonly payer: PeerName; readonly leader: string }
+  /** A block names it. `leader` has proposed that block, and is undefined if the core did not ask for the batch. */
+  | { readonly kind: "needed"; readonly leader: string | undefined };
+
+export type CauseOf = (digest: Digest) => Cause;
 
 export interface BatchReceiver {
   /** Takes a batch pushed by the member that made it. */
@@ -45,7 +45,7 @@ export interface BatchReceiver {
    * taken: without the private payloads that this member should hold it is stored, so that it can be executed, and not
    * held.
    */
-  receiveFetched(push: BatchPush, isWanted: (digest: Digest) => boolean, causes: FetchCauses): Promise<ReceiveResult>;
+  receiveFetched(push: BatchPush, isWanted: (digest: Digest) => boolean, causeOf: CauseOf): Promise<ReceiveResult>;
   /** Returns whether the batch has arrived and is being checked or made durable. */
   isProcessing(digest: Digest): boolean;
 }
@@ -69,9 +69,7 @@ interface AdmittedBatch {
   readonly zone: string;
   /** True if this member should hold the private payloads. */
   readonly inside: boolean;
-  readonly payer?: PeerName | undefined;
-  readonly leader?: string | undefined;
-  readonly isOffered?: boolean | undefined;
+  readonly cause: Cause;
 }
 
 /** Returns whether a batch is held, and not just borrowed. A push or an offer of a borrowed one has to pay for it. */
@@ -79,8 +77,6 @@ export const isTaken = (
   { batches, state }: { readonly batches: Pick<BatchStore, "isHeld"> } & Pick<BatchReceiverOptions, "state">,
   digest: Digest,
 ): boolean => batches.isHeld(digest) && state().payload.get(digest)?.isBorrowed !== true;
-
-const isCharged = ({ payer, isOffered }: AdmittedBatch): boolean => payer !== undefined || isOffered === true;
 
 export function createBatchReceiver(options: BatchReceiverOptions): BatchReceiver {
   const { clock, runCooperatively, batches, membership, feed, observe, quotas } = options;
@@ -101,7 +97,8 @@ export function createBatchReceiver(options: BatchReceiverOptions): BatchReceive
   ): Promise<ReceiveResult> {
     const { digest } = admitted.batch;
     const first = processing.get(digest);
-    if (first && (await first).kind === "held" && (!isCharged(admitted) || isTaken(options, digest))) return first;
+    const isFree = admitted.cause.kind === "needed";
+    if (first && (await first).kind === "held" && (isFree || isTaken(options, digest))) return first;
     const result = verifyPayloads(admitted, payloads, from);
     processing.set(digest, result);
     return result.finally(() => processing.delete(digest));
@@ -117,7 +114,7 @@ export function createBatchReceiver(options: BatchReceiverOptions): BatchReceive
     const found = await inSteps(from, matchPrivatePayloads(admitted.batch, payloads));
     if (found === "false") return byzantine("private payloads that are not those committed to");
     // The author has them. It is not at fault: across epochs this member, or the author itself, may not be in the zone.
-    if (found.missing && admitted.payer !== undefined) return payloadsMissing;
+    if (found.missing && admitted.cause.kind === "sent") return payloadsMissing;
     return storeBatch(options, processing, admitted, found.parts, from);
   }
 
@@ -133,18 +130,16 @@ export function createBatchReceiver(options: BatchReceiverOptions): BatchReceive
       const { privates } = push.value;
       if (isTaken(options, digest)) feed({ kind: "batch-hinted", digest, holders: [from] });
       else {
-        const received = await processOnce({ ...batch, payer }, privates, from);
+        const received = await processOnce({ ...batch, cause: { kind: "sent", payer } }, privates, from);
         if (received.kind === "refused") return received;
       }
       // The author may be in another epoch, in which it counts this member as a holder in the zone.
       return privates.every(({ message }) => batches.hasPrivate(toHex(message))) ? { kind: "held" } : notKept;
     },
-    async receiveFetched(push, isWanted, { payerOf, leaderOf, isOffered }) {
+    async receiveFetched(push, isWanted, causeOf) {
       const batch = admitBatch(await inSteps(undefined, checkPeerBatch(push.batch)), isWanted, options);
       if ("kind" in batch) return batch;
-      const { digest } = batch.batch;
-      const cause = { payer: payerOf(digest), leader: leaderOf(digest), isOffered };
-      return processOnce({ ...batch, ...cause }, push.privates, undefined);
+      return processOnce({ ...batch, cause: causeOf(batch.batch.digest) }, push.privates, undefined);
     },
     isProcessing: (digest) => processing.has(digest),
   };
@@ -158,11 +153,11 @@ async function storeBatch(
   creator: SeatIndex | undefined,
 ): Promise<ReceiveResult> {
   const { clock, runCooperatively, batches, membership, feed, observe } = options;
-  const { batch, zone } = admitted;
+  const { batch, zone, cause } = admitted;
   const { digest } = batch;
   if (!chargeQuota(options, admitted)) return quotaExceeded;
   const stored: StoredBatch = { batch, authenticUnder: batch.messages.map(() => undefined) };
-  const wasHere = batches.isHeld(digest) || batches.lacks(digest) !== undefined;
+  const wasHere = batches.isStored(digest);
   const storing = batches.store(stored, privates);
   const checked = checkSignatures(stored, options, () => processing.has(digest));
   // These checks are scheduled under their own sender, so they delay no batch that is being awaited.
@@ -174,15 +169,10 @@ async function storeBatch(
     feed({ kind: "batch-partial", batch: referenceOf(batch, zone) });
     return payloadsMissing;
   }
-  const author = authorOf(admitted, membership()) ?? creator;
+  // The member that pays for a batch has claimed to hold it. Leaders take each such member's batches in turn.
+  const author = (cause.kind === "needed" ? undefined : membership().seatOf(cause.payer)) ?? creator;
   feed({ kind: "batch-held", batch: referenceOf(batch, zone), creator: author, isBorrowed: author === undefined });
   return { kind: "held" };
-}
-
-/** Returns the member that is charged for a batch and has claimed to hold it. Leaders take each member's in turn. */
-function authorOf({ payer, leader, isOffered }: AdmittedBatch, { seatOf, seats }: Membership): SeatIndex | undefined {
-  if (payer !== undefined) return seatOf(payer);
-  return isOffered ? seats.find(({ member }) => member.id === leader)?.seat : undefined;
 }
 
 /** Admits a well-formed batch, if this member can validate it. */
@@ -190,7 +180,7 @@ function admitBatch(
   checked: Decoded<Batch>,
   isWanted: (digest: Digest) => boolean,
   { chain, membership }: BatchReceiverOptions,
-): AdmittedBatch | ReceiveResult {
+): Omit<AdmittedBatch, "cause"> | ReceiveResult {
   if (checked.kind === "refused") return byzantine(checked.error.reason);
   const batch = checked.value;
   if (!isWanted(batch.digest)) return byzantine("a batch that was not asked for");
@@ -201,18 +191,15 @@ function admitBatch(
 }
 
 /** Charges a batch to its payer, or to the leader that proposed it. Returns false if the payer's quota is exhausted. */
-function chargeQuota(
-  { quotas, state }: BatchReceiverOptions,
-  { batch, payer, leader, isOffered }: AdmittedBatch,
-): boolean {
+function chargeQuota({ quotas, state }: BatchReceiverOptions, { batch, cause }: AdmittedBatch): boolean {
   // A final block may have the batch already. Nothing would end the charge then.
   if (state().finalBatches.has(batch.digest)) return true;
   // Private bytes count also where only others store them. Members of a residency zone would otherwise charge a leader
   // outside it for what it could not see.
   const bytes = batch.bytes.length + batch.privateBytes;
-  if (payer !== undefined) return quotas.charge(payer, batch.digest, bytes);
-  if (leader !== undefined && isOffered) return quotas.chargeOffer(leader, batch.digest, bytes);
-  if (leader !== undefined) quotas.chargeLeader(leader, batch.digest, bytes);
+  if (cause.kind === "sent") return quotas.charge(cause.payer, batch.digest, bytes);
+  if (cause.kind === "offered") return quotas.chargeOffer(cause.leader, batch.digest, bytes);
+  if (cause.leader !== undefined) quotas.chargeLeader(cause.leader, batch.digest, bytes);
   return true;
 }
 

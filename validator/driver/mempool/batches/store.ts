@@ -25,6 +25,8 @@ export interface BatchStore {
    * epoch.
    */
   isHeld(digest: Digest): boolean;
+  /** Returns whether the batch is durable here, with or without its private parts. */
+  isStored(digest: Digest): boolean;
   /** Returns whether the batch is durable here with all its private parts. After a restart, `load` it first. */
   isComplete(digest: Digest): boolean;
   /** Returns the zone whose private parts of this batch are missing here; undefined if the batch or nothing is. */
@@ -101,6 +103,7 @@ export function createBatchStore({ store, guard, limits, ownZone, held }: BatchS
   }
 
   return {
+    isStored,
     isHeld: (digest) => isStored(digest) && lacks(digest) === undefined,
     // `get` keeps a waiting batch in the cache, however many others pass.
     isComplete: (digest) => isStored(digest) && partial.get(digest) === undefined,

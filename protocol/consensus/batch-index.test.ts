@@ -104,6 +104,15 @@ test("a full index evicts from the member with the most batches", () => {
   expect(one.state().payload.size).toBe(maxIndexedBatches);
 });
 
+test("batches that a full index refuses or evicts are forgotten, so that their payments can be sent anew", () => {
+  const pile = Array.from({ length: maxIndexedBatches }, (_, i) => entry(`${i}`, config.members[others[0]!]!.id));
+  const payload = new Map(pile.map((each) => [each.batch.digest, each]));
+  const one = startMember(config, self, { ...startMember().state(), payload });
+  const dropping = (name: string) => ({ kind: "drop-batches", digests: [batch(name).digest] });
+  expect(one.feed(held("one more", others[0]))).toContainEqual(dropping("one more"));
+  expect(one.feed(held("a payment", others[1]))).toContainEqual(dropping(`${maxIndexedBatches - 1}`));
+});
+
 test("a member that rejects repeated batches stores one again before it finalizes a block with it", () => {
   const first = block(1, { body: { batches: [batch("old"), batch("recent")] } });
   const before = startMember().state();

@@ -58,7 +58,10 @@ function onBatchHeld(draft: Draft, input: Extract<Input, { kind: "batch-held" }>
   const known = state.payload.get(digest);
   if (known && (isBorrowed || !known.isBorrowed)) return ignoreInput(draft, "batch-already-held");
   const maker = creator === undefined ? (proposer ?? "") : memberId(state, creator);
-  if (!known && !ensureCapacity(draft, maker, proposer !== undefined)) return ignoreInput(draft, "payload-index-full");
+  if (!known && !ensureCapacity(draft, maker, proposer !== undefined)) {
+    forgetUnindexed(draft, { batch, maker });
+    return ignoreInput(draft, "payload-index-full");
+  }
   const holders = new Set([state.self, creator].filter((seat) => seat !== undefined));
   // A small batch is already on its way to the others, and arrives about when the proposal does.
   const dueAt = time.monotonic + (isLargeBatch(batch) ? largeBatchTimeoutMs : 0);
@@ -124,7 +127,17 @@ function ensureCapacity(draft: Draft, maker: string, isNeeded: boolean): boolean
   if (!dropped) return true;
   state.payload = without(state.payload, [dropped.batch.digest]);
   draft.effects.push({ kind: "observe", event: { kind: "batch-dropped", maker: fullest } });
+  forgetUnindexed(draft, dropped);
   return true;
+}
+
+/**
+ * Has the driver forget another member's batch for which the index has no room. A payment that is sent again would
+ * otherwise wait for that batch, which no correct member may ever propose. A zone's members have signed for its batches.
+ */
+function forgetUnindexed({ state, effects }: Draft, entry: Pick<PayloadEntry, "batch" | "maker">): void {
+  if (entry.batch.zone === "" && !isOwn(state, entry))
+    effects.push({ kind: "drop-batches", digests: [entry.batch.digest] });
 }
 
 /** Returns the batches of blocks above the finalized one that are certified, or that a certified block builds on. */
@@ -252,7 +265,7 @@ export function recordRefusal({ state, time }: Draft, { body }: Block): void {
   state.payload = payload;
 }
 
-const isOwn = (state: State, { maker }: PayloadEntry): boolean =>
+const isOwn = (state: State, { maker }: Pick<PayloadEntry, "maker">): boolean =>
   state.self !== undefined && maker === memberId(state, state.self);
 
 /**

@@ -462,7 +462,7 @@ export type Effect =
   | { readonly kind: "fetch-batches"; readonly batches: readonly BatchReference[]; readonly from: readonly SeatIndex[] }
   /** Collect the zone's attestations of this held batch, which cannot be proposed without them. */
   | { readonly kind: "certify-batch"; readonly batch: BatchReference }
-  /** Forget these borrowed batches, as if they had never come. */
+  /** Forget these borrowed or evicted batches, as if they had never come. */
   | { readonly kind: "drop-batches"; readonly digests: readonly Digest[] }
   /** Fetch the chain that ends in `tip`, from `above` (exclusive) on. */
   | { readonly kind: "fetch-blocks"; readonly tip: Digest; readonly above: Height; readonly from: readonly SeatIndex[] }

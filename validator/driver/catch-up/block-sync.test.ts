@@ -75,3 +75,36 @@ test.each([
   expect(isTaken).toBe(takes);
   blocks.stop();
 });
+
+test("a request that all peers have failed is repeated, although a later one for another block is no longer needed", async () => {
+  const config = testConfig({ powers: [1, 1, 1, 1] });
+  const members = createMembership(config, config.members[0]?.peerKey ?? "", (key) => key);
+  const [lacking, arrived] = [testBlock(1), testBlock(2)];
+  const core = { fetchingBlocks: new Set([lacking.hash, arrived.hash]), blocks: new Map() };
+  const world = createSimWorld(1);
+  let tips: string[] = [];
+  const options: unknown = {
+    clock: createSimClock(world),
+    membership: () => members,
+    peerAt: members.peerOf,
+    state: () => ({ ...core, finalized: { height: height(0) }, pacemaker: { roundTrip: 1 } }),
+    executed: () => height(0),
+    backlog: () => 0,
+    network: {
+      async request(_peer: string, _protocol: string, bytes: Uint8Array) {
+        tips.push(...[lacking.hash, arrived.hash].filter((tip) => Buffer.from(bytes).includes(tip, "hex")));
+        return { kind: "failed", reason: "unreachable" };
+      },
+    },
+    limits: { replyBlocks: 256, requestTimeoutMs: 5_000 },
+  };
+  const blocks = createBlockSync(options as BlockSyncOptions);
+  for (const tip of core.fetchingBlocks) blocks.fetch({ kind: "fetch-blocks", tip, above: height(0), from: [] });
+  await world.runFor(1_000);
+  expect(new Set(tips)).toEqual(core.fetchingBlocks);
+  core.blocks.set(arrived.hash, arrived);
+  tips = [];
+  await world.runFor(15_000);
+  expect(new Set(tips)).toEqual(new Set([lacking.hash]));
+  blocks.stop();
+});

@@ -73,8 +73,9 @@ export function createBlockSync(options: BlockSyncOptions): BlockSync {
   const candidates = new Set<PeerName>();
   /** Members without a useful checkpoint. */
   const refused = new Set<PeerName>();
-  /** The chain that the core asked for last, and whether ranges go first. */
-  let wanted: Extract<Effect, { kind: "fetch-blocks" }> | undefined;
+  /** The core's requests by their tips, until it has stopped waiting for them. */
+  const wanted = new Map<Digest, Extract<Effect, { kind: "fetch-blocks" }>>();
+  /** True if ranges go before those requests. */
   let isPostponed = false;
   let syncing = false;
   let stopped = false;
@@ -100,7 +101,8 @@ export function createBlockSync(options: BlockSyncOptions): BlockSync {
   async function fetchChain(effect: Extract<Effect, { kind: "fetch-blocks" }>): Promise<void> {
     const { likely, rest } = candidatesFor(effect, options);
     const peers = [...ranking.order(likely), ...ranking.order(rest)];
-    wanted = effect;
+    forgetAnswered();
+    wanted.set(effect.tip, effect);
     isPostponed = isBehind();
     if (isPostponed) return peers.slice(0, maxProbes).forEach(scheduleProbe);
     await askInTurn(clock, peers, state().pacemaker.roundTrip, async (peer) => {
@@ -108,6 +110,16 @@ export function createBlockSync(options: BlockSyncOptions): BlockSync {
       if (reached === undefined) ranking.recordReply(peer, false);
       return reached ?? false;
     });
+  }
+
+  function forgetAnswered(): void {
+    for (const tip of wanted.keys())
+      if (!state().fetchingBlocks.has(tip) || state().blocks.has(tip)) wanted.delete(tip);
+  }
+
+  function repeatRequests(): void {
+    forgetAnswered();
+    for (const effect of [...wanted.values()]) void fetchChain(effect);
   }
 
   /** Feeds the core the upper part of a peer's chain, or all. It asks for the rest. Returns false if there is none. */
@@ -153,7 +165,7 @@ export function createBlockSync(options: BlockSyncOptions): BlockSync {
     }
     syncing = false;
     // Members that have no range claim no longer chain. What one finalization makes final may not fit any.
-    if (wanted && isPostponed && !isBehind()) void fetchChain(wanted);
+    if (isPostponed && !isBehind()) repeatRequests();
   }
 
   function chooseStep(): Step | undefined {
@@ -242,7 +254,7 @@ export function createBlockSync(options: BlockSyncOptions): BlockSync {
     const isStalled = height === lastHeight || (options.backlog() > 0 && options.executed() === lastExecuted);
     if (isStalled) for (const { peer } of membership().others) scheduleProbe(peer);
     // The core asks once, and again when its view changes. An epoch that has ended elsewhere has no more views.
-    if (isStalled && wanted && state().fetchingBlocks.has(wanted.tip)) void fetchChain(wanted);
+    if (isStalled) repeatRequests();
     lastHeight = height;
     lastExecuted = options.executed();
     cancel = clock.after(stallTimeoutMs, checkProgress);

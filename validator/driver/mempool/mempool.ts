@@ -83,10 +83,9 @@ export function createMempool(context: DriverContext, { guard, catchUp, answers 
     /** Forgets batches that the core has dropped, so that a push, an offer or a client can bring them anew. */
     drop(digests: readonly Digest[]) {
       for (const digest of digests) {
+        const loading = batches.load(digest);
         batches.forget(digest);
-        const unindexed = batches
-          .load(digest)
-          .then((stored) => stored && !batches.isHeld(digest) && index.remove(stored.batch));
+        const unindexed = loading.then((stored) => stored && !batches.isHeld(digest) && index.remove(stored.batch));
         unindexed.catch((error: unknown) => guard.report(error) || context.onFatal(error));
       }
     },

@@ -17,6 +17,8 @@ export interface BatchCache {
   add(stored: StoredBatch): void;
   /** Notes that a block with this batch was executed. */
   executed(digest: Digest): void;
+  /** Removes a batch that waits for execution. */
+  remove(digest: Digest): void;
   get(digest: Digest): StoredBatch | undefined;
   /** Executed batches first, each kind in the order in which it came. */
   digests(): Iterable<Digest>;
@@ -37,6 +39,7 @@ export function createBatchCache(limits: Pick<Limits, "waitingBatchBytes" | "exe
       waiting.delete(digest);
       executed.set(digest, stored);
     },
+    remove: (digest) => void waiting.delete(digest),
     get,
     digests: () => [...executed.rkeys(), ...waiting.rkeys()],
   };

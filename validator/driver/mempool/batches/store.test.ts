@@ -19,7 +19,7 @@ const privates = [{ message, content: encodePrivatePayload(samplePrivate) }];
 const unchecked = { batch, authenticUnder: [undefined] };
 
 /** The mempool of a member that holds all private payloads while it is in their zone, and caches one batch. */
-function createMember(isInside = () => true) {
+function createMember(isInside = () => true, waitingBatchBytes = 1) {
   const stored = new Map<string, Uint8Array>();
   const options: unknown = {
     clock: createSimClock(createSimWorld(1)),
@@ -36,7 +36,7 @@ function createMember(isInside = () => true) {
         }
       },
     },
-    limits: { waitingBatchBytes: 1, executedBatchBytes: 1 },
+    limits: { waitingBatchBytes, executedBatchBytes: 1 },
     state: () => ({ finalBatches: new Map() }),
     view: { zoneName: () => "" },
     membership: () => ({ storesZone: isInside }),
@@ -58,6 +58,15 @@ test("messages are indexed with their batch, and not when only private payloads 
   await late.batches.store(unchecked, []);
   await late.batches.store(unchecked, privates);
   expect([whole, late].map(({ index }) => [...index.batches()])).toEqual([[batch.digest], []]);
+});
+
+test("a dropped batch leaves memory and the index, so that nothing is executed that the log may have pruned", async () => {
+  const { batches, index, drop } = createMember(undefined, 1 << 20);
+  await batches.store(unchecked, privates);
+  expect(batches.recent(batch.digest)).toBe(unchecked);
+  drop([batch.digest]);
+  expect(batches.recent(batch.digest)).toBeUndefined();
+  await expect.poll(() => [...index.batches()]).toEqual([]);
 });
 
 test("a member that has left a zone no longer awaits its private payloads", async () => {

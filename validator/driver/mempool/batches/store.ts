@@ -128,7 +128,11 @@ export function createBatchStore({ store, guard, limits, ownZone, held }: BatchS
       if (of === undefined) trackMissingPayloads(parsed.value);
       return { batch: parsed.value, authenticUnder: parsed.value.messages.map(() => undefined) };
     },
-    forget: (digest) => void forgotten.set(digest, true),
+    forget(digest) {
+      forgotten.set(digest, true);
+      // Execution would otherwise take it from memory, and this member would sign for a batch that its disk has lost.
+      cache.remove(digest);
+    },
     executed: cache.executed,
     recent: cache.get,
     recentDigests: cache.digests,

@@ -2,7 +2,13 @@ import { expect, test } from "vitest";
 import { buildBatch } from "../../../../protocol/codec/batch.ts";
 import { toHex } from "../../../../protocol/codec/binary-reader-writer.ts";
 import { buildBundle, entryOffset, hashEntry } from "../../../../protocol/codec/payment-bundle.ts";
-import { checkMessage, entryLength, maxBundleEntries } from "../../../../protocol/codec/payment-message.ts";
+import {
+  checkMessage,
+  entryLength,
+  maxBundleEntries,
+  messageIdOf,
+} from "../../../../protocol/codec/payment-message.ts";
+import { samplePayments } from "../../../../protocol/codec/testing/samples.ts";
 import { unwrap } from "../../../../protocol/codec/testing/unwrap.ts";
 import { digest } from "../../../../protocol/consensus/types.ts";
 import { recordBound } from "../../../../testkit/bounds.ts";
@@ -41,4 +47,20 @@ test("the entries of many bundles are found until their bundle is removed", () =
   recordBound("components/bundle-search", Math.min(...times));
   index.remove(batch);
   expect(index.find(1, idOf(50 * maxBundleEntries - 1))).toBeUndefined();
+});
+
+test("a message that two batches have is found until both are removed", () => {
+  const index = createMessageIndex();
+  const { header } = samplePayments;
+  const [first, second] = [
+    buildBatch(header.zone, [samplePayments]),
+    buildBatch(header.zone, [samplePayments, samplePayments]),
+  ];
+  const find = () => index.find(header.institution, messageIdOf(header, first.hashes[0]!))?.batch;
+  for (const batch of [first, second]) index.add(batch);
+  expect(find()).toBe(second.digest);
+  index.remove(second);
+  expect(find()).toBe(first.digest);
+  index.remove(first);
+  expect(find()).toBeUndefined();
 });

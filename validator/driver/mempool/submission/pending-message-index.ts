@@ -28,7 +28,8 @@ export interface MessageIndex {
 }
 
 export function createMessageIndex(): MessageIndex {
-  const byName = new Map<string, HeldMessage>();
+  /** Several batches can have a message of one name, and removing one of them must not hide the others. */
+  const byName = new Map<string, Map<Digest, HeldMessage>>();
   const held = new Set<Digest>();
   /**
    * Bundle entries arrive by the thousand and are rarely queried, so each batch has a compact index of its own instead
@@ -51,17 +52,22 @@ export function createMessageIndex(): MessageIndex {
       for (const [i, { header }] of batch.messages.entries()) {
         const hash = batch.hashes[i] as Uint8Array;
         const name = submissionName(header.institution, messageIdOf(header, hash));
-        byName.set(name, { batch: batch.digest, hash: toHex(hash) });
+        const copies = byName.get(name) ?? new Map<Digest, HeldMessage>();
+        byName.set(name, copies.set(batch.digest, { batch: batch.digest, hash: toHex(hash) }));
       }
       const findEntry = createEntryFinder(batch);
       if (findEntry) entryFinders.set(batch.digest, findEntry);
     },
-    find: (institution, id) => byName.get(submissionName(institution, id)) ?? findInBundles(institution, id),
+    find(institution, id) {
+      const copies = byName.get(submissionName(institution, id));
+      return copies ? [...copies.values()].at(-1) : findInBundles(institution, id);
+    },
     remove(batch) {
       if (!held.delete(batch.digest)) return;
       for (const [i, { header }] of batch.messages.entries()) {
         const name = submissionName(header.institution, messageIdOf(header, batch.hashes[i] as Uint8Array));
-        if (byName.get(name)?.batch === batch.digest) byName.delete(name);
+        const copies = byName.get(name);
+        if (copies?.delete(batch.digest) && copies.size === 0) byName.delete(name);
       }
       entryFinders.delete(batch.digest);
     },

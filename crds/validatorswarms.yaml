@@ -651,7 +651,7 @@ spec:
                       type: object
                       properties:
                         maxTimeout:
-                          description: "Longest timeout of a view. Timeouts reach it only while correct leaders keep failing, and exceed it only under overload, ms. Default: `10000`."
+                          description: "Longest timeout of a view. Timeouts reach it only after many views have failed, and exceed it only under overload, ms. Default: `10000`."
                           type: integer
                           format: int32
                           minimum: 100

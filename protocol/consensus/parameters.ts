@@ -33,7 +33,7 @@ export const parameterTable: readonly ParameterRow[] = [
     range: [100, 600_000],
     unit: "ms",
     scope: "local",
-    help: "Longest timeout of a view. Timeouts reach it only while correct leaders keep failing, and exceed it only under overload.",
+    help: "Longest timeout of a view. Timeouts reach it only after many views have failed, and exceed it only under overload.",
   },
   {
     name: "idleInterval",

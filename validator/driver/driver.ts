@@ -80,7 +80,7 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
     },
   });
   voting.checkProtocolSupport(ledger());
-  const { executor, replayed, settlement, checkpoints } = execution;
+  const { executor, replayed, settlement, checkpoints, spaceWatch } = execution;
   const { self } = membership();
   const recovered = await recoverCore(store, keys(), self, signingGuard, replayed.executed, settlement.height);
   core.replace(withHeldBatches(recovered, mempool.batches));
@@ -121,7 +121,8 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
     redial: peers.dial,
     async stop() {
       stopped = true;
-      for (const part of [core, messaging, mempool, executor, settlement, answers.status, sealer]) part?.stop();
+      for (const part of [core, messaging, mempool, executor, settlement, spaceWatch, answers.status, sealer])
+        part?.stop();
       await catchUp.stop();
     },
   };

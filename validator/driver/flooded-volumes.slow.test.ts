@@ -1,6 +1,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
+import { decodeGossip } from "../../protocol/codec/gossip.ts";
 import { createMetrics } from "../rpc/monitoring/metrics.ts";
 import { observeShares } from "../rpc/monitoring/share-metrics.ts";
 import { flood, startSmall, volumeBytes } from "./testing/notice-flood.ts";
@@ -46,6 +47,27 @@ test("volumes that a flood fills through a member with more room keep their rese
   await swarm.until(() => allMembers.every((i) => swarm.nodes[i]!.store!.space.left > volumeBytes), 10_000);
   swarm.submit(0, swarm.message({ id: "other" }));
   await swarm.until(allSettled(swarm, 1), 20_000);
+});
+
+test("a member that a quorum needs notices that its volume has grown, although no block becomes final", async () => {
+  const swarm = await startSmall();
+  const full = swarm.nodes[2]!;
+  const space = () => full.store!.space;
+  full.disk.capacity -= space().left - space().reserve / 2;
+  await swarm.world.runFor(10_000);
+  expect(space().left).toBeLessThan(space().reserve);
+  // Member 3 is mute, and the full member's own empty blocks are lost.
+  swarm.network.tap((from, _to, bytes) => {
+    const message = decodeGossip(bytes);
+    const isProposal = message.kind === "ok" && message.value.kind === "proposal";
+    return from === swarm.nodes[3]!.name || (from === full.name && isProposal) ? undefined : bytes;
+  });
+  swarm.submit(0, swarm.message({ id: "waiting" }));
+  await swarm.world.runFor(3_000);
+  expect(swarm.settled(0)).toBe(0);
+
+  full.disk.capacity = 64 * volumeBytes;
+  await swarm.until(() => swarm.settled(0) === 1, 30_000);
 });
 
 const expiryScript = `

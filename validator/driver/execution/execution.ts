@@ -91,7 +91,7 @@ export async function createExecution(context: DriverContext, options: Execution
     parameters: () => membership().config.parameters,
     settled: () => settlement.height,
   });
-  const watchSpace = createSpaceWatch(context);
+  const spaceWatch = createSpaceWatch(context);
 
   async function executed(block: Block, result: ExecutedBlock): Promise<void> {
     context.passed(block);
@@ -111,7 +111,7 @@ export async function createExecution(context: DriverContext, options: Execution
       if (degraded !== before.includes(region)) observe({ kind: "region-mode", region, degraded, height });
     }
     store.ids.setWindow(ledger().state.duplicateWindow);
-    watchSpace();
+    spaceWatch.check();
     await checkpoints.executed(block, result);
     if (block.header.closing) await options.advanceEpoch(block, { height, root, coverage });
     options.onExecuted(block);
@@ -119,29 +119,30 @@ export async function createExecution(context: DriverContext, options: Execution
     voting.checkProtocolSupport(ledger());
   }
 
-  return { governanceOutcomes, neededPayloads, rehearsal, executor, replayed, settlement, checkpoints };
+  return { governanceOutcomes, neededPayloads, rehearsal, executor, replayed, settlement, checkpoints, spaceWatch };
 }
 
 /** Least time between two attempts to reclaim space, ms. */
 const measureIntervalMs = 1_000;
 
 /**
- * Tells the core when the volume reaches or leaves its reserve. Returns the function to call after each block. Blocks
- * keep coming within the reserve, so it needs no timer.
+ * Tells the core when the volume reaches or leaves its reserve. Call `check` after each block. Within the reserve a timer
+ * calls it too: if a quorum needs this member, no block with payments is final until it has noticed that it has room.
  */
-function createSpaceWatch({ store, clock, state, feed }: DriverContext): () => void {
+function createSpaceWatch({ store, clock, state, feed }: DriverContext) {
   let measuredAt = Number.NEGATIVE_INFINITY;
-  function report(): void {
+  let cancel = () => {};
+  function check(): void {
     const { left, reserve } = store.space;
     const reserveOnly = left < reserve;
     if (reserveOnly !== state().reserveOnly) feed({ kind: "space", reserveOnly });
-  }
-  return () => {
-    report();
+    cancel();
+    if (reserveOnly) cancel = clock.after(measureIntervalMs, check);
     const now = clock.now().monotonic;
     if (now - measuredAt < measureIntervalMs) return;
     measuredAt = now;
     // Archived blocks give way, so that the reserve is really free. A failing disk is reported by the next write.
-    store.history.reclaimSpace(store.space.reserve).catch(() => {});
-  };
+    store.history.reclaimSpace(reserve).catch(() => {});
+  }
+  return { check, stop: () => cancel() };
 }

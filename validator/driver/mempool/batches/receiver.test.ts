@@ -53,6 +53,17 @@ function createTestReceiver(finalBatches = new Map(), changes: object = {}) {
   return { ...made, stored: () => stored, wasProcessing: () => wasProcessing, charged };
 }
 
+test("a push is not acknowledged if the core has no room for the batch, and has it forgotten", async () => {
+  let isHeld = false;
+  const batches = { isHeld: () => isHeld, isStored: () => isHeld, hasPrivate: () => true, recent: () => undefined };
+  const { receivePushed } = createTestReceiver(undefined, {
+    batches: { ...batches, store: async () => (isHeld = true) },
+    feed: () => (isHeld = false),
+  });
+  const answer = await receivePushed(seatIndex(1), encodeBatchPush(pushOf(samplePrivate)));
+  expect(answer).toMatchObject({ kind: "refused", byzantine: false });
+});
+
 test("a batch that comes twice at a time is checked and kept once", async () => {
   const { receivePushed, receiveFetched, isProcessing, wasProcessing, stored } = createTestReceiver();
   const first = receivePushed(seatIndex(1), encodeBatchPush(pushOf(samplePrivate)));

@@ -172,7 +172,8 @@ async function storeBatch(
   // The member that pays for a batch has claimed to hold it. Leaders take each such member's batches in turn.
   const author = (cause.kind === "needed" ? undefined : membership().seatOf(cause.payer)) ?? creator;
   feed({ kind: "batch-held", batch: referenceOf(batch, zone), creator: author, isBorrowed: author === undefined });
-  return { kind: "held" };
+  // A core whose index has no room for the batch has had it forgotten.
+  return batches.isHeld(digest) ? { kind: "held" } : quotaExceeded;
 }
 
 /** Admits a well-formed batch, if this member can validate it. */

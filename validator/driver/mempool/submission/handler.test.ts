@@ -144,6 +144,28 @@ test("a message that came by another member is accepted once a block has it, wha
   expect(isFinal()).toBe(true);
 });
 
+test("a message that has executed is answered with its height, although a copy waits in another batch", async () => {
+  const injector = createBatchInjector(3);
+  const swarm = createSwarm({ seed: 39, port: injector.port });
+  await swarm.startAll();
+  const message = swarm.message({ id: "a" });
+  const leftover = injector.pack([message]);
+  const [first, , , last] = swarm.nodes.map(({ name }) => name);
+  // Only the first member learns of the leftover batch, and it can neither propose nor offer it.
+  swarm.network.tap((from, to, bytes) => {
+    const gossip = decodeGossip(bytes);
+    if (gossip.kind !== "ok" || !Buffer.from(bytes).includes(leftover.digest, "hex")) return bytes;
+    return from === last && to === first ? bytes : undefined;
+  });
+  injector.announce(swarm, leftover);
+  await swarm.until(() => storedBytes(swarm, 0) > 0, 1_000);
+  injector.announce(swarm, injector.pack([message, swarm.message({ id: "b" })]));
+  await swarm.until(allSettled(swarm, 2), 5_000);
+  expect(storedBytes(swarm, 0)).toBeGreaterThan(storedBytes(swarm, 1));
+  const resent = await resultOf(swarm, swarm.submit(0, message), 100);
+  expect(resent.kind === "accepted" && resent.height).toBeGreaterThan(0);
+});
+
 test("a message that a member shows the others without its private payload is taken by each of them", async () => {
   const injector = createBatchInjector(3);
   const swarm = createSwarm({ seed: 38, port: injector.port });

@@ -180,12 +180,13 @@ export function createSubmitHandler(options: SubmitHandlerOptions): SubmitHandle
     const pending = submissions.find(institution, id);
     if (pending) return toHex(pending.submission.hash) === name ? whenAccepted(pending) : duplicate;
     const held = index.find(institution, id);
+    const answer = await checkExecuted(options, submission);
+    if (answer) return answer;
     // Another message under this id that only waits refuses nothing: a faulty member may have forged it, and would forge
     // the next one once it is executed. Whichever the chain executes first uses the id up.
     // A batch that this member stored before it joined the zone may never be certified.
     // Nobody may ever propose one that is only borrowed.
-    if (held?.hash === name && isTaken(options, held.batch)) return whenOrdered(held.batch, submission);
-    return checkExecuted(options, submission);
+    return held?.hash === name && isTaken(options, held.batch) ? whenOrdered(held.batch, submission) : undefined;
   }
 
   return {

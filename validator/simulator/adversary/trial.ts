@@ -78,7 +78,8 @@ function payIfLeading({ world, submit, message }: Swarm, node: number, event: Dr
 
 function reportBatches(context: DriverContext, waits: Waits): DriverContext {
   const feed: DriverContext["feed"] = (input, onAccepted) => {
-    if (input.kind === "batch-held") waits.held(input.batch.digest);
+    // A borrowed batch counts once a member pushes or offers it. Until then only the leader that named it has taken it.
+    if (input.kind === "batch-held" && !input.isBorrowed) waits.held(input.batch.digest);
     context.feed(input, onAccepted);
   };
   return { ...context, feed };

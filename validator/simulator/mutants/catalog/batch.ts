@@ -27,6 +27,7 @@ export const batchMutants: readonly Mutant[] = [
       },
       // The member that received it looks again before it answers.
       { file: "validator/driver/mempool/batches/receiver.ts", search: "!batches.isHeld(digest)", replace: "false" },
+      { file: "validator/driver/mempool/batches/receiver.ts", search: "batches.isHeld(digest) ?", replace: "true ?" },
     ],
     scenario: "all-killed",
     seeds: 5,

@@ -102,8 +102,8 @@ export const peerMutants: readonly Mutant[] = [
     edits: [
       {
         file: "validator/driver/mempool/submission/handler.ts",
-        search: "return whenOrdered(held.batch, submission);",
-        replace: "return whenOrdered(held.batch, submission);\nif (held) return duplicate;",
+        search: "if (answer) return answer;",
+        replace: "if (answer) return answer;\nif (held && held.hash !== name) return duplicate;",
       },
     ],
     test: { file: "validator/driver/forged-copy.test.ts", title: "a copy with a false signature" },

@@ -395,7 +395,7 @@ function withDeclaration(state: ChainState, header: Block["header"], before: Val
 }
 
 /** Largest set in which checking a quorum's ed25519 signatures one by one costs less than one sum of BLS signatures. */
-const maxPeerVoters = 16;
+export const maxPeerVoters = 16;
 
 function buildEpochConfig(state: ChainState, anchor: EpochConfig["anchor"]): EpochConfig {
   const { members, faultModel, requiredRegions, parameters, offenders } = state.set;

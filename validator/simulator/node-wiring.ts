@@ -1,5 +1,7 @@
 /** Connects a node's driver to its world: a correct one to the recorder, a faulty one to its strategy. */
+
 import { type SeatIndex, seatIndex } from "../../protocol/consensus/types.ts";
+import { maxPeerVoters } from "../../protocol/ledger/block-execution.ts";
 import type { Network } from "../driver/io-interfaces.ts";
 import type { DriverEvent } from "../driver/service-interfaces.ts";
 import { type Swarm, watchProcess } from "../driver/testing/swarm.ts";
@@ -33,6 +35,7 @@ export function wirePort(wiring: Wiring, node: number, port: SimNetworkPort): Ne
   return createByzantineNetwork(port, strategy, {
     seat,
     seatIn: (epoch) => seatIndex(Math.max(0, recorder.nodesIn(epoch).indexOf(seat))),
+    peerVotesIn: (epoch) => recorder.nodesIn(epoch).length <= maxPeerVoters,
     seats,
     faulty: seats.filter((each) => scenario.faulty.has(each)),
     names: swarm.nodes.map(({ name }) => name),

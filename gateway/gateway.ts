@@ -1,7 +1,6 @@
-/** Assembles one gateway from its clients, records, feeds and followers, and closes them in order. */
+/** Assembles one gateway from its clients, feeds and followers, and closes them in order. */
 
-import { mkdir, statfs } from "node:fs/promises";
-import { join } from "node:path";
+import { statfs } from "node:fs/promises";
 import type { Logger } from "pino";
 import { ALL_INSTITUTIONS, followSettlements } from "../client/block-follower.ts";
 import type { ValidatorList } from "../client/validator-pool.ts";
@@ -11,39 +10,44 @@ import { claimDirectory } from "../lib/fs/data-format-version.ts";
 import { createKeyring } from "../lib/keys/keyring.ts";
 import { ExitError, exitCodes, UsageError } from "../lib/service/exit.ts";
 import type { Spans } from "../lib/tracing/exporter.ts";
-import { toHex } from "../protocol/codec/binary-reader-writer.ts";
 import type { SecondReference } from "../protocol/ledger/state/institutions/second-reference.ts";
 import { hubName } from "../protocol/ledger/state/links/peer.ts";
+import { receiptCode } from "../protocol/ledger/state/receipt-codes.ts";
+import type { SettledBlock } from "../protocol/proto/validator/v1/validator_pb.js";
 import { takeWebhookAnswer } from "./api/decision-handler.ts";
 import type { GatewayContext } from "./api/handler-context.ts";
 import { readSettledHeight } from "./chain/block-history.ts";
 import { Chains, isUnavailable } from "./chain/chains.ts";
+import { HeadWatch } from "./chain/head-watch.ts";
 import { type Keys, watchKeyFile, watchOptionalKeyFile } from "./chain/institution-keys.ts";
+import { HELD } from "./chain/message-outcome.ts";
 import type { Directory } from "./chain/participant-directory.ts";
+import { idProfileOf } from "./chain/participant-directory.ts";
 import { watchDirectory } from "./chain/participant-directory-poller.ts";
 import { RecentBlocks } from "./chain/recent-blocks.ts";
 import { type Connections, connectValidators } from "./chain/validator-client.ts";
 import { createFeedReader } from "./delivery/feed.ts";
 import { Webhooks } from "./delivery/webhooks/service.ts";
+import type { HistoryChain } from "./history/views.ts";
 import { createRulebook } from "./iso20022/rulebook.ts";
 import { closeFile, createNettingAccess } from "./netting/books.ts";
 import { pushesNettingFeed, withNettingFeed } from "./netting/feed.ts";
 import { Netting } from "./netting/netting.ts";
+import { MessageReader } from "./outcomes/message-reader.ts";
+import { SentMessages } from "./outcomes/sent-messages.ts";
 import type { GatewayConfig } from "./runtime/config.ts";
+import { isNettingWriter } from "./runtime/config.ts";
 import { loadVerifier, signingDeadline } from "./runtime/header-certificates.ts";
 import { createMetrics, type Metrics, metricTable } from "./runtime/metrics.ts";
 import { ScreeningService } from "./screening/service.ts";
 import { watchScreening } from "./screening/watch.ts";
 import { createDeepScanner } from "./search/deep-scan.ts";
-import { Store } from "./store/idempotency-store.ts";
-import { createOutbox } from "./store/outbox.ts";
-import { openTables } from "./store/tables.ts";
-import { applyBlock } from "./submission/apply-block.ts";
-import { type ClientInstitution, otherHomesOf, senderOf } from "./submission/attempt.ts";
+import type { SubmissionOptions } from "./submission/attempt.ts";
+import { type ClientInstitution, senderOf } from "./submission/attempt.ts";
+import { Courier } from "./submission/courier.ts";
 import { Decider } from "./submission/decisions.ts";
 import { createBundles } from "./submission/payment-bundler.ts";
 import { createPipeline } from "./submission/pipeline.ts";
-import { createResubmitter } from "./submission/resubmission.ts";
 import { createTracing } from "./tracing/tracing.ts";
 
 /** The hub's context, and the life of all chains. */
@@ -51,8 +55,8 @@ export interface Gateway extends GatewayContext {
   /** Applies a changed configuration: each chain's validators and archives, and which shards are followed. */
   readonly useValidators: (config: ValidatorList & Partial<Pick<GatewayConfig, "archives" | "shards">>) => void;
   /**
-   * Resolves when the validators of the hub are on a different chain than the records, after a restore. The gateway then stops
-   * serving: it must be closed, and opens the right records next time.
+   * Resolves when the validators of the hub are on a different chain than before, after a restore. The gateway then stops
+   * serving: it must be closed, and opened again.
    */
   readonly outdated: Promise<void>;
   /** Rejects when following the hub has failed permanently, because of a bug. */
@@ -61,14 +65,7 @@ export interface Gateway extends GatewayContext {
 }
 
 /** Format of the data directory. Raised with every change of its files that another release would misread. */
-const DATA_FORMAT = 7;
-/** How long a gateway with open files waits for blocks that validators may still be fetching, ms. */
-const GAP_DEADLINE_MS = 600_000;
-/** A shard that answers within this time was up when the gateway started, ms. */
-const START_UP_MS = 10_000;
-
-const claimDataDir = ({ dataDir }: GatewayConfig) => claimDirectory(dataDir, DATA_FORMAT, ["feeds"]);
-
+const DATA_FORMAT = 8;
 interface GatewayKeys {
   readonly institutions: ReadonlyMap<string, ClientInstitution>;
   readonly delegate: Keys | undefined;
@@ -77,8 +74,7 @@ interface GatewayKeys {
 
 /** Reads the keys and starts to follow the chain. Throws `ExitError` for a bad key file, or data of another format. */
 export async function openGateway(config: GatewayConfig, log: Logger, now = Date.now, spans?: Spans): Promise<Gateway> {
-  // `openStore` reports and retries a failing volume.
-  const message = await claimDataDir(config).catch(() => "");
+  const message = config.dataDir === undefined ? "" : await claimDirectory(config.dataDir, DATA_FORMAT, []);
   if (message !== "") throw new ExitError(exitCodes.format, message);
   const institutions = new Map<string, ClientInstitution>();
   const metrics = createMetrics();
@@ -108,7 +104,7 @@ export async function openGateway(config: GatewayConfig, log: Logger, now = Date
       screening,
       get secondReference(): SecondReference {
         const directory = gateway.chains.directory();
-        return directory?.institutions.get(directory.institution(bic) ?? -1)?.secondReference ?? "TxId";
+        return directory ? idProfileOf(directory, directory.institution(bic) ?? -1, now()).secondReference : "TxId";
       },
     });
   }
@@ -128,12 +124,10 @@ interface Running extends GatewayContext, Pick<Connections, "archives" | "use"> 
   /** See `Gateway.outdated`. */
   readonly replaced: Promise<void>;
   readonly tasks: readonly Promise<unknown>[];
+  readonly head: HeadWatch;
+  readonly courier: Courier;
   stop(): Promise<void>;
   readonly log: Logger;
-  readonly now: () => number;
-  readonly submitTimeoutMs: number;
-  /** See `applyBlock`. */
-  includedUpTo: number;
 }
 
 function assembleGateway(
@@ -145,7 +139,7 @@ function assembleGateway(
   spans: Spans | undefined,
 ): Gateway {
   const running = new Map<string, Running>();
-  /** Shards whose stores are still locked. */
+  /** Shards that are still being closed. */
   const closing = new Map<string, Promise<unknown>>();
   const chains = new Chains<GatewayContext>(running);
   const outdated = Promise.withResolvers<void>();
@@ -213,7 +207,6 @@ function assembleChain(name: string, reach: Reach, common: Common, hub: Running 
   const { config, keys, chains, metrics, log, now, spans } = common;
   const { submitTimeoutMs: timeoutMs, validatorTls } = config;
   const { institutions } = keys;
-  const store = new Store();
   const recent = new RecentBlocks();
   const chain = (): Directory | undefined => watch.newest;
   const connections = connectValidators({ ...reach, validatorTls }, log, metrics, chain);
@@ -233,11 +226,28 @@ function assembleChain(name: string, reach: Reach, common: Common, hub: Running 
   });
   const netting = createNettingAccess(writers, scopeOf);
   const tracing = spans && createTracing(spans, shared);
-  const parts = { ...shared, chains, validators, archives, directory, store, netting, tracing };
+  const sent = new SentMessages();
+  const messages = new MessageReader({ scopeOf, recent, sent });
+  const head = new HeadWatch(recent);
+  function notReady(): string | undefined {
+    if (directory() === undefined) return "the gateway does not know the participants yet; try again";
+    return watch.isReachable ? undefined : "too few validators answer to confirm an outcome";
+  }
+  const parts = {
+    ...shared,
+    name,
+    chains,
+    directory,
+    notReady,
+    messages,
+    sent,
+    netting,
+    tracing,
+    refreshDirectory: watch.refresh,
+  };
   const decider = new Decider({ scopeOf, recent, metrics, now, signal, delegate: keys.delegate });
-  const submission = createSubmission(parts, keys, decider, watch.refresh, () => gateway.includedUpTo);
-  const sentEntries = submission.resubmitter.entries;
-  const feedSources = { ...parts, chainName: name, sentEntries, otherHomesOf: otherHomesOf.bind(null, submission) };
+  const submission = createSubmission(parts, keys.delegate, decider);
+  const feedSources = { ...parts, chainName: name };
   const readFeed = withNettingFeed(createFeedReader(feedSources, signal), writers, feedSources);
   const nettingFeeds = pushesNettingFeed(config) ? (["netting"] as const) : [];
   const whenReady = async (task: (running: Running) => Promise<unknown>): Promise<void> => {
@@ -246,26 +256,27 @@ function assembleChain(name: string, reach: Reach, common: Common, hub: Running 
   };
   const webhooks = hub?.webhooks ?? new Webhooks({ ...shared, nettingFeeds, chainNames: () => chains.names() });
   const once = hub ? [] : [webhooks.run(), whenReady(() => writers.run()), watchDesks(parts)];
-  const tasks = [watch.running, whenReady(followChain), whenReady(webhooksOn(() => watch.isReachable)), ...once];
+  const tasks = [
+    watch.running,
+    whenReady(followChain),
+    whenReady(async () => addWebhooks(gateway, () => watch.isReachable)),
+    ...once,
+  ];
   const gateway: Running = {
     ...feedSources,
-    name,
+    validators,
+    archives,
     shard: hub ? name : "",
-    submission,
-    submitTimeoutMs: timeoutMs,
     use,
-    includedUpTo: 0,
+    head,
+    courier: submission.courier,
     directoryTime: () => watch.asOf,
-    files: createPipeline(submission, institutions),
+    files: createPipeline(submission),
     decider,
     readFeed,
     webhooks,
     proveNetted: (bic, uetr, fromEpoch) => writers.of(bic).prove({ uetr, fromEpoch }),
-    notReady: () => {
-      if (directory() === undefined)
-        return store.failure ?? "the gateway does not know the participants yet; try again";
-      return watch.isReachable ? undefined : "too few validators answer to confirm an outcome";
-    },
+    lagging: () => head.lagging(),
     replaced: watch.outdated,
     withoutKey: () => [...institutions.values()].flatMap((each) => (each.keys.usable() ? [] : [each.bic])),
     tasks,
@@ -274,59 +285,37 @@ function assembleChain(name: string, reach: Reach, common: Common, hub: Running 
       await Promise.allSettled(tasks);
       disconnect();
       metrics.gateway_settled_height.remove({ shard: gateway.shard });
-      await store.close();
     },
   };
   return gateway;
 }
 
 const pollHooks = (chain: () => Running) => ({
-  prepare: (found: Directory) => openStore(chain(), found),
+  prepare: (found: Directory) => startAtHead(chain(), found),
   isCredible: (found: Directory) => chain().name === hubName || chain().chains.isFaithful(chain().name, found),
   onPoll: () => void measure(chain()),
 });
 
-type SubmissionParts = Pick<
-  Running,
-  | "config"
-  | "chains"
-  | "validators"
-  | "archives"
-  | "directory"
-  | "store"
-  | "recent"
-  | "netting"
-  | "metrics"
-  | "tracing"
-  | "now"
-  | "signal"
->;
+type SubmissionParts = HistoryChain &
+  Pick<Running, "config" | "sent" | "netting" | "metrics" | "tracing" | "signal" | "refreshDirectory">;
 
-/** Creates what signs payments and submits them until they are in a block. */
-function createSubmission(
-  parts: SubmissionParts,
-  keys: GatewayKeys,
-  decider: Decider,
-  refreshDirectory: () => void,
-  includedUpTo: () => number,
-) {
-  const { directory, store, tracing, now } = parts;
+/** Creates what signs payments, submits them and waits for their blocks. */
+function createSubmission(parts: SubmissionParts, delegate: Keys | undefined, decider: Decider): SubmissionOptions {
   const { submitTimeoutMs, messageLifetimeMs } = parts.config;
-  const { institutions } = keys;
-  // No institution has this index, so these keys are independent of all salts.
-  const outbox = createOutbox(store, (owner, hash) =>
-    institutions
-      .get(owner)
-      ?.keys.all()
-      .map(({ salts }) => salts.for(ALL_INSTITUTIONS, hash, 2)),
-  );
-  const resubmitter = createResubmitter({ ...parts, refreshDirectory, submitTimeoutMs, outbox, includedUpTo });
-  const bundles = createBundles({ keys: keys.delegate, directory, store, resubmitter, tracing, now });
+  const courier = new Courier(parts);
+  const bundles = createBundles({ ...parts, keys: delegate, courier, submitTimeoutMs });
   const locks = { withLargeMessageLock: createKeyedMutex(), withFollowUpLock: createKeyedMutex() };
   const decide = decider.decide.bind(decider);
-  const scanDeeply = createDeepScanner();
-  const limits = { submitTimeoutMs, messageLifetimeMs };
-  return { ...parts, ...locks, ...limits, bundles, resubmitter, decide, scanDeeply, refreshDirectory };
+  return {
+    ...parts,
+    ...locks,
+    submitTimeoutMs,
+    messageLifetimeMs,
+    courier,
+    bundles,
+    decide,
+    scanDeeply: createDeepScanner(),
+  };
 }
 
 function watchDesks(parts: Pick<Running, "chains" | "institutions" | "metrics" | "now" | "signal">) {
@@ -338,94 +327,82 @@ function watchDesks(parts: Pick<Running, "chains" | "institutions" | "metrics" |
   return watchScreening({ ...parts, scopeOf, directory: () => chains.directory() });
 }
 
-/** Opens the chain's store. Returns false if that must be retried: a restart would not free a full volume. */
-async function openStore(
-  { name, config, chains, scopeOf, store, recent, log, now }: Running,
-  directory: Directory,
-): Promise<boolean> {
+/** Returns the newest settled height; undefined if too few validators answer. */
+function readHead({ config, scopeOf }: Running, directory: Directory): Promise<number | undefined> {
   const [institution = 0] = config.institutions.flatMap(({ bic }) => directory.institution(bic) ?? []);
-  const head = await readSettledHeight({ ...scopeOf(institution), directory, timeoutMs: 2_000 });
-  if (head === undefined) return false;
-  try {
-    const refusal = await claimDataDir(config);
-    if (refusal !== "") throw new Error(refusal);
-    if (directory.name !== name)
-      throw new Error(`the validators configured for ${name} are those of ${directory.name}`);
-    // A folder each, since a store deletes its neighbours as those of chains before a restore.
-    const folder = name === hubName ? config.dataDir : join(config.dataDir, "shards", name);
-    await mkdir(folder, { recursive: true });
-    const id = toHex(directory.chainId).slice(0, 16);
-    await store.open(await openTables(folder, id, config.limits.storeBytes, chains.followed().length), head);
-    store.failure = undefined;
-  } catch (error) {
-    const failure = `the store in ${config.dataDir} cannot be opened: ${error instanceof Error ? error.message : error}`;
-    if (failure !== store.failure) log.error(failure);
-    store.failure = failure;
-    await store.close();
-    return false;
-  }
-  recent.skipTo(store.height, now());
+  return readSettledHeight({ ...scopeOf(institution), directory, timeoutMs: 2_000 });
+}
+
+/** No earlier block concerns a gateway that has just started. Returns false if this must be retried. */
+async function startAtHead(gateway: Running, directory: Directory): Promise<boolean> {
+  const { name, recent, head, log, now } = gateway;
+  if (directory.name !== name) log.error(`the validators configured for ${name} are those of ${directory.name}`);
+  const height = directory.name === name ? await readHead(gateway, directory) : undefined;
+  if (height === undefined) return false;
+  // Reading the newest block gives the chain's time, and shows that the streams work.
+  recent.skipTo(Math.max(0, height - 1), now());
+  head.note(height);
   return true;
 }
 
-async function measure({ config, institutions, metrics, chains, log }: Running): Promise<void> {
-  const failure = chains.followed().find(({ store }) => store.failure)?.store.failure;
+async function measure(gateway: Running): Promise<void> {
+  const { config, institutions, metrics, chains, head } = gateway;
   for (const { bic, keys } of institutions.values()) metrics.gateway_key_usable.set({ bic }, keys.usable() ? 1 : 0);
-  const [before] = (await metrics.gateway_store_writable.get()).values;
-  if (failure && before?.value === 1) log.error({ reason: failure }, "files cannot be recorded");
-  metrics.gateway_store_writable.set(failure ? 0 : 1);
   metrics.gateway_shard_usable.reset();
   for (const shard of chains.names().filter((name) => name !== hubName))
     metrics.gateway_shard_usable.set({ shard }, isUnavailable(chains.named(shard)) ? 0 : 1);
-  const found = await statfs(config.dataDir).catch(() => undefined);
-  if (found) metrics.gateway_volume_free_ratio.set(found.bavail / found.blocks);
+  const directory = gateway.directory();
+  const height = directory && (await readHead(gateway, directory));
+  if (height !== undefined) head.note(height);
+  const volume = isNettingWriter(config) && (await statfs(config.dataDir!).catch(() => undefined));
+  if (volume) metrics.gateway_volume_free_ratio.set(volume.bavail / volume.blocks);
 }
 
 async function followChain(gateway: Running): Promise<void> {
-  const { validators, institutions, files, store, recent, metrics, log, signal, shard } = gateway;
+  const { validators, institutions, courier, recent, metrics, log, signal, shard } = gateway;
   for (const bic of institutions.keys())
     for (const result of metricTable.gateway_holds_total.labels.result)
       metrics.gateway_holds_total.inc({ bic, result }, 0);
-  await files.resume();
   const directory = () => gateway.scopeOf(0).directory;
   const [only = ""] = institutions.size === 1 ? institutions.keys() : [];
-  const options = { ...gateway, files: () => files };
-  let missedUpTo = 0;
   await followSettlements({
     validators,
     signal,
     directory,
     institution: directory().institution(only) ?? ALL_INSTITUTIONS,
     bics: [...institutions.keys()],
-    height: store.height,
+    height: recent.height,
     async onBlock(block) {
-      gateway.includedUpTo = await applyBlock(options, block, missedUpTo);
+      countEndedHolds(gateway, block);
+      recent.publish(block);
+      metrics.gateway_settled_height.set({ shard }, recent.height);
     },
     onStream: (seat, open) => metrics.gateway_validator_streams.set({ shard, seat }, open ? 1 : 0),
     onWarning: (seat, reason) => log.warn({ seat, reason }, "settlements cannot be followed"),
-    gapDeadlineMs: () => (store.hasOpen() && store.height > 0 && gateway.archives.length === 0 ? GAP_DEADLINE_MS : 0),
-    awaitsBlocks: () => store.hasOpen(),
+    gapDeadlineMs: () => 0,
+    awaitsBlocks: () => courier.isWaiting,
     onGap(first, last) {
-      log.warn({ first, last }, "no validator keeps these blocks: the outcomes of open files are looked up one by one");
+      log.warn({ first, last }, "no validator keeps these blocks: files that wait are looked up by their ids");
       recent.skipTo(last, gateway.now());
-      missedUpTo = last;
     },
   });
 }
 
-/** Returns the task that gives a chain to the webhooks. Call it when the gateway begins to follow the chain. */
-function webhooksOn(seesChain: () => boolean) {
-  const began = performance.now();
-  return async (gateway: Running): Promise<void> => {
-    const { name, shard, config, webhooks, store, institutions } = gateway;
-    // A shard that was added or down may have entries from after a new webhook's start.
-    const isPrompt = config.shards.some((one) => one.name === name) && performance.now() < began + START_UP_MS;
-    webhooks.add({
-      ...gateway,
-      seesChain,
-      startHeight: shard === "" || isPrompt ? store.height : undefined,
-      answersOf: (bic) => (index, requestId, body) =>
-        takeWebhookAnswer({ gateway, caller: { institution: institutions.get(bic)!, index } }, requestId, body),
-    });
-  };
+function countEndedHolds({ metrics, directory, institutions }: Running, { resolutions }: SettledBlock): void {
+  for (const { payment, code } of resolutions) {
+    if (payment?.reason !== HELD) continue;
+    const bic = directory()?.institutions.get(payment.receiver)?.bic ?? "";
+    const result = code === 0 ? "settled" : code === receiptCode("timed-out") ? "timed-out" : "rejected";
+    if (institutions.has(bic)) metrics.gateway_holds_total.inc({ bic, result });
+  }
+}
+
+function addWebhooks(gateway: Running, seesChain: () => boolean): void {
+  const { webhooks, institutions } = gateway;
+  webhooks.add({
+    ...gateway,
+    seesChain,
+    answersOf: (bic) => (index, requestId, body) =>
+      takeWebhookAnswer({ gateway, caller: { institution: institutions.get(bic)!, index } }, requestId, body),
+  });
 }

@@ -7,7 +7,6 @@ import { reloadMs } from "../lib/service/config.ts";
 import { serveProbes } from "../lib/service/probes.ts";
 import { runService, type Service } from "../lib/service/run.ts";
 import type { Spans } from "../lib/tracing/exporter.ts";
-import { awaitPendingOutcomes } from "./drain-pending-outcomes.ts";
 import { openGateway } from "./gateway.ts";
 import { gatewayProbes } from "./http/probes.ts";
 import { type GatewayConfig, gatewayProgram, overridePorts } from "./runtime/config.ts";
@@ -15,7 +14,7 @@ import { createGatewayServers } from "./servers.ts";
 import { exportSpans } from "./tracing/tracing.ts";
 
 /**
- * Grace period for in-flight requests and for outcomes of accepted payments. Instant payments have theirs within 20 s
+ * Grace period for requests that wait for their outcomes. Instant payments have theirs within 20 s
  * unless the chain stalls. Together with the pod's preceding sleep, it is below the pod's 30 s limit.
  */
 const graceMs = 20_000;
@@ -23,11 +22,11 @@ const graceMs = 20_000;
 async function run({ reload }: Invocation<GatewayConfig>, { log, signal, stopping }: Service): Promise<void> {
   const spans = await exportSpans(process.env, log);
   while ((await serve(() => reload(log), log, stopping, spans)) === "outdated" && !signal.aborted)
-    log.info("starting again with the records of the new chain");
+    log.info("starting again on the new chain");
   await spans?.close();
 }
 
-/** Serves until a stop signal arrives, or the gateway must open another chain's records. */
+/** Serves until a stop signal arrives, or the validators are on another chain. */
 async function serve(readConfig: () => GatewayConfig, log: Logger, stopping: Promise<void>, spans?: Spans) {
   const stopped = stopping.then(() => "stopped" as const);
   const config = overridePorts(readConfig(), process.env);
@@ -46,14 +45,7 @@ async function serve(readConfig: () => GatewayConfig, log: Logger, stopping: Pro
 
   const reason = await Promise.race([stopped, gateway.outdated.then(() => "outdated" as const), gateway.failed]);
   clearInterval(reloadTimer);
-  const grace = AbortSignal.timeout(graceMs);
-  const chains = gateway.chains.followed();
-  const flush = async () => void (await Promise.all(chains.map((chain) => awaitPendingOutcomes(chain, grace))));
-  await drain(grace, flush);
-  // In-flight files have been accepted meanwhile.
-  await flush();
-  if (reason === "stopped" && chains.some(({ files }) => files.hasOpen()))
-    log.warn("accepted payments have no outcome yet: this gateway resumes them after a restart");
+  await drain(AbortSignal.timeout(graceMs));
   await probes?.close();
   await gateway.close();
   return reason;

@@ -114,7 +114,8 @@ export async function findArchivedMessage(
   );
   if (!found) return { kind: "unknown" };
   const { block, ...outcome } = found;
-  return { kind: "settled", height: toHeight(block.height), outcome, rejected: outcome.payments - outcome.settled };
+  const rejected = outcome.payments - outcome.settled;
+  return { kind: "settled", height: toHeight(block.height), time: block.time, outcome, rejected };
 }
 
 /** Prefers a payment that settled, then one with the UETR. */

@@ -99,6 +99,12 @@ function createReadServices({ chain, serving }: ServedArchive): ReadServices {
     horizon: () => current().head,
     status: () => ({ settledHeight: current().head.height }),
     message: (...query) => read((snapshot) => findArchivedMessage(snapshot, ...query)),
+    messages: (institution, ids) =>
+      read(async (snapshot) => {
+        const states = [];
+        for (const id of ids) states.push(await findArchivedMessage(snapshot, institution, id));
+        return states;
+      }),
     payment: async (sender, ids) => (await find({ ...ids, sender }))?.state ?? { kind: "unknown" },
     followUp: (sender, reference) => read((snapshot) => findArchivedFollowUp(snapshot, sender, reference)),
     received: (receiver, query) =>
@@ -168,6 +174,7 @@ const noMetrics: Metrics = {
 const maxBytesByMethod: Readonly<Record<string, number>> = {
   GetPrivate: maxPrivateRequestBytes,
   RefreshProof: 1 << 20,
+  FindMessages: 1 << 20,
   FindPayments: 1 << 20,
   FindPending: 1 << 20,
 };

@@ -85,8 +85,7 @@ async function checkFile(
 async function dryRunOffline(content: Uint8Array, sender: string | undefined): Promise<DryRunResult> {
   const answer = await checkOffline(content, sender, Date.now());
   if (answer.kind === "declined") return { kind: "declined", reason: answer.reject.description };
-  if (answer.kind !== "accepted" && answer.kind !== "rejected")
-    throw new Error(`an offline check is never ${answer.kind}`);
+  if (answer.kind !== "reported") throw new Error(`an offline check is never ${answer.kind}`);
   const { original, status, reasons, transactions } = answer.report;
   const payments = transactions.map(({ status: each, reason }) => ({ status: each, reason }));
   const { messageId } = original;

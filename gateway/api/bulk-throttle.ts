@@ -36,6 +36,7 @@ export function createBulkThrottle(now = () => performance.now()): BulkThrottle 
       latest.at = now();
     },
     charge(bic, bytes) {
+      if (bytes === 0) return;
       const debt = debts.get(bic) ?? { paidAt: 0, nextReadAt: 0 };
       debt.paidAt = Math.min(Math.max(debt.paidAt, now()) + bytes / LEAK_BYTES_PER_MS, now() + MAX_DEBT_MS);
       debts.set(bic, debt);

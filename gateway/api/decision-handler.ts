@@ -12,6 +12,7 @@ import type { Resolved } from "../chain/recent-blocks.ts";
 import { checkHeaderSender } from "../iso20022/agent-routing.ts";
 import { type Decision, type Decisions, NO_DECISION } from "../iso20022/messages/pacs002.ts";
 import type { OriginalPayment } from "../iso20022/original-payment.ts";
+import { reportOutput } from "../iso20022/output.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
 import type { TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
 import { buildRequestReport, outcomeOfResolution, statusOf } from "../outcomes/status-report-builder.ts";
@@ -22,7 +23,7 @@ import {
   problem,
   rejectResponse,
   retryLater,
-  xmlReport,
+  xmlResponse,
 } from "../runtime/http-responses.ts";
 import { parseFrom } from "../submission/parse-from.ts";
 import type { Caller } from "./authentication.ts";
@@ -106,7 +107,7 @@ export async function answerDecisions(
   const time = Math.max(...ends.map((end) => end?.time ?? Date.now()));
   const requestIds = holds.map(({ original }) => original.messageId!);
   const report = buildRequestReport(requestIds, holds[0]?.original.version, time, transactions);
-  return runCooperatively(xml ? xmlReport(200, report, to) : jsonReport(200, report));
+  return runCooperatively(xml ? xmlResponse(200, reportOutput(report, to)) : jsonReport(200, report));
 }
 
 /** Submits the decision in a webhook's response. Returns why there is none; throws if the request should be repeated. */

@@ -4,44 +4,37 @@ import { createHash, hash } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import type { SpanContext } from "@opentelemetry/api";
 import type { Logger } from "pino";
-import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { pendingId } from "../../protocol/codec/pending-payment.ts";
+import type { Work } from "../../lib/async/slices.ts";
+import { andThen, finished } from "../../lib/async/slices.ts";
 import { isUnavailable } from "../chain/chains.ts";
-import { HELD } from "../chain/message-outcome.ts";
 import { recipientOf } from "../chain/participant-directory.ts";
 import { pendingIdIn } from "../chain/pending-lookup.ts";
-import { withRecalled } from "../iso20022/messages/camt056.ts";
+import type { Reported } from "../history/answers.ts";
 import type { ParseResult } from "../iso20022/reader/message-from-xml-events.ts";
-import { hasCancellation, hasResolution } from "../iso20022/writers/recall-resolution.ts";
+import { hasCancellation } from "../iso20022/writers/recall-resolution.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import {
-  type HttpResponse,
-  jsonReport,
-  problem,
-  rejectResponse,
-  retryLater,
-  xmlReport,
-} from "../runtime/http-responses.ts";
+import { type HttpResponse, problem, rejectResponse, retryLater } from "../runtime/http-responses.ts";
+import { StorageError } from "../runtime/storage-error.ts";
 import { type Task, wait } from "../runtime/tasks.ts";
-import { StorageError } from "../store/database.ts";
-import { isDone } from "../store/message-state.ts";
 import { createParserFor, parseSlices } from "../submission/parse-from.ts";
 import type { FileResult } from "../submission/submission-results.ts";
-import type { Caller } from "./authentication.ts";
 import { answerDecisions } from "./decision-handler.ts";
 import type { Exchange } from "./exchange.ts";
 import type { GatewayContext } from "./handler-context.ts";
-import { handleStatusRequest } from "./pacs028-handler.ts";
+import { historyOf } from "./handler-context.ts";
 import { SMALL_BYTES } from "./quotas.ts";
-import { runFileQuery, runStatusQuery, TOO_MANY_UNREAD } from "./status-query-handlers.ts";
+import { answerStatusRequest, rejectUnknown, reportResponse, TOO_MANY_UNREAD } from "./status-handlers.ts";
 
 export interface DocumentOptions {
   readonly isDryRun: boolean;
   readonly atomic: boolean;
+  readonly isWithdrawal?: boolean;
   /** Answer in XML rather than JSON. */
   readonly xml: boolean;
-  /** How long to wait for the outcome of an accepted file, ms. */
+  /** How long to wait for the decisions on the file's held payments, ms. */
   readonly waitMs?: number;
+  /** Is called with an answer as soon as validators have the file. Its outcome then comes only in the feed. */
+  readonly respondEarly?: ((answer: HttpResponse) => void) | undefined;
   /** From the bank's `traceparent`, if this gateway traces. */
   readonly traceContext?: SpanContext | undefined;
 }
@@ -55,6 +48,9 @@ export interface ParsedDocument {
 }
 
 export const TOO_MANY_FILES = retryLater(429, 1000, "too many files are being received");
+
+const TOO_MANY_WAITING = retryLater(429, 1000, "too many of your files wait for their outcome");
+const NO_ORDER = problem(400, "nothing was executed: only a document that orders something can be withdrawn");
 
 /** Bytes of a large document that are parsed between two pauses of a throttled institution. */
 const CHUNK_BYTES = 16 * 1024;
@@ -102,57 +98,99 @@ export function* answerDocument(
   { parsed, digest, size }: ParsedDocument,
   options: DocumentOptions,
 ): Task<HttpResponse> {
-  const { isDryRun, atomic, xml, waitMs, traceContext } = options;
+  const { isDryRun, isWithdrawal, atomic, waitMs, traceContext, respondEarly } = options;
   if (parsed.kind === "decisions" || parsed.kind === "status-request")
-    return yield* wait(answerInquiry(exchange, parsed, options));
-  const { institution } = exchange.caller;
-  exchange.quotas.bulk.noteActivity(institution.bic);
-  const home = exchange.gateway.chains.homeOf(exchange.caller.index);
+    return isWithdrawal ? NO_ORDER : yield* wait(answerInquiry(exchange, parsed, options));
+  const { gateway, quotas, caller } = exchange;
+  const { institution } = caller;
+  quotas.bulk.noteActivity(institution.bic);
+  const home = gateway.chains.homeOf(caller.index);
   if (isUnavailable(home)) return retryLater(503, 1000, home.reason);
-  const result = yield* home.files.receive(institution, { parsed, digest, atomic, isDryRun, traceContext });
-  // Only now: while a file waits for validators, all that was read of it stays in memory.
-  exchange.releaseBytes();
-  if (size > SMALL_BYTES && (result.kind === "rejected" || result.kind === "declined"))
-    exchange.quotas.bulk.charge(institution.bic, size);
+  if (!exchange.takePlaces(size)) return TOO_MANY_WAITING;
+
+  const messageId =
+    parsed.kind === "declined" ? undefined : (parsed.kind === "parsed" ? parsed.transfer : parsed).group.messageId;
+  const startedAt = performance.now();
+  let early: HttpResponse | undefined;
+  function onSubmitted(): void {
+    if (early) return;
+    early = { status: 202, type: "", body: "", messageId, headers: PREFERENCE_APPLIED };
+    gateway.metrics.gateway_acceptance_seconds.observe((performance.now() - startedAt) / 1000);
+    exchange.releaseSlot();
+    respondEarly?.(early);
+  }
+  const first = yield* home.files.receive(institution, {
+    parsed,
+    digest,
+    atomic,
+    isDryRun,
+    isWithdrawal,
+    traceContext,
+    onSubmitted,
+  });
+  quotas.bulk.charge(institution.bic, wastedBytes(first, size));
+  if (early && respondEarly) return early;
+  const result =
+    waitMs && first.kind === "reported" ? yield* wait(awaitDecisions(exchange, home, first, waitMs)) : first;
+  return yield* respond(exchange, result, messageId, options);
+}
+
+const PREFERENCE_APPLIED = { "preference-applied": "respond-async" };
+
+/** Returns the bytes that a document has cost beyond the payments that it made. */
+function wastedBytes(result: FileResult, size: number): number {
+  const isRejected = result.kind === "reported" ? result.report.status === "RJCT" : result.kind === "declined";
   // An empty element is a refused payment, and far larger in its message than in its document.
-  const signedBytes = result.kind === "accepted" ? MIN_RECORD_BYTES * result.report.transactions.length : 0;
-  if (signedBytes > size) exchange.quotas.bulk.charge(institution.bic, signedBytes - size);
-  const outcome =
-    waitMs && result.kind === "accepted" && !isDryRun && answerWithOutcome(exchange, home, result, size, options);
-  const current = outcome && (yield* wait(outcome));
-  if (current) return current;
-  const to = recipientOf(institution, home.directory());
+  const signedBytes = result.kind === "reported" ? MIN_RECORD_BYTES * result.report.transactions.length : 0;
+  return (isRejected && size > SMALL_BYTES ? size : 0) + Math.max(0, signedBytes - size);
+}
+
+function respond(
+  exchange: Exchange,
+  result: FileResult,
+  messageId: string | undefined,
+  { isDryRun, xml }: DocumentOptions,
+): Work<HttpResponse> {
+  const { gateway, caller } = exchange;
   switch (result.kind) {
-    case "accepted":
-    case "rejected": {
-      const isResolved = parsed.kind === "parsed" && hasResolution(result.report);
-      const report = isResolved ? withRecalled(result.report, parsed.transfer) : result.report;
-      const status = result.kind === "accepted" ? (isDryRun ? 200 : 202) : hasCancellation(report) ? 200 : 422;
-      const { type, body } = yield* xml ? xmlReport(status, report, to) : jsonReport(status, report);
-      const messageId = result.kind === "accepted" && !isDryRun ? result.messageId : undefined;
-      return { status, type, body, messageId, repeated: result.repeated };
+    case "reported": {
+      const { report, repeated } = result;
+      const status = report.status === "RJCT" && !hasCancellation(report) ? 422 : 200;
+      const submitted = isDryRun || report.status === "RJCT" ? undefined : messageId;
+      const complete = ({ type, body }: HttpResponse) => ({ status, type, body, messageId: submitted, repeated });
+      return andThen(reportResponse(exchange, status, result, xml), complete);
+    }
+    case "no-original": {
+      const { code, message } = result.report.transactions.find(({ reason }) => reason?.code === "NOOR")!.reason!;
+      return xml ? reportResponse(exchange, 404, result, xml) : finished(problem(404, `${code} ${message}`));
     }
     case "declined":
-      return rejectResponse(400, result.reject, xml, to);
+      return finished(
+        rejectResponse(400, result.reject, xml, recipientOf(caller.institution, gateway.chains.directory())),
+      );
     case "busy":
-      return retryLater(429, result.retryAfterMs, "the validators' queues are full");
+      return finished(retryLater(429, result.retryAfterMs, "the validators' queues are full"));
     case "unavailable":
-      return retryLater(503, 1000, result.reason);
+      return finished(retryLater(503, 1000, result.reason));
+    default:
+      return finished(rejectUnknown(exchange, result, messageId, xml));
   }
 }
 
-/** Returns the status of an accepted file after the wait that its sender has asked for; undefined if there is none. */
-async function answerWithOutcome(
-  exchange: Exchange,
+/** Returns the file's report once none of its payments is held, or after the time. Queues are not awaited. */
+async function awaitDecisions(
+  { caller }: Exchange,
   home: GatewayContext,
-  { messageId, repeated }: FileResult & { readonly kind: "accepted" },
-  size: number,
-  { xml, waitMs = 0 }: DocumentOptions,
-): Promise<HttpResponse | undefined> {
-  // There are fewer streams than slots, so waiting payments leave the institution room for its decisions.
-  if (size <= SMALL_BYTES && exchange.takeStream()) await awaitOutcome(home, exchange.caller, messageId, waitMs);
-  const current = await runFileQuery(exchange, xml, messageId);
-  return current.status === 200 ? { ...current, messageId, repeated } : undefined;
+  first: FileResult & Reported,
+  timeoutMs: number,
+): Promise<FileResult> {
+  const held = first.report.transactions.filter(({ pending }) => pending?.waitsFor === "decision");
+  if (held.length === 0 || first.messages === undefined) return first;
+  const end = performance.now() + timeoutMs;
+  for (const { pendingId } of held)
+    if (performance.now() < end) await home.recent.awaitResolution(pendingId!, end - performance.now());
+  const current = await historyOf({ gateway: home, caller }).reportAgain(first.messages);
+  return current.kind === "reported" ? { ...current, repeated: first.repeated } : first;
 }
 
 /** Answers a document about earlier payments. */
@@ -171,30 +209,13 @@ async function answerInquiry(
     // The payment of a request that the ledger has forgotten may have settled.
     if (answer.status !== 404) return answer;
   }
-  return runStatusQuery(exchange, xml, (query) => handleStatusRequest(query, parsed));
+  return answerStatusRequest(exchange, parsed, xml);
 }
 
 /** Returns the answer to a request whose handler threw, and logs an unexpected error. */
 export function answerFailure(log: Logger, error: unknown): HttpResponse {
   if (error instanceof StorageError)
-    return retryLater(503, 5_000, `${error.message}; send the same request to another gateway, or later`);
+    return retryLater(503, 5_000, `${error.message}; send the same request again later`);
   log.error({ err: error }, "request failed");
   return problem(500, "the gateway failed; it is safe to send the same request again");
-}
-
-/** Resolves when each payment of the file has a receipt and none is held, or after the time. Queues are not awaited. */
-async function awaitOutcome({ store, recent }: GatewayContext, caller: Caller, messageId: string, timeoutMs: number) {
-  const signal = AbortSignal.timeout(timeoutMs);
-  const end = performance.now() + timeoutMs;
-  const file = await store.find(caller.index, messageId);
-  if (file === undefined) return;
-  while (!isDone(file.parts) && !signal.aborted) await recent.waitFor(recent.height + 1, signal);
-  for (const [part, state] of file.parts.entries()) {
-    // The holds of an older block may have ended before the recent ones.
-    if (state.kind !== "settled" || state.height < recent.first) continue;
-    const message = Buffer.from(state.adopted ?? file.messages[part]!.hash, "hex");
-    for (const [at, code] of state.reasons.entries())
-      if (code === HELD && !signal.aborted)
-        await recent.awaitResolution(toHex(pendingId(message, at)), Math.max(0, end - performance.now()));
-  }
 }

@@ -1,8 +1,9 @@
 /** One authenticated request, document or stream, on either transport, with what it holds of its institution's quotas. */
+
 import type { ReserveCapacity } from "../runtime/http-responses.ts";
 import type { Caller } from "./authentication.ts";
 import type { GatewayContext } from "./handler-context.ts";
-import { type Quotas, SMALL_BYTES, UNITS_PER_FILE } from "./quotas.ts";
+import { BYTES_PER_PLACE, type Quotas, SMALL_BYTES, UNITS_PER_FILE } from "./quotas.ts";
 
 /** Each `take` method returns false, and takes nothing, if the quota is used up. A class, as each document has one. */
 export class Exchange {
@@ -10,6 +11,7 @@ export class Exchange {
   readonly quotas: Quotas;
   readonly caller: Caller;
   private units = 0;
+  private places = 0;
   private bytes = 0;
   private messageBytes = 0;
   private payments = 0;
@@ -29,6 +31,24 @@ export class Exchange {
     if (!this.quotas.files.tryAcquire(bic, parts, zone)) return false;
     this.units = parts;
     return true;
+  }
+
+  /** Takes the places in which a file of this size, in bytes, will wait for its outcome. */
+  takePlaces(size: number): boolean {
+    const { bic, zone } = this.caller.institution;
+    const places = Math.ceil(Math.min(size, SMALL_BYTES) / BYTES_PER_PLACE);
+    const isTaken = this.quotas.outcomes.tryAcquire(bic, places, zone);
+    if (isTaken) this.places += places;
+    return isTaken;
+  }
+
+  /** Gives up the slot of a file that now waits in its places. */
+  releaseSlot(): void {
+    if (this.units === 0) return;
+    const { bic, zone } = this.caller.institution;
+    this.quotas.files.release(bic, this.units, zone);
+    this.units = 0;
+    this.quotas.released.notify();
   }
 
   /** Takes memory for more of the file. A small file's slot includes it. */
@@ -77,14 +97,15 @@ export class Exchange {
 
   /** Releases everything. Call it when the work has ended, and its answer has been read or its client has left. */
   release(): void {
-    const { files, waiting, responsePayments, released } = this.quotas;
+    const { outcomes, waiting, responsePayments, released } = this.quotas;
     const { bic, zone } = this.caller.institution;
     this.releaseBytes();
     this.releaseMessage();
-    if (this.units > 0) files.release(bic, this.units, zone);
+    this.releaseSlot();
+    if (this.places > 0) outcomes.release(bic, this.places, zone);
     if (this.streams > 0) waiting.release(bic, this.streams);
     if (this.payments > 0) responsePayments.release(bic, this.payments);
-    this.units = this.streams = this.payments = 0;
+    this.places = this.streams = this.payments = 0;
     released.notify();
   }
 }

@@ -1,6 +1,6 @@
 /** Reads a caller's feed, for both transports. */
 
-import type { PublicFeed } from "../delivery/block-places.ts";
+import type { FeedName } from "../delivery/block-places.ts";
 import { formatCursor, type Gone, parseCursor, placeOf } from "../delivery/feed-cursor.ts";
 import type { FeedEvent } from "../delivery/lanes.ts";
 import { splitPlaces, type WriteCursor } from "../delivery/linked-cursor.ts";
@@ -12,7 +12,7 @@ import { type CallerEvent, LinkedFeed } from "./linked-feed.ts";
 export const TOO_MANY_STREAMS = refuse(429, "too many readers wait");
 
 interface FeedRequest {
-  readonly name: PublicFeed;
+  readonly name: FeedName;
   /** The cursor as the client sent it. */
   readonly from: string;
   /** Ends the feed at once. */
@@ -98,7 +98,7 @@ async function* whileAllowed(
 }
 
 /** A feed that is not read from the chain outlasts a restore, and is then ahead of it. */
-async function feedReaches({ gateway, caller }: Reader, name: PublicFeed, cursor: bigint, signal: AbortSignal) {
+async function feedReaches({ gateway, caller }: Reader, name: FeedName, cursor: bigint, signal: AbortSignal) {
   for await (const event of gateway.readFeed(caller.index, name, { cursor: cursor - 1n }, signal)) {
     if (event.kind !== "progress" || event.cursor >= cursor) return true;
     if (event.isCurrent) break;

@@ -3,18 +3,15 @@
 import type { Logger } from "pino";
 import type { Validator } from "../../client/validator-pool.ts";
 import type { Chains } from "../chain/chains.ts";
-import { type Directory, recipientOf } from "../chain/participant-directory.ts";
+import type { Directory } from "../chain/participant-directory.ts";
 import type { ReadFeed } from "../delivery/feed.ts";
 import type { FeedSources } from "../delivery/feed-page.ts";
 import type { Webhooks } from "../delivery/webhooks/service.ts";
+import { BankHistory } from "../history/history.ts";
+import type { View } from "../history/views.ts";
+import type { MessageReader } from "../outcomes/message-reader.ts";
 import type { GatewayConfig } from "../runtime/config.ts";
-import {
-  type ClientInstitution,
-  linkedScopesOf,
-  type NettingAccess,
-  otherHomesOf,
-  type SubmissionOptions,
-} from "../submission/attempt.ts";
+import type { ClientInstitution, NettingAccess } from "../submission/attempt.ts";
 import type { Decider } from "../submission/decisions.ts";
 import type { Pipeline } from "../submission/pipeline.ts";
 import type { Quotas } from "./quotas.ts";
@@ -41,7 +38,10 @@ export interface GatewayContext extends FeedSources {
   readonly netting: NettingAccess;
   /** Aborted when the gateway stops following this chain. */
   readonly signal: AbortSignal;
-  readonly submission: SubmissionOptions;
+  readonly messages: MessageReader;
+  readonly now: () => number;
+  /** Asks for the directory again soon. */
+  readonly refreshDirectory: () => void;
   readonly config: GatewayConfig;
   readonly files: Pipeline;
   readonly decider: Decider;
@@ -55,19 +55,20 @@ export interface GatewayContext extends FeedSources {
   readonly directoryTime: () => number;
   /** Returns why this chain cannot be used now; undefined when it can. */
   readonly notReady: () => string | undefined;
+  /** Returns why this gateway's feeds and answers on this chain may be late; undefined near the chain's head. */
+  readonly lagging: () => string | undefined;
   /** BICs of institutions whose key cannot be used now: they get feeds and answers, but cannot send files. */
   readonly withoutKey: () => readonly string[];
 }
 
-export function searchScopeFor(
-  gateway: GatewayContext,
-  { index, institution }: { readonly index: number; readonly institution: ClientInstitution },
-) {
-  const { store, recent, netting } = gateway;
-  const scope = gateway.scopeOf(index);
-  const to = recipientOf(institution, scope.directory);
-  const otherHomes = otherHomesOf(gateway.submission, index);
-  const sender = { options: gateway.submission, client: institution, directory: scope.directory, institution: index };
-  const linked = linkedScopesOf(sender);
-  return { ...scope, linked, store, recent, books: netting.booksOf(index), otherHomes, to, terms: institution };
-}
+type Bank = { readonly index: number; readonly institution: ClientInstitution };
+
+export const historyOf = ({
+  gateway,
+  caller,
+}: {
+  readonly gateway: GatewayContext;
+  readonly caller: Bank;
+}): BankHistory => new BankHistory(gateway, { institution: caller.index, bank: caller.institution });
+
+export const searchScopeFor = (gateway: GatewayContext, caller: Bank): View => historyOf({ gateway, caller }).view;

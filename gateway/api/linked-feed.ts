@@ -3,7 +3,7 @@
  * they are ready. A chain that is down or slow keeps its place in the cursor, and holds up no other.
  */
 import { createCondition } from "../../lib/async/condition.ts";
-import type { PublicFeed } from "../delivery/block-places.ts";
+import type { FeedName } from "../delivery/block-places.ts";
 import { formatCursor, MAX_LANES, parseCursor, placeOf, type Resume, resumeAfter } from "../delivery/feed-cursor.ts";
 import type { FeedEvent } from "../delivery/lanes.ts";
 import {
@@ -43,7 +43,7 @@ class ChainReader {
   private readonly stop = new AbortController();
   private readonly events: ReturnType<typeof readChain>;
 
-  constructor(source: Source, name: PublicFeed, place: string, maxLanes: number) {
+  constructor(source: Source, name: FeedName, place: string, maxLanes: number) {
     this.chain = source.gateway;
     this.place = place;
     this.events = readChain(source, name, place, maxLanes, AbortSignal.any([this.stop.signal, this.chain.signal]));
@@ -70,7 +70,7 @@ class ChainReader {
   }
 }
 
-async function* readChain(source: Source, name: PublicFeed, place: string, maxLanes: number, signal: AbortSignal) {
+async function* readChain(source: Source, name: FeedName, place: string, maxLanes: number, signal: AbortSignal) {
   const { gateway, caller } = source;
   const start = parseCursor(gateway.directory()!, place)!;
   if (start.kind === "gone") return void (yield start);
@@ -106,7 +106,7 @@ function park(reader: ChainReader, key: string): void {
 
 export class LinkedFeed {
   private readonly source: Source;
-  private readonly name: PublicFeed;
+  private readonly name: FeedName;
   private readonly key: string;
   private readonly places: Places;
   private readonly readers = new Map<string, ChainReader>();
@@ -117,7 +117,7 @@ export class LinkedFeed {
   private hasEntries = false;
   private lingersUntil = performance.now() + LINGER_MS.empty;
 
-  constructor(source: Source, name: PublicFeed, places: Places) {
+  constructor(source: Source, name: FeedName, places: Places) {
     this.source = source;
     this.name = name;
     this.key = `${source.caller.index}/${name}`;

@@ -54,5 +54,5 @@ export async function forwardPostingStatus(
   const home = gateway.chains.homeOf(caller.index);
   if (isUnavailable(home)) return undefined;
   const result = await runTask(home.files.receive(caller.institution, file));
-  return result.kind === "accepted" || undefined;
+  return (result.kind === "reported" && result.report.status !== "RJCT") || undefined;
 }

@@ -9,6 +9,9 @@ import { type BulkThrottle, createBulkThrottle } from "./bulk-throttle.ts";
  */
 export const UNITS_PER_FILE = 32;
 export const SMALL_BYTES = 64 * 1024;
+/** A file that waits takes one place for each of so many bytes. Those beyond a small file's count in `bytes`. */
+export const BYTES_PER_PLACE = 4 * 1024;
+
 /** Size of the largest gRPC request: the default of gRPC servers. */
 export const MAX_MESSAGE_BYTES = 4 * 2 ** 20;
 
@@ -17,8 +20,10 @@ export const MAX_MESSAGE_BYTES = 4 * 2 ** 20;
  * also count by residency zone: all of its files wait when it stops signing.
  */
 export interface Quotas {
-  /** Files in flight, until their response has been read, in quota units. */
+  /** Files that are being received and judged, in quota units. One that is not submitted counts until its response is read. */
   readonly files: GroupedQuota;
+  /** Files that wait for their outcome, in places. They have left their slots to others, such as a bank's decisions. */
+  readonly outcomes: GroupedQuota;
   /** Bytes of files in memory, being read or awaiting their response. Small files are exempt: they all fit. */
   readonly bytes: GroupedQuota;
   /** Bytes of gRPC messages whose documents do not have their slots yet. Small messages are exempt. */
@@ -44,6 +49,7 @@ export function createQuotas(limits: GatewayConfig["limits"]): Quotas {
   const { maxConcurrentFiles, maxFileBytes, maxTransactions, maxWaiting } = limits;
   const shared = (total: number) => createGroupedQuota(total, Math.max(1, Math.floor(total * MAX_INSTITUTION_SHARE)));
   return {
+    outcomes: shared(limits.maxWaitingFiles),
     files: shared(UNITS_PER_FILE * maxConcurrentFiles),
     bytes: createGroupedQuota(MAX_BUFFERED * maxFileBytes, MAX_BUFFERED_PER_INSTITUTION * maxFileBytes),
     messages: createGroupedQuota(12 * MAX_MESSAGE_BYTES, 2 * MAX_MESSAGE_BYTES),

@@ -27,7 +27,7 @@ type Members = Pick<Directory, "powers" | "regionOf">;
 /** As `performance.now()`. */
 const avoidedUntil = new WeakMap<Candidate, number>();
 const isLarge = (members: Members | undefined) => (members?.powers.size ?? 0) > maxAllToAllMembers;
-const isAvoided = (target: Candidate) => (avoidedUntil.get(target) ?? 0) > performance.now();
+export const isAvoided = (target: Candidate) => (avoidedUntil.get(target) ?? 0) > performance.now();
 
 /** Returns the validators of the seat that is asked first; none if any will do. `position`: of the newest block. */
 export function preferredMaker<Target extends Candidate>(

@@ -129,3 +129,12 @@ export async function readSettledHeight({ validators, directory, institution, ti
   );
   return agreedHeight(directory, heights);
 }
+
+/** Returns the time of a block that concerns the institution, ms; `gone` if no source keeps it, undefined if none answers. */
+export async function readBlockTime(scope: LookupScope, recent: RecentBlocks, height: number) {
+  const signal = AbortSignal.timeout(2 * PAGE.ms);
+  await recent.waitFor(height, signal);
+  const { blocks, last } = await readHistory(scope, recent, height, signal, 0, height);
+  if (last < height) return undefined;
+  return blocks[0] ? Number(blocks[0].time) : ("gone" as const);
+}

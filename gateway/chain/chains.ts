@@ -28,7 +28,7 @@ export interface HomeChain<Chain> {
   readonly height: number;
 }
 
-/** A chain that is returned has a directory and an open store. Banks have the same index on all chains. */
+/** A chain that is returned has a directory. Banks have the same index on all chains. */
 export class Chains<Chain extends Followed> {
   private readonly byName: ReadonlyMap<string, Chain>;
   /** The shards' directories that were compared last, and the result. */

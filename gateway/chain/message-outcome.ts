@@ -17,6 +17,3 @@ export const recordCount = ({ reasons, settled }: MessageOutcome): number => rea
 
 /** True if every record was rejected. */
 export const isAllRejected = ({ reasons }: Receipts): boolean => reasons.length > 0 && reasons.every(isRejection);
-
-/** True for a message of one refused record, which may stand for a whole file. */
-export const isRefusal = ({ reasons }: Receipts): boolean => reasons.length === 1 && reasons[0] === REFUSED;

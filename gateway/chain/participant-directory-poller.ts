@@ -9,13 +9,13 @@ import { fetchDirectory } from "./validator-client.ts";
 export interface DirectoryWatch {
   /** The newest directory that enough validators agreed on; undefined until then. */
   readonly newest: Directory | undefined;
-  /** The same, but undefined once validators are on another chain: stale records must not be served. */
+  /** The same, but undefined once validators are on another chain: what is in memory may be undone there. */
   readonly served: Directory | undefined;
   /** What `chainTime` returned before it was requested. Later blocks may have changed it. */
   readonly asOf: number;
   /** True when enough validators agreed at the last request. */
   readonly isReachable: boolean;
-  /** Resolves when the validators are on a different chain than the records. */
+  /** Resolves when the validators are on a different chain than before. */
   readonly outdated: Promise<void>;
   readonly running: Promise<void>;
   /** Asks again soon, because the directory seems to be stale. */
@@ -61,10 +61,7 @@ export function watchDirectory(options: DirectoryWatchOptions): DirectoryWatch {
       wasCredible = isCredible ?? wasCredible;
       const found = isCredible && (newest || (await prepare(agreed))) ? agreed : undefined;
       if (found && newest && !bytesEqual(found.chainId, newest.chainId)) {
-        log.warn(
-          { restored: found.restored?.height },
-          "the validators are on a different chain than the records in use",
-        );
+        log.warn({ restored: found.restored?.height }, "the validators are on a different chain than before");
         watch.served = undefined;
         return outdated.resolve();
       }

@@ -30,6 +30,8 @@ interface DirectoryInstitution extends Home {
   readonly certificateSubject: string;
   readonly lei?: string | undefined;
   readonly secondReference: SecondReference;
+  /** The value before its last change, and that block's time, ms since the Unix epoch. */
+  readonly formerReference?: { readonly name: SecondReference; readonly changedAt: number } | undefined;
   readonly suspended: boolean;
   /** The key that signs bundles for the institution, and the largest payment it may sign, in minor units by currency. */
   readonly delegate:
@@ -103,10 +105,14 @@ const NO_DAYS: Calendar = [];
 export const calendarIn = ({ calendars }: Pick<Directory, "calendars">, currency: number): Calendar =>
   calendars.get(currency) ?? NO_DAYS;
 
-/** Returns what the ids of an institution's payments derive from. */
-export function idProfileOf({ institutions }: Directory, institution: number): IdProfile {
-  const { bic = "", secondReference = "TxId" } = institutions.get(institution) ?? {};
-  return { bic, secondReference };
+/** Gateways poll the directory. A new second reference waits this long, so that all know of it before one uses it, ms. */
+export const REFERENCE_DELAY_MS = 15_000;
+
+/** Returns what the ids of an institution's payments derive from at this time, ms since the Unix epoch. */
+export function idProfileOf({ institutions }: Directory, institution: number, time = Date.now()): IdProfile {
+  const { bic = "", secondReference = "TxId", formerReference: former } = institutions.get(institution) ?? {};
+  const isDue = former === undefined || time >= former.changedAt + REFERENCE_DELAY_MS;
+  return { bic, secondReference: isDue ? secondReference : former.name };
 }
 
 /** Returns how a bank is addressed; undefined without a profile. Its own number is the first that is routed to it. */
@@ -156,6 +162,7 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
   const byParty = new Map<string, number>();
   for (const institution of response.institutions) {
     const { index, bic, key, lei, certificateSubject, suspended, reachableParties, delegate: by } = institution;
+    const former = institution.formerReference;
     const normal = normalizeBic(bic) ?? bic;
     const delegate = by && {
       key: by.key,
@@ -167,7 +174,8 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
       bic: normal,
       key,
       lei,
-      secondReference: secondReferences.find((name) => name === institution.secondReference) ?? "TxId",
+      secondReference: readSecondReference(institution.secondReference),
+      formerReference: former && { name: readSecondReference(former.name), changedAt: Number(former.changedAt) },
       certificateSubject,
       suspended,
       reachableParties,
@@ -220,6 +228,8 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
     },
   };
 }
+
+const readSecondReference = (text: string | undefined) => secondReferences.find((name) => name === text) ?? "TxId";
 
 function readSchedule({ leaders, members }: GetDirectoryResponse): LeaderSchedule | undefined {
   if (leaders?.beacon.length !== 32) return undefined;

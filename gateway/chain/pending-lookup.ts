@@ -22,7 +22,10 @@ export type PendingState =
 
 /** Ids of one request, whose replies are compared without yielding. */
 export const MAX_LOOKED_UP_IDS = 500;
-/** Ids or payments of one request that are looked up in the archive, where each costs dozens of reads. */
+/** Pending ids of one request that are sought in the archive. If there are more, they stay unknown. */
+const MAX_ARCHIVED_IDS = 1_024;
+
+/** Ids or payments of one call to the archive, where each costs dozens of reads. */
 export const MAX_ARCHIVE_LOOKUPS = 16;
 
 /** Returns the state of each pending id, hexadecimal; undefined for those without a quorum. */
@@ -49,17 +52,15 @@ export async function readPendingStates(
     await Promise.all(some.map(read));
   }
   const archive = archiveScope(scope)?.validators[0]?.client;
-  const unknown = [
-    ...states
-      .keys()
-      .filter((at) => states[at]?.kind === "unknown")
-      .take(MAX_ARCHIVE_LOOKUPS),
-  ];
-  if (archive === undefined || unknown.length === 0) return states;
-  const reply = await archive
-    .findPending({ ids: unknown.map((at) => Buffer.from(ids[at]!, "hex")) }, { timeoutMs })
-    .catch(() => undefined);
-  for (const [i, at] of unknown.entries()) states[at] = resolvedIn(reply?.statuses[i]) ?? states[at];
+  const unknown = [...states.keys().filter((at) => states[at]?.kind === "unknown")];
+  if (archive === undefined || unknown.length > MAX_ARCHIVED_IDS) return states;
+  for (let from = 0; from < unknown.length; from += MAX_ARCHIVE_LOOKUPS) {
+    const some = unknown.slice(from, from + MAX_ARCHIVE_LOOKUPS);
+    const request = { ids: some.map((at) => Buffer.from(ids[at]!, "hex")) };
+    const reply = await archive.findPending(request, { timeoutMs }).catch(() => undefined);
+    for (const [i, at] of some.entries()) states[at] = reply && (resolvedIn(reply.statuses[i]) ?? states[at]);
+    if (reply === undefined) break;
+  }
   return states;
 }
 

@@ -2,7 +2,7 @@
 
 import { EventEmitter, once } from "node:events";
 import { createCache } from "../../lib/cache.ts";
-import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { PendingPayment, SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
 
 /** Outcomes kept for readers of feeds, at about 600 bytes each. */
@@ -59,8 +59,7 @@ export class RecentBlocks {
     this.olderIds.since = now;
   }
 
-  /** Notes a block's time, view and message ids, before its outcomes are applied. */
-  noteIds({ messages, time, epoch, view }: SettledBlock): void {
+  private noteIds({ messages, time, epoch, view }: SettledBlock): void {
     this.time = Number(time);
     this.position = { epoch, view };
     for (const { institution, messageIdHash } of messages) this.ids.all.add(fingerprintOf(institution, messageIdHash));
@@ -78,6 +77,7 @@ export class RecentBlocks {
 
   /** Makes the next block visible to readers. */
   publish(block: SettledBlock): void {
+    this.noteIds(block);
     while (this.weight > MAX_OUTCOMES) {
       const oldest = this.blocks.shift()!;
       this.weight -= weightOf(oldest);
@@ -102,7 +102,7 @@ export class RecentBlocks {
       this.requested.delete(id);
       for (const wake of this.waiting.get(id) ?? []) wake();
     }
-    this.events.emit("block");
+    this.events.emit("block", block);
   }
 
   /** Returns the resolution of a pending id, hexadecimal, if one of these blocks has it. */
@@ -130,18 +130,8 @@ export class RecentBlocks {
     return this.blocks.slice(this.blocks.findLastIndex((block) => block.height < height) + 1);
   }
 
-  /** Returns the hash and height of the message with this id in the blocks from `first` on. */
-  findMessage(institution: number, idHash: Uint8Array, first: number) {
-    if (!this.mayHave(institution, idHash, Number.POSITIVE_INFINITY)) return undefined;
-    for (const { messages, height } of this.from(first)) {
-      const found = messages.find((one) => one.institution === institution && bytesEqual(one.messageIdHash, idHash));
-      if (found) return { message: found.message, height: Number(height) };
-    }
-    return undefined;
-  }
-
   /** Calls back after each block. Returns the function that ends this. */
-  onBlock(listener: () => void): () => void {
+  onBlock(listener: (block: SettledBlock) => void): () => void {
     this.events.on("block", listener);
     return () => this.events.off("block", listener);
   }

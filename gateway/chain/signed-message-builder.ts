@@ -36,21 +36,24 @@ import { endOfDate } from "../iso20022/field-validation.ts";
 import type { Payment, RefusedPayment, ValidationResult } from "../iso20022/file-validation.ts";
 import { type CreditTransfer, idsAt, referencesAt } from "../iso20022/message-type.ts";
 import type { IdProfile, RecordedReferences } from "../iso20022/payment-ids.ts";
+import type { PrivateFields } from "../iso20022/private-fields.ts";
 import {
   type FirstItemFields,
   MAX_TRACED_PAYMENTS,
+  recalledIn,
   writePrivateFields,
   writeRefusedFields,
 } from "../iso20022/private-fields.ts";
+import type { Finding } from "../iso20022/reason-codes.ts";
 import { reasonOfFinding } from "../iso20022/reason-codes.ts";
+import type { ScreeningResult } from "../iso20022/screening-result.ts";
 import { lastDateOf, statedExpiry } from "../iso20022/settlement-times.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
-import type { StatusReason } from "../iso20022/writers/pacs002-status.ts";
 import type { Salts } from "./institution-keys.ts";
 import type { Directory } from "./participant-directory.ts";
 
-/** What a gateway records of one message of a file. */
-export interface MessageSummary {
+/** What identifies one message of a file. */
+interface MessageSummary {
   /** SHA-256 of MsgId and part number: identifies the message within its institution. */
   readonly idHash: Uint8Array;
   readonly count: number;
@@ -69,7 +72,7 @@ export interface UnsignedMessage extends MessageSummary {
   readonly leaves: Uint8Array;
 }
 
-export interface SignedMessage extends MessageSummary {
+export interface SignedMessage {
   /** Canonical bytes. */
   readonly message: Uint8Array;
   /** Identifies the message in settlements. */
@@ -83,8 +86,6 @@ export interface EntryMessage extends Omit<SignedMessage, "privatePayload"> {
   readonly leaf: Uint8Array;
 }
 
-export type Submittable = SignedMessage | EntryMessage;
-
 interface HeaderOptions {
   readonly institution: number;
   readonly directory: Directory;
@@ -93,6 +94,10 @@ interface HeaderOptions {
   readonly fencingToken?: number | undefined;
   /** ms since the Unix epoch. */
   readonly expiry: number;
+  /** Shortens every expiry, also one that a payment's deadline has fixed, ms. */
+  readonly earlierByMs?: number | undefined;
+  /** yyyymmdd. No refused record has an earlier date, since the ledger remembers its id by that. */
+  readonly today: number;
   readonly salts: Salts;
 }
 
@@ -100,6 +105,8 @@ export interface BuildOptions extends HeaderOptions {
   readonly bank: IdProfile;
   /** Changes private items, but neither the cut nor the fingerprint. */
   readonly traceparent?: string | undefined;
+  /** The screening service's answers, by position in the file. */
+  readonly screened?: readonly (ScreeningResult | undefined)[] | undefined;
 }
 
 /** Maximum private bytes per message: the message and its private payload reach the zone's members in one push. */
@@ -110,16 +117,23 @@ export function fitsPrivateContent(transfer: CreditTransfer, transaction: Transa
   const { paymentType, terms, parties } = transaction;
   // Shortcut: a UTF-16 unit takes at most three bytes, or two as an escaped quote, and all else is short.
   if (paymentType.length + terms.length + parties.length < maxPrivateContentBytes / 4) return true;
-  const longest = { filePayments: Number.MAX_SAFE_INTEGER, fingerprint: "0".repeat(64) };
+  const most = Number.MAX_SAFE_INTEGER;
+  const longest = {
+    filePayments: most,
+    fileParts: most,
+    fileDate: most,
+    fingerprint: "0".repeat(64),
+    note: "0".repeat(105),
+  };
   const content = writePrivateFields(transfer, transaction, true, longest, "0".repeat(traceparentLength));
   return Buffer.byteLength(content) <= maxPrivateContentBytes;
 }
 
 const FINGERPRINT_LENGTH = 16;
 
-/** Identifies a file among those with its MsgId: by its payments, or by its bytes if they cannot be read. */
-export const fileFingerprint = ({ content, digest = "" }: { content?: string | undefined; digest?: string }): string =>
-  (content ?? digest).slice(0, FINGERPRINT_LENGTH);
+/** Identifies a file among those with its MsgId. */
+export const fileFingerprint = ({ content }: { readonly content: string }): string =>
+  content.slice(0, FINGERPRINT_LENGTH);
 
 export const isOfSameFile = (one: string, other: string): boolean =>
   one.slice(0, FINGERPRINT_LENGTH) === other.slice(0, FINGERPRINT_LENGTH);
@@ -151,7 +165,9 @@ function* buildParts(transfer: CreditTransfer, checked: Checked, lastDate: numbe
   const cut = parts.length > 1 ? hash("sha256", parts.map(({ length }) => length).join()) : "";
   const fingerprint = fileFingerprint(transfer) + cut.slice(0, FINGERPRINT_LENGTH);
   // Other gateways know the file only from the chain, and must not take a part for the whole.
-  const file = { fingerprint, filePayments: cut ? transfer.transactions.length : undefined };
+  const file = cut
+    ? { fingerprint, filePayments: transfer.transactions.length, fileParts: parts.length }
+    : { fingerprint };
   const messages: UnsignedMessage[] = [];
   for (const [at, part] of parts.entries()) {
     yield;
@@ -170,16 +186,25 @@ function buildPart(
   options: BuildOptions,
 ): Work<UnsignedMessage> {
   // The ledger sees only this part's dates, and must not forget it while another part is valid.
-  const keep = part.every(({ payment }) => !("finding" in payment) && payment.valueDate < lastDate);
+  const keep = part.every(({ payment }) => ("finding" in payment ? lastDate === 0 : payment.valueDate < lastDate));
   const idHash = digestOf(partName(transfer.group.messageId ?? "", number));
   const summary = { idHash, count: part.length, fingerprint: file.fingerprint, expiry: expiryOf(part, options) };
+  const first =
+    lastDate < options.today && part.some(({ payment }) => "finding" in payment)
+      ? { ...file, fileDate: lastDate }
+      : file;
   const contentAt = (at: number) =>
-    at === 0 ? Buffer.from(contentOf(transfer, options, part[0]!.payment, file)) : part[at]!.content!;
+    at === 0 ? Buffer.from(contentOf(transfer, options, part[0]!.payment, first)) : part[at]!.content!;
   return assemble(summary, options, contentAt, (at, commitment) => {
     const { payment } = part[at]!;
     if (!("finding" in payment)) return recordOf(payment, keep && at === 0, commitment);
     return {
-      ...refusedRecord(idsAt(options.bank, transfer, payment.index), transfer.type.recordType, lastDate),
+      ...refusedRecord(
+        idsAt(options.bank, transfer, payment.index),
+        transfer.type.recordType,
+        Math.max(lastDate, options.today),
+      ),
+      keep: keep && at === 0,
       commitment,
     };
   });
@@ -203,7 +228,7 @@ function* cutFile(transfer: CreditTransfer, { payments, refused }: Checked, opti
       parts.push([]);
       bytes = 0;
     }
-    const isRewritten = isRefused || traceparentAt(options, index) !== undefined;
+    const isRewritten = isRefused || payment.note !== undefined || traceparentAt(options, index) !== undefined;
     parts.at(-1)!.push({ payment, content: isRewritten ? Buffer.from(contentOf(transfer, options, payment)) : whole });
     bytes += whole.length + itemOverheadBytes;
     lastExpiry = expiry;
@@ -227,21 +252,24 @@ function contentOf(
       transfer,
       payment.transaction,
       withCreationTime,
-      more,
+      payment.note === undefined ? more : { ...more, note: payment.note },
       traceparentAt(options, payment.index),
     );
-  const { version, group } = transfer;
+  const { type, version, group, transactions } = transfer;
+  const { verdict = "clear", listVersion, caseReference } = options.screened?.[payment.index] ?? {};
   const fields = {
     version,
     messageId: group.messageId ?? "",
     creationTime: withCreationTime ? group.creationTime : undefined,
     reason: reasonOfFinding(payment.finding),
+    screening: verdict === "clear" ? undefined : { verdict, listVersion, caseReference },
+    recalled: type.kind === "camt.056" ? recalledIn(group, transactions[payment.index]!) : undefined,
     ...more,
   };
   return writeRefusedFields(referencesAt(transfer, payment.index, {}), fields);
 }
 
-function expiryOf(part: readonly Judged[], { expiry: ofFile }: BuildOptions): number {
+function expiryOf(part: readonly Judged[], { expiry: ofFile, earlierByMs = 0 }: BuildOptions): number {
   let first = ofFile;
   let firstDate = 9999_12_31;
   for (const { payment } of part) {
@@ -250,7 +278,7 @@ function expiryOf(part: readonly Judged[], { expiry: ofFile }: BuildOptions): nu
     firstDate = Math.min(firstDate, payment.valueDate);
   }
   // A payment that is refused for its date must not settle afterwards through an earlier attempt.
-  return Math.min(first, endOfDate(firstDate));
+  return Math.min(first, endOfDate(firstDate)) - earlierByMs;
 }
 
 const recordOf = (payment: Payment, keep: boolean, commitment: Uint8Array): PaymentRecord => ({
@@ -291,29 +319,63 @@ const refusedRecord = (
   valueDate,
 });
 
-/** The refusal of all payments of the message with this id. */
-interface Refusal extends Pick<PaymentRecord, "type" | "valueDate" | "keep"> {
-  readonly idHash: Uint8Array;
-  readonly payments: readonly RecordedReferences[];
-  readonly fields: Record<"version" | "messageId" | "fingerprint", string> &
-    FirstItemFields & { reason: StatusReason; closed?: true };
+/** A message of one refused record, which uses up a file's id. */
+interface Refusal {
+  readonly type?: PaymentRecord["type"];
+  /** yyyymmdd, until whose close the id must be remembered. Undefined: for as long as any date is open. */
+  readonly lastDate: number | undefined;
+  /** Of the file's only payment, by which the record can then be found. */
+  readonly references?: RecordedReferences | undefined;
+  readonly fields: Pick<PrivateFields, "version" | "messageId" | "creationTime" | "findings" | "closed"> & {
+    readonly fingerprint: string;
+  };
 }
 
-/** Builds a message of one refused record. That of a single payment can be found by the payment's ids. */
 export function buildRefusal(
-  { idHash, type, valueDate, keep, payments, fields }: Refusal,
+  { type, lastDate, references = {}, fields }: Refusal,
   options: HeaderOptions,
-): Generator<void, UnsignedMessage> {
-  const references = payments.length === 1 ? payments[0]! : {};
-  const content = writeRefusedFields(references, { ...fields, standsFor: payments.length });
-  const record = { ...refusedRecord(references, type, valueDate), keep };
-  const summary = { idHash, count: 1, fingerprint: fields.fingerprint, expiry: options.expiry };
+): Work<UnsignedMessage> {
+  const content = Buffer.from(writeRefusedFields(references, { ...fields, fileDate: lastDate }));
+  const record = {
+    ...refusedRecord(references, type, Math.max(lastDate ?? 0, options.today)),
+    keep: lastDate === undefined,
+  };
+  const idHash = digestOf(partName(fields.messageId, 1));
+  const summary = {
+    idHash,
+    count: 1,
+    fingerprint: fields.fingerprint,
+    expiry: options.expiry - (options.earlierByMs ?? 0),
+  };
   return assemble(
     summary,
     options,
-    () => Buffer.from(content),
+    () => content,
     (_, commitment) => ({ ...record, commitment }),
   );
+}
+
+/** Faults of a file that its refusal lists, so that they fit into one private item. */
+const MAX_FINDINGS = 16;
+
+/** Builds the one message that refuses a whole file, whatever its size. */
+export function buildFileRefusal(
+  transfer: CreditTransfer,
+  findings: readonly Finding[],
+  lastDate: number | undefined,
+  options: BuildOptions,
+): Work<UnsignedMessage> {
+  const { type, version, group, transactions } = transfer;
+  const fields = {
+    version,
+    messageId: group.messageId ?? "",
+    creationTime: options.bank.profile === undefined ? undefined : group.creationTime,
+    fingerprint: fileFingerprint(transfer),
+    findings: findings.slice(0, MAX_FINDINGS).map(reasonOfFinding),
+  };
+  const references =
+    transactions.length === 1 ? referencesAt(transfer, 0, idsAt(options.bank, transfer, 0)) : undefined;
+  return buildRefusal({ type: type.recordType, lastDate, references, fields }, options);
 }
 
 function assemble(
@@ -354,19 +416,9 @@ function assemble(
 export const encodeUnsigned = ({ fields, records, leaves }: UnsignedMessage): Uint8Array =>
   buildUnsigned({ ...fields, privateRoot: merkleRoot(leaves) }, records);
 
-export function toEntry({
-  idHash,
-  count,
-  fingerprint,
-  expiry,
-  fields,
-  records,
-  items,
-  leaves,
-}: UnsignedMessage): EntryMessage {
+export function toEntry({ fields, records, items, leaves }: UnsignedMessage): EntryMessage {
   const message = recordToEntry(fields, records, Buffer.allocUnsafe(entryLength));
-  const hash = hashEntries(message, Buffer.allocUnsafe(32));
-  return { idHash, count, fingerprint, expiry, message, hash, item: items[0]!, leaf: leaves };
+  return { message, hash: hashEntries(message, Buffer.allocUnsafe(32)), item: items[0]!, leaf: leaves };
 }
 
 /** Signs all payments at once, because a device makes few signatures per second. Undefined if signing fails. */
@@ -375,9 +427,7 @@ export async function signMessage(unsigned: UnsignedMessage, { sign }: Signer): 
   const signed = await sign(messageSignedBytes(bytes, sha256));
   if (signed.kind === "failed") return undefined;
   const message = withSignature(bytes, signed.signature);
-  const { idHash, count, fingerprint, expiry, items } = unsigned;
-  const privatePayload = encodePrivatePayload(items);
-  return { idHash, count, fingerprint, expiry, message, hash: messageHash(message, sha256), privatePayload };
+  return { message, hash: messageHash(message, sha256), privatePayload: encodePrivatePayload(unsigned.items) };
 }
 
 /** Returns a zone's index in messages: zones count from 1, and 0 means none. */
@@ -385,7 +435,7 @@ export function zoneIndex({ zone, directory }: Pick<BuildOptions, "zone" | "dire
   return zone === undefined ? 0 : directory.zones.indexOf(zone) + 1;
 }
 
-/** Each run of payments with one deadline becomes a message, which the gateway signs, stores and tracks by itself. */
+/** Each run of payments with one deadline becomes a message, which the gateway signs and submits by itself. */
 export const MAX_DEADLINE_RUNS = 8_000;
 
 /** True if the id is that of one of the file's messages. */

@@ -22,7 +22,7 @@ import { SubmitResponse_Outcome } from "../../protocol/proto/validator/v1/valida
 import type { GatewayConfig } from "../runtime/config.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import { certificateRenewalDeadline, watchTlsFiles } from "../runtime/tls-certificate-reload.ts";
-import { judgeMaker, preferredMaker } from "./batch-makers.ts";
+import { isAvoided, judgeMaker, preferredMaker } from "./batch-makers.ts";
 import { agreeOnDirectory, type Directory, type DirectoryReply } from "./participant-directory.ts";
 import type { RecentBlocks } from "./recent-blocks.ts";
 
@@ -101,8 +101,6 @@ export type SubmitResult =
       readonly seat: string;
       /** Height of the block that has executed the message already, according to this validator; 0 when none has. */
       readonly height: number;
-      /** True when another validator says that a block has this message, or another one with its id. */
-      readonly isDisputed: boolean;
       /** The validator's advice while blocks are paced: a message that follows within this time would only wait, ms. */
       readonly gatherMs?: number;
     }
@@ -175,8 +173,7 @@ export async function submitWithFailover(
       );
       markResponsive(validator);
       if (answer.outcome === SubmitResponse_Outcome.ACCEPTED) {
-        const isDisputed = executed !== undefined;
-        const accepted = { kind: "accepted", seat, height: Number(answer.height), isDisputed } as const;
+        const accepted = { kind: "accepted", seat, height: Number(answer.height) } as const;
         if (accepted.height === 0) return answer.gatherMs ? { ...accepted, gatherMs: answer.gatherMs } : accepted;
         executed ??= accepted;
         return undefined;
@@ -202,7 +199,8 @@ export async function submitWithFailover(
   const isLarge = message.length + content.length > MAX_MAKER_BYTES;
   const maker = isLarge ? [] : preferredMaker(validators, options.directory, options.position);
   const began = performance.now();
-  const fresh = await failOver(validators, options.first, attempt, undefined, maker);
+  const skipped = validators.findIndex((_, at) => !isAvoided(validators[(options.first + at) % validators.length]!));
+  const fresh = await failOver(validators, options.first + Math.max(0, skipped), attempt, undefined, maker);
   if (fresh !== undefined) {
     judgeMaker(maker, options.directory, { seat: fresh.seat, afterMs: performance.now() - began });
     return fresh;

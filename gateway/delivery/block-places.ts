@@ -2,7 +2,7 @@
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { MessageOutcome, Resolution, SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { isDecisionId } from "../chain/decision-ids.ts";
-import { HELD, isRefusal, NO_RECEIPT, receiptAt, recordCount } from "../chain/message-outcome.ts";
+import { HELD, NO_RECEIPT, receiptAt, recordCount } from "../chain/message-outcome.ts";
 
 export interface ChainPosition {
   readonly height: number;
@@ -14,12 +14,11 @@ export interface ChainPosition {
 
 /**
  * `feed`: payments and notices to the institution. `requests`: held payments that it decides. `reports`: reports on
- * what it sent or decided, which are the `chain-reports` that every gateway has, and the `local-reports` on messages of
- * this gateway that no block included. `netting`: deliveries and reports of netted payments.
+ * what it sent or decided. `netting`: deliveries and reports of netted payments.
  */
-export type FeedName = PublicFeed | "chain-reports" | "local-reports";
-export type PublicFeed = (typeof PUBLIC_FEEDS)[number];
-export const PUBLIC_FEEDS = ["feed", "reports", "requests", "netting"] as const;
+export type FeedName = (typeof FEED_NAMES)[number];
+
+export const FEED_NAMES = ["feed", "reports", "requests", "netting"] as const;
 
 /** The payments of one message that a block has booked. The position is that of the first. */
 export interface Placed extends ChainPosition {
@@ -99,14 +98,10 @@ export function* placeBlock(
   }
 }
 
-/**
- * A hold ends within seconds, so its sender gets only the final report. A refusal does not list its payments, so the
- * gateways that have the file report it.
- */
+/** A hold ends within seconds, so its sender gets only the final report. */
 const isReported = ({ institution, messageIdHash, reasons }: MessageOutcome, reader: number): boolean =>
   institution === reader &&
-  (reasons.length === 0 ||
-    !(isDecisionId(messageIdHash) || isRefusal({ reasons }) || reasons.every((code) => code === HELD)));
+  (reasons.length === 0 || !(isDecisionId(messageIdHash) || reasons.every((code) => code === HELD)));
 
 function outcomeOf(resolutions: readonly Resolution[]): MessageOutcome {
   const { sender: institution, messageIdHash, message } = resolutions[0]!.payment!;

@@ -1,7 +1,7 @@
 /** Feed cursors. A cursor is the place of a payment in a chain, so a reader can resume at any gateway without gaps or duplicates. */
 import { type Directory, shardOf } from "../chain/participant-directory.ts";
 
-/** Enough for a block's payments and for the local reports that it causes. */
+/** More than a block has payments. */
 export const CURSORS_PER_BLOCK = 2n ** 23n;
 
 export const cursorOf = ({ height, position }: { readonly height: number; readonly position: number }): bigint =>

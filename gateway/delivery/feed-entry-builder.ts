@@ -1,12 +1,11 @@
 /** Feed entries: the payments that a message credited to one institution, or the final report to its sender. */
 
-import { andThen, finished, mapSliced, type Work } from "../../lib/async/slices.ts";
+import { andThen, finished, flatMapWork, mapSliced, type Work } from "../../lib/async/slices.ts";
 import { type PaymentRecord, readRecord } from "../../protocol/codec/payment-message.ts";
 import type { PrivateItem } from "../../protocol/codec/private-payload.ts";
 import { identityOf } from "../../protocol/ledger/bookings.ts";
 import { currencyByNumber } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { isReceived } from "../../protocol/ledger/state/receipt-codes.ts";
-import type { Resolution } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { type Directory, shardOf } from "../chain/participant-directory.ts";
 import type { MessageWithPayload } from "../chain/private-payload-fetcher.ts";
 import { businessDateAt } from "../chain/settlement-date.ts";
@@ -18,9 +17,11 @@ import { readReceivedFields, usualVersionOf } from "../iso20022/received-fields.
 import { isUetr, uuidFromBytes } from "../iso20022/uetr.ts";
 import type { SettledPayment } from "../iso20022/writers/delivery.ts";
 import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
-import { EMPTY_RECORD } from "../outcomes/rebuild-file-from-chain.ts";
-import { buildExcerptReport, buildResolutionReport, buildStatusReport } from "../outcomes/status-report-builder.ts";
-import type { FileRecord } from "../store/file-record.ts";
+import type { ExecutedMessage, MessageContent } from "../outcomes/message-content.ts";
+import { toReportedPayment, withContent } from "../outcomes/message-content.ts";
+import type { SentMessage } from "../outcomes/sent-messages.ts";
+import type { Row } from "../outcomes/status-report-builder.ts";
+import { buildFirstReport, buildReport, outcomeOfResolution, rowAt } from "../outcomes/status-report-builder.ts";
 import { type EntryTrace, withTrace } from "../tracing/deliveries.ts";
 import type { Booking, ChainPosition } from "./block-places.ts";
 import { deliveryId } from "./delivery-id.ts";
@@ -71,18 +72,15 @@ export const buildNotice = (
   directory: Directory,
 ): FeedEntry => buildEntry({ kind, name: "", messageId: "", xml: [] }, [], sender, at, directory);
 
+/** `sender`: the institution whose payments the report is on. `output`: the report, if it is written already. */
 export function buildReportEntry(
-  file: FileRecord,
+  { directory, to }: Pick<Bank, "directory" | "to">,
+  sender: number,
   report: StatusReport,
   at: ChainPosition,
-  directory: Directory,
-  to?: Recipient,
+  output = reportOutput(report, to),
 ): FeedEntry {
-  // Other gateways know the creation time only for a bank with a profile, and all must write the same entry.
-  const original = to ? report.original : { ...report.original, creationTime: undefined };
-  const isExcerpt = report.transactions.length < (file.total ?? 0);
-  const output = reportOutput(isExcerpt ? { ...report, original, isExcerpt } : { ...report, original }, to);
-  return buildEntry(output, uetrsOf(file.payments), file.institution, at, directory);
+  return buildEntry(output, uetrsOf(report.transactions), sender, at, directory);
 }
 
 /** The institution that reads a feed. */
@@ -143,7 +141,7 @@ interface Payments {
 }
 
 /** Measures a message's payments, cuts them into the bank's entries, and builds each. */
-export function buildEntries(
+function buildEntries(
   { entryRoom }: Pick<Bank, "entryRoom">,
   { count, skipped, sizeAt }: Payments,
   build: (range: Range, sizes: readonly number[]) => Work<FeedEntry | undefined>,
@@ -171,56 +169,48 @@ function uetrsOf(payments: readonly PaymentIds[]): readonly string[] {
 }
 
 /**
- * Reports the bookings of one message to their sender. `file` has that message alone. Without it, as after a restore,
- * pending payments that have ended are reported by their ids.
+ * Reports the bookings of one message to their sender. Without its content, as after a restore, pending payments that
+ * have ended are reported by their ids. `sent`: the message, if this gateway has just submitted it.
  */
 export function buildFinalReports(
   bank: Bank,
   bookings: readonly Booking[],
   skipped: number,
-  file: FileRecord | undefined,
+  content: MessageContent | undefined,
+  sent?: SentMessage,
 ): Work<FeedEntry[]> {
+  const { place } = bookings[0]!;
+  // Another program's message has no MsgId to report on, and a netted file has its reports in a feed of its own.
+  if (!place.resolutions && (content?.file === undefined || content.file.closed)) return finished([]);
+  const message = withContent(place, content ?? NO_CONTENT, place.name);
   function sizeAt(at: number): number {
     const { index, code } = bookings[at]!;
-    return bookings.length === 1 ? 1 : reportedBytes(file?.payments[index], !isReceived(code));
+    return bookings.length === 1 ? 1 : reportedBytes(content?.payments[index], !isReceived(code));
   }
-  return buildEntries(bank, { count: bookings.length, skipped, sizeAt }, (range) =>
-    buildFinalReport(bank, bookings.slice(...range), file),
-  );
+  return buildEntries(bank, { count: bookings.length, skipped, sizeAt }, ([start, end]) => {
+    const { directory, to } = bank;
+    const rowOf = (at: number) => bookedRow(message, bookings[start + at]!, directory);
+    const building =
+      place.resolutions || end - start < bookings.length
+        ? flatMapWork(
+            mapSliced(end - start, rowOf, (rows) => rows),
+            (rows) => buildReport([message], rows),
+          )
+        : (sent?.reportOn(message, directory) ?? buildFirstReport([message], directory));
+    return andThen(building, (report) =>
+      buildReportEntry(bank, bank.institution, report, bookings[end - 1]!, sent?.write(report, to)),
+    );
+  });
 }
 
-function buildFinalReport(
-  { directory, to }: Bank,
-  bookings: readonly Booking[],
-  file: FileRecord | undefined,
-): Work<FeedEntry | undefined> {
-  const last = bookings.at(-1)!;
-  const { height, time, name, span, outcome } = last.place;
-  if (file === undefined && last.resolution === undefined) return finished(undefined);
-  const whole = file ?? { ...EMPTY_RECORD, institution: outcome.institution, messageId: "NOTPROVIDED", digest: name };
-  const first = bookings[0]!.index;
-  if (last.resolution) {
-    // The id of a report follows from its file's digest.
-    const digest = bookings.length < span ? `${whole.digest}/${first}-${last.index}` : whole.digest;
-    const payments = bookings.map(({ index, resolution }) => whole.payments[index] ?? idsOfPending(resolution!));
-    const record = { ...whole, digest, payments };
-    const resolutions = bookings.map(({ resolution }) => resolution!);
-    const building = buildResolutionReport(record, resolutions, last, directory);
-    return andThen(building, (report) => buildReportEntry(record, report, last, directory, to));
-  }
-  const state = { kind: "settled", height, time, reasons: outcome.reasons } as const;
-  if (bookings.length === span) {
-    const building = buildStatusReport(whole, { parts: [state], directory }, "now");
-    return andThen(building, (report) => buildReportEntry(whole, report, last, directory, to));
-  }
-  const part = { ...whole, payments: whole.payments.slice(first, last.index + 1), total: whole.total ?? span };
-  const building = buildExcerptReport(whole, state, { first, count: part.payments.length }, directory);
-  return andThen(building, (report) => buildReportEntry(part, report, last, directory, to));
-}
+const NO_CONTENT: MessageContent = { file: undefined, payments: [], lastDate: 0, keptAt: undefined };
 
-function idsOfPending({ payment }: Resolution) {
-  const { uetr, currency } = readRecord(payment!.record, 0);
-  return { uetr: uuidFromBytes(uetr), currency };
+function bookedRow(message: ExecutedMessage, { index, height, time, resolution }: Booking, directory: Directory): Row {
+  if (resolution === undefined) return rowAt(message, index, directory);
+  const { payment: pending, code, reasonCode } = resolution;
+  const payment = message.content.payments[index] ?? toReportedPayment(readRecord(pending!.record, 0), undefined);
+  const outcome = outcomeOfResolution(directory, { height, time, code, reasonCode }, payment.currency);
+  return { position: index, payment, outcome, time };
 }
 
 /** Type, amount and accounts come from the record. Fields that contradict it, or could forge others, are dropped. `time`: the block's, ms. */

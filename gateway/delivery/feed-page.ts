@@ -5,33 +5,28 @@ import { createKeyedMutex } from "../../lib/async/keyed-mutex.ts";
 import { sleep } from "../../lib/async/sleep.ts";
 import { setTimeoutAfterIo } from "../../lib/async/timeout-after-io.ts";
 import { createCache } from "../../lib/cache.ts";
-import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { maxHoldMs } from "../../protocol/codec/pending-payment.ts";
 import { hubName } from "../../protocol/ledger/state/links/peer.ts";
 import { type HistoryPage, readHistory } from "../chain/block-history.ts";
 import type { Chains } from "../chain/chains.ts";
+import type { FetchedMessage } from "../chain/message-fetcher.ts";
+import { fetchSettled, groupMessages, MAX_GROUP_PAYMENTS } from "../chain/message-fetcher.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import { type Directory, recipientOf } from "../chain/participant-directory.ts";
 import { readFirstHoldHeight } from "../chain/pending-lookup.ts";
-import { type MessageWithPayload, openEntry } from "../chain/private-payload-fetcher.ts";
+import type { MessageWithPayload } from "../chain/private-payload-fetcher.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import type { IdProfile } from "../iso20022/payment-ids.ts";
-import { type IdempotencyScope, reviewReport } from "../outcomes/idempotency.ts";
-import { rebuildRecord, sliceRecord } from "../outcomes/rebuild-file-from-chain.ts";
-import { buildStatusReport } from "../outcomes/status-report-builder.ts";
+import { readContent } from "../outcomes/message-content.ts";
+import type { SentMessages } from "../outcomes/sent-messages.ts";
 import { runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 import type { Metrics } from "../runtime/metrics.ts";
-import type { FilePart } from "../store/file-record.ts";
-import type { Store } from "../store/idempotency-store.ts";
-import type { SentEntry } from "../store/outbox.ts";
 import type { Tracing } from "../tracing/tracing.ts";
 import { bookingsOf, type ChainPosition, countRead, type FeedName, type Placed, placeBlock } from "./block-places.ts";
 import { type EntryTerms, entryRoomOf } from "./entry-size.ts";
 import { cursorOf, heightAfter, placeOf } from "./feed-cursor.ts";
 import { type Bank, buildDeliveries, buildFinalReports, buildNotice, type FeedEntry } from "./feed-entry-builder.ts";
 import type { PageEvent, PageRequest, ReadPage } from "./lanes.ts";
-import { buildLocalEntries, type PlacedReport, placeReports } from "./local-reports.ts";
-import { type FetchedMessage, fetchSettled, groupMessages, MAX_GROUP_PAYMENTS } from "./message-fetcher.ts";
 import { buildOutcomes, buildRequests, mayBeHeld } from "./pending-entries.ts";
 
 export interface FeedSources {
@@ -39,17 +34,11 @@ export interface FeedSources {
   readonly chains: Pick<Chains<never>, "directory" | "mayHavePaid">;
   readonly scopeOf: (institution: number) => LookupScope;
   readonly recent: RecentBlocks;
-  readonly store: Store;
-  /** Gives the books of a bank whose netted payments the ledger does not know. */
-  readonly netting: { booksOf(institution: number): IdempotencyScope["books"] };
   readonly metrics: Metrics;
   readonly tracing?: Tracing | undefined;
   /** By BIC. */
   readonly institutions: ReadonlyMap<string, IdProfile & EntryTerms>;
-  /** Bundle entries that this gateway has just submitted, by name. */
-  readonly sentEntries: ReadonlyMap<string, SentEntry>;
-  /** Returns where else the payments of a bank that has moved may have settled. */
-  readonly otherHomesOf: (institution: number) => IdempotencyScope["otherHomes"];
+  readonly sent: SentMessages;
 }
 
 const RETRY_MS = 250;
@@ -122,7 +111,7 @@ interface Step {
 }
 
 export function createPageReader(feed: Feed): ReadPage {
-  const { institution, name, store, recent } = feed;
+  const { institution, name, recent } = feed;
   return async function* (request) {
     const { after, senders, signal } = request;
     // Each fetch that waits for its retry listens.
@@ -141,7 +130,7 @@ export function createPageReader(feed: Feed): ReadPage {
     const { last } = page;
     const isWanted = (sender: number) => (isLane ? sender === senders : !senders.has(sender));
     const isUnread = (one: ChainPosition, span: number) => one.height > height || one.position + span - 1 > position;
-    const items: (Placed | PlacedReport)[] = [];
+    const items: Placed[] = [];
     for (const block of page.blocks)
       for (const one of placeBlock(block, institution, name))
         if (
@@ -150,12 +139,6 @@ export function createPageReader(feed: Feed): ReadPage {
           (name !== "requests" || mayBeHeld(recent, one))
         )
           items.push(one);
-    const hasLocal = (name === "reports" || name === "local-reports") && isWanted(institution);
-    const reports = hasLocal ? await store.reportsBetween(institution, first, last) : [];
-    if (reports.length > 0) {
-      for (const report of placeReports(reports)) if (isUnread(report, report.span)) items.push(report);
-      items.sort((a, b) => a.height - b.height || a.position - b.position);
-    }
     if (items.length > 0 && !(page.isGap && after > 0n))
       yield* runSteps(reader, planSteps(reader, items), isLane ? SHARES.lane(senders) : SHARES.groups);
     if (!signal.aborted) yield { kind: page.isGap ? "gap" : "end", first, last };
@@ -181,7 +164,6 @@ function readBlocksInTurn(reader: Reader, from: number, failures: number): Promi
 
 async function readBlocks(reader: Reader, from: number, failures: number): Promise<HistoryPage> {
   const { institution, name, scopeOf, recent, signal } = reader;
-  if (name === "local-reports") return { blocks: [], last: recent.height };
   const scope = scopeOf(institution);
   if (name !== "requests" || from >= recent.first) return readHistory(scope, recent, from, signal, failures);
   // Older blocks have no open request, however old the cursor is.
@@ -193,7 +175,7 @@ async function readBlocks(reader: Reader, from: number, failures: number): Promi
 }
 
 /** Groups consecutive messages with one role, also of several blocks. */
-function planSteps(reader: Reader, items: readonly (Placed | PlacedReport)[]): readonly Step[] {
+function planSteps(reader: Reader, items: readonly Placed[]): readonly Step[] {
   const steps: Step[] = [];
   const run: Placed[] = [];
   function endRun(): void {
@@ -204,16 +186,8 @@ function planSteps(reader: Reader, items: readonly (Placed | PlacedReport)[]): r
     }
   }
   for (const item of items) {
-    if ("state" in item || item.role !== run[0]?.role) endRun();
-    if ("role" in item) run.push(item);
-    else
-      steps.push({
-        first: item,
-        senders: [item.institution],
-        messages: 1,
-        bytes: RESERVED_BYTES.group,
-        fetch: () => reviewLocalReport(reader, item),
-      });
+    if (item.role !== run[0]?.role) endRun();
+    run.push(item);
   }
   endRun();
   return steps;
@@ -291,26 +265,22 @@ function isLate(promise: Promise<unknown>, ms: number): Promise<boolean> {
   });
 }
 
-/** What entries are written from. A report on a file of this gateway needs no private payload. */
-type EntrySource = FetchedMessage | FilePart | undefined;
+/** What entries are written from. */
+type EntrySource = FetchedMessage | undefined;
 
 /** Finds what this gateway has of a message in memory. The hash that validators agreed on commits to it. */
-function findOwn(
-  { institution, store, sentEntries, payloads }: Reader,
-  { outcome, name, role, resolutions }: Placed,
-): EntrySource {
-  if (role === "report") return store.cachedPart(institution, toHex(outcome.messageIdHash));
+function findOwn({ institution, sent, payloads }: Reader, { name, role, resolutions }: Placed): EntrySource {
+  const own = sent.get(name)?.opened;
+  if (role === "report") return own;
   const requested = (resolutions || role === "requests") && payloads.get(`${institution}/${name}`);
   if (requested) return requested;
-  const sent = sentEntries.get(name);
   // A larger one is fetched, so that it counts against the reader's bytes.
-  if (!sent || sent.item.content.length > RESERVED_BYTES.payment) return undefined;
-  return { message: openEntry(sent.entry), items: [sent.item] };
+  return own?.items?.length === 1 && own.items[0]!.content.length <= RESERVED_BYTES.payment ? own : undefined;
 }
 
 /** Returns the work that writes the entries of messages with one role; undefined if they exceed `maxBytes`, unless that is 0. */
 async function fetchGroup(reader: Reader, all: readonly Placed[], maxBytes: number) {
-  const { institution, scopeOf, recent, store, signal } = reader;
+  const { institution, scopeOf, recent, signal } = reader;
   const { role, time } = all.at(-1)!;
   // A chain that speaks for a bank of another one delays only its own entries.
   const isCredible = ({ outcome }: Placed) => reader.chains.mayHavePaid(reader.chainName, outcome.institution);
@@ -321,14 +291,7 @@ async function fetchGroup(reader: Reader, all: readonly Placed[], maxBytes: numb
   const delayMs = reader.delayMs?.() ?? 0;
   if (delayMs > 0) await sleep(Math.max(0, delayMs - Math.max(0, Date.now() - time)), signal);
   const group = role === "requests" ? all.filter((one) => mayBeHeld(recent, one)) : all;
-  const own: EntrySource[] = [];
-  for (const one of group) {
-    let source = findOwn(reader, one);
-    // This loads the message's whole record, which has the next ones too.
-    if (!source && role === "report" && store.mayHave(institution, toHex(one.outcome.messageIdHash)))
-      source = await store.part(institution, toHex(one.outcome.messageIdHash));
-    own.push(typeof source === "object" && "file" in source && source.hash !== one.name ? undefined : source);
-  }
+  const own = group.map((one) => findOwn(reader, one));
   const others = group.filter((_, at) => !own[at]).map(({ outcome, origin }) => ({ outcome, height: origin }));
   if (others.length === 0) return writeEntries(reader, group, own);
   const fetched = await fetchSettled(() => scopeOf(institution), others, signal, {
@@ -369,7 +332,7 @@ function* writeEntries(
     yield;
     const bookings = bookingsOf(place);
     const skipped = countRead(place, after);
-    const opened = typeof source === "object" && "items" in source ? source : undefined;
+    const opened = typeof source === "object" ? source : undefined;
     if (role === "outcomes") entries.push(...(yield* buildOutcomes(bank, bookings.slice(skipped), opened)));
     else if (role === "requests") {
       // A bank cannot decide without the payload, so the hold times out.
@@ -378,12 +341,11 @@ function* writeEntries(
       entries.push(...(yield* buildRequests(bank, bookings.slice(skipped), opened)));
     } else if (typeof source === "string" && !(role === "report" && place.resolutions))
       entries.push(buildNotice("erased", outcome.institution, bookings.at(-1)!, directory));
-    else {
-      const own = typeof source === "object" && "file" in source ? sliceRecord(source.file, source.part) : undefined;
-      const file = opened && role === "report" ? yield* rebuildRecord(opened, name) : own;
-      if (role === "report") entries.push(...(yield* buildFinalReports(bank, bookings, skipped, file)));
-      else entries.push(...(yield* buildDeliveries(bank, bookings, skipped, opened!)));
-    }
+    else if (role === "report") {
+      const sent = reader.sent.get(name);
+      const content = opened && (yield* sent?.readContent() ?? readContent(opened));
+      entries.push(...(yield* buildFinalReports(bank, bookings, skipped, content, sent)));
+    } else entries.push(...(yield* buildDeliveries(bank, bookings, skipped, opened!)));
   }
   return entries;
 }
@@ -394,23 +356,4 @@ export function bankOf(
 ): Bank {
   const bank = institutions.get(directory.institutions.get(institution)?.bic ?? "");
   return { institution, directory, to: recipientOf(bank, directory), entryRoom: entryRoomOf(bank) };
-}
-
-/** The ledger never judged an expired message, whose payments may be copies of settled ones. Waits for a verdict. */
-async function reviewLocalReport(reader: Reader, report: PlacedReport) {
-  const { institution, store, netting, scopeOf, signal } = reader;
-  const none = { steps: [] };
-  const part = await store.part(institution, report.idHash);
-  // Another file may have the message id by now.
-  if (part === undefined || (part.file.receivedAfter ?? 0) > report.height) return none;
-  const file = sliceRecord(part.file, part.part);
-  const built = await runCooperatively(buildStatusReport(file, { parts: [report.state] }, "now"));
-  for (; !signal.aborted; await sleep(RETRY_MS, signal)) {
-    const otherHomes = reader.otherHomesOf(institution);
-    const scope = { ...scopeOf(institution), store, books: netting.booksOf(institution), otherHomes };
-    const reviewed = await reviewReport(scope, { ...file, received: report.time }, built);
-    const bank = bankOf(reader, scope.directory);
-    if (reviewed) return buildLocalEntries(bank, report, file, reviewed, reader.after);
-  }
-  return none;
 }

@@ -10,7 +10,6 @@ import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import { formatTime } from "../iso20022/field-validation.ts";
 import { writeDelivery } from "../iso20022/output.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
-import { EMPTY_RECORD } from "../outcomes/rebuild-file-from-chain.ts";
 import { buildRequestReport, outcomeOfResolution } from "../outcomes/status-report-builder.ts";
 import { withTrace } from "../tracing/deliveries.ts";
 import type { Booking, Placed } from "./block-places.ts";
@@ -85,8 +84,7 @@ export function* buildOutcomes(
     const report = buildRequestReport([requestIdOf(id, record.valueDate)], version, time, [
       { ...references, ...outcome },
     ]);
-    const file = { ...EMPTY_RECORD, institution: sender, version: report.version, payments: [references] };
-    entries.push({ ...buildReportEntry(file, report, booking, directory, to), kind: "outcome" });
+    entries.push({ ...buildReportEntry({ directory, to }, sender, report, booking), kind: "outcome" });
     yield;
   }
   return entries;

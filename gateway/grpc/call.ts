@@ -58,7 +58,7 @@ export interface Pacer {
 
 const DOCUMENTS_PER_ITERATION = 64;
 const MAX_DEBT = 64 * DOCUMENTS_PER_ITERATION;
-/** Further cost of an empty message or a rejected document. They never wait for validators, so no quota slows them. */
+/** Further cost of an empty message or a declined document. They never wait for validators, so no quota slows them. */
 export const WASTE_COST = 64;
 
 export function createPacer(): Pacer {

@@ -42,12 +42,13 @@ const MAX_REFUSALS = 100;
 /** `stopWaiting` ends feeds once they are up to date. */
 export function createService({ gateway, quotas, log }: ApiContext, stopWaiting: AbortSignal) {
   const turns = createKeyedMutex();
-  const submit: Handler = (stream, call) => new DocumentStream(call, turns).serve(stream);
+  const submit: Handler = (stream, call) => new DocumentStream(call, turns, false).serve(stream);
+  const withdraw: Handler = (stream, call) => new DocumentStream(call, turns, true).serve(stream);
   const watch: Handler = (stream, call) => watchFeed(stream, call, stopWaiting);
   const { gateway_grpc_calls_total: grpcCalls, gateway_grpc_streams: grpcStreams } = gateway.metrics;
   for (const { name } of DocumentService.methods) grpcStreams.set({ method: name }, 0);
   const pacers = new Map<string, Pacer>();
-  /** Open `SubmitDocuments` calls, and their ends. */
+  /** Open calls with documents, and their ends. */
   const submitting = new Map<Call, Promise<void>>();
   const refusals = new WeakMap<object, number>();
   let isStopping = false;
@@ -97,10 +98,11 @@ export function createService({ gateway, quotas, log }: ApiContext, stopWaiting:
       closed.abort(CLOSED);
     });
     const labels = { method: method.name };
-    const isSubmission = method === DocumentService.method.submitDocuments;
+    const isSubmission = method !== DocumentService.method.watchFeed;
+    const handler = method === DocumentService.method.withdrawDocuments ? withdraw : isSubmission ? submit : watch;
     grpcStreams.inc(labels);
     // A share of its own, so that a bank's feeds do not delay its new files. Each document sets its share itself.
-    const ended = runAsInstitution(`${bic} feeds`, () => runCall(isSubmission ? submit : watch, stream, call))
+    const ended = runAsInstitution(`${bic} feeds`, () => runCall(handler, stream, call))
       .then(count, (error: unknown) => void log.error({ err: error }, "call failed"))
       .finally(() => {
         stream.destroy();

@@ -1,4 +1,4 @@
-/** `SubmitDocuments`: takes documents as the quota allows, and returns their results in batches. */
+/** `SubmitDocuments` and `WithdrawDocuments`: takes documents as the quota allows, and returns their results in batches. */
 
 import type { ServerHttp2Stream } from "node:http2";
 import { Code, ConnectError } from "@connectrpc/connect";
@@ -40,8 +40,6 @@ const MAX_WAIT_MS = 5_000;
 const MAX_UNSENT = 256;
 
 const OUTCOMES: Readonly<Record<number, Outcome>> = {
-  200: Outcome.REPORTED,
-  202: Outcome.ACCEPTED,
   400: Outcome.INVALID,
   404: Outcome.NOT_FOUND,
   410: Outcome.NO_LONGER_KNOWN,
@@ -59,13 +57,15 @@ type Unparsed = { readonly taken: Taken; readonly xml: Uint8Array };
 export class DocumentStream {
   private readonly call: Call;
   private readonly turns: KeyedMutex;
+  private readonly isWithdrawal: boolean;
   private readonly changed = createCondition();
   private readonly unsent: { readonly taken: Taken; readonly answer: HttpResponse }[] = [];
   private unanswered = 0;
   private isReading = true;
 
   /** `turns`: an institution's streams take quota message by message, so that none starves. */
-  constructor(call: Call, turns: KeyedMutex) {
+  constructor(call: Call, turns: KeyedMutex, isWithdrawal: boolean) {
+    this.isWithdrawal = isWithdrawal;
     this.call = call;
     this.turns = turns;
     call.intake.signal.addEventListener("abort", this.changed.notify);
@@ -141,6 +141,7 @@ export class DocumentStream {
     const { intake, pacer } = this.call;
     const { gateway, quotas, caller } = this.call.exchange;
     const { signal } = intake;
+    const { isWithdrawal } = this;
     const batch: Unparsed[] = [];
     const start = () => runAsInstitution(caller.institution.bic, () => this.start(batch.splice(0)));
     let timer: NodeJS.Timeout | undefined;
@@ -168,7 +169,8 @@ export class DocumentStream {
       // A copy, because a slice would keep all of a long id in memory.
       const shortId = refusal === ID_TOO_LONG ? structuredClone(id.slice(0, MAX_ID_LENGTH)) : id;
       const traceContext = gateway.tracing && (parseTraceparent(traceparent) ?? this.call.traceContext);
-      const taken = { id: shortId, exchange, isDryRun: dryRun, atomic, xml: true, traceContext };
+      const mode = { isDryRun: dryRun && !isWithdrawal, atomic: atomic && !isWithdrawal, isWithdrawal };
+      const taken = { id: shortId, exchange, ...mode, xml: true, traceContext };
       if (refusal) this.complete(taken, refusal);
       else if (xml.length <= SMALL_BYTES) batch.push({ taken, xml });
       else runAsInstitution(caller.institution.bic, () => this.startLarge(taken, xml));
@@ -213,14 +215,15 @@ export class DocumentStream {
 
   private complete(taken: Taken, answer: HttpResponse): void {
     this.unanswered -= 1;
-    if (answer.status === 400 || answer.status === 422) this.call.pacer.charge(WASTE_COST);
+    if (answer.status === 400 || (answer.status === 422 && taken.isDryRun)) this.call.pacer.charge(WASTE_COST);
     if (this.call.closed.aborted) taken.exchange.release();
     else this.unsent.push({ taken, answer });
     this.changed.notify();
   }
 }
 
-function outcomeOf({ status, isDeclined }: HttpResponse, isDryRun: boolean): Outcome {
+function outcomeOf({ status, isDeclined, messageId }: HttpResponse, isDryRun: boolean): Outcome {
+  if (status === 200) return messageId === undefined ? Outcome.REPORTED : Outcome.ACCEPTED;
   if (status === 400 && isDeclined) return Outcome.DECLINED;
   if (status !== 422) return OUTCOMES[status] ?? Outcome.UNAVAILABLE;
   // REJECTED is final, and a dry run uses up nothing.

@@ -13,7 +13,7 @@ import {
   WatchFeedResponseSchema,
 } from "../../protocol/proto/gateway/v1/gateway_pb.js";
 import { describeGone, readCallerFeed } from "../api/feeds.ts";
-import { PUBLIC_FEEDS } from "../delivery/block-places.ts";
+import { FEED_NAMES } from "../delivery/block-places.ts";
 import { resumeAfter } from "../delivery/feed-cursor.ts";
 import type { FeedEntry } from "../delivery/feed-entry-builder.ts";
 import type { WriteCursor } from "../delivery/linked-cursor.ts";
@@ -35,7 +35,7 @@ export async function watchFeed(stream: ServerHttp2Stream, call: Call, stopWaiti
     intake: { signal },
   } = call;
   const { feed, cursor } = await readOnlyRequest(stream, call);
-  const name = PUBLIC_FEEDS.find((each) => each === (feed === Feed.DELIVERIES ? "feed" : Feed[feed]?.toLowerCase()));
+  const name = FEED_NAMES.find((each) => each === (feed === Feed.DELIVERIES ? "feed" : Feed[feed]?.toLowerCase()));
   if (name === undefined) {
     const names = FeedSchema.values.slice(1).map((value) => value.name);
     throw new ConnectError(`feed must be one of ${names.join(", ")}`, Code.InvalidArgument);

@@ -6,15 +6,16 @@ import { receiptOf } from "../../protocol/ledger/state/receipt-codes.ts";
 import type { PendingPayment } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { checkPageToken } from "../api/cursor-height.ts";
 import type { Exchange } from "../api/exchange.ts";
-import { searchScopeFor } from "../api/handler-context.ts";
-import { TOO_MANY_UNREAD } from "../api/status-query-handlers.ts";
+import { historyOf, searchScopeFor } from "../api/handler-context.ts";
+import { TOO_MANY_UNREAD } from "../api/status-handlers.ts";
 import { isUnavailable } from "../chain/chains.ts";
 import { UNDER_REVIEW } from "../chain/message-outcome.ts";
 import { readPendingPage } from "../chain/pending-lookup.ts";
 import { readUntilKnown } from "../chain/read-until-known.ts";
+import { isUnknown } from "../history/answers.ts";
 import { formatTime } from "../iso20022/field-validation.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
-import { forEachConcurrently } from "../outcomes/reconciliation.ts";
+import { forEachConcurrently } from "../runtime/concurrent-lookups.ts";
 import { type HttpResponse, jsonResponse, problem, refusalResponse, retryLater } from "../runtime/http-responses.ts";
 import { paymentSubject } from "../screening/payment-subject.ts";
 import { DIRECTORY_OVERDUE_MS } from "../screening/watch.ts";
@@ -22,7 +23,6 @@ import { sequenceOf } from "../search/follow-ups.ts";
 import { homesOf, ownerOf, type SearchScope } from "../search/known-payment.ts";
 import { findOnAnyChain } from "../search/originals.ts";
 import { withFields, withPayloads } from "../search/scan.ts";
-import type { PaymentQuery } from "../store/file-record.ts";
 import type { ReviewDecision } from "../submission/review-decision-schema.ts";
 import { readReviewDecision, submitReviewDecision } from "../submission/review-decisions.ts";
 import { describePending } from "./pending-payments-handler.ts";
@@ -135,7 +135,7 @@ async function describeDecisionOn(
   id: string,
   wanted: string | undefined,
 ) {
-  const decision = await readReviewDecision(gateway.scopeOf(caller.index), id);
+  const decision = await readReviewDecision(searchScopeFor(gateway, caller), id);
   if (decision === "unknown") return undefined;
   if (decision === "none") return decision;
   if (decision === "forgotten") return problem(410, "it was decided in a block that is no longer kept");
@@ -148,21 +148,22 @@ async function describeDecisionOn(
   return jsonResponse({ pendingId: id, ...decision, outcome: receiptOf(code ?? -1)?.name });
 }
 
-export async function listVerdicts({ gateway, caller }: Exchange, query: PaymentQuery): Promise<HttpResponse> {
-  const homes = gateway.chains.allHomesOf(caller.index);
-  const stores = homes.flatMap((home) => (isUnavailable(home) ? [] : [home.store]));
-  if (stores.length < homes.length) return UNKNOWN;
-  const found = (await Promise.all(stores.map((store) => store.search(caller.index, query)))).flat();
-  const books = query.uetr ? gateway.netting.booksOf(caller.index) : undefined;
-  const booked = await books?.findPayment({ uetr: query.uetr });
-  const attempts = found.map(({ file, at }) => ({ ...file.payments[at]!, received: file.received }));
-  if (booked?.file) attempts.push({ ...booked.payments[0]!.references, received: booked.file.received });
-  if (attempts.length === 0) return problem(404, "this replica has no record of it; another one may have");
-  const verdicts = attempts.flatMap(({ uetr, screening, received }) =>
-    screening ? { uetr, time: formatTime(received), ...screening } : [],
+/** A refused record has its verdict in its private item. The screening service keeps all others. */
+export async function listVerdicts(
+  exchange: Exchange,
+  query: { readonly messageId: string; readonly uetr?: string | undefined },
+): Promise<HttpResponse> {
+  const file = await historyOf(exchange).fileStatus(query.messageId, exchange.reserveCapacity);
+  if (isUnknown(file)) return problem(file.kind === "absent" ? 404 : 410, file.detail);
+  if (file.kind !== "reported") return file.kind === "too-large" ? TOO_MANY_UNREAD : UNKNOWN;
+  const time = formatTime(file.messages?.[0]?.time ?? file.report.time);
+  const verdicts = (file.payments ?? []).flatMap(({ uetr, screening, refused }) =>
+    screening && refused && (query.uetr ?? uetr) === uetr ? { uetr, time, ...screening } : [],
   );
-  return jsonResponse({ verdicts });
+  return jsonResponse({ verdicts: verdicts.slice(0, MAX_VERDICTS) });
 }
+
+const MAX_VERDICTS = 1_000;
 
 export async function getParticipants({ caller }: Exchange): Promise<HttpResponse> {
   const run = caller.institution.screening!.directoryRun;

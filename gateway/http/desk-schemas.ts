@@ -46,8 +46,9 @@ export const decide = {
 export const listVerdicts = {
   ...operation(
     "listVerdicts",
-    "Up to 1,000 verdicts on a file that this replica has recorded, newest first",
+    "Up to 1,000 verdicts for which payments of a file were refused",
     z.object({ verdicts: z.array(paymentVerdict) }).meta({ id: "VerdictList" }),
+    { 410: describeProblem("The file is no longer known") },
   ),
   querystring: z.object({ messageId: z.string().max(140), uetr: z.string().max(36).optional() }),
 };

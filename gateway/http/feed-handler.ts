@@ -5,7 +5,7 @@ import type { Refusal } from "../api/authentication.ts";
 import type { Exchange } from "../api/exchange.ts";
 import { describeGone, readCallerFeed, TOO_MANY_STREAMS } from "../api/feeds.ts";
 import type { CallerEvent } from "../api/linked-feed.ts";
-import type { PublicFeed } from "../delivery/block-places.ts";
+import type { FeedName } from "../delivery/block-places.ts";
 import { type Gone, type Resume, resumeAfter } from "../delivery/feed-cursor.ts";
 import type { FeedEntry } from "../delivery/feed-entry-builder.ts";
 import { serializeEntry } from "../delivery/feed-json.ts";
@@ -41,7 +41,7 @@ interface Reading {
  */
 export async function serveFeed(
   exchange: Exchange,
-  { name, from, wait, limit, follow }: FeedQuery & { readonly name: PublicFeed },
+  { name, from, wait, limit, follow }: FeedQuery & { readonly name: FeedName },
   response: ServerResponse,
   stopping: AbortSignal,
 ): Promise<HttpResponse | undefined> {

@@ -6,7 +6,7 @@ import { hubName } from "../../protocol/ledger/state/links/peer.ts";
 import type { PendingPayment } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { checkPageToken } from "../api/cursor-height.ts";
 import type { Exchange } from "../api/exchange.ts";
-import { TOO_MANY_UNREAD } from "../api/status-query-handlers.ts";
+import { TOO_MANY_UNREAD } from "../api/status-handlers.ts";
 import { isUnavailable } from "../chain/chains.ts";
 import { HELD } from "../chain/message-outcome.ts";
 import type { Directory } from "../chain/participant-directory.ts";

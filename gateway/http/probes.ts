@@ -12,11 +12,16 @@ export const gatewayProbes = (gateway: GatewayContext): Probes => ({
   warnings: () => listWhoCannotSend(gateway),
 });
 
-function whyNotReady({ chains, config, notReady }: GatewayContext): string {
+const whyUnfit = ({ notReady, lagging }: GatewayContext) => notReady() ?? lagging();
+
+function whyNotReady(hub: GatewayContext): string {
+  const { chains, config } = hub;
   const all = chains.all();
   if (config.readyWithAllChains && isUnavailable(all)) return all.reason;
+  const faults = chains.followed().map(whyUnfit);
+  if (config.readyWithAllChains) return faults.find(Boolean) ?? "";
   // The banks of one chain can pay without the others.
-  return chains.followed().some((chain) => !chain.notReady()) ? "" : (notReady() ?? "");
+  return faults.every(Boolean) ? (whyUnfit(hub) ?? "") : "";
 }
 
 /** Each chain has residency zones of its own. */
@@ -34,10 +39,7 @@ function listWhoCannotSend(gateway: GatewayContext): readonly string[] {
     const why = outsideZoneError(gateway.config, zone) ?? (directory && missingZoneError(directory, zone));
     return why === undefined ? [] : [`${bic} cannot send: ${why}`];
   });
-  const failing = gateway.chains.followed().flatMap(({ name, store: { failure }, directory }) => {
-    return failure ? [`no institution ${directory()?.isLinked ? `of ${name} ` : ""}can send: ${failure}`] : [];
-  });
   const all = gateway.chains.all();
   const missing = isUnavailable(all) ? [`answers that need every shard get 503: ${all.reason}`] : [];
-  return [...failing, ...missing, ...without, ...misplaced];
+  return [...missing, ...without, ...misplaced];
 }

@@ -30,10 +30,9 @@ import {
 import { answerFailure } from "../api/documents.ts";
 import { Exchange } from "../api/exchange.ts";
 import type { ApiContext } from "../api/handler-context.ts";
-import { getTransferStatus } from "../api/pacs028-handler.ts";
-import { runFileQuery, runStatusQuery } from "../api/status-query-handlers.ts";
+import { answerFileQuery, answerPaymentQuery } from "../api/status-handlers.ts";
 import { isUnavailable } from "../chain/chains.ts";
-import { PUBLIC_FEEDS } from "../delivery/block-places.ts";
+import { FEED_NAMES } from "../delivery/block-places.ts";
 import { getNettedProof } from "../netting/proof-handler.ts";
 import { runAsInstitution } from "../runtime/fair-cpu-scheduler.ts";
 import {
@@ -59,7 +58,7 @@ import * as schemas from "./schemas.ts";
 import { getSearchResponse, withFollowUps } from "./search-handler.ts";
 import { findPayments } from "./search-schemas.ts";
 import { serveStatement } from "./statement-handler.ts";
-import { handleFileUpload, withConnectionClose } from "./upload.ts";
+import { createUploadHandler, withConnectionClose } from "./upload.ts";
 import { getEntry, getWebhookStatus, replayWebhook } from "./webhook-handlers.ts";
 import * as webhook from "./webhook-schemas.ts";
 
@@ -130,6 +129,7 @@ async function createApp(
   const serve: Serve = (reply, handle) => void runHandler(context, reply, handle);
   await app.register(async (scope) => {
     authenticateInstitutions(scope, context);
+    addUploadRoutes(scope, context);
     addInstitutionRoutes(scope, context, serve, stopping);
     addWebhookRoutes(scope, serve);
   });
@@ -171,6 +171,28 @@ function authenticateInstitutions(scope: FastifyInstance, { gateway }: ApiContex
   });
 }
 
+/** A withdrawal has a route of its own, because a parameter or header that got lost on the way would pay. */
+function addUploadRoutes(scope: FastifyInstance, { gateway, quotas, log }: ApiContext): void {
+  const app = scope.withTypeProvider<ZodTypeProvider>();
+  const handleUpload = createUploadHandler(log);
+  function upload(reply: FastifyReply, isDryRun: boolean, isWithdrawal: boolean, waitMs: number): void {
+    const { request, raw: response } = reply.hijack();
+    const { raw } = request;
+    handleUpload(new Exchange(gateway, quotas, request.getDecorator<Caller>("caller")), raw, response, {
+      isDryRun,
+      isWithdrawal,
+      waitMs,
+      atomic: !isWithdrawal && raw.headers["x-atomicity"] === "message",
+      xml: wantsXml(raw),
+      traceContext: gateway.tracing && parseTraceparent(raw.headers["traceparent"]),
+    });
+  }
+  app.post("/iso20022", { schema: schemas.submitFile }, ({ query }, reply) =>
+    upload(reply, query["dry-run"] ?? false, false, 1000 * (query.wait ?? 0)),
+  );
+  app.post("/iso20022/withdrawals", { schema: schemas.withdrawFile }, (_, reply) => upload(reply, false, true, 0));
+}
+
 function addInstitutionRoutes(
   scope: FastifyInstance,
   { gateway }: ApiContext,
@@ -178,32 +200,19 @@ function addInstitutionRoutes(
   stopping: () => AbortSignal,
 ): void {
   const app = scope.withTypeProvider<ZodTypeProvider>();
-  app.post("/iso20022", { schema: schemas.submitFile }, ({ query, raw }, reply) => {
-    const options = {
-      isDryRun: query["dry-run"] ?? false,
-      atomic: raw.headers["x-atomicity"] === "message",
-      xml: wantsXml(raw),
-      waitMs: 1000 * (query.wait ?? 0),
-      traceContext: gateway.tracing && parseTraceparent(raw.headers["traceparent"]),
-    };
-    return serve(reply, (exchange) => handleFileUpload(exchange, raw, options));
-  });
   app.get("/messages/:messageId", { schema: schemas.getFile }, ({ params, raw }, reply) =>
-    serve(reply, (exchange) => runFileQuery(exchange, wantsXml(raw), params.messageId)),
+    serve(reply, (exchange) => answerFileQuery(exchange, wantsXml(raw), params.messageId)),
   );
   app.get("/payments/:uetr", { schema: schemas.getPayment }, ({ params, raw }, reply) =>
     serve(reply, async (exchange) =>
-      withFollowUps(
-        exchange,
-        await runStatusQuery(exchange, wantsXml(raw), (query) => getTransferStatus(query, params)),
-      ),
+      withFollowUps(exchange, await answerPaymentQuery(exchange, wantsXml(raw), params.uetr)),
     ),
   );
   app.get("/messages/:messageId/document", { schema: schemas.getFileDocument }, ({ params }, reply) =>
-    serve(reply, (exchange) => runFileQuery(exchange, true, params.messageId)),
+    serve(reply, (exchange) => answerFileQuery(exchange, true, params.messageId)),
   );
   app.get("/payments/:uetr/document", { schema: schemas.getPaymentDocument }, ({ params }, reply) =>
-    serve(reply, (exchange) => runStatusQuery(exchange, true, (query) => getTransferStatus(query, params))),
+    serve(reply, (exchange) => answerPaymentQuery(exchange, true, params.uetr)),
   );
   app.get("/payments", { schema: findPayments }, ({ query }, reply) =>
     serve(reply, (exchange) => getSearchResponse(exchange, query)),
@@ -224,7 +233,7 @@ function addInstitutionRoutes(
   app.get("/institutions", { schema: schemas.listInstitutions }, (_, reply) =>
     serve(reply, () => getInstitutionsResponse(gateway.chains.directory())),
   );
-  for (const name of PUBLIC_FEEDS)
+  for (const name of FEED_NAMES)
     app.get(`/institutions/:bic/${name}`, { schema: schemas.feeds[name] }, ({ query }, reply) =>
       serve(reply, (exchange) =>
         // A share of its own, so that a bank's feeds do not delay its new files.

@@ -17,7 +17,7 @@ const reason = z.object({ code: text("ExternalStatusReason1Code"), message: z.st
 const status = z
   .enum(["ACTC", "ACSP", "PDNG", "ACSC", "PART", "RJCT", "CNCL"])
   .describe(
-    "ACTC accepted, ACSP ordered, PDNG held, queued or scheduled, ACSC settled, PART partly rejected, RJCT rejected, CNCL a recall whose payment will not settle",
+    "ACSC settled, RJCT rejected, PART partly rejected, PDNG held, queued or scheduled, CNCL a recall that has ended its attempt, ACSP netted and waiting for its cycle, ACTC a dry run that has passed",
   );
 
 const type = text("The message reported on, such as pacs.004; absent for pacs.008").optional();
@@ -287,43 +287,71 @@ const statusErrors = {
   410: describeProblem("It has not settled within the duplicate window; what came before is no longer known"),
 };
 
+const submitted = { location: "Path of the file's status", "x-message-id": "MsgId of the file, percent-encoded" };
+
 export const submitFile = {
   operationId: "submitFile",
   tags: ["Payments"],
   summary: "Send a payment, a decision, a return or another document",
-  description: "The body is one ISO 20022 document as XML in UTF-8, alone or with its business application header.",
+  description:
+    "The body is one ISO 20022 document as XML in UTF-8, alone or with its business application header. The response is its outcome. After 429, 503 or no response, send it again unchanged, to any gateway.",
   consumes: ["application/xml"],
   querystring: z.object({
     "dry-run": flag("Check the file as if it were sent, and make no payment"),
-    wait: wholeNumber(0, 30).optional().describe("Seconds to wait for the outcome, also of a hold"),
+    wait: wholeNumber(0, 30)
+      .optional()
+      .describe("Seconds to wait for the decision on an instant payment, after its block"),
   }),
   headers: z.object({
     "x-atomicity": z.enum(["payment", "message"]).optional().describe("`message`: settle all payments or none"),
+    prefer: text(
+      "`respond-async`: get 202 as soon as a validator has the file, and its outcome in `reports`",
+    ).optional(),
     traceparent: text("W3C Trace Context: the trace that this document's payments continue").optional(),
   }),
   response: {
     ...lookupErrors,
     200: describeResponse(
-      "The pacs.002 for a pacs.028, a decision, `wait` or a dry run; the camt.029 of a cancellation",
+      "The file's outcome: ACSC, PDNG or PART. Also the pacs.002 for a pacs.028, a decision or a dry run, and the camt.029 of a cancellation",
       report,
-      repeated,
+      { ...repeated, ...submitted },
     ),
-    202: describeResponse("Accepted: pacs.002 ACTC or PART", report, {
-      ...repeated,
-      location: "Path of the file's status",
-      "x-message-id": "MsgId of the file, percent-encoded",
-    }),
+    202: z.null().describe("Only with `respond-async`. It promises nothing: send the file again unless a report comes"),
     400: describeResponse(
       "Nothing was executed, which is no verdict on a payment; admi.002 if the document is at fault",
       rejection,
     ),
     404: describeResponse(
-      "admi.002: the pacs.028 or pacs.002 refers to an unknown payment, file or request",
+      "No verdict. admi.002: the pacs.028 or pacs.002 refers to an unknown payment, file or request. camt.029 NOOR: the recall has found nothing, and stops nothing",
       rejection,
     ),
-    410: describeResponse("admi.002: whether the subject of the pacs.028 has settled is no longer known", rejection),
+    410: describeResponse(
+      "admi.002: what became of the file, or of the subject of the pacs.028, is no longer known",
+      rejection,
+    ),
     415: describeProblem("The body is not uncompressed XML"),
     422: describeResponse("Rejected for good: pacs.002 RJCT", report, repeated),
+  },
+};
+
+export const withdrawFile = {
+  operationId: "withdrawFile",
+  tags: ["Payments"],
+  summary: "Get a final yes or no on a file, without paying it",
+  description:
+    "The body is the document that was sent. Whatever of it the ledger has not executed is rejected with DS02, so that no copy can pay it later. The response is the file's outcome.",
+  consumes: submitFile.consumes,
+  headers: submitFile.headers.pick({ traceparent: true }),
+  response: {
+    ...lookupErrors,
+    200: describeResponse("It was executed first, in whole or in part: ACSC, PDNG or PART", report, {
+      ...repeated,
+      ...submitted,
+    }),
+    400: submitFile.response[400],
+    410: describeResponse("admi.002: what became of the file is no longer known", rejection),
+    415: submitFile.response[415],
+    422: describeResponse("It will never be paid: pacs.002 RJCT", report, repeated),
   },
 };
 

@@ -1,12 +1,13 @@
 /** `GET /payments`, and the history in the status of one payment. */
+
 import { checkCursorHeight } from "../api/cursor-height.ts";
 import type { Exchange } from "../api/exchange.ts";
 import { searchScopeFor } from "../api/handler-context.ts";
-import { TOO_MANY_UNREAD } from "../api/status-query-handlers.ts";
+import { TOO_MANY_UNREAD } from "../api/status-handlers.ts";
 import { isUnavailable } from "../chain/chains.ts";
 import { joinPlaces, splitPlaces } from "../delivery/linked-cursor.ts";
 import { parseDate } from "../iso20022/field-validation.ts";
-import { lookUpAll } from "../outcomes/reconciliation.ts";
+import { lookUpAll } from "../runtime/concurrent-lookups.ts";
 import { type HttpResponse, jsonResponse, problem, refusalResponse, retryLater } from "../runtime/http-responses.ts";
 import { searchPayments } from "../search/desk-search.ts";
 import { dateOf, describeFollowUps, describePayment } from "../search/history.ts";

@@ -1,4 +1,5 @@
 /** The gateway's listeners: TLS, timeouts and connection limits. The API itself is in `routes.ts`. */
+
 import { createServer, type Server } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import { dropStalledClients, limitConnections } from "../../lib/net/connection-limits.ts";
@@ -6,16 +7,20 @@ import { limitPipelining } from "../../lib/net/http-pipelining-limit.ts";
 import { createClientTlsServer } from "../api/client-tls.ts";
 import type { ApiContext } from "../api/handler-context.ts";
 import { createDrain, type Drain } from "./drain.ts";
+import { acceptHttp2 } from "./http2.ts";
 import { createRouter } from "./routes.ts";
 
 /** Creates the server, not listening yet, and its drain. Requests are bounded in size, number and time. */
 export async function createHttpServer(
   context: ApiContext,
 ): Promise<{ readonly server: Server; readonly drain: Drain }> {
-  const handle = limitPipelining(await createRouter(context, () => drain.stopping));
-  const server: Server =
-    createClientTlsServer(context, (tls) => createTlsServer({ ...limits, ...tls }, handle)) ??
-    createServer(limits, handle);
+  const route = await createRouter(context, () => drain.stopping);
+  const handle = limitPipelining(route);
+  const secure = createClientTlsServer(context, (tls) =>
+    createTlsServer({ ...limits, ...tls, ALPNProtocols: ["h2", "http/1.1"] }, handle),
+  );
+  if (secure) acceptHttp2(secure, route, { requestMs: limits.requestTimeout, idleMs: unreadMs });
+  const server: Server = secure ?? createServer(limits, handle);
   const drain: Drain = createDrain(server);
   dropStalledClients(server, unreadMs);
   limitConnections(server, { maxOpen: 2_048, firstRequestMs: 10_000 });

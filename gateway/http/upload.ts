@@ -1,6 +1,8 @@
-import type { IncomingMessage } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Logger } from "pino";
 import {
   answerDocument,
+  answerFailure,
   createLargeDocumentReader,
   type DocumentOptions,
   type ParsedDocument,
@@ -9,37 +11,82 @@ import {
 } from "../api/documents.ts";
 import type { Exchange } from "../api/exchange.ts";
 import { SMALL_BYTES } from "../api/quotas.ts";
-import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import { type HttpResponse, problem, retryLater } from "../runtime/http-responses.ts";
-import { runTask } from "../runtime/tasks.ts";
+import { runAsInstitution } from "../runtime/fair-cpu-scheduler.ts";
+import { type HttpResponse, onResponseClosed, problem, retryLater, sendResponse } from "../runtime/http-responses.ts";
+import type { Task } from "../runtime/tasks.ts";
+import { createTaskQueue, runTasks, wait } from "../runtime/tasks.ts";
 
 const ENDED_EARLY = withConnectionClose(problem(400, "the body ended early"));
 
-export async function handleFileUpload(
-  exchange: Exchange,
-  request: IncomingMessage,
-  options: DocumentOptions,
-): Promise<HttpResponse> {
-  const { config } = exchange.gateway;
-  const type = request.headers["content-type"] ?? "application/xml";
-  if (!/xml|octet-stream/i.test(type)) return withConnectionClose(problem(415, "the body must be XML"));
-  if (request.headers["content-encoding"] !== undefined)
-    return withConnectionClose(problem(415, "the body must not be compressed"));
+/** One posted document, until it has its answer and its work has ended. */
+class Upload {
+  readonly exchange: Exchange;
+  readonly options: DocumentOptions;
+  private readonly response: ServerResponse;
+  private isAnswered = false;
 
-  const size = Number(request.headers["content-length"] ?? Number.POSITIVE_INFINITY);
-  const isSmall = size <= SMALL_BYTES;
-  // The whole of a small file is here soon, and another connection with TLS would cost more than its payment.
-  if (!exchange.takeFile(size)) return isSmall ? TOO_MANY_FILES : withConnectionClose(TOO_MANY_FILES);
-  if (isSmall) {
-    const body = await readSmallBody(request, size);
-    if (body === undefined) return ENDED_EARLY;
-    return await runTask(answerDocument(exchange, await runCooperatively(parseSmallDocument(exchange, body)), options));
+  constructor(exchange: Exchange, response: ServerResponse, options: DocumentOptions, isAsync: boolean) {
+    this.exchange = exchange;
+    this.response = response;
+    this.options = isAsync ? { ...options, respondEarly: (answer) => this.respond(answer) } : options;
   }
-  const read = await readFile(exchange, request);
+
+  private respond(answer: HttpResponse): void {
+    if (!this.isAnswered) sendResponse(this.response, answer);
+    this.isAnswered = true;
+  }
+
+  end(answer: HttpResponse): void {
+    this.respond(answer);
+    onResponseClosed(this.response, () => this.exchange.release());
+  }
+}
+
+/** RFC 7240, section 4.1. */
+const PREFERS_ASYNC = /(?:^|,)\s*respond-async\s*(?:$|[,;])/i;
+
+/** Returns the handler of posted documents. It makes no promise for a small one: these pass the pipeline in batches. */
+export function createUploadHandler(log: Logger) {
+  const queues = new Map<string, ReturnType<typeof createTaskQueue>>();
+
+  return (exchange: Exchange, request: IncomingMessage, response: ServerResponse, options: DocumentOptions): void => {
+    const { headers } = request;
+    const { bic } = exchange.caller.institution;
+    const upload = new Upload(exchange, response, options, PREFERS_ASYNC.test(String(headers["prefer"])));
+    if (!/xml|octet-stream/i.test(headers["content-type"] ?? "application/xml"))
+      return upload.end(withConnectionClose(problem(415, "the body must be XML")));
+    if (headers["content-encoding"] !== undefined)
+      return upload.end(withConnectionClose(problem(415, "the body must not be compressed")));
+    const size = Number(headers["content-length"] ?? Number.POSITIVE_INFINITY);
+    const isSmall = size <= SMALL_BYTES;
+    // The whole of a small file is here soon, and another connection with TLS would cost more than its payment.
+    if (!exchange.takeFile(size)) return upload.end(isSmall ? TOO_MANY_FILES : withConnectionClose(TOO_MANY_FILES));
+    if (!isSmall) return runAsInstitution(bic, () => runTasks([settle(upload, answerLarge(upload, request), log)]));
+    if (!queues.has(bic)) queues.set(bic, createTaskQueue(bic));
+    readSmallBody(request, size, (body) =>
+      body ? queues.get(bic)!(settle(upload, answerSmall(upload, body), log)) : upload.end(ENDED_EARLY),
+    );
+  };
+}
+
+function* settle(upload: Upload, answering: Task<HttpResponse>, log: Logger): Task<void> {
+  try {
+    upload.end(yield* answering);
+  } catch (error) {
+    upload.end(answerFailure(log, error));
+  }
+}
+
+function* answerSmall({ exchange, options }: Upload, body: Buffer): Task<HttpResponse> {
+  return yield* answerDocument(exchange, yield* parseSmallDocument(exchange, body), options);
+}
+
+function* answerLarge({ exchange, options }: Upload, request: IncomingMessage): Task<HttpResponse> {
+  const read = yield* wait(readFile(exchange, request));
   if (read === "aborted") return ENDED_EARLY;
-  if (read !== "busy") return runTask(answerDocument(exchange, read, options));
+  if (read !== "busy") return yield* answerDocument(exchange, read, options);
   exchange.releaseBytes();
-  await discardBody(request, config.limits.maxFileBytes);
+  yield* wait(discardBody(request, exchange.gateway.config.limits.maxFileBytes));
   return withConnectionClose(retryLater(429, 1000, "too many bytes are being received"));
 }
 
@@ -48,19 +95,17 @@ export function withConnectionClose(answer: HttpResponse): HttpResponse {
   return { ...answer, headers: { ...answer.headers, connection: "close" } };
 }
 
-/** Resolves with undefined if the client disconnects first. */
-function readSmallBody(request: IncomingMessage, size: number): Promise<Buffer | undefined> {
-  return new Promise((resolve) => {
-    if (request.destroyed) return resolve(undefined);
-    if (size === 0) return resolve(Buffer.alloc(0));
-    let body: Buffer | undefined;
-    let filled = 0;
-    request.on("close", resolve).on("data", (chunk: Buffer) => {
-      if (chunk.length === size) return resolve(chunk);
-      body ??= Buffer.allocUnsafe(size);
-      filled += chunk.copy(body, filled);
-      if (filled === size) resolve(body);
-    });
+/** Calls back once, with undefined if the client disconnects first. */
+function readSmallBody(request: IncomingMessage, size: number, onBody: (body?: Buffer) => void): void {
+  if (request.destroyed) return onBody();
+  if (size === 0) return onBody(Buffer.alloc(0));
+  let body: Buffer | undefined;
+  let filled = 0;
+  request.on("close", () => filled < size && onBody());
+  request.on("data", (chunk: Buffer) => {
+    if (chunk.length < size) body ??= Buffer.allocUnsafe(size);
+    filled += body ? chunk.copy(body, filled) : size;
+    if (filled === size) onBody(body ?? chunk);
   });
 }
 

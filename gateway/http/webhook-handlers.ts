@@ -5,7 +5,7 @@ import { NO_CURSOR, readChainFeed, TOO_MANY_STREAMS } from "../api/feeds.ts";
 import type { GatewayContext } from "../api/handler-context.ts";
 import { isUnavailable } from "../chain/chains.ts";
 import { inChain } from "../chain/participant-directory.ts";
-import type { PublicFeed } from "../delivery/block-places.ts";
+import type { FeedName } from "../delivery/block-places.ts";
 import { formatCursor, heightAfter, oldestOf, parseCursor } from "../delivery/feed-cursor.ts";
 import { serializeEntry } from "../delivery/feed-json.ts";
 import type { FeedEvent } from "../delivery/lanes.ts";
@@ -22,7 +22,7 @@ import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts
 import { type HttpResponse, jsonResponse, problem, refusalResponse, retryLater } from "../runtime/http-responses.ts";
 import { obstacleResponse } from "./feed-handler.ts";
 
-interface FeedPlace<Feed = PublicFeed> {
+interface FeedPlace<Feed = FeedName> {
   readonly feed: Feed;
   readonly from: string;
 }
@@ -33,7 +33,7 @@ export async function getWebhookStatus({ gateway, caller }: Exchange): Promise<H
 }
 
 /** Takes only a cursor from which the feed can be read, on every chain. */
-export async function replayWebhook(exchange: Exchange, { feed, from }: FeedPlace<Exclude<PublicFeed, "requests">>) {
+export async function replayWebhook(exchange: Exchange, { feed, from }: FeedPlace<Exclude<FeedName, "requests">>) {
   const { gateway, caller } = exchange;
   if (!exchange.takeStream()) return refusalResponse(TOO_MANY_STREAMS);
   const named = splitPlaces(from);
@@ -49,7 +49,7 @@ export async function replayWebhook(exchange: Exchange, { feed, from }: FeedPlac
   }
   const obstacle = (await Promise.all(chains.map(check))).find((result) => result !== "readable");
   if (obstacle) return obstacle;
-  switch (await gateway.webhooks.replay(caller.institution.bic, feed === "reports" ? "chain-reports" : feed, places)) {
+  switch (await gateway.webhooks.replay(caller.institution.bic, feed, places)) {
     case "stored":
       return jsonResponse({ feed, cursor: joinPlaces(places) }, 202);
     case "not-pushed":
@@ -94,7 +94,7 @@ export async function getEntry(
 /** Reads the caller's feed in one chain until `answer` has a result, or the feed cannot be read. */
 async function answerFromFeed<Result>(
   reader: Pick<Exchange, "gateway" | "caller">,
-  name: PublicFeed,
+  name: FeedName,
   places: Places,
   answer: (event: Exclude<FeedEvent, { kind: "gone" }>) => Promise<Result | undefined>,
 ): Promise<Result | HttpResponse> {

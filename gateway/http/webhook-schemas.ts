@@ -1,7 +1,7 @@
 /** The requests that gateways send, and the operations on them, for the OpenAPI document. */
 
 import { z } from "zod";
-import { PUBLIC_FEEDS } from "../delivery/block-places.ts";
+import { FEED_NAMES } from "../delivery/block-places.ts";
 import { screeningAnswer, screeningRequest } from "../screening/schema.ts";
 import { webhookReplay, webhookStatus } from "./response-bodies.ts";
 import { cursorGone, describeResponse, feedEntry, lookupErrors, text } from "./schemas.ts";
@@ -31,10 +31,10 @@ export const getWebhook = {
 export const replayWebhook = {
   operationId: "replayWebhook",
   tags: ["Feeds"],
-  summary: "Push a feed to your webhook again, from a cursor",
+  summary: "Start your webhook at a cursor of a feed, or push that again",
   params,
   querystring: z.object({
-    feed: z.enum(PUBLIC_FEEDS).exclude(["requests"]).default("feed"),
+    feed: z.enum(FEED_NAMES).exclude(["requests"]).default("feed"),
     from: text("A cursor of that feed, or 0 for its oldest entry. One ahead of the webhook skips entries"),
   }),
   response: {
@@ -48,7 +48,7 @@ export const getEntry = {
   tags: ["Feeds"],
   summary: "The whole entry that a webhook's `entryPath` names",
   params: params.extend({ messageId: text("MsgId of the entry") }),
-  querystring: z.object({ feed: z.enum(PUBLIC_FEEDS), from: text("The cursor just before the entry") }),
+  querystring: z.object({ feed: z.enum(FEED_NAMES), from: text("The cursor just before the entry") }),
   response: { ...feedErrors, 200: describeJson("The entry", feedEntry) },
 };
 

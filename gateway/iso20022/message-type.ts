@@ -20,7 +20,7 @@ interface ReadableType {
   readonly complete?: (transaction: Transaction, group: GroupHeader, header: Header) => void;
 }
 
-/** A message that is answered without becoming a file of the store. */
+/** A message that is answered without becoming a message of the ledger. */
 export interface RequestType<Request> extends ReadableType {
   /** Called only for a document that is valid by its schema. */
   readonly interpret: (document: ReadDocument) => Request | Finding;

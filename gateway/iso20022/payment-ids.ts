@@ -1,8 +1,10 @@
 /** The two ids by which the ledger recognises a payment: its UETR and its scheme's second reference. */
+
 import { idVersions } from "../../protocol/codec/stated-uetr.ts";
 import type { SecondReference } from "../../protocol/ledger/state/institutions/second-reference.ts";
 import type { ProfileName } from "../../protocol/schemes/releases.ts";
 import type { Transaction } from "./document.ts";
+import { agentName } from "./field-validation.ts";
 import type { Rulebook } from "./rulebook.ts";
 import { deriveUetr, isUetr, withVersion } from "./uetr.ts";
 
@@ -98,10 +100,18 @@ export function idByReference(kind: string, { bic }: IdProfile, transaction: Tra
   return typedId(kind, deriveUetr(bic, identifier, transaction.debtorAgent));
 }
 
-/** A transaction's references and ids, as a gateway records and reports them. */
+/** A transaction's references and ids, as a gateway reports them. */
 export interface RecordedReferences extends Omit<PaymentReferences, "parties">, PaymentIds {
   /** The message type, e.g. `pacs.004`; absent for pacs.008. */
   readonly kind?: string | undefined;
   /** For those types: the UETR in the document, which is not the id. */
   readonly statedUetr?: string | undefined;
+}
+
+const REFERENCES = ["uetr", "transactionId", "endToEndId", "instructionId"] as const;
+
+/** True if the payment has every reference that is asked for. */
+export function hasReferences(payment: PaymentReferences, asked: PaymentReferences): boolean {
+  if (REFERENCES.some((name) => asked[name] !== undefined && asked[name] !== payment[name])) return false;
+  return asked.debtorAgent === undefined || agentName(asked.debtorAgent) === agentName(payment.debtorAgent ?? "");
 }

@@ -3,11 +3,16 @@
  * these fields in this order; parties, accounts and remittance are the original's XML, so that nothing is lost. Later
  * releases may add fields, which are ignored.
  */
+
 import { hash } from "node:crypto";
 import { z } from "zod";
-import type { ReadDocument, Transaction } from "./document.ts";
+import type { GroupHeader, ReadDocument, Transaction } from "./document.ts";
+import { originalOf } from "./original-payment.ts";
 import { debtorAgentXml, type RecordedReferences, withoutPlaceholder } from "./payment-ids.ts";
 import { mergePaymentType } from "./payment-type.ts";
+
+const reason = z.object({ code: z.string().regex(/^[A-Z0-9]{4}$/), message: z.string() });
+const text = z.string().optional();
 
 const schema = z.object({
   /** The message that the XML belongs to, e.g. `pacs.008.001.08`. */
@@ -32,14 +37,38 @@ const schema = z.object({
   creationTime: z.string().optional(),
   /** Number of payments in the file. Only in the first item of a message that does not have them all. */
   filePayments: z.int().optional(),
+  /** Number of the file's messages, in the same items. */
+  fileParts: z.int().optional(),
+  /** The file's last settlement date, yyyymmdd. Only in the first item of a message whose refused records have a later one. */
+  fileDate: z.int().optional(),
   /** See `MessageSummary.fingerprint`. Only in a message's first item. */
   fingerprint: z.string().max(64).optional(),
   /** The span of a traced file, in its first `MAX_TRACED_PAYMENTS` items. A malformed one must not cost the other fields. */
   traceparent: z.unknown().optional(),
   /** Why the record is refused. */
-  reason: z.object({ code: z.string().regex(/^[A-Z0-9]{4}$/), message: z.string() }).optional(),
-  /** For a refused record that replaces a whole message or file: the number of payments that it stands for. */
-  standsFor: z.int().nonnegative().optional(),
+  reason: reason.optional(),
+  /** For a refused record that stands for a whole file: all faults for which that is refused. */
+  findings: z.array(reason).optional(),
+  /** Of a refused record, which has no `parties`. */
+  debtorAgent: z.string().max(140).optional(),
+  /** The screening service's answer. Only in a refused record, whose item no receiver can fetch. */
+  screening: z
+    .object({ verdict: z.enum(["refuse", "hold", "outage"]), listVersion: text, caseReference: text })
+    .optional(),
+  /** What could not be checked before signing. */
+  note: z.string().max(105).optional(),
+  /** Of a recall: what its document says about the original, which its report repeats. */
+  recalled: z
+    .object({
+      messageId: text,
+      version: text,
+      transactionId: text,
+      instructionId: text,
+      creationTime: text,
+      caseId: text,
+      assigner: text,
+    })
+    .optional(),
   /** The record only uses up the id of a file that is settled by netting. */
   closed: z.literal(true).optional(),
 });
@@ -47,14 +76,15 @@ const schema = z.object({
 export const MAX_TRACED_PAYMENTS = 100;
 
 export type PrivateFields = z.infer<typeof schema>;
-export type FirstItemFields = Pick<PrivateFields, "filePayments" | "fingerprint">;
+export type FirstItemFields = Pick<PrivateFields, "filePayments" | "fileParts" | "fileDate" | "fingerprint">;
+export type Recalled = NonNullable<PrivateFields["recalled"]>;
 
 /** Writes the private fields of one payment. */
 export function writePrivateFields(
   { type, version, group }: ReadDocument & { readonly type: { readonly kind: string } },
   transaction: Transaction,
   withCreationTime: boolean,
-  { filePayments, fingerprint }: FirstItemFields = {},
+  { filePayments, fileParts, fileDate, fingerprint, note }: FirstItemFields & Pick<PrivateFields, "note"> = {},
   traceparent?: string,
 ): string {
   return JSON.stringify({
@@ -73,26 +103,46 @@ export function writePrivateFields(
     groupDetails: group.details,
     creationTime: withCreationTime ? group.creationTime : undefined,
     filePayments,
+    fileParts,
+    fileDate,
     fingerprint,
     traceparent,
+    note,
+    recalled: type.kind === "camt.056" ? recalledIn(group, transaction) : undefined,
   });
 }
 
-/** Writes the private fields of a refused record: its references and the reason, without names or accounts. */
+export function recalledIn(group: GroupHeader, transaction: Transaction): Recalled {
+  const { messageId, version, transactionId, instructionId } = originalOf(group, transaction);
+  const { caseId = group.caseId, originalCreationTime: creationTime } = transaction;
+  return { messageId, version, transactionId, instructionId, creationTime, caseId, assigner: group.instructingAgent };
+}
+
+/**
+ * Writes the private fields of a refused record: its references and the reason, without names or accounts. The document
+ * may break the schemas, so texts are cut to what can be read back.
+ */
 export function writeRefusedFields(
-  { instructionId, endToEndId, transactionId, statedUetr }: RecordedReferences,
+  { instructionId, endToEndId, transactionId, statedUetr, debtorAgent }: RecordedReferences,
   fields: Omit<PrivateFields, "paymentType" | "terms" | "parties">,
 ): string {
-  const references = { instructionId, endToEndId, transactionId, statedUetr };
-  return JSON.stringify({ ...fields, ...references, paymentType: "", terms: "", parties: "" });
+  const references = { instructionId, endToEndId, transactionId, statedUetr: statedUetr?.slice(0, 36), debtorAgent };
+  return JSON.stringify({ ...fields, ...references, paymentType: "", terms: "", parties: "" }, (name, value) =>
+    typeof value === "string" ? value.slice(0, name === "message" ? 420 : 140) : value,
+  );
 }
+
+/** Returns why a gateway has refused the record, or its whole file. */
+export const refusalIn = (fields: PrivateFields | undefined) => fields?.reason ?? fields?.findings?.[0];
 
 const required = z.compile(
   schema.pick({ version: true, messageId: true, paymentType: true, terms: true, parties: true }),
 );
-/** `reason` is an object, from which only the whole schema drops unknown fields. */
+/** Only the whole schema drops the unknown fields of an object. */
 const scalars = new Map<string, z.ZodType>(
-  Object.entries(schema.omit({ reason: true }).shape).map(([key, field]) => [key, z.compile<z.ZodType>(field)]),
+  Object.entries(schema.omit({ reason: true, findings: true, screening: true, recalled: true }).shape).map(
+    ([key, field]) => [key, z.compile<z.ZodType>(field)],
+  ),
 );
 
 /**

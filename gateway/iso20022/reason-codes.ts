@@ -31,7 +31,7 @@ export const REASONS = {
   CH17: "element is not admitted",
   CH20: "amount has more decimals than its currency",
   CH21: "compulsory element is missing",
-  DS02: "payment was cancelled while it waited",
+  DS02: "payment was withdrawn, or cancelled while it waited",
   DS0A: "header has no signature",
   DS0B: "header's signature is not valid, or not in the registered form",
   DS0D: "certificate of the header's signature is not valid now, or a pending payment's signing key was revoked",

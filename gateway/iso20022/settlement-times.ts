@@ -13,7 +13,7 @@ import { marketOf } from "./rulebook.ts";
 const MAX_CLOCK_SKEW_MS = 1_000;
 
 /** The ledger schedules a payment for at most this long. */
-const MAX_DAYS_AHEAD = 10;
+export const MAX_DAYS_AHEAD = 10;
 
 /** The bounds of one validation. Times are in ms since the Unix epoch, days yyyymmdd. */
 export interface TimeContext {

@@ -1,4 +1,5 @@
 /** Decides which route may use a payment's ids, and which payments enter a journal. */
+
 import { randomBytes } from "node:crypto";
 import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { commitmentOf } from "../../protocol/netting/content.ts";
@@ -7,8 +8,8 @@ import type { PaymentIds } from "../iso20022/payment-ids.ts";
 import type { StatusReason } from "../iso20022/writers/pacs002-status.ts";
 import { OVERRIDING_REASONS } from "../outcomes/idempotency.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import type { Statement } from "../store/database.ts";
 import { refusalOf } from "./controls.ts";
+import type { Statement } from "./database.ts";
 import type { Journal } from "./journal.ts";
 import {
   CLAIM_RETENTION_MS,
@@ -107,7 +108,7 @@ export function admitFile(
       ),
       tables.usage(),
     ]);
-    if (file.digest !== offer.file.digest && file.content !== offer.file.content) return "other-file";
+    if (file.content !== offer.file.content) return "other-file";
     if (now() - offer.checkedAt > CLAIM_RETENTION_MS) throw new WriterUnavailable("the request took too long");
     if (claim)
       throw new WriterUnavailable(

@@ -17,9 +17,8 @@ import type { LookupScope } from "../chain/message-lookup.ts";
 import type { PaymentIds } from "../iso20022/payment-ids.ts";
 import { runAsInstitution, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { Metrics } from "../runtime/metrics.ts";
+import { orUnknown } from "../runtime/storage-error.ts";
 import type { BooksQuery } from "../search/known-payment.ts";
-import { orUnknown } from "../store/database.ts";
-import { RETENTION_MS } from "../store/tables.ts";
 import { admitFile, checkIds, rowsOfFile } from "./admission.ts";
 import { readCycleProof } from "./chain-reads.ts";
 import { type ClosingResult, createCloser, publishRejections } from "./closing.ts";
@@ -38,6 +37,9 @@ import {
   type WriterFence,
   WriterUnavailable,
 } from "./writer-api.ts";
+
+/** How long a writer keeps a finished payment at least, ms. */
+const RETENTION_MS = 7 * 86_400_000;
 
 export interface BankOptions extends JournalOwner, Pick<MemberBank, "scope" | "log" | "signal"> {
   readonly metrics: Metrics;

@@ -1,27 +1,37 @@
 /** Netting as the rest of the gateway sees it: a route, and books that fence ordinary payments (docs/decisions/netting.md). */
 
+import { randomInt } from "node:crypto";
 import { messageIdHash } from "../../protocol/codec/payment-message.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
+import { dateAt } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
+import type { Unavailable } from "../chain/chains.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
+import { missingZoneError } from "../chain/participant-directory.ts";
+import { hasClosed } from "../chain/settlement-date.ts";
+import { buildRefusal, fileFingerprint, isOfSameFile } from "../chain/signed-message-builder.ts";
 import { placeOf } from "../delivery/feed-cursor.ts";
 import type { PaymentIds } from "../iso20022/payment-ids.ts";
 import type { Verdict } from "../outcomes/idempotency.ts";
-import { orUnknown } from "../store/database.ts";
+import { findingsOf } from "../outcomes/status-report-builder.ts";
+import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
+import { orUnknown } from "../runtime/storage-error.ts";
+import { runTask } from "../runtime/tasks.ts";
 import type {
-  FencedMessage,
+  ClaimedFile,
+  JudgedFile,
   NettingAccess,
   NettingBooks,
-  PreparedFile,
   Sender,
   SubmissionAttempt,
 } from "../submission/attempt.ts";
-import { applyCheck } from "../submission/pre-signing-checks.ts";
-import { refusalExpiryOf, signRecord, useUpId } from "../submission/refusals.ts";
-import { declineFile, declineUsedId, type FileResult } from "../submission/submission-results.ts";
-import { DUPLICATE_REASONS } from "./admission.ts";
+import { signingKeysOf } from "../submission/attempt.ts";
+import { dispatchAlone, dispatchInBundle, isBundled } from "../submission/dispatch.ts";
+import { refusalExpiryOf } from "../submission/ledger-route.ts";
+import { refuseSettled, reviewRefusals } from "../submission/pre-signing-checks.ts";
+import { declineUsedId, type FileResult, NO_KEY, NOT_EXECUTED_YET } from "../submission/submission-results.ts";
 import type { ClosingResult } from "./closing.ts";
 import type { Netting } from "./netting.ts";
-import { buildNettedReport } from "./report.ts";
+import { toOutcomes } from "./report.ts";
 import { createNettingRoute, followWriter } from "./route.ts";
 import { toKnownPayment } from "./search.ts";
 import {
@@ -48,11 +58,10 @@ export const createNettingAccess = (
 });
 
 function booksOf(writer: WriterApi, scope: LookupScope): NettingBooks {
-  const withReport = (found: NettedPayments) => ({ ...found, report: () => buildNettedReport(found, scope) });
+  const withReport = (found: NettedPayments) => toOutcomes(found, scope);
   return {
     checkIds: (payments) => orUnknown(checkIds(writer, payments)),
-    claimIds: (attempt, prepared) => claimIds(attempt, prepared, writer),
-    claimToken: (message) => claimToken(writer, message),
+    claimIds: (attempt, file, expiry) => claimIds(attempt, file, expiry, writer),
     findFile: (messageId) => orUnknown(writer.findFile({ messageId }).then(withReport)),
     search: (query) => orUnknown(writer.search(query).then((all) => all.map((one) => toKnownPayment(scope, one)))),
     prunedHeight: () => orUnknown(readPrunedHeight(writer)),
@@ -82,57 +91,70 @@ async function checkIds(writer: WriterApi, payments: readonly PaymentIds[], clai
   return verdicts;
 }
 
-async function claimToken(writer: WriterApi, { messageId, version, payments, expiry }: FencedMessage) {
-  if (!version.startsWith("pacs.008")) return 0;
-  const { fence, file } = await writer.findFile({ messageId });
-  if (file) return undefined;
-  const verdicts = await checkIds(writer, payments, {
-    messageId,
-    until: expiry + CLAIM_MARGIN_MS,
-    token: fence.token,
-  });
-  return verdicts.every((verdict) => verdict === "not-settled") ? fence.token : undefined;
-}
-
 async function claimIds(
   attempt: SubmissionAttempt,
-  prepared: PreparedFile,
+  file: JudgedFile,
+  expiry: number,
   writer: WriterApi,
-): Promise<PreparedFile | FileResult> {
+): Promise<ClaimedFile | FileResult> {
   const { options, messageId } = attempt;
-  const { payments } = prepared.checked;
-  if (attempt.transfer.type.kind !== "pacs.008") return prepared;
+  if (attempt.transfer.type.kind !== "pacs.008") return { kind: "claimed", file, fencingToken: undefined };
   const { fence, ...netted } = await writer.findFile({ messageId });
   if (netted.file) return (await followWriter(attempt, netted)) ?? declineUsedId(options.now(), messageId);
-  const claim = { messageId, until: prepared.expiry + CLAIM_MARGIN_MS, token: fence.token };
-  const verdicts = await checkIds(writer, payments, claim);
-  const pending = payments[verdicts.indexOf("pending")];
-  if (pending) {
-    const description = `nothing was executed: transaction ${pending.index + 1} repeats a netted payment that waits for its cycle`;
-    return declineFile(options.now(), messageId, { reason: "PENDING", description });
-  }
-  const claimed = { ...prepared, fencingToken: fence.token };
-  if (!verdicts.includes("settled")) return claimed;
-  const finding = { ...DUPLICATE_REASONS.settled, element: "" };
-  return applyCheck(attempt, claimed, (payment, at) => (verdicts[at] === "settled" ? finding : payment));
+  const claim = { messageId, until: expiry + CLAIM_MARGIN_MS, token: fence.token };
+  const verdicts = await checkIds(writer, file.kind === "checked" ? file.payments : [], claim);
+  const isFree = file.kind === "refused" || verdicts.every((verdict) => verdict === "not-settled");
+  const refused = isFree ? file : await refuseSettled(attempt, file, verdicts);
+  const judged = !isFree && refused.kind === "checked" ? await reviewRefusals(attempt, refused) : refused;
+  return judged.kind === "checked" || judged.kind === "refused"
+    ? { kind: "claimed", file: judged, fencingToken: fence.token }
+    : judged;
 }
 
 /** Uses up the id of a netted file for its writer, with a record that says nothing about its payments. */
 export async function closeFile(
-  sender: Sender | FileResult,
+  sender: Sender | Unavailable,
   file: NettedFile,
   fencingToken: number,
 ): Promise<ClosingResult> {
-  if ("kind" in sender) throw new WriterUnavailable("the chain's directory is not known yet");
-  const { messageId, version, lastDate } = file;
-  const reason = { code: "DU01", message: "a netted file has this message id" };
-  const fields = { version, messageId, fingerprint: "", reason, closed: true } as const;
-  const record = { idHash: messageIdHash(messageId, 1, sha256), payments: [], fields };
-  const first = await useUpId(sender, file, () =>
-    signRecord(sender, record, lastDate, { fencingToken, expiry: refusalExpiryOf(sender) }),
-  );
-  if (first.kind === "busy") throw new WriterUnavailable("the validators are busy");
-  if (first.kind === "unavailable") throw new WriterUnavailable(first.reason);
-  const isCopy = first.kind === "settled" || (first.kind === "other" && first.isSameFile && !first.isNetted);
-  return isCopy ? "overtaken" : "closed";
+  if ("kind" in sender) throw new WriterUnavailable(sender.reason);
+  const { options, directory, history } = sender;
+  // No copy can be executed any more, and the record would hide what the archive knows under this id.
+  if (hasClosed(directory, file.lastDate, options.recent.time || options.now())) return "closed";
+  const idHash = messageIdHash(file.messageId, 1, sha256);
+  const before = await history.findMessage(idHash);
+  const first = before === "none" ? await submitClosing(sender, file, fencingToken) : before;
+  const opened = typeof first === "object" ? await history.view.messages.open(history.view, first) : first;
+  if (opened === undefined) throw new WriterUnavailable(NOT_EXECUTED_YET.reason);
+  if (typeof opened === "string") return "closed";
+  const isCopy = isOfSameFile(opened.content.file?.fingerprint ?? "", fileFingerprint(file));
+  return isCopy && !findingsOf(opened) ? "overtaken" : "closed";
+}
+
+/** Resolves with what has used up the file's id; undefined if no block has yet. */
+async function submitClosing(sender: Sender, { messageId, version, lastDate }: NettedFile, fencingToken: number) {
+  const { options, client, directory, institution } = sender;
+  const [key] = signingKeysOf(sender);
+  const fault = key ? missingZoneError(directory, client.zone) : NO_KEY.reason;
+  if (fault !== undefined) throw new WriterUnavailable(fault);
+  const fields = { version, messageId, fingerprint: "", closed: true } as const;
+  const expiry = refusalExpiryOf(sender);
+  const today = dateAt(Math.max(options.now(), options.recent.time));
+  const header = {
+    institution,
+    directory,
+    zone: client.zone,
+    atomic: false,
+    fencingToken,
+    expiry,
+    today,
+    salts: key!.salts,
+  };
+  const message = await runCooperatively(buildRefusal({ lastDate, fields }, header));
+  const tries = { ...sender, round: 0, endsAt: 0, turn: randomInt(256), signsItself: false, name: "" };
+  const posted = await (isBundled(tries) ? runTask(dispatchInBundle(tries, message)) : dispatchAlone(tries, message));
+  if (posted.kind !== "posted")
+    throw new WriterUnavailable(posted.kind === "busy" ? "the validators are busy" : posted.reason);
+  await posted.ended;
+  return posted.awaited.executed;
 }

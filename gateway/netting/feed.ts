@@ -13,10 +13,10 @@ import { writeDelivery } from "../iso20022/output.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
 import { type GatewayConfig, isNettingWriter } from "../runtime/config.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import { orUnknown } from "../store/database.ts";
+import { orUnknown } from "../runtime/storage-error.ts";
 import { deliveryIdOf } from "./deliveries.ts";
 import type { Netting } from "./netting.ts";
-import { buildNettedReport } from "./report.ts";
+import { buildNettedReport, nettedRowsOf } from "./report.ts";
 import type { NettedEntry } from "./writer-api.ts";
 
 const POLL_MS = 250;
@@ -85,8 +85,8 @@ function* toFeedEntry(entry: NettedEntry, scope: LookupScope, to: Recipient | un
   const { time, references, cycle } = entry.payments[0]!;
   const place = { ...placeOf(BigInt(entry.cursor)), time };
   if (entry.credits.length === 0) {
-    const { record, report } = yield* buildNettedReport(entry, scope);
-    return { ...buildReportEntry(record, report, place, directory, to), cycle };
+    const report = yield* buildNettedReport(entry, yield* nettedRowsOf(entry, directory), institution);
+    return { ...buildReportEntry({ directory, to }, institution, report, place), cycle };
   }
   const sender = directory.institution(entry.sender)!;
   const currency = references.currency!;

@@ -1,14 +1,14 @@
 /** A bank's journal in one group, on the writer's volume. Only settled chain state ends a payment. */
+
 import { fromBinary, toBinary } from "@bufbuild/protobuf";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { fieldToHex, type NettingGroup, type SettledCycle, totalAfter } from "../../protocol/netting/group.ts";
 import { headOf } from "../../protocol/netting/segment.ts";
 import { type Segment, SegmentSchema } from "../../protocol/proto/netting/v1/agent_pb.js";
-
 import { type EntryTerms, entryRoomOf, reportedBytes } from "../delivery/entry-size.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import type { Statement } from "../store/database.ts";
 import { refusalOf } from "./controls.ts";
+import type { Statement } from "./database.ts";
 import { type Backup, sealSegment, type WriterKey } from "./payloads.ts";
 import { advanceFeed, LISTED, type PaymentRow, type StoredPayment, saveFile, type WriterTables } from "./tables.ts";
 

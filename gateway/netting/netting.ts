@@ -1,4 +1,5 @@
 /** A gateway's part in netting: it is the writer of its banks, reaches that writer, or does neither. */
+
 import { randomBytes } from "node:crypto";
 import { statfs } from "node:fs/promises";
 import { join } from "node:path";
@@ -12,7 +13,7 @@ import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import { cursorOf } from "../delivery/feed-cursor.ts";
 import { type GatewayConfig, isNettingWriter, outsideZoneError } from "../runtime/config.ts";
 import type { Metrics } from "../runtime/metrics.ts";
-import { orUnknown } from "../store/database.ts";
+import { orUnknown } from "../runtime/storage-error.ts";
 import type { ClientInstitution } from "../submission/attempt.ts";
 import { type BankOptions, BankWriter, requireToken, secretOf } from "./bank-writer.ts";
 import { readGroups, readLeftToday } from "./chain-reads.ts";
@@ -33,8 +34,8 @@ interface NettingOptions extends Pick<BankOptions, "closeFile"> {
 
 const POLL_MS = 500;
 const PROBE_MS = 5_000;
-/** The store of ordinary files takes up to half. */
-const VOLUME_SHARE = 0.45;
+/** The rest is for write-ahead logs. */
+const VOLUME_SHARE = 0.8;
 
 /** Answers for a bank that is in no group. */
 const OUTSIDER: WriterApi = {
@@ -148,7 +149,7 @@ export class Netting {
       const scope = () => scopeOf(scopeOf(0).directory.institution(bic) ?? 0);
       const start = await readSettledHeight(scope());
       if (start === undefined) throw new Error("the chain's height is not known");
-      const { blocks, bsize } = await statfs(config.dataDir);
+      const { blocks, bsize } = await statfs(config.dataDir!);
       const maxBytes = (VOLUME_SHARE * blocks * bsize) / memberCount;
       const writer = new BankWriter({
         ...this.options,
@@ -156,7 +157,7 @@ export class Netting {
         id: toHex(randomBytes(16)),
         scope,
         log: log.child({ bic }),
-        tables: await WriterTables.open(join(config.dataDir, `netting-${bic}.db`), maxBytes),
+        tables: await WriterTables.open(join(config.dataDir!, `netting-${bic}.db`), maxBytes),
         profile: this.options.institutions.get(bic)?.profile,
         maxEntryBytes: this.options.institutions.get(bic)?.maxEntryBytes,
         bankKey: () => this.bankKey(bic),

@@ -2,6 +2,7 @@
  * Carries `WriterApi` between replicas as JSON over HTTP. Both ends have the gateways' certificate. Validators may
  * have it too, so each request also needs a token that derives from the bank's key.
  */
+
 import { timingSafeEqual, X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import http from "node:http";
@@ -13,8 +14,8 @@ import { limitConnections } from "../../lib/net/connection-limits.ts";
 import { hybridOnly } from "../../lib/net/key-exchange.ts";
 import { listenHost } from "../../lib/net/listen-host.ts";
 import { readTls, type TlsFiles, type TlsPems, tlsOptionsOf } from "../../lib/service/tls-files.ts";
+import { StorageError } from "../runtime/storage-error.ts";
 import { watchTlsFiles } from "../runtime/tls-certificate-reload.ts";
-import { StorageError } from "../store/database.ts";
 import { WRITER_METHODS, type WriterApi, WriterUnavailable, writerApiOf } from "./writer-api.ts";
 
 interface LinkOptions {

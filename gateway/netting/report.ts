@@ -1,9 +1,20 @@
+import type { Work } from "../../lib/async/slices.ts";
+import { mapSliced } from "../../lib/async/slices.ts";
+import type { LookupScope } from "../chain/message-lookup.ts";
 import type { Directory } from "../chain/participant-directory.ts";
+import { shardOf } from "../chain/participant-directory.ts";
+import type { NettedOutcomes } from "../history/views.ts";
 import { deriveMessageId } from "../iso20022/envelope.ts";
 import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
-import { EMPTY_RECORD } from "../outcomes/rebuild-file-from-chain.ts";
-import { groupStatus, type Outcome, outcomeOfResolution } from "../outcomes/status-report-builder.ts";
-import type { FileRecord } from "../store/file-record.ts";
+import type { Row } from "../outcomes/status-report-builder.ts";
+import {
+  groupStatus,
+  type Outcome,
+  outcomeOfRefusal,
+  outcomeOfResolution,
+  statusOf,
+} from "../outcomes/status-report-builder.ts";
+import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { NettedPayment, NettedPayments } from "./writer-api.ts";
 
 export const VOIDED = {
@@ -13,39 +24,60 @@ export const VOIDED = {
 
 export function outcomeOf({ state, references, height, time, cycle }: NettedPayment, directory: Directory): Outcome {
   if (state === "open") return { status: "ACSP", reason: undefined };
-  if (state === "refused" || state === "void") return { status: "RJCT", reason: references.refused ?? VOIDED };
+  if (state === "refused" || state === "void") return outcomeOfRefusal(references.refused ?? VOIDED);
   return { ...outcomeOfResolution(directory, { height, time, code: 0, reasonCode: "" }, references.currency), cycle };
 }
 
-/** Returns the report, whose rejections are not reviewed yet, with the heights of the payments' cycles. */
+export const nettedRowsOf = ({ payments }: NettedPayments, directory: Directory): Work<readonly Row[]> =>
+  mapSliced(
+    payments.length,
+    (position): Row => {
+      const payment = payments[position]!;
+      return { position, payment: payment.references, outcome: outcomeOf(payment, directory), time: payment.time };
+    },
+    (rows) => rows,
+  );
+
+/** The writer's journal is the source of this report. All others come from the chain. */
 export function* buildNettedReport(
-  { file, payments }: NettedPayments,
-  { directory, institution }: { readonly directory: Directory; readonly institution: number },
-): Generator<void, { record: FileRecord; report: StatusReport; heights: readonly number[] }> {
-  const transactions = [];
-  for (const payment of payments) {
-    const { instructionId, endToEndId, transactionId, uetr } = payment.references;
-    transactions.push({ instructionId, endToEndId, transactionId, uetr, ...outcomeOf(payment, directory) });
-    yield;
-  }
-  const record = {
-    ...EMPTY_RECORD,
-    institution,
-    ...file,
-    messages: [],
-    payments: payments.map(({ references }) => references),
-  };
+  { file }: NettedPayments,
+  rows: readonly Row[],
+  institution: number,
+): Work<StatusReport> {
+  const transactions = yield* mapSliced(
+    rows.length,
+    (at) => statusOf(rows[at]!.payment, rows[at]!.outcome),
+    (all) => all,
+  );
   const statuses = transactions.map(({ uetr, status }) => uetr + status);
-  const report = {
-    messageId: deriveMessageId("N", `${institution}/${file?.digest}/${statuses}`),
-    time: payments.reduce((last, { time }) => Math.max(last, time), 0),
-    version: record.version,
-    original: { ...record.original, messageId: file?.messageId },
+  return {
+    messageId: deriveMessageId("N", `${institution}/${file?.messageId}/${file?.content}/${statuses}`),
+    time: rows.reduce((last, { time }) => Math.max(last, time), 0),
+    version: file?.version ?? "pacs.008.001.08",
+    original: { messageId: file?.messageId, creationTime: file?.creationTime },
     status: groupStatus(transactions),
-    isExcerpt: payments.length < (file?.total ?? 0),
+    isExcerpt: rows.length < (file?.total ?? 0),
     note: file ? undefined : "you received this payment in a netting group",
     reasons: [],
     transactions,
   };
-  return { record, report, heights: [...new Set(payments.flatMap(({ height }) => height || []))] };
 }
+
+/** Returns the writer's answer as a bank's history reads it. */
+export const toOutcomes = (
+  found: NettedPayments,
+  { directory, institution }: Pick<LookupScope, "directory" | "institution">,
+): NettedOutcomes => ({
+  ...found,
+  async report(change) {
+    const rows = await change(await runCooperatively(nettedRowsOf(found, directory)));
+    if (rows === undefined) return undefined;
+    return {
+      kind: "reported",
+      report: await runCooperatively(buildNettedReport(found, rows, institution)),
+      heights: [...new Set(found.payments.flatMap(({ height }) => height || []))],
+      shard: shardOf(directory),
+      payments: rows.map(({ payment }) => payment),
+    };
+  },
+});

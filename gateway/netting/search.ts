@@ -1,4 +1,5 @@
 /** Finds netted payments in the writer's store, and describes them as the ledger's are. */
+
 import { accountMask } from "../../protocol/codec/record-types.ts";
 import { currencyByNumber } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { businessDayAt } from "../../protocol/ledger/state/business-days.ts";
@@ -7,7 +8,7 @@ import { HELD, REFUSED } from "../chain/message-outcome.ts";
 import { readReceivedFields } from "../iso20022/received-fields.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
 import { type BooksQuery, type KnownPayment, NETTED_POSITION } from "../search/known-payment.ts";
-import type { Statement } from "../store/database.ts";
+import type { Statement } from "./database.ts";
 import type { Journal } from "./journal.ts";
 import { outcomeOf } from "./report.ts";
 import { LISTED, type StoredPayment, toNettedPayment, type WriterTables } from "./tables.ts";

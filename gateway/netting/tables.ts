@@ -1,7 +1,8 @@
 /** The database of one bank's writer (docs/decisions/netting.md). Heads are hexadecimal. */
 
 import { createMutex } from "../../lib/async/mutex.ts";
-import { type Database, openDatabase, type Statement, USED_BYTES } from "../store/database.ts";
+import type { Database, Statement } from "./database.ts";
+import { openDatabase, USED_BYTES } from "./database.ts";
 import {
   type HeldSeeds,
   openDetails,

@@ -1,24 +1,30 @@
 /** What every gateway replica asks of a bank's netting writer. All values are plain JSON. Times: ms since the Unix epoch. */
 
+import type { CreditTransfer } from "../iso20022/message-type.ts";
 import type { PaymentIds } from "../iso20022/payment-ids.ts";
+import type { ReportedPayment } from "../outcomes/message-content.ts";
+import { StorageError } from "../runtime/storage-error.ts";
 import type { BooksQuery } from "../search/known-payment.ts";
-import { StorageError } from "../store/database.ts";
-import type { FilePayment, FileRecord } from "../store/file-record.ts";
 
 /** The writer cannot answer now. Like any `StorageError`, it becomes a 503 response. */
 export class WriterUnavailable extends StorageError {}
 
 export const MAX_NETTED_FILE_PAYMENTS = 10_000;
 
-export interface NettedFile
-  extends Pick<FileRecord, "messageId" | "digest" | "content" | "version" | "received" | "original" | "lastDate"> {
+export interface NettedFile extends Pick<CreditTransfer, "content" | "version"> {
+  readonly messageId: string;
+  /** ms since the Unix epoch. */
+  readonly received: number;
+  readonly creationTime?: string | undefined;
+  /** The latest settlement date, yyyymmdd; absent if none is known. */
+  readonly lastDate?: number | undefined;
   /** Number of its payments. */
   readonly total: number;
 }
 
 /** A payment of a file. One that was refused has no `order`. */
 export interface Offer {
-  readonly references: FilePayment;
+  readonly references: ReportedPayment;
   /** `creditor`: a BIC. `amount`: minor units. `content`: see `encodeContent`. */
   readonly order?: { readonly creditor: string; readonly amount: number; readonly content: string };
 }
@@ -27,7 +33,7 @@ export interface NettedPayment {
   /** `void`: accepted, but no head that covers it can settle any more. */
   readonly state: "refused" | "open" | "settled" | "void" | "received";
   /** `deliveryId`: the MsgId under which the bank got a received one. */
-  readonly references: FilePayment & { readonly deliveryId?: string };
+  readonly references: ReportedPayment & { readonly deliveryId?: string };
   /** Of its cycle's block; 0 without one. */
   readonly height: number;
   /** Of its last change. */

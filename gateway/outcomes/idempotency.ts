@@ -1,20 +1,15 @@
 /**
  * Answers "was this sent before?" from the ledger's remembered ids. The gateway compares no payments itself: it submits
  * every valid one, and the ledger rejects duplicates. But a bank that reads "late", "unfunded" or "unknown" pays by
- * another route, so each rejection and each "not found" is checked here before the bank gets it.
+ * another route, so each refusal is checked here before it is signed, and each "not found" before it is given.
  */
 
-import { createHash } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { archiveScope, type LookupScope } from "../chain/message-lookup.ts";
 import { type LedgerHorizon, PENDING_HEIGHT, readExecutedHeights } from "../chain/payment-lookup.ts";
 import { MAX_ARCHIVE_LOOKUPS } from "../chain/pending-lookup.ts";
-import { DATE_SPAN_MS } from "../iso20022/field-validation.ts";
 import type { PaymentIds } from "../iso20022/payment-ids.ts";
-import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
-import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import type { FileRecord } from "../store/file-record.ts";
-import { groupStatus, type Outcome, PENDING_COPY } from "./status-report-builder.ts";
+import { PENDING_COPY } from "./status-report-builder.ts";
 
 /** A payment in question. Times are in ms since the Unix epoch. */
 export interface Question extends PaymentIds {
@@ -48,20 +43,9 @@ export const OVERRIDING_REASONS = {
   "not-settled": undefined,
 } as const;
 
-const COPY_OF_UNPAID = { code: "DUPL", message: "it repeated a pending payment, which has since ended unpaid" };
-
-/** Returns what replaces a rejection under this verdict; undefined if the rejection stands. */
-export function overridingOutcome(verdict: Verdict): Outcome | undefined {
-  const reason = OVERRIDING_REASONS[verdict];
-  return verdict === "pending" ? PENDING_COPY : reason && { status: "RJCT", reason };
-}
-
-/** Text of the 503 response while there is no verdict. */
-export const NO_VERDICT = "whether it has settled is not known yet; try again";
-
 export interface IdempotencyScope extends LookupScope {
-  /** A validator that is behind this store is not heard: it may lack a payment that the gateway has reported. */
-  readonly store: { readonly appliedHeight: number };
+  /** A validator that is behind this height is not heard: it may lack a payment that the gateway has reported. */
+  readonly recent: { readonly height: number };
   /** Gives no verdict while an attempt with one of the ids waits for a block. It costs validators a scan. */
   readonly awaitsPending?: boolean;
   /** Those of the bank's payments that the ledger does not know. Undefined to ask the ledger alone. */
@@ -105,10 +89,16 @@ export const askOtherHomes = ({ otherHomes = [] }: IdempotencyScope, questions: 
 
 const STRONGEST_FIRST = ["settled", "pending", "no-longer-known"] as const;
 
-async function askAll(scopes: readonly (IdempotencyScope | undefined)[], questions: readonly Question[]) {
-  const answers = await Promise.all(scopes.map((scope) => scope && wasSettled(scope, questions)));
+const askAll = (scopes: readonly (IdempotencyScope | undefined)[], questions: readonly Question[]) =>
+  scopes.length === 0
+    ? Promise.resolve(questions.map((): Verdict => "not-settled"))
+    : strongestVerdicts(scopes.map((scope) => scope && wasSettled(scope, questions)));
+
+/** Joins the verdicts of several sources on the same payments; undefined if one of them has none. */
+export async function strongestVerdicts(sources: readonly (Promise<readonly Verdict[] | undefined> | undefined)[]) {
+  const answers = await Promise.all(sources);
   if (answers.includes(undefined)) return undefined;
-  return questions.map(
+  return answers[0]!.map(
     (_, at): Verdict => STRONGEST_FIRST.find((verdict) => answers.some((one) => one![at] === verdict)) ?? "not-settled",
   );
 }
@@ -117,12 +107,12 @@ async function askLedger(
   scope: IdempotencyScope,
   questions: readonly Question[],
 ): Promise<readonly Verdict[] | undefined> {
-  const { appliedHeight } = scope.store;
+  const knownHeight = scope.recent.height;
   let forgottenUntil = 0;
   const judge = (question: Question, height: number, ledger: LedgerHorizon) => {
     forgottenUntil = Math.max(forgottenUntil, ledger.forgottenUntil);
     const verdict = decide(question, height, ledger);
-    return verdict === "wait" || ledger.settledHeight < appliedHeight ? undefined : verdict;
+    return verdict === "wait" || ledger.settledHeight < knownHeight ? undefined : verdict;
   };
   const verdicts = await withRetries(() => readExecutedHeights(scope, questions, judge, scope.awaitsPending));
   return verdicts && askArchive(scope, questions, verdicts, forgottenUntil);
@@ -164,60 +154,4 @@ async function askArchive(
       resolved[at] = byUetr;
   }
   return resolved;
-}
-
-/**
- * Returns the report with overriding reasons for its rejected payments, since another attempt may have settled before
- * or after this one; undefined without a verdict. `file.payments` are those of the report, in its order.
- */
-export async function reviewReport(
-  scope: IdempotencyScope,
-  file: Pick<FileRecord, "payments" | "received">,
-  report: StatusReport,
-): Promise<StatusReport | undefined> {
-  const questions = await runCooperatively(questionsAbout(file, report));
-  const verdicts = await wasSettled(scope, questions);
-  if (verdicts === undefined) return undefined;
-  return verdicts.every((one, i) => one === "not-settled" && report.transactions[questions[i]!.at]!.status === "RJCT")
-    ? report
-    : runCooperatively(revise(report, questions, verdicts));
-}
-
-type ReportQuestion = Question & { readonly at: number };
-
-function* questionsAbout(
-  { payments, received }: Pick<FileRecord, "payments" | "received">,
-  { transactions }: StatusReport,
-): Generator<void, readonly ReportQuestion[]> {
-  const questions: ReportQuestion[] = [];
-  for (const [at, { status, reason, pendingId }] of transactions.entries()) {
-    if ((status !== "RJCT" && reason !== PENDING_COPY.reason) || reason?.code === "DU01" || reason?.code === "DU03")
-      continue;
-    // Earlier attempts were ruled out when the payment was rejected, unless it expired without being executed.
-    // One that was pending held its ids until a resolution that the ledger still knows.
-    const since = pendingId ? Number.POSITIVE_INFINITY : reason?.code === "AB03" ? received - DATE_SPAN_MS : received;
-    questions.push({ at, uetr: payments[at]?.uetr, reference: payments[at]?.reference, since });
-    yield;
-  }
-  return questions;
-}
-
-function* revise(
-  report: StatusReport,
-  questions: readonly ReportQuestion[],
-  verdicts: readonly Verdict[],
-): Generator<void, StatusReport> {
-  const transactions = [...report.transactions];
-  // Banks discard a report whose id they have seen.
-  const id = createHash("sha256").update(report.messageId);
-  for (const [i, { at }] of questions.entries()) {
-    const before = transactions[at]!;
-    const unpaid = { status: "RJCT", reason: before.status === "RJCT" ? before.reason : COPY_OF_UNPAID } as const;
-    transactions[at] = { ...before, ...(overridingOutcome(verdicts[i]!) ?? unpaid) };
-    id.update(verdicts[i]!);
-    yield;
-  }
-  // The status of a report with a note also covers payments that it does not list.
-  const status = report.note && report.status !== "RJCT" ? report.status : groupStatus(transactions);
-  return { ...report, messageId: `V${id.digest("hex").slice(0, 34)}`, status, transactions };
 }

@@ -1,111 +1,121 @@
-/** Makes status reports from a file's record and the state of its messages. */
+/**
+ * Builds status reports from executed messages and their receipts. A report's id and time come from the chain too, so
+ * every gateway writes the same bytes for an answer, a resend, a status query and a feed entry.
+ */
 
 import { hash } from "node:crypto";
-import { mapSliced, type Work } from "../../lib/async/slices.ts";
+import type { Work } from "../../lib/async/slices.ts";
+import { finished, flatMapWork, mapSliced } from "../../lib/async/slices.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { acceptedWithoutPosting } from "../../protocol/codec/decision-record.ts";
 import { pendingId } from "../../protocol/codec/pending-payment.ts";
 import { isPending, isRejection, receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
-import type { PendingPayment, Resolution } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { HELD, NO_RECEIPT, REFUSED, receiptAt, UNDER_REVIEW } from "../chain/message-outcome.ts";
+import type { PendingPayment } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { HELD, REFUSED, receiptAt, UNDER_REVIEW } from "../chain/message-outcome.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { reasonOf } from "../chain/receipt-reason-codes.ts";
 import type { Resolved } from "../chain/recent-blocks.ts";
 import { settlementDateOf } from "../chain/settlement-date.ts";
 import { deriveMessageId } from "../iso20022/envelope.ts";
 import { formatTime } from "../iso20022/field-validation.ts";
-import type { RecordedReferences } from "../iso20022/payment-ids.ts";
-import { REASONS } from "../iso20022/reason-codes.ts";
-import type { Status, StatusReport, TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
-import type { FilePayment, FileRecord } from "../store/file-record.ts";
-import { isFenced, type MessageState } from "../store/message-state.ts";
-
-/** The time that a report describes: the file's acceptance, now, or its execution as predicted by a dry run. */
-export type ReportTime = "accepted" | "now" | "dry-run";
-
-/** True when a pending message is in a block already; callers that need to know ask a validator. */
-export type IsOrdered = (part: number) => boolean;
-
-/** Without a directory, the report has no settlement dates. */
-type MessageStates = { readonly parts: readonly MessageState[]; readonly directory?: Directory | undefined };
-
-/** Reports on a recorded file. The report for `accepted` never changes. */
-export function buildStatusReport(
-  record: FileRecord,
-  file: MessageStates,
-  moment: ReportTime,
-  isOrdered?: IsOrdered,
-): Work<StatusReport> {
-  const { payments, messages } = record;
-  // The states are copied, so that changes during the work do not mix into this report.
-  const parts = file.parts.slice();
-  let part = 0;
-  let first = 0;
-  let statuses = "";
-  function statusAt(at: number): TransactionStatus {
-    while (at - first >= (messages[part]?.count ?? Number.POSITIVE_INFINITY)) first += messages[part++]!.count;
-    const payment = payments[at]!;
-    const state = parts[part];
-    const reason = refusalOf(payment, state, at - first);
-    const outcome = reason
-      ? ({ status: "RJCT", reason } as const)
-      : state?.kind === "settled" && moment === "now"
-        ? outcomeInBlock(state, messages[part]?.hash ?? "", at - first, payment.currency, file.directory)
-        : outcomeOf(state, at - first, moment, isOrdered?.(part));
-    statuses += outcome.status;
-    // Hashing those of a large file at once would take many time slices.
-    if (statuses.length > 4_096) statuses = hash("sha256", statuses);
-    // Later reports are the same at every gateway, and only this one has the note.
-    return statusOf(payment, outcome, moment === "now" || reason ? undefined : payment.note);
-  }
-  return mapSliced(payments.length, statusAt, (transactions) =>
-    moment === "accepted"
-      ? reportOn(record, moment, record.received, transactions)
-      : reportOn(record, statuses, parts.reduce(laterChange, record.received), transactions),
-  );
-}
-
-/** Lists every field, because merging objects by spread is slow. */
-export function statusOf(
-  { instructionId, endToEndId, transactionId, uetr, statedUetr }: RecordedReferences,
-  { status, reason, settlementDate, creditorStatus, pendingId, pending }: Outcome,
-  note?: string,
-): TransactionStatus {
-  // biome-ignore format: references, then the outcome.
-  return { instructionId, endToEndId, transactionId, uetr, statedUetr,
-    status, reason, settlementDate, creditorStatus, pendingId, pending, note };
-}
-
-/** Returns why the copy that was executed refused a payment. Without a message, the record's own reason stands. */
-function refusalOf({ refused }: FilePayment, state: MessageState | undefined, position: number) {
-  if (state === undefined) return refused;
-  if (state.kind !== "settled") return state.kind === "expired" ? refused : undefined;
-  const code = receiptAt(state, position);
-  if (code === REFUSED) return state.refusals?.[position] ?? refused ?? reasonOf(code);
-  return code === NO_RECEIPT ? refused : undefined;
-}
+import type { Status, StatusReason, StatusReport, TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
+import type { ExecutedMessage, ReportedPayment } from "./message-content.ts";
 
 export type Outcome = Pick<
   TransactionStatus,
   "status" | "reason" | "settlementDate" | "creditorStatus" | "cycle" | "pendingId" | "pending"
 >;
 
-const FENCED: Outcome = {
-  status: "PDNG",
-  reason: {
-    code: "NARR",
-    message: "not executed, as your institution has moved to another shard: send the file again, unchanged",
-  },
-};
+/** One payment of a report. */
+export interface Row {
+  /** Its number among the payments of the report's messages, from 0. */
+  readonly position: number;
+  readonly payment: ReportedPayment;
+  readonly outcome: Outcome;
+  /** Of the block that gave it the outcome, ms since the Unix epoch. */
+  readonly time: number;
+}
 
-export const INDETERMINATE: Outcome = {
-  status: "ACTC",
-  reason: {
-    code: "NARR",
-    message:
-      "whether it settled before it expired is no longer known: look it up in the audit trail before you send it again",
-  },
-};
+/** Returns the faults for which a message refuses its whole file; undefined for any other message. */
+export const findingsOf = ({ content, outcome }: Pick<ExecutedMessage, "content" | "outcome">) =>
+  outcome.reasons[0] === REFUSED ? content.file?.findings : undefined;
+
+/** Returns a payment with the outcome that its message's block gave it. `first`: the position of the message's first. */
+export function rowAt(message: ExecutedMessage, index: number, directory: Directory | undefined, first = 0): Row {
+  const { height, time, outcome: receipts, content } = message;
+  const payment = content.payments[index]!;
+  const code = receiptAt(receipts, index);
+  let outcome: Outcome;
+  if (code === REFUSED && payment.refused) outcome = outcomeOfRefusal(payment.refused);
+  else if (!isPending(code))
+    outcome = outcomeOfResolution(directory, { height, time, code, reasonCode: "" }, payment.currency);
+  else outcome = { ...outcomeOfReceipt(code), pendingId: toHex(pendingId(receipts.message, index)) };
+  return { position: first + index, payment, outcome, time };
+}
+
+/** Returns the rows of all payments in a file's messages. A file that is refused as a whole lists none. */
+export function rowsOf(messages: readonly ExecutedMessage[], directory: Directory | undefined): Work<readonly Row[]> {
+  if (findingsOf(messages[0]!)) return finished([]);
+  let part = 0;
+  let first = 0;
+  function rowOf(position: number): Row {
+    if (position - first === messages[part]!.content.payments.length) {
+      first = position;
+      part += 1;
+    }
+    return rowAt(messages[part]!, position - first, directory, first);
+  }
+  const count = messages.reduce((sum, { content }) => sum + content.payments.length, 0);
+  return mapSliced(count, rowOf, (rows) => rows);
+}
+
+/**
+ * Builds the report on these payments of one file's messages. `note` says why others are missing, and makes the file
+ * pending. Banks discard a report whose id they have seen, so the id follows from everything that may differ.
+ */
+export function buildReport(
+  messages: readonly ExecutedMessage[],
+  rows: readonly Row[],
+  note?: string,
+): Work<StatusReport> {
+  const { file, payments } = messages[0]!.content;
+  const reasons = (rows.length === 0 && findingsOf(messages[0]!)) || [];
+  let time = rows.length === 0 ? messages[0]!.time : 0;
+  let basis = `${messages.map(({ name }) => name)}/${note}`;
+  function statusAt(at: number): TransactionStatus {
+    const { position, payment, outcome } = rows[at]!;
+    time = Math.max(time, rows[at]!.time);
+    basis += `/${position}${outcome.status}${outcome.reason?.code}`;
+    // Hashing that of a large file at once would take many time slices.
+    if (basis.length > 4_096) basis = hash("sha256", basis);
+    return statusOf(payment, outcome);
+  }
+  return mapSliced(rows.length, statusAt, (transactions) => ({
+    messageId: deriveMessageId("S", `${basis}/${time}`),
+    time,
+    version: file?.version ?? "pacs.008.001.08",
+    original: { messageId: file?.messageId, creationTime: file?.creationTime },
+    status: note ? "PDNG" : groupStatus(transactions),
+    isExcerpt: !note && reasons.length === 0 && rows.length < (file?.filePayments ?? payments.length),
+    reasons,
+    note,
+    transactions,
+  }));
+}
+
+/** Builds the report on a file's messages as their own blocks left them. */
+export const buildFirstReport = (messages: readonly ExecutedMessage[], directory: Directory): Work<StatusReport> =>
+  flatMapWork(rowsOf(messages, directory), (rows) => buildReport(messages, rows));
+
+/** Lists every field, because merging objects by spread is slow. */
+export function statusOf(
+  { instructionId, endToEndId, transactionId, uetr, statedUetr, note, recalled }: ReportedPayment,
+  { status, reason, settlementDate, creditorStatus, cycle, pendingId, pending }: Outcome,
+): TransactionStatus {
+  // biome-ignore format: references, then the outcome.
+  return { instructionId, endToEndId, transactionId, uetr, statedUetr, recalled,
+    status, reason, settlementDate, creditorStatus, cycle, pendingId, pending, note };
+}
 
 /** No rejection, which a bank would read as "unpaid" while the other attempt may still settle. */
 export const PENDING_COPY = {
@@ -113,12 +123,14 @@ export const PENDING_COPY = {
   reason: { code: "DUPL", message: "this attempt pays nothing, but another with its UETR or reference is pending" },
 } as const;
 
-const DUPLICATE_PENDING = receiptCode("duplicate-pending");
+export const outcomeOfRefusal = (reason: StatusReason): Outcome =>
+  reason.code === PENDING_COPY.reason.code ? PENDING_COPY : { status: "RJCT", reason };
 
+const DUPLICATE_PENDING = receiptCode("duplicate-pending");
 const WAITS_FOR = { [HELD]: "decision", [receiptCode("queued")]: "funds", [UNDER_REVIEW]: "review" } as const;
 const waitsFor = (code: number) => WAITS_FOR[code] ?? "date";
 
-function outcomeOfReceipt(code: number, reasonCode?: string): Outcome {
+export function outcomeOfReceipt(code: number, reasonCode?: string): Outcome {
   if (code === DUPLICATE_PENDING) return PENDING_COPY;
   if (isPending(code)) return { status: "PDNG", reason: undefined, pending: { waitsFor: waitsFor(code) } };
   return isRejection(code)
@@ -143,42 +155,10 @@ export function outcomeOfResolution(
   return { status: "ACSC", reason: undefined, settlementDate, creditorStatus: acceptedWithoutPosting };
 }
 
-function outcomeInBlock(
-  state: MessageState & { readonly kind: "settled" },
-  hash: string,
-  position: number,
-  currency: number | undefined,
-  directory: Directory | undefined,
-): Outcome {
-  const code = receiptAt(state, position);
-  const { height, time, adopted } = state;
-  const outcome = outcomeOfResolution(
-    directory,
-    { height, time: adopted ? undefined : time, code, reasonCode: "" },
-    currency,
-  );
-  return isPending(code)
-    ? { ...outcome, pendingId: toHex(pendingId(Buffer.from(adopted ?? hash, "hex"), position)) }
-    : outcome;
-}
-
-function outcomeOf(part: MessageState | undefined, position: number, moment: ReportTime, isOrdered = false): Outcome {
-  if (part?.kind === "refused") return { status: "RJCT", reason: { code: part.code, message: part.message } };
-  if (part === undefined || moment === "accepted") return { status: "ACTC", reason: undefined };
-  if (isFenced(part)) return FENCED;
-  switch (part.kind) {
-    case "lapsed":
-    case "pending":
-      return { status: isOrdered ? "ACSP" : "ACTC", reason: undefined };
-    case "indeterminate":
-      return INDETERMINATE;
-    case "expired":
-      return { status: "RJCT", reason: { code: "AB03", message: REASONS.AB03 } };
-    case "settled": {
-      const predicted = outcomeOfReceipt(receiptAt(part, position));
-      return predicted.reason ? predicted : { ...predicted, status: "ACTC" };
-    }
-  }
+/** Returns the row of a pending payment after the block that has ended it. */
+export function resolveRow(row: Row, end: Omit<Resolved, "kind">, directory: Directory): Row {
+  const outcome = { ...outcomeOfResolution(directory, end, row.payment.currency), pendingId: row.outcome.pendingId };
+  return { ...row, outcome, time: end.time ?? row.time };
 }
 
 /** Returns a file's status: the one that all payments share, `PART` if only some are rejected, else the earliest. */
@@ -188,37 +168,6 @@ export function groupStatus(transactions: readonly Pick<TransactionStatus, "stat
   const earliest = (["ACTC", "ACSP", "PDNG", "ACSC"] as const).find(has);
   if (earliest === undefined) return "RJCT";
   return has("RJCT") ? "PART" : earliest;
-}
-
-/** Reports on `count` payments of a settled message, from the one with the number `first`. `record` has that message. */
-export function buildExcerptReport(
-  record: FileRecord,
-  state: MessageState & { readonly kind: "settled" },
-  { first, count }: { readonly first: number; readonly count: number },
-  directory: Directory,
-): Work<StatusReport> {
-  function statusAt(at: number): TransactionStatus {
-    const payment = record.payments[first + at]!;
-    const reason = refusalOf(payment, state, first + at);
-    if (reason) return statusOf(payment, { status: "RJCT", reason });
-    return statusOf(payment, outcomeInBlock(state, record.messages[0]!.hash, first + at, payment.currency, directory));
-  }
-  return mapSliced(count, statusAt, (all) => reportOn(record, `${count} from ${first}`, state.time, all));
-}
-
-/** Reports on the payments of one message that a block has resolved. `record` has those payments alone. */
-export function buildResolutionReport(
-  record: FileRecord,
-  resolutions: readonly Resolution[],
-  { height, time }: { readonly height: number; readonly time: number },
-  directory: Directory,
-): Work<StatusReport> {
-  function statusAt(at: number): TransactionStatus {
-    const { code, reasonCode } = resolutions[at]!;
-    const payment = record.payments[at]!;
-    return statusOf(payment, outcomeOfResolution(directory, { height, time, code, reasonCode }, payment.currency));
-  }
-  return mapSliced(resolutions.length, statusAt, (all) => reportOn(record, `resolved in ${height}`, time, all));
 }
 
 /** Reports to the creditor's bank on the requests with these MsgIds. `version` is a bank's claim. */
@@ -233,27 +182,9 @@ export function buildRequestReport(
     messageId: deriveMessageId("O", `${requestIds}/${transactions.map(({ status }) => status)}`),
     time,
     version: /^pacs\.008\.001\.\d\d$/.exec(version ?? "")?.[0] ?? "pacs.008.001.08",
-    original: { messageId, creationTime: undefined, numberOfTransactions: undefined, controlSum: undefined },
+    original: { messageId },
     status: groupStatus(transactions),
     reasons: [],
     transactions,
   } satisfies StatusReport;
 }
-
-/** Derives the id from the file and, where they may change, its payments' statuses: equal reports have equal ids. */
-function reportOn(record: FileRecord, statuses: string, time: number, transactions: TransactionStatus[]): StatusReport {
-  const { institution, messageId, digest, version } = record;
-  const { creationTime, numberOfTransactions, controlSum } = record.original;
-  return {
-    messageId: deriveMessageId("S", `${institution}/${digest}/${statuses}/${messageId}`),
-    time,
-    version,
-    original: { messageId, creationTime, numberOfTransactions, controlSum },
-    status: groupStatus(transactions),
-    reasons: [],
-    transactions,
-  };
-}
-
-const laterChange = (time: number, state: MessageState): number =>
-  "time" in state ? Math.max(time, state.time) : time;

@@ -120,18 +120,17 @@ const schema = z.strictObject({
     .describe(
       "File with the key, or the name of one in a device, that signs single payments together for the institutions that named it on the chain as their delegate. Until the file exists, each institution's own key signs each payment.",
     ),
-  dataDir: path.describe("Folder for the gateway's records."),
+  dataDir: path
+    .optional()
+    .describe(
+      "Folder for a netting writer's journals and, without `webhookLease`, for webhooks' cursors. Other gateways need none.",
+    ),
   netting: z
     .strictObject({
       port: port
         .optional()
         .describe(
           "Makes this gateway the writer, which serves the others on this port with the certificate of `validatorTls`.",
-        ),
-      writerPod: path
-        .optional()
-        .describe(
-          "For replicas that share a file: only the one with this name in the variable `POD_NAME` is the writer.",
         ),
       writerUrl: url.optional().describe("Address of the writer."),
       reconciledUntil: z.iso
@@ -141,7 +140,7 @@ const schema = z.strictObject({
           "The writer skips cycles up to this time that it cannot rebuild. It then detects no duplicates of their payments.",
         ),
     })
-    .refine((all) => all.writerUrl || (all.port !== undefined && !all.writerPod), "needs `writerUrl`, or `port` alone")
+    .refine((all) => (all.writerUrl === undefined) !== (all.port === undefined), "needs either `writerUrl` or `port`")
     .optional()
     .describe(
       "Needed by every gateway of a bank in a netting group. Exactly one of them is the writer of its journals.",
@@ -179,20 +178,21 @@ const schema = z.strictObject({
         .min(1)
         .max(1024)
         .default(32)
-        .describe(
-          "Files in flight, until their response has been read; one of up to 64 KiB counts 1/32. Further ones get 429.",
-        ),
+        .describe("Files that are being received and judged; one of up to 64 KiB counts 1/32. Further ones get 429."),
       maxWaiting: z
         .int()
         .min(1)
         .max(10_000)
         .default(256)
         .describe("Concurrent long polls, streams of feeds and gRPC calls."),
-      storeBytes: z
+      maxWaitingFiles: z
         .int()
-        .min(MIB)
-        .default(GIB)
-        .describe("Maximum size of the store. It also takes at most half of its volume."),
+        .min(16)
+        .max(200_000)
+        .default(20_000)
+        .describe(
+          "Files that wait for their outcome; each 4 KiB of a file count as one, up to 16. Further ones get 429.",
+        ),
     })
     .prefault({}),
   messageLifetimeMs: z
@@ -200,13 +200,16 @@ const schema = z.strictObject({
     .min(1000)
     .default(3_600_000)
     .describe("How long a message may wait for its block, ms; at most 90 % of the chain's expiry window."),
-  submitTimeoutMs: z.int().min(100).default(10_000).describe("Timeout of one submission, ms."),
+  submitTimeoutMs: z
+    .int()
+    .min(100)
+    .default(10_000)
+    .describe("How long a submission may go without progress before it gets 503, ms."),
 });
 
 export type GatewayConfig = z.output<typeof schema>;
 
-export const isNettingWriter = ({ netting }: GatewayConfig, pod = process.env["POD_NAME"]): boolean =>
-  netting?.port !== undefined && (netting.writerPod ?? pod) === pod;
+export const isNettingWriter = ({ netting }: GatewayConfig): boolean => netting?.port !== undefined;
 
 /** Returns why the gateway must not see the private data of this zone's institutions; undefined if it may. */
 export function outsideZoneError({ zones }: GatewayConfig, wanted: string | undefined): string | undefined {
@@ -219,6 +222,9 @@ function validateAcrossFields(config: GatewayConfig): string[] {
   const names = shards.map(({ name }) => name);
   const noRoom = checkRoomForShards(names, webhookLease ? institutions : []);
   if (noRoom) return [noRoom];
+  const keepsCursors = !webhookLease && institutions.some(({ webhook }) => webhook?.url);
+  if (config.dataDir === undefined && (keepsCursors || isNettingWriter(config)))
+    return [`dataDir: needed for ${keepsCursors ? "webhooks without `webhookLease`" : "a netting writer"}.`];
   const bics = institutions.map((institution) => institution.bic);
   const duplicate = bics.find((one, at) => bics.indexOf(one) !== at);
   if (duplicate !== undefined) return [`institutions: ${duplicate} is configured twice.`];
@@ -236,7 +242,7 @@ export const gatewayProgram: Program<GatewayConfig> = {
     PORT_CLIENTS: "Replaces `listen.port`.",
     PORT_GRPC: "Replaces `listen.grpcPort`.",
     PORT_METRICS: "Replaces `metrics.port`.",
-    POD_NAME: "This replica's name, for `netting.writerPod` and for spans.",
+    POD_NAME: "This replica's name, for spans.",
     OTEL_EXPORTER_OTLP_ENDPOINT: "Turns on traces.",
     OTEL_TRACES_SAMPLER_ARG: "Share of files without a `traceparent` that are traced. Default: 0.01.",
   },

@@ -4,7 +4,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Writable } from "node:stream";
 import { andThen, type Work } from "../../lib/async/slices.ts";
 import type { Recipient } from "../iso20022/bank-profiles.ts";
-import { reportOutput } from "../iso20022/output.ts";
+import type { Output } from "../iso20022/output.ts";
 import { type MessageReject, writeMessageReject } from "../iso20022/writers/admi002-reject.ts";
 import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
 import { describeRecall, isRecall } from "../iso20022/writers/recall-resolution.ts";
@@ -14,6 +14,7 @@ export interface HttpResponse {
   /** The body is an admi.002. */
   readonly isDeclined?: true;
   readonly status: number;
+  /** Empty if there is no body. */
   readonly type: string;
   /** A string, or pieces of UTF-8 when it is long. */
   readonly body: string | readonly Buffer[];
@@ -21,7 +22,7 @@ export interface HttpResponse {
   /** The text of a problem. */
   readonly detail?: string;
   readonly retryAfterMs?: number;
-  /** MsgId of an accepted file. */
+  /** MsgId of a file that has been submitted. */
   readonly messageId?: string | undefined;
   /** Marks an idempotent replay, so that the sender knows that nothing was executed again. */
   readonly repeated?: true | undefined;
@@ -38,14 +39,15 @@ export function sendResponse(response: ServerResponse, answer: HttpResponse): vo
   const { status, type, body, retryAfterMs, messageId } = answer;
   const length =
     typeof body === "string" ? Buffer.byteLength(body) : body.reduce((sum, piece) => sum + piece.length, 0);
-  const headers = ["content-type", type, "content-length", String(length), "cache-control", "no-store"];
+  const headers = ["content-length", String(length), "cache-control", "no-store"];
+  if (type !== "") headers.push("content-type", type);
   if (messageId !== undefined) {
     const id = encodeURIComponent(messageId);
     headers.push("location", `/messages/${id}`, "x-message-id", id);
   }
   if (answer.repeated) headers.push("x-repeated", "true");
   if (retryAfterMs !== undefined) headers.push("retry-after", String(Math.max(1, Math.ceil(retryAfterMs / 1000))));
-  if (answer.headers) headers.push(...Object.entries(answer.headers).flat());
+  for (const name in answer.headers) response.setHeader(name, answer.headers[name]!);
   response.writeHead(status, headers);
   if (typeof body === "string") response.end(body);
   else void writeChunks(response, body.slice(0, -1)).then(() => response.end(body.at(-1)));
@@ -130,8 +132,8 @@ export function rejectResponse(status: number, reject: MessageReject, xml: boole
 
 export const XML_TYPE = "application/xml; charset=utf-8";
 
-export const xmlReport = (status: number, report: StatusReport, to?: Recipient): Work<HttpResponse> =>
-  andThen(encodeText(reportOutput(report, to).xml), (body) => ({ status, type: XML_TYPE, body }));
+export const xmlResponse = (status: number, { xml }: Output): Work<HttpResponse> =>
+  andThen(encodeText(xml), (body) => ({ status, type: XML_TYPE, body }));
 
 export const jsonResponse = (body: object, status = 200): HttpResponse => ({
   status,

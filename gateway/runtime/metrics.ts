@@ -50,13 +50,18 @@ export const metricTable = {
   },
   gateway_files_in_flight: {
     type: "gauge",
-    help: "Files in flight, until their response has been read; one of up to 64 KiB counts as 1/32",
+    help: "Files that are being received and judged; one of up to 64 KiB counts as 1/32",
+    labels: {},
+  },
+  gateway_files_waiting: {
+    type: "gauge",
+    help: "Files that wait for their outcome; each 4 KiB of a file count as one, up to 16",
     labels: {},
   },
   gateway_grpc_streams: {
     type: "gauge",
     help: "Open gRPC calls, by method",
-    labels: { method: ["SubmitDocuments", "WatchFeed"] },
+    labels: { method: ["SubmitDocuments", "WithdrawDocuments", "WatchFeed"] },
   },
   gateway_grpc_calls_total: {
     type: "counter",
@@ -125,8 +130,8 @@ export const metricTable = {
   },
   gateway_webhooks_total: {
     type: "counter",
-    help: "Webhook requests, by result; skipped: entries that were gone before their delivery",
-    labels: { result: ["delivered", "failed", "skipped"] },
+    help: "Webhook requests, by result",
+    labels: { result: ["delivered", "failed"] },
   },
   gateway_holds_total: {
     type: "counter",
@@ -152,17 +157,22 @@ export const metricTable = {
   gateway_webhook_lag_blocks: {
     type: "gauge",
     help: "Blocks whose entries a webhook has not acknowledged, at the gateway that sends them",
-    labels: { bic: "open", feed: ["feed", "chain-reports", "local-reports", "netting"], shard: "open" },
+    labels: { bic: "open", feed: ["feed", "reports", "netting"], shard: "open" },
   },
   gateway_webhook_backlog_entries: {
     type: "gauge",
     help: "Entries that a webhook has not acknowledged, at the gateway that sends them",
-    labels: { bic: "open", feed: ["feed", "chain-reports", "local-reports", "netting"], shard: "open" },
+    labels: { bic: "open", feed: ["feed", "reports", "netting"], shard: "open" },
   },
   gateway_webhook_failing: {
     type: "gauge",
     help: "Senders whose next entry a webhook has failed to take",
-    labels: { bic: "open", feed: ["feed", "chain-reports", "local-reports", "netting"], shard: "open" },
+    labels: { bic: "open", feed: ["feed", "reports", "netting"], shard: "open" },
+  },
+  gateway_webhook_stopped: {
+    type: "gauge",
+    help: "1 while a webhook waits for its bank to give it a cursor: it has none, or the entries after it are gone",
+    labels: { bic: "open", feed: ["feed", "reports", "netting"], shard: "open" },
   },
   gateway_webhook_sender: {
     type: "gauge",
@@ -220,14 +230,9 @@ export const metricTable = {
     help: "Sampled payments that got no span, because their bank was at its limit",
     labels: { bic: "open", stage: ["file", "delivery", "decision"] },
   },
-  gateway_store_writable: {
-    type: "gauge",
-    help: "0 if the store could not be opened or the last file could not be recorded, as on a full volume",
-    labels: {},
-  },
   gateway_volume_free_ratio: {
     type: "gauge",
-    help: "Free part of the volume with the gateway's records, from 0 to 1",
+    help: "Free part of the netting writer's volume, from 0 to 1",
     labels: {},
   },
 } as const satisfies Readonly<Record<string, MetricDefinition>>;

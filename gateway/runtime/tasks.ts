@@ -2,7 +2,7 @@
  * Coroutines for work on many documents at once. A promise for each step of each document would cost more than the
  * steps. So a document's work is a generator, and all those that wait for the same promise continue together.
  */
-import { runCooperatively } from "./fair-cpu-scheduler.ts";
+import { runAsInstitution, runCooperatively } from "./fair-cpu-scheduler.ts";
 
 // biome-ignore lint/suspicious/noConfusingVoidType: cooperative generators yield `void`.
 type Step = void | Promise<unknown>;
@@ -20,8 +20,19 @@ type Waiting = Map<Promise<unknown>, Task<void>[]>;
 type Resume = (task: Task<void>) => IteratorResult<Step, void>;
 
 /** Runs tasks one after the other, each until it waits, on the caller's share of CPU time. They must not throw. */
-export function runTasks(tasks: readonly Task<void>[]): void {
-  void runCooperatively(advance(tasks, (task) => task.next(), new Map()));
+export function runTasks(tasks: readonly Task<void>[], waiting: Waiting = new Map()): void {
+  void runCooperatively(advance(tasks, (task) => task.next(), waiting));
+}
+
+/**
+ * Returns a function that starts an institution's short tasks. Those of one iteration of the event loop start together,
+ * and join the earlier ones that wait for the same promise. A long task would delay the rest of its group.
+ */
+export function createTaskQueue(institution: string): (task: Task<void>) => void {
+  const waiting: Waiting = new Map();
+  const arrived: Task<void>[] = [];
+  const start = () => runAsInstitution(institution, () => runTasks(arrived.splice(0), waiting));
+  return (task) => void (arrived.push(task) === 1 && setImmediate(start));
 }
 
 // Generator functions stay at the top level: V8 gives each closure of one a prototype and hidden classes of its own.

@@ -1,7 +1,8 @@
 /** The screening hook's request and answer. The OpenAPI document publishes both as the webhook `screening`. */
+
 import { z } from "zod";
 import { tryParseJson } from "../../lib/json.ts";
-import type { ScreeningResult } from "../store/file-record.ts";
+import type { ScreeningResult } from "../iso20022/screening-result.ts";
 
 export const MAX_SUBJECTS = 500;
 

@@ -1,10 +1,11 @@
 /** One institution's screening service. Every failure becomes the verdict `outage`; no method rejects. */
+
 import type { Logger } from "pino";
+import type { ScreeningResult } from "../iso20022/screening-result.ts";
 import { createBatcher } from "../runtime/batcher.ts";
 import type { ScreeningConfig } from "../runtime/config.ts";
 import { createLinger } from "../runtime/linger.ts";
 import { type Metrics, metricTable } from "../runtime/metrics.ts";
-import type { ScreeningResult } from "../store/file-record.ts";
 import { connectService, TIMED_OUT } from "./connection.ts";
 import { MAX_SUBJECTS, readAnswer, type ScreeningRequest, type Subject } from "./schema.ts";
 

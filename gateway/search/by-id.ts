@@ -42,7 +42,7 @@ async function agreeOnRecord(
   const lacks = ({ state, horizon }: GetPaymentResponse) =>
     state === State.UNKNOWN &&
     horizon !== undefined &&
-    horizon.height >= Math.max(scope.store.appliedHeight, Number(minHeight));
+    horizon.height >= Math.max(scope.recent.height, Number(minHeight));
   return (
     (await agree(toKnown)) ??
     (await agree(({ state, height }) => (state === State.SETTLED ? { prunedAt: height } : undefined))) ??

@@ -4,7 +4,6 @@ import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageIdHash } from "../../protocol/codec/payment-message.ts";
 import { identityOf } from "../../protocol/ledger/bookings.ts";
 import { currencyByNumber, currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
-import { archiveScope, readSettledMessage } from "../chain/message-lookup.ts";
 import { idProfileOf } from "../chain/participant-directory.ts";
 import { isDeliveredAs } from "../delivery/delivery-id.ts";
 import { parseDate } from "../iso20022/field-validation.ts";
@@ -114,10 +113,9 @@ async function findByIds(scope: SearchScope, query: DeskQuery) {
 /** Finds a file of one payment. Larger ones are left to the scan, which has pages. */
 async function findByMessageId(scope: SearchScope, messageId: string) {
   const idHash = messageIdHash(messageId);
-  const archive = archiveScope(scope);
-  const message = (await readSettledMessage(scope, idHash)) ?? (archive && (await readSettledMessage(archive, idHash)));
-  if (message === undefined) return [];
-  const height = Number(message.height);
+  const message = await scope.messages.find(scope, idHash, 0);
+  if (typeof message !== "object") return message && [];
+  const { height } = message;
   const scanned = await scanPayments(scope, [height, height], {
     side: "sent",
     messageIdHash: idHash,

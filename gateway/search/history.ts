@@ -1,4 +1,5 @@
 /** Describes a payment and all that has followed it, for a desk. The fields are described in `http/search-schemas.ts`. */
+
 import { followUpCodeOf } from "../../protocol/codec/follow-up.ts";
 import { identityOf } from "../../protocol/ledger/bookings.ts";
 import { currencyByNumber } from "../../protocol/ledger/state/accounts/currencies.ts";
@@ -8,6 +9,7 @@ import { shardOf } from "../chain/participant-directory.ts";
 import { settlementDateOf } from "../chain/settlement-date.ts";
 import type { FollowUpKind } from "../iso20022/message-type.ts";
 import { formatMinorUnits } from "../iso20022/money.ts";
+import { refusalIn } from "../iso20022/private-fields.ts";
 import { usualVersionOf } from "../iso20022/received-fields.ts";
 import { isUetr, uuidFromBytes } from "../iso20022/uetr.ts";
 import { type Outcome, outcomeOfPending, outcomeOfResolution } from "../outcomes/status-report-builder.ts";
@@ -18,7 +20,8 @@ function outcomeOf({ directory }: SearchScope, payment: KnownPayment): Outcome {
   const { outcome, code, pending, record, fields, height, time, reasonCode = "" } = payment;
   if (outcome) return outcome;
   if (isPending(code) && pending) return outcomeOfPending(pending);
-  if (code === REFUSED && fields?.reason) return { status: "RJCT", reason: fields.reason };
+  const reason = code === REFUSED ? refusalIn(fields) : undefined;
+  if (reason) return { status: "RJCT", reason };
   return outcomeOfResolution(directory, { height, time, code, reasonCode }, record.currency);
 }
 

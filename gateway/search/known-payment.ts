@@ -9,6 +9,7 @@ import type { EntryTerms } from "../delivery/entry-size.ts";
 import type { Recipient } from "../iso20022/bank-profiles.ts";
 import type { PrivateFields } from "../iso20022/private-fields.ts";
 import type { IdChecker, IdempotencyScope } from "../outcomes/idempotency.ts";
+import type { MessageReader } from "../outcomes/message-reader.ts";
 import type { Outcome } from "../outcomes/status-report-builder.ts";
 
 export type Side = "sent" | "received";
@@ -66,6 +67,7 @@ export interface SearchableBooks extends IdChecker {
 /** One bank's view. */
 export interface SearchScope extends IdempotencyScope {
   readonly recent: RecentBlocks;
+  readonly messages: MessageReader;
   readonly books: SearchableBooks | undefined;
   readonly terms: EntryTerms;
   readonly to: Recipient | undefined;

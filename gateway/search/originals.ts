@@ -13,11 +13,12 @@ import { agentName } from "../iso20022/field-validation.ts";
 import { orderTypeOf } from "../iso20022/message-table.ts";
 import { idsOfOriginal } from "../iso20022/messages/camt056.ts";
 import type { OriginalPayment } from "../iso20022/original-payment.ts";
-import type { PaymentIds } from "../iso20022/payment-ids.ts";
-import { debtorAgentIn } from "../iso20022/private-fields.ts";
+import type { PaymentIds, PaymentReferences } from "../iso20022/payment-ids.ts";
+import { withoutPlaceholder } from "../iso20022/payment-ids.ts";
+import { debtorAgentIn, refusalIn } from "../iso20022/private-fields.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
 import { OVERRIDING_REASONS } from "../outcomes/idempotency.ts";
-import { lookUpAll } from "../outcomes/reconciliation.ts";
+import { lookUpAll } from "../runtime/concurrent-lookups.ts";
 import { findById, type Lookup } from "./by-id.ts";
 import { foundOn, homesOf, isTransfer, type KnownPayment, type SearchScope, type Side } from "./known-payment.ts";
 import { awaitNewestBlock, heightsOfDay, SCAN_BUDGET, scanPayments, scanWaiting, withFields } from "./scan.ts";
@@ -31,8 +32,11 @@ export interface Quote extends OriginalPayment {
   readonly date?: number | undefined;
 }
 
-/** `several`: the references fit more than one payment. `forgotten` also stands for beyond a scan's budget. */
-export type Original = NonNullable<Lookup> | "several";
+/**
+ * `several`: the references fit more than one payment. `contradictory`: the payment with the UETR has other references.
+ * `forgotten` also stands for beyond a scan's budget.
+ */
+export type Original = NonNullable<Lookup> | "several" | "contradictory";
 
 /** No duplicate window is shorter. */
 const minReuseMs = 3 * dayMs;
@@ -76,6 +80,20 @@ function matches(quote: Quote, payment: KnownPayment): boolean {
   const quoted = REFERENCES.filter((name) => quote[name] !== undefined);
   if (quoted.length === 0) return hasMessageId(quote, payment);
   return quoted.every((name) => quote[name] === payment.fields?.[name]);
+}
+
+/** True if a reference is quoted, and the payment has another. One that either side lacks contradicts nothing. */
+export const contradicts = (quote: Quote, payment: PaymentReferences): boolean =>
+  REFERENCES.some(
+    (name) => quote[name] !== undefined && quote[name] !== (withoutPlaceholder(payment[name]) ?? quote[name]),
+  );
+
+/** A UETR finds its payment by itself, so the other references are compared afterwards. Undefined: no answer. */
+async function unlessContradictory(scope: SearchScope, quote: Quote, found: Original): Promise<Original | undefined> {
+  if (typeof found === "string" || quote.uetr === undefined || isRejection(found.code)) return found;
+  if (REFERENCES.every((name) => quote[name] === undefined)) return found;
+  const described = await withFields(scope, found);
+  return described && (described.fields && contradicts(quote, described.fields) ? "contradictory" : found);
 }
 
 function hasAgent({ debtorAgent }: Quote, { fields }: KnownPayment): boolean {
@@ -241,6 +259,16 @@ export async function findOriginals(
   quotes: readonly Quote[],
   continuation?: Continuation,
 ): Promise<readonly Original[] | undefined> {
+  const found = await findInHomes(scope, side, quotes, continuation);
+  return found && lookUpAll([...quotes.keys()], (at) => unlessContradictory(scope, quotes[at]!, found[at]!));
+}
+
+async function findInHomes(
+  scope: SearchScope,
+  side: Side,
+  quotes: readonly Quote[],
+  continuation?: Continuation,
+): Promise<readonly Original[] | undefined> {
   if (!scope.linked) return findOnChain(scope, side, quotes, continuation);
   // An id that settles the matter saves the scans of the sender's other homes.
   const certain = await lookUpAll(quotes, (quote) => findCertain(scope, side, quote));
@@ -311,7 +339,7 @@ async function behindCopy(scope: SearchScope, found: Original): Promise<Original
   const described = found.code === REFUSED ? await withFields(scope, found) : found;
   const other = reference ? await findOnAnyRoute(scope, "sent", { reference: uuidFromBytes(reference) }) : "none";
   if (described === undefined || other === undefined) return undefined;
-  const refusal = described.fields?.reason?.code;
+  const refusal = refusalIn(described.fields)?.code;
   const hasSettled = found.code === receiptCode("duplicate-payment") || refusal === OVERRIDING_REASONS.settled.code;
   const isCopy = hasSettled || found.code === receiptCode("duplicate-pending");
   if (isLive(other) && (isCopy || isNear(valueDate, other.record.valueDate))) return other;

@@ -8,6 +8,8 @@ import { isPending, isReceived } from "../../protocol/ledger/state/receipt-codes
 import type { PendingPayment, SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { readHistory, readSettledHeight } from "../chain/block-history.ts";
 import { isDecisionId } from "../chain/decision-ids.ts";
+import type { FetchedMessage } from "../chain/message-fetcher.ts";
+import { fetchSettled, groupMessages } from "../chain/message-fetcher.ts";
 import { payloadSources } from "../chain/message-lookup.ts";
 import { calendarIn } from "../chain/participant-directory.ts";
 import { readPendingPage, readPendingStates } from "../chain/pending-lookup.ts";
@@ -15,11 +17,10 @@ import { fetchMessage, type MessageWithPayload } from "../chain/private-payload-
 import { type Booking, bookingsOf, type Placed, placeBlock } from "../delivery/block-places.ts";
 import { deliveryId } from "../delivery/delivery-id.ts";
 import { cutEntries, deliveredBytes, entryRoomOf } from "../delivery/entry-size.ts";
-import { type FetchedMessage, fetchSettled, groupMessages } from "../delivery/message-fetcher.ts";
 import { messageIdFor } from "../iso20022/envelope.ts";
 import { readPrivateFields } from "../iso20022/private-fields.ts";
 import { readReceivedFields } from "../iso20022/received-fields.ts";
-import { forEachConcurrently } from "../outcomes/reconciliation.ts";
+import { forEachConcurrently } from "../runtime/concurrent-lookups.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { chainOf, foundOn, type KnownPayment, ownerOf, type SearchScope } from "./known-payment.ts";
 import type { ScanFilter, Scanned } from "./scan-types.ts";
@@ -110,7 +111,7 @@ async function readWindow(scope: SearchScope, first: number, last: number, signa
 function placesIn({ institution }: SearchScope, block: SettledBlock, { side, sender, messageIdHash }: ScanFilter) {
   const isOwn = (outcome: Placed["outcome"]) =>
     outcome.institution === institution && !isDecisionId(outcome.messageIdHash);
-  const sent = side === "received" ? [] : [...placeBlock(block, institution, "chain-reports", isOwn)];
+  const sent = side === "received" ? [] : [...placeBlock(block, institution, "reports", isOwn)];
   const received = side === "sent" ? [] : [...placeBlock(block, institution, "feed")];
   // A bank's payment to itself is listed once.
   const isFromOther = ({ outcome }: Placed) => side === "received" || outcome.institution !== institution;
@@ -180,7 +181,7 @@ function* paymentsIn(
       if (received?.sizes[at] === 0) continue;
       const fields = received ? received.fields[at] : fieldsAt(opened, index);
       // It stands for a whole file, or only uses up an id.
-      if (record.refused && (fields?.closed || (fields?.standsFor ?? 1) !== 1)) continue;
+      if (record.refused && (fields?.closed || (fields?.findings && !record.uetr.some(Boolean)))) continue;
       const { payment: pending, reasonCode } = resolution ?? {};
       const id = isPending(code) ? toHex(pendingId(message, index)) : undefined;
       const delivered = received && { deliveryId: received.ids[at], deliveryIndex: at };

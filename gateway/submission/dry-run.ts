@@ -1,42 +1,48 @@
 /** Returns the result that submitting a file would have, including the ledger's current verdict on each payment. */
 
 import { parseMessage } from "../../protocol/codec/payment-message.ts";
-import { createDryRun, dayOf } from "../../protocol/ledger/payments/dry-run.ts";
+import { createDryRun } from "../../protocol/ledger/payments/dry-run.ts";
+import { dayOf } from "../../protocol/ledger/payments/open-days.ts";
 import { currencyByNumber, currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { mapAmounts, mapFlags, mapLimits } from "../../protocol/ledger/state/accounts/settings.ts";
 import { receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
 import { readAccounts } from "../chain/account-lookup.ts";
-import { isMessageKnown } from "../chain/message-lookup.ts";
-import { encodeUnsigned, type UnsignedMessage } from "../chain/signed-message-builder.ts";
-import { type Verdict, wasSettled } from "../outcomes/idempotency.ts";
-import { buildStatusReport } from "../outcomes/status-report-builder.ts";
+import { unavailable } from "../chain/chains.ts";
+import type { UnsignedMessage } from "../chain/signed-message-builder.ts";
+import { encodeUnsigned } from "../chain/signed-message-builder.ts";
+import { UNDECIDED } from "../history/answers.ts";
+import type { Verdict } from "../outcomes/idempotency.ts";
 import { runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
-import type { MessageState } from "../store/message-state.ts";
-import { lookupScopeOf, type PreparedFile, type SubmissionAttempt, signingKeysOf } from "./attempt.ts";
-import { buildFileRecord, buildUnsignedMessages, replayExecuted } from "./pre-signing-checks.ts";
-import { type FileResult, NO_KEY, rejectAtomicFile, toFileResult, UNDECIDED } from "./submission-results.ts";
+import type { JudgedFile, SubmissionAttempt } from "./attempt.ts";
+import { signingKeysOf } from "./attempt.ts";
+import { buildUnsignedMessages, expiryOf, NOT_ATOMIC } from "./ledger-route.ts";
+import { predictReport } from "./predicted-report.ts";
+import { listPayments } from "./refuse-payments.ts";
+import type { FileResult } from "./submission-results.ts";
+import { NO_KEY } from "./submission-results.ts";
 
-export async function predictFile(attempt: SubmissionAttempt, prepared: PreparedFile): Promise<FileResult> {
-  const { options, messageId, transfer, file } = attempt;
+export async function predictFile(attempt: SubmissionAttempt, file: JudgedFile): Promise<FileResult> {
+  const { options, client, transfer, history } = attempt;
+  const time = options.now();
+  const predicted = async (judged: JudgedFile, codes?: Uint8Array): Promise<FileResult> => ({
+    kind: "reported",
+    report: await runCooperatively(predictReport(attempt, judged, time, codes)),
+  });
+  if (file.kind === "refused" || file.payments.length === 0) return predicted(file);
   const [key] = signingKeysOf(attempt);
   if (key === undefined) return NO_KEY;
-  const messages = await runCooperatively(buildUnsignedMessages(attempt, prepared, key));
-  if (file.atomic && messages.length > 1) return rejectAtomicFile(options.now(), transfer);
+  const messages = await runCooperatively(
+    buildUnsignedMessages(attempt, file, key, { expiry: expiryOf(attempt, file) }),
+  );
+  if (attempt.file.atomic && messages.length > 1) return predicted(NOT_ATOMIC);
 
-  const isKnown = await isMessageKnown(lookupScopeOf(attempt), messages[0]!.idHash);
-  const replayed = isKnown && (await replayExecuted(attempt));
-  if (replayed) return replayed;
-  const time = options.now();
-  const record = await runCooperatively(buildFileRecord(attempt, prepared, messages));
-  const questions = record.payments.map(({ uetr, reference }) => ({ uetr, reference, since: time }));
-  const verdicts = await wasSettled(lookupScopeOf(attempt), questions);
+  const payments = await runCooperatively(listPayments(client, transfer, file));
+  const verdicts = await history.wasSettled(payments.map(({ uetr, reference }) => ({ uetr, reference, since: time })));
   if (verdicts === undefined) return UNDECIDED;
   const codes = await predictReceipts(attempt, messages, verdicts);
-  if (codes === undefined)
-    return { kind: "unavailable", reason: "too few validators agree on the balance of your accounts" };
-
-  const parts = codes.map((reasons): MessageState => ({ kind: "settled", height: 0, time, reasons }));
-  return toFileResult(messageId, await runCooperatively(buildStatusReport(record, { parts }, "dry-run")));
+  return codes
+    ? predicted(file, Buffer.concat(codes))
+    : unavailable("too few validators agree on the balance of your accounts");
 }
 
 /** Returns the ledger's receipt code for each payment, message by message; undefined while balances are not known. */
@@ -46,7 +52,7 @@ async function predictReceipts(
   verdicts: readonly Verdict[],
 ): Promise<readonly Uint8Array[] | undefined> {
   const { options, directory } = attempt;
-  const states = await readAccounts(lookupScopeOf(attempt));
+  const states = await readAccounts(options.scopeOf(attempt.institution));
   if (states === undefined) return undefined;
   const own = new Map(states.accounts.map((account) => [account.index, account]));
   const accounts = Array.from({ length: Math.max(-1, ...directory.accounts.keys()) + 1 }, (_, index) => {

@@ -88,7 +88,7 @@ test.each([[[disputed]], [[disputed, {}]]])(
 
 test("without a block nothing is rejected, and no refusal has a name or reaches the creditor", async () => {
   await switchTo("data", { submitTimeoutMs: 500 });
-  it.swarm.settlesAwaited = false;
+  it.swarm.settlesAtOnce = "none";
   const wrong = { debtorIban: "DE00370400440532013000", debtorName: "Zorvath" };
   const files = [
     writeFile({ payments: [wrong, {}] }),
@@ -138,7 +138,7 @@ test("a file is split at the same places whatever is refused, and a copy with an
   const plain = writeFile({ payments: [{ ...disputed, date }, {}, {}] });
   const split = splitAfterFirst(plain);
   const counts = () => it.swarm.submissions.map(({ message }) => unwrap(parseMessage(message)).header.count);
-  it.swarm.settlesAwaited = false;
+  it.swarm.settlesAtOnce = "none";
   await switchTo("strict", { ...strict(), submitTimeoutMs: 500 });
   expect([await send(split), new Set(counts())]).toEqual(["503", new Set([1])]);
   await it.settle();
@@ -214,7 +214,7 @@ test("a copy with a later date inherits no rejection, which would be forgotten b
 test("a copy with a later date does not share the rejection that an earlier one waits for", async () => {
   const dated = (days: number) => writeFile({ payments: [{ date: utcDayOf(Date.now() + days * dayMs) }] });
   await switchTo("data", { submitTimeoutMs: 60_000 });
-  it.swarm.settlesAwaited = false;
+  it.swarm.settlesAtOnce = "none";
   const late = send(dated(-2));
   await until(() => it.swarm.validator.services.status().queuedPayments === 1);
   const receive = vi.spyOn(it.gateway.files, "receive");

@@ -9,10 +9,10 @@ import { validateTransfer } from "../iso20022/file-validation.ts";
 import type { CreditTransfer, OrderType } from "../iso20022/message-type.ts";
 import { parseCreditTransfer } from "../iso20022/reader/parser.ts";
 import { horizonAt } from "../iso20022/settlement-times.ts";
-import { EMPTY_RECORD } from "../outcomes/rebuild-file-from-chain.ts";
-import { buildStatusReport } from "../outcomes/status-report-builder.ts";
-import { buildFileRecord, extractPaymentOrder } from "./pre-signing-checks.ts";
-import { type FileResult, rejectAllPayments, rejectFile, toFileResult } from "./submission-results.ts";
+import type { JudgedFile } from "./attempt.ts";
+import { extractPaymentOrder, isUnreadable } from "./pre-signing-checks.ts";
+import { predictReport } from "./predicted-report.ts";
+import type { FileResult } from "./submission-results.ts";
 
 /** Admits every institution in every currency: only the chain knows participants, routing and calendars. */
 const anyParticipant: Participants = {
@@ -37,30 +37,27 @@ function withIntermediariesPaid(transfer: CreditTransfer): CreditTransfer {
 export async function checkOffline(content: Uint8Array, sender: string | undefined, time: number): Promise<FileResult> {
   const parsed = parseCreditTransfer(content);
   if (parsed.kind === "decisions" || parsed.kind === "status-request") {
-    const record = { ...EMPTY_RECORD, messageId: parsed.messageId ?? "" };
-    const report = runToCompletion(buildStatusReport(record, { parts: [] }, "dry-run"));
-    return toFileResult(record.messageId, { ...report, status: "ACTC" });
+    const original = { messageId: parsed.messageId };
+    const report = {
+      messageId: "",
+      time,
+      version: undefined,
+      original,
+      status: "ACTC",
+      reasons: [],
+      transactions: [],
+    } as const;
+    return { kind: "reported", report };
   }
-  const order = extractPaymentOrder(parsed, time);
+  const order = extractPaymentOrder({ parsed, digest: "" }, time);
   if (order.kind !== "order") return order;
-  const { transfer, lastDate } = order;
-  const { group, transactions, version } = transfer;
+  const { transfer } = order;
+  const { group, transactions } = transfer;
   const named = sender ?? group.instructingAgent ?? transactions[0]?.instructingAgent ?? transactions[0]?.debtorAgent;
-  const messageId = group.messageId ?? "";
   const fits = (each: (typeof transactions)[number]) => fitsPrivateContent(transfer, each);
   const client = { bic: normalizeBic(named ?? "") ?? "", secondReference: "TxId" } as const;
-  const checked = validateTransfer(withIntermediariesPaid(transfer), client.bic, anyParticipant, fits, time);
-  if (checked.kind === "refused") return rejectFile(time, group, version, checked.findings);
-  if (checked.payments.length === 0) return rejectAllPayments(time, transfer, checked.refused);
-  const file = {
-    options: { now: () => time },
-    client,
-    institution: 0,
-    messageId,
-    transfer,
-    lastDate,
-    file: { digest: "" },
-  };
-  const record = runToCompletion(buildFileRecord(file, { checked, expiry: 0 }, []));
-  return toFileResult(messageId, runToCompletion(buildStatusReport(record, { parts: [] }, "dry-run")));
+  const judged: JudgedFile = isUnreadable(transfer)
+    ? { kind: "refused", findings: transfer.findings }
+    : validateTransfer(withIntermediariesPaid(transfer), client.bic, anyParticipant, fits, time);
+  return { kind: "reported", report: runToCompletion(predictReport({ client, transfer }, judged, time)) };
 }

@@ -1,4 +1,5 @@
 /** Acceptance is only one validator's claim, so the gateway resubmits until a block includes the message. */
+
 import { Code } from "@connectrpc/connect";
 import { expect, test } from "vitest";
 import type { Validator } from "../../client/validator-pool.ts";
@@ -7,12 +8,12 @@ import {
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { acceptAndDrop, failWith } from "../../testkit/virtual-time/lying-proxy.ts";
+import { createOutbox } from "../../validator/driver/voting/vote-signing-queue.ts";
 import type { Directory } from "../chain/participant-directory.ts";
+import type { SentMessage } from "../outcomes/sent-messages.ts";
 import type { Metrics } from "../runtime/metrics.ts";
-import { createOutbox, type SentMessage } from "../store/outbox.ts";
 import { harness, until } from "../testing/harness.ts";
 import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
-import { createResubmitter } from "./resubmission.ts";
 
 const it = harness();
 const files = ["ONE", "TWO", "THREE", "FOUR"];

@@ -2,6 +2,7 @@
  * A compliance desk's decisions. Each is a message whose id derives from the pending id, so the ledger applies one.
  * Its private payload names the officer: that record is as durable as the payment's, and every gateway reads it.
  */
+
 import { randomBytes } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { tryParseJson } from "../../lib/json.ts";
@@ -12,21 +13,14 @@ import { privateLeaf } from "../../protocol/codec/private-payload.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { PendingPayment } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { decisionIdHash } from "../chain/decision-ids.ts";
-import {
-  archiveScope,
-  isMessageKnown,
-  type LookupScope,
-  payloadSources,
-  readMessageOutcome,
-  readSettledMessage,
-} from "../chain/message-lookup.ts";
+import { findMessages, type LookupScope, payloadSources } from "../chain/message-lookup.ts";
 import { isAllRejected } from "../chain/message-outcome.ts";
 import { fetchMessage } from "../chain/private-payload-fetcher.ts";
 import { reasonOf } from "../chain/receipt-reason-codes.ts";
 import { signMessage, zoneIndex } from "../chain/signed-message-builder.ts";
 import { submitWithFailover } from "../chain/validator-client.ts";
-import { type ClientInstitution, signingKeysOf } from "./attempt.ts";
-import { validatorsFor } from "./message-tracking.ts";
+import type { View } from "../history/views.ts";
+import { type ClientInstitution, signingKeysOf, validatorsFor } from "./attempt.ts";
 import { type ReviewDecision, reviewDecision } from "./review-decision-schema.ts";
 
 /** How long a decision may wait for its block, ms. */
@@ -37,18 +31,15 @@ const WAIT_MS = 10_000;
 const reviewIdHash = (id: string) => decisionIdHash(`review/${id}`);
 
 /** Returns the applied decision on a pending id, hexadecimal; `forgotten` if its block is not kept. */
-export async function readReviewDecision(scope: LookupScope, id: string) {
-  const archive = archiveScope(scope);
-  const isKnown = await isMessageKnown(scope, reviewIdHash(id));
-  const source = isKnown === false ? archive : scope;
-  if (!source || (source === archive && (await isMessageKnown(source, reviewIdHash(id))) === false)) return "none";
-  const found = await readSettledMessage(source, reviewIdHash(id));
+export async function readReviewDecision(view: View, id: string) {
+  const found = await view.messages.find(view, reviewIdHash(id), 0);
   if (found === undefined) return "unknown";
-  if (!("outcome" in found)) return "forgotten";
+  if (typeof found === "string") return found === "pruned" ? "forgotten" : "none";
   if (isAllRejected(found.outcome)) return "none";
-  const item = (await fetchMessage(payloadSources(scope), found.outcome, found.height, scope.timeoutMs))?.items?.[0];
+  const item = (await fetchMessage(payloadSources(view), found.outcome, BigInt(found.height), view.timeoutMs))
+    ?.items?.[0];
   const decision = item && reviewDecision.safeParse(tryParseJson(Buffer.from(item.content).toString())).data;
-  return decision ? { ...decision, height: Number(found.height) } : "unknown";
+  return decision ? { ...decision, height: found.height } : "unknown";
 }
 
 /** Resolves with `decided` once a block has applied this decision or another one, or with why the ledger refuses it. */
@@ -60,14 +51,15 @@ export async function submitReviewDecision(
 ): Promise<"decided" | "unknown" | { readonly refusal: string }> {
   const signed = await signDecision(scope, client, payment, decision);
   if (signed === undefined) return "unknown";
-  const validators = validatorsFor(scope, client, scope.directory);
+  const validators = validatorsFor(scope, client);
   const signal = AbortSignal.timeout(WAIT_MS);
   // A retry has another hash, and so gets past a validator that loses messages.
   const options = { timeoutMs: scope.timeoutMs, first: signed.hash[0]!, signal };
   const answer = await submitWithFailover(validators, signed.message, signed.privatePayload, options);
   if (answer.kind === "refused" && answer.code !== "DU01") return { refusal: answer.reason };
   for (; !signal.aborted; await delay(50)) {
-    const { outcome } = (await readMessageOutcome(scope, signed.idHash)) ?? {};
+    const [found] = await findMessages(scope, [reviewIdHash(toHex(payment.id))], 0);
+    const outcome = found?.kind === "settled" && found.outcome;
     if (outcome) return isAllRejected(outcome) ? { refusal: reasonOf(outcome.reasons[0]!).message } : "decided";
   }
   return "unknown";

@@ -4,12 +4,11 @@ import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { unavailable } from "../chain/chains.ts";
 import type { Payment } from "../iso20022/file-validation.ts";
 import { REASONS } from "../iso20022/reason-codes.ts";
+import type { ScreeningResult } from "../iso20022/screening-result.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { paymentSubject } from "../screening/payment-subject.ts";
 import type { Subject } from "../screening/schema.ts";
-import type { ScreeningResult } from "../store/file-record.ts";
-import type { PreparedFile, SubmissionAttempt } from "./attempt.ts";
-import { replayExecuted, reviewRefusals } from "./pre-signing-checks.ts";
+import type { SubmissionAttempt } from "./attempt.ts";
 import { type CheckedFile, type PaymentCheck, refusePayments } from "./refuse-payments.ts";
 import type { FileResult } from "./submission-results.ts";
 
@@ -21,27 +20,16 @@ const NO_SERVICE = unavailable("your screening service gives no verdict: send th
 const mayWait = ({ file, nettingRoute }: SubmissionAttempt, { instant }: Payment) =>
   !instant && !file.atomic && nettingRoute === undefined;
 
-/** Returns the file with its refused and held payments marked, or its result if nothing is to be paid. */
-export async function screenFile(
-  attempt: SubmissionAttempt,
-  prepared: PreparedFile,
-): Promise<PreparedFile | FileResult> {
-  const { checked, record } = prepared;
-  // The refusals and holds of an attempt without an answer stand, but no `clear` does: a retry may have other names.
-  const recorded = record?.payments.map(({ screening }) => screening);
-  const open = recorded ? await runCooperatively(refusePayments(checked, checkBy(attempt, recorded))) : checked;
-  const results = await askService(attempt, open);
+/** Returns the file with its refused and held payments marked, or the result that asks for a retry. */
+export async function screenFile(attempt: SubmissionAttempt, file: CheckedFile): Promise<CheckedFile | FileResult> {
+  const results = await askService(attempt, file);
   if (results.length > 0) attempt.screened = results;
-  if (!record && results.every((one) => one?.verdict === "clear")) return prepared;
+  if (results.every((one) => one?.verdict === "clear")) return file;
 
   const canHold = (payment: Payment) =>
     attempt.client.screening?.config.onOutage === "Hold" && mayWait(attempt, payment);
-  if (open.payments.some((one) => results[one.index]?.verdict === "outage" && !canHold(one)))
-    return (await replayExecuted(attempt)) ?? NO_SERVICE;
-  const screened = await runCooperatively(refusePayments(open, checkBy(attempt, results)));
-  const reviewed =
-    screened.refused.length > checked.refused.length ? await reviewRefusals(attempt, screened) : screened;
-  return reviewed.kind === "checked" ? { ...prepared, checked: reviewed } : reviewed;
+  if (file.payments.some((one) => results[one.index]?.verdict === "outage" && !canHold(one))) return NO_SERVICE;
+  return runCooperatively(refusePayments(file, checkBy(attempt, results)));
 }
 
 /** The results are empty if nothing needs a verdict. */

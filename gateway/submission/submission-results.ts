@@ -1,45 +1,37 @@
-/** Results of submitting a file, and the rejections that a gateway proposes. */
+/** Results of submitting a file. */
 
-import { mapSliced } from "../../lib/async/slices.ts";
-import { type Unavailable, unavailable } from "../chain/chains.ts";
-import { deriveMessageId } from "../iso20022/envelope.ts";
-import type { RefusedPayment } from "../iso20022/file-validation.ts";
-import type { CreditTransfer } from "../iso20022/message-type.ts";
-import { type Finding, reasonOfFinding } from "../iso20022/reason-codes.ts";
+import type { Unavailable } from "../chain/chains.ts";
+import { unavailable } from "../chain/chains.ts";
+import type { Reported, Unknown } from "../history/answers.ts";
+import type { Earlier } from "../history/copies.ts";
 import type { MessageReject } from "../iso20022/writers/admi002-reject.ts";
-import type { StatusReport, TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
-import { NO_VERDICT } from "../outcomes/idempotency.ts";
-import { statusOf } from "../outcomes/status-report-builder.ts";
-import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
+import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
+import type { SentMessage } from "../outcomes/sent-messages.ts";
 import type { Metrics } from "../runtime/metrics.ts";
+import type { SubmissionAttempt } from "./attempt.ts";
+
+/** The validators' queues are full. */
+export interface Busy {
+  readonly kind: "busy";
+  readonly retryAfterMs: number;
+}
 
 export type FileResult =
-  /** Every message of the file was accepted, or has an outcome. */
-  | { readonly kind: "accepted"; readonly messageId: string; readonly report: StatusReport; readonly repeated?: true }
-  /** Without `isFinal`, no message has used up the id yet, and the bank must not be told. */
-  | { readonly kind: "rejected"; readonly report: StatusReport; readonly repeated?: true; readonly isFinal?: true }
-  /** The file is not a payment order: nothing was executed, and the response has no status for its payments. */
+  /** The file's outcome, or a dry run's prediction. `repeated`: an earlier request had it executed. */
+  | (Reported & { readonly repeated?: true | undefined; readonly sent?: SentMessage | undefined })
+  /** Nothing was executed, and that is no verdict on the file's payments. */
   | { readonly kind: "declined"; readonly reject: MessageReject }
-  | { readonly kind: "busy"; readonly retryAfterMs: number }
+  /** A recall has found nothing to act on. It stops nothing, and may be sent again. */
+  | { readonly kind: "no-original"; readonly report: StatusReport }
+  | Unknown
+  | Busy
   | Unavailable;
 
 export const NO_KEY = unavailable("the institution's key cannot be used now");
-export const ID_IN_USE = unavailable(
-  "another file with this message id has no outcome yet: send that one again, or use a new id",
-);
-export const UNDECIDED = unavailable(NO_VERDICT);
+
 export const NOT_EXECUTED_YET = unavailable(
-  "the answer needs a block, and none has come yet: send it again, unchanged",
+  "no block has executed the file yet, and one still may: send it again, unchanged, or withdraw it",
 );
-
-export const asFinal = (result: FileResult): FileResult =>
-  result.kind === "rejected" ? { ...result, isFinal: true } : result;
-
-/** Wraps a report as a result; `repeated` marks an idempotent replay. */
-export function toFileResult(messageId: string, report: StatusReport, repeated = false): FileResult {
-  if (report.status === "RJCT") return { kind: "rejected", report, ...(repeated && { repeated }) };
-  return repeated ? { kind: "accepted", messageId, report, repeated } : { kind: "accepted", messageId, report };
-}
 
 type DeclineReason = { readonly reason: string; readonly description: string };
 
@@ -51,11 +43,6 @@ export function declineFile(
   return { kind: "declined", reject: { reference, reason, description, time } };
 }
 
-export function rejectDuplicate(time: number, { type, group, version }: CreditTransfer): FileResult {
-  const message = "this message id was used before with other content";
-  return asFinal(rejectFile(time, group, version, [{ code: "DU01", element: type.paths.messageId, message }]));
-}
-
 /** Gives no verdict on a document whose id is taken, since its payments may still settle under that id. */
 export function declineUsedId(time: number, messageId: string): FileResult {
   const description =
@@ -63,64 +50,28 @@ export function declineUsedId(time: number, messageId: string): FileResult {
   return declineFile(time, messageId, { reason: "DU01", description });
 }
 
-interface DatedFile {
-  readonly options: { readonly now: () => number };
-  readonly messageId: string;
-  readonly transfer: CreditTransfer;
-  readonly lastDate: number | undefined;
-}
+/** Neither a rejection nor a payment would be true of the copy of something that waits. */
+export const declinePending = (time: number, messageId: string, why: string): FileResult =>
+  declineFile(time, messageId, { reason: "PENDING", description: `nothing was executed: ${why}` });
 
-/** Answers a file whose id another has used. That id is free again once the other's last date, yyyymmdd, has closed. */
-export const answerOtherFile = (
-  { options, messageId, transfer, lastDate = 0 }: DatedFile,
-  otherDate = 0,
-): FileResult =>
-  lastDate <= otherDate ? rejectDuplicate(options.now(), transfer) : declineUsedId(options.now(), messageId);
-
-export function rejectAtomicFile(time: number, { group, version }: CreditTransfer): FileResult {
-  const message = "settling all payments or none is only possible if the file fits into one message";
-  return rejectFile(time, group, version, [{ code: "AM18", element: "GrpHdr/NbOfTxs", message }]);
-}
-
-/** Rejects a file whose payments are all invalid, with the reason for each. */
-export function rejectAllPayments(
-  time: number,
-  transfer: CreditTransfer,
-  refused: readonly RefusedPayment[],
-): Promise<FileResult> {
-  function statusAt(at: number): TransactionStatus {
-    const { index, finding } = refused[at]!;
-    const { instructionId, endToEndId, transactionId, uetr, originalUetr: statedUetr } = transfer.transactions[index]!;
-    const references = { instructionId, endToEndId, transactionId, uetr, statedUetr };
-    return statusOf(references, { status: "RJCT", reason: reasonOfFinding(finding) });
-  }
-  const reject = (statuses: TransactionStatus[]) => rejectFile(time, transfer.group, transfer.version, [], statuses);
-  return runCooperatively(mapSliced(refused.length, statusAt, reject));
-}
-
-/** Rejects a file before anything was signed. */
-export function rejectFile(
-  time: number,
-  group: StatusReport["original"],
-  version: string | undefined,
-  findings: readonly Finding[],
-  transactions: readonly TransactionStatus[] = [],
+/** Returns the answer to a document whose id is used up, or may be. */
+export function resultOfEarlier(
+  earlier: Exclude<Earlier, { kind: "free" | "executed" }>,
+  { options, messageId, name, span }: SubmissionAttempt,
 ): FileResult {
-  const { messageId, creationTime, numberOfTransactions, controlSum } = group;
-  const original = { messageId, creationTime, numberOfTransactions, controlSum };
-  const reasons = findings.map(reasonOfFinding);
-  const id = deriveMessageId("R", JSON.stringify([original, reasons, time]));
-  const report = { messageId: id, time, version, original, status: "RJCT", reasons, transactions } as const;
-  return { kind: "rejected", report };
+  if (earlier.kind === "taken") return declineUsedId(options.now(), messageId);
+  if (earlier.kind === "reported" && earlier.messages && name !== "") span?.booked(earlier.messages);
+  // A gateway that has missed a block finds its own message by its id.
+  return earlier.kind === "reported" && earlier.messages?.[0]?.name !== name ? { ...earlier, repeated: true } : earlier;
 }
 
-/** Counts a file once, when its result is final: one that must be retried counts then. `startedAt`: `performance.now()`. */
+/** Counts a file once, when it has an answer that asks for no retry. `startedAt`: `performance.now()`. */
 export function countFile(metrics: Metrics, answer: FileResult, startedAt: number): void {
   if (answer.kind === "declined") metrics.gateway_files_total.inc({ result: "declined" });
-  if (answer.kind !== "accepted" && answer.kind !== "rejected") return;
+  if (answer.kind !== "reported") return;
   const { report, repeated } = answer;
   if (repeated) return metrics.gateway_files_total.inc({ result: "repeated" });
-  if (answer.kind === "accepted") metrics.gateway_acceptance_seconds.observe((performance.now() - startedAt) / 1000);
+  metrics.gateway_settlement_seconds.observe((performance.now() - startedAt) / 1000);
   metrics.gateway_files_total.inc({
     result: report.status === "RJCT" ? "rejected" : report.status === "PART" ? "partial" : "accepted",
   });

@@ -43,7 +43,11 @@ export interface Harness {
   serve(bics: readonly string[], more?: { readonly zone?: string; readonly dataDir?: string }): Promise<void>;
   /** Starts the gateway again with these settings for Stockholm. */
   restartPayee(settings: object): Promise<void>;
+  /** Posts a document. Its message gets a block of its own, unless `swarm.settlesAtOnce` says otherwise. */
   post(body: string, headers?: Record<string, string>, query?: string): Promise<Response>;
+  /** Posts with `respond-async`: a valid order then waits at the validator until the test makes a block. */
+  submit(body: string, headers?: Record<string, string>): Promise<Response>;
+  withdraw(body: string, headers?: Record<string, string>): Promise<Response>;
   get(path: string, bic?: string, headers?: Record<string, string>): Promise<Response>;
   feedOf(bic: string, query?: string, feed?: "feed" | "reports" | "requests"): Promise<readonly ReadEntry[]>;
   statusOf(messageId?: string, bic?: string): Promise<ReadStatus>;
@@ -52,8 +56,6 @@ export interface Harness {
   settle(time?: number): Promise<void>;
   /** The same in two blocks, of which the first leaves the sender without funds. */
   settleUnfunded(time?: number): Promise<void>;
-  /** Settles a block at a time past every expiry, and waits until the refusals have ended all open files. */
-  expire(time: number): Promise<void>;
   /** Waits until the gateway has processed the newest block. */
   caughtUp(): Promise<void>;
   /** Waits until the gateway has the newest block and the banks' newest homes of every chain that it follows. */
@@ -77,13 +79,13 @@ export async function until(holds: () => boolean): Promise<void> {
   while (!holds()) await delay(2);
 }
 
-/** Resolves once the gateway is ready, or with false when it has to open other records, as its process then does. */
+/** Resolves once the gateway is ready, or with false when it has to start again, as its process then does. */
 async function awaitReady(gateway: Gateway): Promise<boolean> {
   let isOutdated = false;
   void gateway.outdated.then(() => {
     isOutdated = true;
   });
-  await until(() => isOutdated || gateway.chains.followed().every((chain) => !chain.notReady()));
+  await until(() => isOutdated || gateway.chains.followed().every((chain) => !chain.notReady() && !chain.lagging()));
   return !isOutdated;
 }
 
@@ -94,13 +96,13 @@ export const shardsOf = ({ shards }: SteppedSwarm) =>
 async function catchUp(gateway: Gateway, hub: SteppedSwarm): Promise<void> {
   const movesIn = (banks: Iterable<{ readonly moves?: number | undefined }> = []) =>
     String(Array.from(banks, (one) => one.moves ?? 0));
-  for (const { name, store, directory, submission } of gateway.chains.followed()) {
+  for (const { name, recent, directory, refreshDirectory } of gateway.chains.followed()) {
     const swarm = hub.chain(name);
     const moves = movesIn(swarm.validator.services.directory().institutions);
     await until(() => {
       const isCurrent = movesIn(directory()?.institutions.values()) === moves;
-      if (!isCurrent) submission.refreshDirectory();
-      return isCurrent && store.height === swarm.height;
+      if (!isCurrent) refreshDirectory();
+      return isCurrent && recent.height === swarm.height;
     });
   }
 }
@@ -110,7 +112,7 @@ async function backUpShard(it: Harness, name: string) {
   const backup = await it.swarm.chain(name).validator.backup();
   return async () => {
     await it.swarm.chain(name).restore(backup);
-    followed()?.submission.refreshDirectory();
+    followed()?.refreshDirectory();
     await until(() => {
       it.gateway.useValidators({ validators: it.swarm.validators, shards: shardsOf(it.swarm) });
       return followed()?.directory()?.restored !== undefined;
@@ -207,6 +209,11 @@ export function harness(
         body,
         headers: { "content-type": "application/xml", accept: "application/xml", ...headers },
       }),
+    async submit(body, headers = asSender) {
+      const release = swarm.holdOrders();
+      return it.post(body, { ...headers, prefer: "respond-async" }).finally(release);
+    },
+    withdraw: (body, headers) => it.post(body, headers, "/withdrawals"),
     get: (path, bic = "QSWADEFFXXX", headers = {}) =>
       fetchChecked(`${it.base}${path}`, { headers: { "x-institution": bic, ...headers } }),
     async feedOf(bic, query = "", feed = "feed") {
@@ -215,12 +222,11 @@ export function harness(
     },
     statusOf: async (messageId = "FILE-1", bic?) =>
       JSON.parse(await (await it.get(`/messages/${messageId}`, bic)).text()),
-    settledHeight: () => it.gateway.store.height,
+    settledHeight: () => it.gateway.recent.height,
     caughtUp: () => until(() => it.settledHeight() === swarm.height),
     allCaughtUp: () => catchUp(it.gateway, swarm),
     settleOn: (name) => swarm.chain(name).settle().then(it.allCaughtUp),
     settle: (time) => swarm.settle(time).then(it.caughtUp),
-    expire: (time) => it.settle(time).then(() => until(() => !it.gateway.store.hasOpen())),
     settleUnfunded: (time) => swarm.settleUnfunded(time).then(it.caughtUp),
     async startOver(changes, more) {
       await it.stop();

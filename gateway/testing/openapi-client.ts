@@ -24,7 +24,7 @@ export function parseContract(document: string): Contract {
     if (status === 204 && paths[route]?.[method.toLowerCase()]?.responses[204]) return () => undefined;
     const isUnrouted = !paths[route]?.[method.toLowerCase()] && [400, 403, 404, 405].includes(status);
     const response = ["paths", route, method.toLowerCase(), "responses", `${status}`, "content", type.split(";")[0]!];
-    const isDocumented = response.reduce((node, key) => node?.[key], api) !== undefined;
+    const isDocumented = (type ? response : response.slice(0, 5)).reduce((node, key) => node?.[key], api) !== undefined;
     if (!isDocumented && !isUnrouted) throw new Error(`${name} is not in the OpenAPI document`);
     const named = isUnrouted ? "Problem" : type.includes("ndjson") && "FeedEntry";
     const keys = named ? ["components", "schemas", named] : [...response, "schema"];

@@ -1,4 +1,5 @@
 /** The spans of a submission: `gateway.file`, with a `gateway.payment` for each payment, and `gateway.bundle`. */
+
 import { type Span, type SpanContext, SpanKind, SpanStatusCode } from "@opentelemetry/api";
 import type { Spans } from "../../lib/tracing/exporter.ts";
 import { formatTraceparent, isSampled } from "../../lib/tracing/traceparent.ts";
@@ -6,9 +7,9 @@ import { type CreditTransfer, idsAt, referencesAt } from "../iso20022/message-ty
 import type { IdProfile } from "../iso20022/payment-ids.ts";
 import { MAX_TRACED_PAYMENTS } from "../iso20022/private-fields.ts";
 import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
+import type { ExecutedMessage } from "../outcomes/message-content.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import type { Task } from "../runtime/tasks.ts";
-import { type FileState, partOf } from "../store/file-record.ts";
 import { firstUuid } from "./attributes.ts";
 import type { BookingSpans } from "./bookings.ts";
 import { createTraceLimit, type TraceLimit } from "./limits.ts";
@@ -17,7 +18,7 @@ import { createTraceLimit, type TraceLimit } from "./limits.ts";
 interface Answer {
   readonly kind: string;
   readonly report?: StatusReport;
-  readonly repeated?: true;
+  readonly repeated?: true | undefined;
 }
 
 /** As in the schemas, which a refused document may break. */
@@ -34,18 +35,18 @@ export class FileSpans {
     this.mayTrace = createTraceLimit("file", metrics);
   }
 
-  /** Returns undefined if the file is not traced. The bank's context decides, if it has sent one. No `transfer`: unreadable. */
-  start(bank: IdProfile, parent: SpanContext | undefined, transfer?: CreditTransfer): FileSpan | undefined {
+  /** Returns undefined if the file is not traced. The bank's context decides, if it has sent one. */
+  start(bank: IdProfile, parent: SpanContext | undefined, transfer: CreditTransfer): FileSpan | undefined {
     if (!(parent ? isSampled(parent) : this.spans.sample())) return undefined;
-    const count = transfer?.transactions.length ?? 0;
+    const count = transfer.transactions.length;
     const traced = Math.min(count, MAX_TRACED_PAYMENTS);
     if (!this.mayTrace(bank.bic, Math.max(1, traced))) return undefined;
-    const uetrs = Array.from({ length: traced }, (_, at) => uetrAt(bank, transfer!, at));
+    const uetrs = Array.from({ length: traced }, (_, at) => uetrAt(bank, transfer, at));
     const attributes = {
       "bank.bic": bank.bic,
       // A copy, because a slice could keep the whole document in memory until the span is exported.
-      "message.id": structuredClone(transfer?.group.messageId?.slice(0, MAX_MESSAGE_ID_LENGTH)),
-      "message.type": transfer?.type.kind,
+      "message.id": structuredClone(transfer.group.messageId?.slice(0, MAX_MESSAGE_ID_LENGTH)),
+      "message.type": transfer.type.kind,
       "payment.count": count,
       "payment.uetr": count === 1 ? uetrs[0] : undefined,
     };
@@ -83,6 +84,7 @@ export class FileSpan {
   private readonly payments: readonly Span[];
   private readonly uetrs: readonly (string | undefined)[];
   private readonly bookings: BookingSpans;
+  private readonly began = Date.now();
 
   constructor(file: Span, payments: readonly Span[], uetrs: readonly (string | undefined)[], bookings: BookingSpans) {
     this.context = file.spanContext();
@@ -104,13 +106,11 @@ export class FileSpan {
     }
   }
 
-  /** Adds to the trace what the ledger will do with the payments, once the file is recorded. */
-  followBookings(state: FileState): void {
-    const left = [...this.uetrs];
-    for (let at = 0; at < state.messages.length && left.length > 0; at++) {
-      const part = partOf(state, at);
-      this.bookings.follow(part, left.splice(0, part.count), this.context);
-    }
+  /** Adds to the trace what the ledger has done with the payments, once it has executed these parts of the file. */
+  booked(parts: readonly ExecutedMessage[]): void {
+    const left = this.uetrs.map((uetr) => ({ uetr, parent: this.context, since: this.began }));
+    for (const part of parts)
+      if (left.length > 0) this.bookings.booked(part, left.splice(0, part.content.payments.length));
   }
 
   private end({ kind, report, repeated }: Answer): void {

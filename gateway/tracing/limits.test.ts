@@ -6,7 +6,6 @@ import { SettledBlockSchema } from "../../protocol/proto/validator/v1/validator_
 import { RecentBlocks } from "../chain/recent-blocks.ts";
 import { MAX_TRACED_PAYMENTS, readPrivateFields } from "../iso20022/private-fields.ts";
 import { createMetrics } from "../runtime/metrics.ts";
-import type { FilePart } from "../store/file-record.ts";
 import { uetrAt } from "../testing/pacs008-fixtures.ts";
 import { newTrace } from "../testing/traces.ts";
 import { BookingSpans, MAX_FOLLOWED } from "./bookings.ts";

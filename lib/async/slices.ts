@@ -45,6 +45,15 @@ function* concludeLater<Before, Result>(work: Work<Before>, conclude: (value: Be
   return conclude(yield* work);
 }
 
+/** Returns the work, followed by further work on its result. */
+export function flatMapWork<Before, Result>(work: Work<Before>, next: (value: Before) => Work<Result>): Work<Result> {
+  return work instanceof Finished ? next(work.value) : continueLater(work, next);
+}
+
+function* continueLater<Before, Result>(work: Work<Before>, next: (value: Before) => Work<Result>): Work<Result> {
+  return yield* next(yield* work);
+}
+
 /** Makes `count` items in order, one in each step, and concludes from them. A single one is made by this call. */
 export function mapSliced<Item, Result>(
   count: number,

@@ -48,7 +48,7 @@ import { applyStandings, demotedIn, isDemotionDue, scoreTurn } from "./state/mem
 import { applyAttendance, isLeadChangeDue, preferredSeats, recordAttendance } from "./state/membership/region-roles.ts";
 import { PendingTable } from "./state/pending/table.ts";
 import { recordDeclaration, versionAt } from "./state/protocol-version.ts";
-import { advanceRetention, lastCoveredDate, nothingForgotten } from "./state/remembered-ids/duplicate-window.ts";
+import { advanceRetention, nothingForgotten } from "./state/remembered-ids/duplicate-window.ts";
 import { KeptIds } from "./state/remembered-ids/kept-ids.ts";
 import { receiptsRootKind } from "./state/remembered-ids/kinds.ts";
 import type { RememberedIds } from "./state/remembered-ids/store.ts";
@@ -66,8 +66,6 @@ export interface SettlementLedger extends Ledger, GovernanceAdmission, ShareQuer
   /** Changes while a block is executed. */
   readonly pending: PendingTable;
   readonly keptIds: Pick<KeptIds, "find" | "countOf">;
-  /** Returns the latest date, yyyymmdd, until whose close a message id is remembered. `usedAt`: its block's height. */
-  idKeptFor(institution: number, id: Uint8Array, usedAt: number): number;
   readonly history: History;
   /** The current epoch, which began with the chain's first block or after the newest executed closing block. */
   readonly epochConfig: EpochConfig;
@@ -269,8 +267,6 @@ export function openLedger(
     accounts,
     pending: table,
     keptIds,
-    idKeptFor: (bank, id, usedAt) =>
-      Math.max(keptIds.dateOf(bank, id), lastCoveredDate(times, usedAt, agesFrom(state, time))),
     history,
     begin,
     apply: (batch, authentic) => requireCurrent().payments.apply(batch, authentic),

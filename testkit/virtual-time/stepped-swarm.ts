@@ -75,7 +75,7 @@ function genesisOf({ time = Date.now(), euro, delegateDayLimit, otherBanks = 0, 
   };
 }
 
-/** True if a gateway's answer waits for this message's block. */
+/** True unless the message is a plain order, or a bundle of those. */
 export function isAwaited(message: Uint8Array, payload: Uint8Array): boolean {
   if (Buffer.from(payload).includes('"reason":{"code"')) return true;
   const parsed = parseMessage(message);
@@ -97,12 +97,16 @@ export class SteppedSwarm {
   readonly submissions: { seat: string; message: Uint8Array; private: Uint8Array }[] = [];
   /** Forges, delays or withholds each private payload that a seat serves. */
   forgePrivate: ((content: Uint8Array, seat: string) => Uint8Array | Promise<Uint8Array>) | undefined;
-  /** Gives a block of its own to each message that a gateway's answer waits for: a refusal, follow-up, cancellation or first part. */
-  settlesAwaited = true;
+  /**
+   * Which messages get a block of their own as they are submitted. The others wait until the test makes one.
+   * `awaited`: refusals, follow-ups, cancellations and the first parts of split files.
+   */
+  settlesAtOnce: "all" | "awaited" | "none" = "all";
   validator: SteppedValidator;
   /** At a hub, by name. Each makes its own blocks. */
   readonly shards = new Map<string, SteppedSwarm>();
   readonly #proxies: Served[] = [];
+  #holds = 0;
 
   static async start(options: SteppedOptions = {}): Promise<SteppedSwarm> {
     const swarm = await SteppedSwarm.#serve(await SteppedValidator.start(genesisOf(options)), options);
@@ -118,9 +122,7 @@ export class SteppedSwarm {
       // The seats stand for one validator, whose leaders are not theirs.
       getDirectory: async (_, truth) => ({ ...(await truth()), members, faultPower, leaders: undefined }),
       submit: (request, truth) =>
-        swarm.settlesAwaited && isAwaited(request.message, request.private)
-          ? swarm.validator.settleAlone(truth)
-          : undefined,
+        swarm.#settlesNow(request.message, request.private) ? swarm.validator.settleAlone(truth) : undefined,
     };
     for (const { seat } of members) {
       const proxy = await startProxy(handlers, () => [swarm.#tap(seat), swarm.scripts.get(seat) ?? {}, asSwarm]);
@@ -196,6 +198,20 @@ export class SteppedSwarm {
   async govern(action: ActionDocument): Promise<void> {
     await this.validator.govern(action);
     await this.pass();
+  }
+
+  /** Lets plain orders wait for the test's block, on every chain, until the returned function is called. */
+  holdOrders(): () => void {
+    const chains = [this, ...this.shards.values()];
+    for (const chain of chains) chain.#holds += 1;
+    return () => {
+      for (const chain of chains) chain.#holds -= 1;
+    };
+  }
+
+  #settlesNow(message: Uint8Array, payload: Uint8Array): boolean {
+    if (this.settlesAtOnce === "none") return false;
+    return (this.settlesAtOnce === "all" && this.#holds === 0) || isAwaited(message, payload);
   }
 
   scriptAll(script: Script): void {

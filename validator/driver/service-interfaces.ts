@@ -72,8 +72,8 @@ export type MessageState =
       readonly outcome: MessageOutcome | undefined;
       /** Number of its payments that did not settle. */
       readonly rejected: number;
-      /** Its id is remembered at least until this settlement date closes, yyyymmdd. The archive does not know it. */
-      readonly keptFor?: number;
+      /** Of its block, ms since the Unix epoch. Only `messages` is sure to give it, and only beside an outcome. */
+      readonly time?: number | undefined;
     };
 
 export type PaymentState =
@@ -196,6 +196,8 @@ export interface DirectoryInstitution extends Home {
   readonly certificateSubject: string;
   readonly lei?: string;
   readonly secondReference?: string;
+  /** The value before its last change, and that block's time, ms since the Unix epoch. */
+  readonly formerReference?: { readonly name: string; readonly changedAt: number };
   readonly suspended: boolean;
   /** Agents for which the institution sends and receives payments (`partySchema`). */
   readonly reachableParties: readonly string[];
@@ -528,6 +530,8 @@ export interface ValidatorServices {
    */
   settlements(fromHeight: number, signal: AbortSignal, institution?: number): AsyncIterable<SettledBlock>;
   message(institution: number, messageIdHash: Uint8Array): Promise<MessageState>;
+  /** Like `message` for each id. It reads each block once, and gives its time. */
+  messages(institution: number, messageIdHashes: readonly Uint8Array[]): Promise<readonly MessageState[]>;
   /** Finds a payment that settled within the horizon, or else one that waits or was rejected recently. */
   payment(institution: number, ids: PaymentIds): Promise<PaymentState>;
   /** Finds the record that has used up a follow-up's number within the horizon, or holds it while it is pending. */

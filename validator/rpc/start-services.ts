@@ -4,6 +4,7 @@ import type { TlsPems } from "../../lib/service/tls-files.ts";
 import { maxTraceparentsLength } from "../../lib/tracing/traceparent.ts";
 import { maxGovernanceBytes } from "../../protocol/codec/block.ts";
 import { maxMessagePayments } from "../../protocol/codec/payment-message.ts";
+import { maxPrivateQueries } from "../../protocol/codec/private-payload.ts";
 import type { ValidatorConfig } from "../config.ts";
 import { archiverZoneOf, type Caller, isKnownCaller, mayOperate } from "./access/authorization.ts";
 import { createPrivateAccessAudit } from "./access/private-access-audit.ts";
@@ -58,6 +59,7 @@ export function startRpc(options: RpcOptions): Promise<RpcServer> {
     RefreshProof: 1 << 20,
     ReadPrivatePayloads: 4 << 20,
     ReportArchive: 4 << 20,
+    FindMessages: 34 * maxPrivateQueries + framingBytes,
     FindPayments: 32 * maxMessagePayments + framingBytes,
     FindPending: 18 * maxMessagePayments + framingBytes,
     ProvideGenesis: maxGenesisBytes,

@@ -2,8 +2,8 @@
 
 import type { Directory } from "../../chain/participant-directory.ts";
 import { encodeChunks, runCooperatively } from "../../runtime/fair-cpu-scheduler.ts";
-import type { PublicFeed } from "../block-places.ts";
-import { chainPrefix, cursorBefore, formatCursor } from "../feed-cursor.ts";
+import type { FeedName } from "../block-places.ts";
+import { chainPrefix, cursorBefore, cursorOf, formatCursor } from "../feed-cursor.ts";
 import type { FeedEntry } from "../feed-entry-builder.ts";
 import { serializeEntry } from "../feed-json.ts";
 import { type Places, withPlace } from "../linked-cursor.ts";
@@ -26,7 +26,7 @@ export interface Attempt {
   readonly chain: Directory;
   /** Where the receiver stands in the other chains. Default: at their beginning. */
   readonly places?: Places;
-  readonly feed: PublicFeed;
+  readonly feed: FeedName;
   readonly entry: WrittenEntry;
   /** Shared by all attempts at the entry, which update it. */
   readonly refusals: Refusals;
@@ -80,7 +80,7 @@ async function messageOf(
   }
   // An entry that survived a restore keeps its id. A payment that is made again gets a new one.
   const origin = chain.restored && height <= chain.restored.height ? chain.restored : chain;
-  const id = feed === "requests" ? messageId : `${chainPrefix(origin)}-${messageId}`;
+  const id = feed === "requests" ? messageId : `${chainPrefix(origin)}-${messageId || `${feed}-${cursorOf(entry)}`}`;
   const headers = {
     "x-entry-kind": kind,
     "x-message-name": name,

@@ -9,7 +9,15 @@ import { deadline } from "../../../lib/async/timeout-after-io.ts";
 import { runCooperatively } from "../../runtime/fair-cpu-scheduler.ts";
 import type { FeedName } from "../block-places.ts";
 import type { ReadFeed } from "../feed.ts";
-import { formatCursor, type Gone, heightAfter, lastCursorOfBlock, oldestOf, parseCursor } from "../feed-cursor.ts";
+import {
+  formatCursor,
+  type Gone,
+  heightAfter,
+  lastCursorOfBlock,
+  limitLanes,
+  oldestOf,
+  parseCursor,
+} from "../feed-cursor.ts";
 import type { FeedEntry } from "../feed-entry-builder.ts";
 import type { FeedSources } from "../feed-page.ts";
 import type { Places } from "../linked-cursor.ts";
@@ -19,7 +27,7 @@ import { postEntry, type Receiver, type Refusals, type WrittenEntry } from "./ev
 import { type Records, recordName, type WebhookRecord } from "./records.ts";
 import { createSlots } from "./slots.ts";
 
-export type PushedFeed = Exclude<FeedName, "reports" | "requests">;
+export type PushedFeed = Exclude<FeedName, "requests">;
 
 export interface PushOptions extends Pick<FeedSources, "scopeOf" | "recent" | "metrics" | "tracing"> {
   readonly readFeed: ReadFeed;
@@ -34,16 +42,15 @@ export interface PushOptions extends Pick<FeedSources, "scopeOf" | "recent" | "m
   readonly receiver: Receiver;
   readonly name: PushedFeed;
   readonly records: Records;
-  /** A webhook without a cursor gets the entries after this block; if undefined, all that are kept. */
-  readonly startHeight: number | undefined;
+  /** Returns whether the feed has a cursor in any chain. */
+  readonly isStarted: () => boolean;
   readonly log: Logger;
   readonly signal: AbortSignal;
 }
 
 const BACKOFF = { initialMs: 500, maxMs: 60_000 };
 const TICK_MS = 1_000;
-/** Time for which a gap is retried before it is skipped: new validators may still be fetching its blocks. */
-const GAP_DEADLINE_MS = 600_000;
+const START_CHECK_MS = 100;
 /** Time that open requests get when sending stops, so that a rollout repeats no entry. */
 const GRACE_MS = 2_000;
 /**
@@ -56,23 +63,30 @@ export const createPushSlots = () => createSlots<"first" | "retry">(SLOTS.count,
 
 /** Runs until the signal aborts, and starts over at each replay. */
 export async function pushFeed(options: PushOptions): Promise<void> {
-  const { receiver, name, shard, records, scopeOf, startHeight, metrics, log, signal } = options;
+  const { receiver, name, shard, records, scopeOf, isStarted, metrics, log, signal } = options;
   const { bic } = receiver;
   const key = recordName(bic, name, shard);
-  if (!records.has(key)) {
-    const cursor = formatCursor(scopeOf(0).directory, {
-      cursor: startHeight === undefined ? 0n : lastCursorOfBlock(startHeight),
-    });
-    log.info({ institution: bic, feed: name, cursor }, "a webhook has no cursor, and starts at this one");
-    records.set(key, { cursor, epoch: -Date.now(), revision: 0 });
+  const labels = { bic, feed: name, shard };
+  // Only the bank knows what it has. Any place that a gateway chose could skip entries, or repeat years of them.
+  if (!isStarted()) log.warn({ institution: bic, feed: name }, "a webhook has no cursor, and waits for a replay");
+  for (; !signal.aborted; await sleep(records.has(key) ? TICK_MS : START_CHECK_MS, signal)) {
+    const { directory } = scopeOf(0);
+    // To a webhook that runs, a chain without a record is a new one, all of whose entries are due.
+    if (!records.has(key) && isStarted())
+      records.set(key, {
+        cursor: formatCursor(directory, { cursor: lastCursorOfBlock(0) }),
+        epoch: -Date.now(),
+        revision: 0,
+      });
+    const record = records.get(key);
+    const institution = directory.institution(bic);
+    if (record === undefined) metrics.gateway_webhook_stopped.set(labels, 1);
+    else if (institution !== undefined) await new Pusher(options, institution, record).run();
   }
-  for (; !signal.aborted; await sleep(TICK_MS, signal)) {
-    const institution = scopeOf(0).directory.institution(bic);
-    if (institution !== undefined) await new Pusher(options, institution, records.get(key)!).run();
-  }
-  metrics.gateway_webhook_lag_blocks.remove({ bic, feed: name, shard });
-  metrics.gateway_webhook_backlog_entries.remove({ bic, feed: name, shard });
-  metrics.gateway_webhook_failing.remove({ bic, feed: name, shard });
+  metrics.gateway_webhook_lag_blocks.remove(labels);
+  metrics.gateway_webhook_backlog_entries.remove(labels);
+  metrics.gateway_webhook_failing.remove(labels);
+  metrics.gateway_webhook_stopped.remove(labels);
 }
 
 /** Pushes from one record's cursor, until the record has another epoch. */
@@ -90,8 +104,8 @@ class Pusher {
   private lastError: WebhookError | undefined;
   /** The block before which all was read. The cursor of a feed that the chain does not have stays at its last entry. */
   private currentAt = 0;
-  /** Since when a reader has stood at a gap, by the queue or backlog that it fills. */
-  private readonly gaps = new WeakMap<object, { readonly cursor: bigint; readonly since: number }>();
+  /** The queues, or the backlog, whose next entries no source keeps. */
+  private readonly gaps = new Set<object>();
 
   constructor(options: PushOptions, institution: number, { cursor, epoch, lastError }: WebhookRecord) {
     this.options = options;
@@ -136,7 +150,8 @@ class Pusher {
         for (const queue of backlog.queueLanes()) this.startDraining(queue);
         break;
       }
-      if (event.kind === "gone" && !this.skipsGap(backlog, backlog.read.cursor, event)) break;
+      if (event.kind === "gone") return this.stopAt(backlog, event);
+      this.gaps.delete(backlog);
       if (event.kind === "entries") await runCooperatively(this.enqueue(event.entries));
       else backlog.read = event;
       this.publish();
@@ -182,7 +197,8 @@ class Pusher {
       return true;
     }
     for await (const event of readFeed(this.institution, name, { cursor }, this.signal, { sender })) {
-      if (event.kind === "gone" && !this.skipsGap(queue, queue.loaded, event)) break;
+      if (event.kind === "gone") return this.stopAt(queue, event);
+      this.gaps.delete(queue);
       const wantsMore =
         event.kind === "entries"
           ? await runCooperatively(load(event.entries))
@@ -194,10 +210,6 @@ class Pusher {
 
   /** Retries until the receiver acknowledges the entry; false if sending stops before. */
   private async deliver(entry: WrittenEntry): Promise<boolean> {
-    if (entry.kind === "erased") {
-      this.noteSkipped(`the content of a message in block ${entry.height} is no longer kept`);
-      return true;
-    }
     const refusals = { count: 0 };
     if (await this.options.withSlot("first", () => this.attempt(entry, 0, refusals))) return true;
     this.failing += 1;
@@ -228,7 +240,7 @@ class Pusher {
     const result = await postEntry(receiver, {
       chain,
       places: this.options.places(),
-      feed: name === "chain-reports" || name === "local-reports" ? "reports" : name,
+      feed: name,
       entry: { ...entry, resume: this.backlog.resumeWith(entry) },
       refusals,
       signal: AbortSignal.any([request.signal, timeout]),
@@ -240,24 +252,12 @@ class Pusher {
     return result.kind === "answered";
   }
 
-  /** Returns whether the reader, which stands at `cursor`, has waited long enough. */
-  private skipsGap(reader: object, cursor: bigint, gone: Gone): boolean {
-    if (this.gaps.get(reader)?.cursor !== cursor) {
-      this.gaps.set(reader, { cursor, since: performance.now() });
-      this.noteError(gone.detail);
-    }
-    const { restored } = this.options.scopeOf(0).directory;
-    const isBeforeRestore = oldestOf(gone) <= lastCursorOfBlock(restored?.height ?? 0);
-    if (!isBeforeRestore && performance.now() < this.gaps.get(reader)!.since + GAP_DEADLINE_MS) return false;
-    this.noteSkipped(gone.detail);
-    return true;
-  }
-
-  private noteSkipped(reason: string): void {
-    const { receiver, name: feed, metrics, log } = this.options;
-    this.lastError = { time: new Date().toISOString(), reason: `skipped: ${reason}` };
-    metrics.gateway_webhooks_total.inc({ result: "skipped" });
-    log.error({ institution: receiver.bic, feed, reason }, "entries were gone before the webhook acknowledged them");
+  /** A gap is retried for ever: new validators may still be fetching its blocks, and only the bank may skip it. */
+  private stopAt(reader: object, gone: Gone): false {
+    const from = formatCursor(this.options.scopeOf(0).directory, limitLanes(gone, 0));
+    if (!this.gaps.has(reader)) this.noteError(`${gone.detail}. Replay from ${from}`);
+    this.gaps.add(reader);
+    return false;
   }
 
   private noteError(reason: string, entry?: FeedEntry, err?: unknown): void {
@@ -276,7 +276,13 @@ class Pusher {
     const resume = this.backlog.resume();
     const { entries, since } = this.backlog.measure();
     const firstDue = Math.max(entries > 0 ? 0 : this.currentAt, heightAfter(oldestOf(resume)));
-    const status = { entries, blocks: Math.max(0, recent.height + 1 - firstDue), since, isFailing: this.failing > 0 };
+    const status = {
+      entries,
+      blocks: Math.max(0, recent.height + 1 - firstDue),
+      since,
+      isFailing: this.failing > 0,
+      isStopped: this.gaps.size > 0,
+    };
     const isKnown = entries > 0 || this.options.seesChain();
     const cursor = formatCursor(scopeOf(0).directory, resume);
     const record = { ...before, cursor, status: isKnown ? status : undefined, lastError: this.lastError };
@@ -285,5 +291,6 @@ class Pusher {
     metrics.gateway_webhook_lag_blocks.set(labels, status.blocks);
     metrics.gateway_webhook_backlog_entries.set(labels, entries);
     metrics.gateway_webhook_failing.set(labels, this.failing);
+    metrics.gateway_webhook_stopped.set(labels, Number(status.isStopped));
   }
 }

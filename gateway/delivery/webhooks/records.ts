@@ -1,5 +1,5 @@
 /**
- * What is kept of each pushed feed: its cursor and its state. The Lease and every gateway's volume have a copy. Copies
+ * What is kept of each pushed feed: its cursor and its state. The Lease, or else a file, and every running gateway have a copy. Copies
  * are merged record by record, so any one of them restores the others, and a stale one only repeats entries.
  */
 
@@ -16,14 +16,22 @@ const time = z.iso.datetime();
 const recordSchema = z.object({
   cursor: z.string().regex(CURSOR_FORM),
   /**
-   * The greater one wins. A replay sets it to its time in ms, so the last replay counts. A webhook that starts without
-   * a cursor has the negative time, so it yields to any older record that turns up.
+   * The greater one wins. A replay sets it to its time in ms, so the last replay counts. A new chain's record
+   * has the negative time, so it yields to any older record that turns up.
    */
   epoch: z.int(),
   /** Orders the records of one epoch. */
   revision: z.int(),
   /** Absent until the sender has taken up the cursor, and while it cannot tell whether entries wait. */
-  status: z.object({ entries: z.int(), blocks: z.int(), since: time.optional(), isFailing: z.boolean() }).optional(),
+  status: z
+    .object({
+      entries: z.int(),
+      blocks: z.int(),
+      since: time.optional(),
+      isFailing: z.boolean(),
+      isStopped: z.boolean(),
+    })
+    .optional(),
   lastError: webhookError.optional(),
 });
 export type WebhookRecord = z.infer<typeof recordSchema>;
@@ -75,7 +83,7 @@ export function forgetStatus(records: Records, name: string): void {
 export const hasEpoch = (copy: Records, name: string, { epoch }: WebhookRecord): boolean =>
   (copy.get(name)?.epoch ?? Number.NEGATIVE_INFINITY) >= epoch;
 
-/** Records on the own volume. They are not in the store, which a restore of the chain replaces. */
+/** The records of a gateway that has no Lease. */
 export class RecordFile {
   /** Senders replace their records here. */
   readonly records: Records = new Map();
@@ -87,7 +95,7 @@ export class RecordFile {
     this.path = path;
   }
 
-  /** Rejects if the file exists but is no readable JSON: without its cursor a webhook would skip its backlog. */
+  /** Rejects if the file exists but is no readable JSON: saving would destroy what is left of it. */
   async load(): Promise<void> {
     const unlessAbsent = (error: NodeJS.ErrnoException) => (error.code === "ENOENT" ? "{}" : Promise.reject(error));
     const text = await readFile(this.path, "utf8").catch(unlessAbsent);

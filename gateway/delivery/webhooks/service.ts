@@ -21,8 +21,6 @@ import { createSlots } from "./slots.ts";
 interface PushedChain
   extends Pick<PushOptions, "scopeOf" | "recent" | "tracing" | "readFeed" | "seesChain" | "shard" | "log" | "signal"> {
   readonly name: string;
-  /** A new webhook gets the entries after this block; if undefined, all. */
-  readonly startHeight: number | undefined;
   readonly answersOf: (bic: string) => RequestPushOptions["onAnswer"];
 }
 
@@ -43,12 +41,11 @@ const REPLAY_MS = { timeout: 10_000, interval: 100 };
 export class Webhooks {
   private readonly options: WebhookOptions;
   private readonly banks: ReturnType<typeof banksOf>;
-  /** The feeds that every gateway has, and one pushes. */
-  private readonly sharedFeeds: readonly PushedFeed[];
-  private readonly shared: RecordFile;
-  /** Every gateway pushes the reports that only it has. */
-  private readonly local: RecordFile;
+  private readonly feeds: readonly PushedFeed[];
+  private readonly records: Records;
+  /** One of these two keeps the records, unless no bank has a feed pushed. */
   private readonly lease: WebhookLease | undefined;
+  private readonly file: RecordFile | undefined;
   /** By BIC. Every gateway posts undecided requests, so each knows of a failure. */
   private readonly requestErrors = new Map<string, WebhookError>();
   private readonly chains = new Map<string, PushedChain>();
@@ -62,11 +59,10 @@ export class Webhooks {
     const client = config.webhookLease && createLeaseClient(config.webhookLease);
     this.options = options;
     this.banks = banksOf(config);
-    this.sharedFeeds = ["feed", "chain-reports", ...options.nettingFeeds];
-    this.shared = new RecordFile(join(config.dataDir, "webhook-cursors.json"));
-    this.local = new RecordFile(join(config.dataDir, "local-webhook-cursors.json"));
-    this.lease =
-      client && new WebhookLease({ client, records: this.shared.records, seesChain, seesAllChains, metrics, log });
+    this.feeds = ["feed", "reports", ...options.nettingFeeds];
+    this.file = client || !config.dataDir ? undefined : new RecordFile(join(config.dataDir, "webhook-cursors.json"));
+    this.records = this.file?.records ?? new Map();
+    this.lease = client && new WebhookLease({ client, records: this.records, seesChain, seesAllChains, metrics, log });
   }
 
   /** Pushes this chain's entries too, from now on. */
@@ -77,37 +73,29 @@ export class Webhooks {
 
   /** Runs until the gateway stops. */
   async run(): Promise<void> {
-    const { shared, local, lease } = this;
+    const { file, lease } = this;
     const { signal } = this.options;
     if (this.banks.size === 0) return;
     signal.addEventListener("abort", this.joined.notify, { once: true });
     if (this.chains.size === 0) await this.joined.wait();
     if (signal.aborted) return;
-    await Promise.all([shared.load(), local.load()]);
-    const save = () => Promise.all([shared.save(), local.save()]);
+    await file?.load();
     async function saveRepeatedly(): Promise<void> {
-      for (; !signal.aborted; await sleep(SAVE_INTERVAL_MS, signal)) await save();
+      for (; file && !signal.aborted; await sleep(SAVE_INTERVAL_MS, signal)) await file.save();
     }
-    const pushShared = (until: AbortSignal) => this.push(this.sharedFeeds, shared, until);
     await Promise.all([
       ...this.banks.keys().map((bic) => this.ask(bic)),
-      lease ? lease.run(pushShared, signal) : pushShared(signal),
-      this.push(["local-reports"], local, signal),
+      lease ? lease.run((until) => this.push(until), signal) : this.push(signal),
       saveRepeatedly(),
     ]);
-    await save();
+    await file?.save();
   }
 
   /** Returns the schema `WebhookStatus`; undefined if the bank has no webhook. */
   statusOf(bic: string) {
     const bank = this.banks.get(bic);
     if (bank === undefined) return undefined;
-    const describe = (name: PushedFeed, { records }: RecordFile, hasSender: boolean) =>
-      describeFeed(name, this.recordsOf(records, bic, name), hasSender);
-    const feeds = [
-      ...this.sharedFeeds.map((name) => describe(name, this.shared, this.lease?.isHeld ?? true)),
-      describe("local-reports", this.local, true),
-    ];
+    const feeds = this.feeds.map((name) => describeFeed(name, this.recordsOf(bic, name), this.lease?.isHeld ?? true));
     return {
       maxEntryBytes: bank.maxEntryBytes,
       feeds: bank.url ? feeds : [],
@@ -118,9 +106,9 @@ export class Webhooks {
   /** Moves a webhook to a valid cursor. After "unconfirmed" that may still happen. */
   async replay(bic: string, name: PushedFeed, places: Places): Promise<"stored" | "unconfirmed" | "not-pushed"> {
     const { log, signal } = this.options;
-    if (!this.banks.get(bic)?.url || !this.sharedFeeds.includes(name)) return "not-pushed";
-    const { records } = this.shared;
-    const acknowledged = placesOf(this.recordsOf(records, bic, name));
+    if (!this.banks.get(bic)?.url || !this.feeds.includes(name)) return "not-pushed";
+    const { records } = this;
+    const acknowledged = placesOf(this.recordsOf(bic, name));
     const written = Array.from(places, ([chain, cursor]) => {
       const key = recordName(bic, name, chain);
       const before = records.get(key);
@@ -138,8 +126,7 @@ export class Webhooks {
     log.info({ institution: bic, feed: name, ...cursors }, "a webhook is replayed");
     const end = performance.now() + REPLAY_MS.timeout;
     for (; !signal.aborted && performance.now() < end; await sleep(REPLAY_MS.interval, signal))
-      if (written.every(({ key, record }) => hasEpoch((this.lease ?? this.shared).stored, key, record)))
-        return "stored";
+      if (written.every(({ key, record }) => hasEpoch((this.lease ?? this.file)!.stored, key, record))) return "stored";
     return "unconfirmed";
   }
 
@@ -148,8 +135,8 @@ export class Webhooks {
     return chain !== undefined && !chain.signal.aborted && chain.seesChain();
   }
 
-  private recordsOf(records: Records, bic: string, name: PushedFeed): ChainRecords {
-    return this.options.chainNames().map((chain) => [chain, records.get(recordName(bic, name, chain))]);
+  private recordsOf(bic: string, name: PushedFeed): ChainRecords {
+    return this.options.chainNames().map((chain) => [chain, this.records.get(recordName(bic, name, chain))]);
   }
 
   /** Runs the work on every chain, also on those that are added later, until the signal aborts. */
@@ -168,23 +155,30 @@ export class Webhooks {
     await Promise.all(running);
   }
 
-  private push(names: readonly PushedFeed[], { records }: RecordFile, until: AbortSignal) {
+  private push(until: AbortSignal) {
+    const { records, feeds } = this;
     const { metrics } = this.options;
     const receivers = [...this.banks.values()].flatMap(({ url, ...bank }) => (url ? { ...bank, url } : []));
     const pushOne = (receiver: PushOptions["receiver"], name: PushedFeed) => {
-      const places = () => placesOf(this.recordsOf(records, receiver.bic, name));
-      const feed = { receiver, name, records, metrics, places, withSlot: createPushSlots() };
-      // To a webhook that has run before, a chain without a record is a new one, all of whose entries are due.
+      const places = () => placesOf(this.recordsOf(receiver.bic, name));
+      const feed = {
+        receiver,
+        name,
+        records,
+        metrics,
+        places,
+        isStarted: () => places().size > 0,
+        withSlot: createPushSlots(),
+      };
       const own = [...records.keys()].filter((key) => `${key}/`.startsWith(`${receiver.bic}/${name}/`));
       // What an earlier sender knew says nothing of a chain that this one cannot read.
       for (const key of own) forgetStatus(records, key);
       return this.onEachChain(AbortSignal.any([until]), async (chain) => {
-        const startHeight = own.length === 0 ? chain.startHeight : 0;
-        await runAsInstitution(`${receiver.bic} feeds`, () => pushFeed({ ...chain, ...feed, startHeight }));
+        await runAsInstitution(`${receiver.bic} feeds`, () => pushFeed({ ...chain, ...feed }));
         if (!until.aborted) forgetStatus(records, recordName(receiver.bic, name, chain.name));
       });
     };
-    return Promise.all(receivers.flatMap((receiver) => names.map((name) => pushOne(receiver, name))));
+    return Promise.all(receivers.flatMap((receiver) => feeds.map((name) => pushOne(receiver, name))));
   }
 
   private async ask(bic: string): Promise<void> {
@@ -235,11 +229,12 @@ function describeFeed(name: PushedFeed, records: ChainRecords, hasSender: boolea
   const places = placesOf(records);
   const errors = records.flatMap(([, record]) => record?.lastError ?? []);
   const known = {
-    feed: name === "chain-reports" ? "reports" : name,
+    feed: name,
     cursor: places.size > 0 ? joinPlaces(places) : undefined,
     lastError: errors.sort((a, b) => a.time.localeCompare(b.time)).at(-1),
   };
   const all = records.flatMap(([, record]) => record?.status ?? []);
+  if (hasSender && places.size === 0) return { ...known, state: "stopped" };
   if (!hasSender || all.length < records.length) return { ...known, state: "unknown" };
   const isFailing = all.some((status) => status.isFailing);
   const backlog = {
@@ -247,6 +242,7 @@ function describeFeed(name: PushedFeed, records: ChainRecords, hasSender: boolea
     blocks: all.reduce((sum, { blocks }) => sum + blocks, 0),
     since: all.map(({ since }) => since).sort()[0],
   };
+  if (all.some((status) => status.isStopped)) return { ...known, state: "stopped", backlog };
   if (isFailing) return { ...known, state: "failing", backlog };
   return { ...known, state: backlog.entries + backlog.blocks > 0 ? "behind" : "current", backlog };
 }

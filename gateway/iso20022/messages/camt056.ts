@@ -1,10 +1,9 @@
 /** camt.056: requests to cancel payments that wait, or to return those that have settled. */
 import { ASSIGNMENT, NO_ASSIGNEE, noticeList, noticeTransaction, noticeType, UNROUTED } from "../case-messages.ts";
 import { AGENTS, group, reason, text, within } from "../field-mapping.ts";
-import type { CreditTransfer, OrderType } from "../message-type.ts";
-import { type OriginalPayment, originalOf } from "../original-payment.ts";
+import type { OrderType } from "../message-type.ts";
+import type { OriginalPayment } from "../original-payment.ts";
 import { type IdProfile, idsOf, type PaymentIds } from "../payment-ids.ts";
-import type { StatusReport, TransactionStatus } from "../writers/pacs002-status.ts";
 import { idOfRtrId } from "./pacs004.ts";
 import { institutionTransferIds } from "./pacs009.ts";
 
@@ -39,14 +38,4 @@ export function idsOfOriginal(bank: IdProfile, original: OriginalPayment): Payme
   const { version = "", transactionId, debtorAgent } = original;
   if (version.startsWith("pacs.004")) return { uetr: transactionId && idOfRtrId(bank, transactionId, debtorAgent) };
   return (version.startsWith("pacs.009") ? institutionTransferIds : idsOf)(bank, original);
-}
-
-/** Adds what only the document says about each recalled payment. */
-export function withRecalled(report: StatusReport, { group, transactions }: CreditTransfer): StatusReport {
-  const listed = report.transactions.map((one, at): TransactionStatus => {
-    const { caseId = group.caseId, originalCreationTime: creationTime } = transactions[at]!;
-    const assigner = group.instructingAgent;
-    return { ...one, recalled: { ...originalOf(group, transactions[at]), creationTime, caseId, assigner } };
-  });
-  return { ...report, transactions: listed };
 }

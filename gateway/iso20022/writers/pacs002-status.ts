@@ -6,12 +6,12 @@ import type { Version } from "../document.ts";
 import { agentXml, bodyOf, messageIdXml } from "../envelope.ts";
 import { escapeXml, optionalXml, xmlText } from "../escape.ts";
 import { formatTime } from "../field-validation.ts";
-import type { OriginalPayment } from "../original-payment.ts";
+import type { Recalled } from "../private-fields.ts";
 import { isUetr } from "../uetr.ts";
 
 /**
- * The ISO external status codes that this gateway reports: ACTC accepted (its batches are durable), ACSP ordered, ACSC
- * settled, PDNG waiting in the ledger, PART some payments refused or rejected, RJCT rejected.
+ * The ISO external status codes that this gateway reports: ACSC settled, PDNG waiting in the ledger, PART some payments
+ * rejected, RJCT rejected. ACSP is for a netted payment that waits for its cycle, and ACTC for a dry run that passes.
  */
 export type Status = "ACTC" | "ACSP" | "PDNG" | "ACSC" | "PART" | "RJCT";
 
@@ -43,8 +43,8 @@ export interface TransactionStatus {
   readonly creditorStatus?: "ACWP" | undefined;
   /** `GROUP/NUMBER` of the netting cycle that settled it. */
   readonly cycle?: string | undefined;
-  /** In the response to a recall: what its document says about the original. */
-  readonly recalled?: OriginalPayment & Readonly<Record<"creationTime" | "caseId" | "assigner", string | undefined>>;
+  /** For a recall: what its document says about the original. */
+  readonly recalled?: Recalled | undefined;
   /** What could not be checked, in at most 105 characters. */
   readonly note?: string | undefined;
 }
@@ -56,12 +56,7 @@ export interface StatusReport {
   readonly time: number;
   /** Name and version of the original; undefined when it could not be read. */
   readonly version: Version | undefined;
-  readonly original: {
-    readonly messageId: string | undefined;
-    readonly creationTime: string | undefined;
-    readonly numberOfTransactions: string | undefined;
-    readonly controlSum: string | undefined;
-  };
+  readonly original: { readonly messageId: string | undefined; readonly creationTime?: string | undefined };
   readonly status: Status;
   /** It lists only some of the file's payments, so it has no `GrpSts`, which a bank would apply to the others too. */
   readonly isExcerpt?: boolean;
@@ -90,8 +85,6 @@ export function groupReportXml(report: StatusReport, to: Recipient | undefined):
   const start =
     headerXml(report, to, to && agentXml("InstdAgt", to.agent)) +
     `<OrgnlGrpInfAndSts>${originalXml(original, report.version)}` +
-    optionalXml("OrgnlNbOfTxs", original.numberOfTransactions) +
-    optionalXml("OrgnlCtrlSum", original.controlSum) +
     (report.isExcerpt ? "" : `<GrpSts>${statusFor(report.status, to)}</GrpSts>`) +
     (report.reasons.length > 0 ? report.reasons.map((reason) => reasonXml(reason, to?.profile)).join("") : "") +
     `${noteXml(report.note)}</OrgnlGrpInfAndSts>`;

@@ -111,7 +111,7 @@ describe("a return", () => {
         await it.post(writeReturn({ ...original, amount: "1.00" }, { time: now }), { "x-institution": payee }),
       );
     expect([await answerTo(first), it.gateway.store.hasOpen()]).toEqual(["ACTC", false]);
-    it.swarm.settlesAwaited = false;
+    it.swarm.settlesAtOnce = "none";
     expect([await answerTo({ uetr: uetrAt(9) }), it.gateway.store.hasOpen()]).toEqual(["ACTC", true]);
   });
 

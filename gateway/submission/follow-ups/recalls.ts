@@ -1,27 +1,39 @@
 /**
  * Judges recalls, and the answers of a payment's receiver. A recall that is forwarded becomes a notice. One that the
  * gateway resolves itself becomes a refused record, so that every gateway gives the same answer from then on.
+ * `CNCL` is said only of an attempt that the chain has ended. `NOOR` stops nothing.
  */
-import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
+
 import { messageIdHash } from "../../../protocol/codec/payment-message.ts";
 import { isPending, isRejection, receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { decisionIdHash } from "../../chain/decision-ids.ts";
-import { isMessageKnown, readSettledMessage } from "../../chain/message-lookup.ts";
 import { HELD, isAllRejected, UNDER_REVIEW } from "../../chain/message-outcome.ts";
 import { readExecutedHeights } from "../../chain/payment-lookup.ts";
 import { isOfFile } from "../../chain/signed-message-builder.ts";
+import type { Answer } from "../../history/answers.ts";
+import { UNDECIDED } from "../../history/answers.ts";
 import { NO_ASSIGNEE, UNROUTED } from "../../iso20022/case-messages.ts";
+import { DATE_SPAN_MS, endOfDate } from "../../iso20022/field-validation.ts";
 import type { Payment } from "../../iso20022/file-validation.ts";
+import { hasReferences } from "../../iso20022/payment-ids.ts";
 import type { Finding } from "../../iso20022/reason-codes.ts";
+import type { ReportedPayment } from "../../outcomes/message-content.ts";
 import { runCooperatively } from "../../runtime/fair-cpu-scheduler.ts";
 import type { KnownPayment } from "../../search/known-payment.ts";
-import { nameOfPayment, type Original, type Quote } from "../../search/originals.ts";
-import { lookupScopeOf, type PreparedFile, type SubmissionAttempt } from "../attempt.ts";
-import { findIdHashAtOldHome } from "../moves.ts";
-import { replayExecuted } from "../pre-signing-checks.ts";
+import { contradicts, idsOfQuote, nameOfPayment, type Original, type Quote } from "../../search/originals.ts";
+import type { SubmissionAttempt } from "../attempt.ts";
+import { predictReport } from "../predicted-report.ts";
+import type { CheckedFile } from "../refuse-payments.ts";
 import { refusePayments } from "../refuse-payments.ts";
-import { declineFile, type FileResult, NOT_EXECUTED_YET, UNDECIDED } from "../submission-results.ts";
-import { createNumberCheck, NO_ORIGINAL_YET, type Originals, readAllFollowUps, tieTo } from "./traced-file.ts";
+import { declineFile, type FileResult } from "../submission-results.ts";
+import {
+  CONTRADICTION,
+  createNumberCheck,
+  NO_ORIGINAL_YET,
+  type Originals,
+  readAllFollowUps,
+  tieTo,
+} from "./traced-file.ts";
 
 const CANCELLED = receiptCode("cancelled");
 const DUPLICATE_PENDING = receiptCode("duplicate-pending");
@@ -32,12 +44,13 @@ const RESOLVED = {
   cancelled: resolved("CNCL", "the payment was cancelled while it waited"),
   unpaid: resolved("CNCL", "the payment has ended unpaid already, and will not settle"),
   returned: resolved("ARDT", "the whole amount has been returned"),
-  none: resolved("NOOR", "no payment of yours with these references is known"),
-  several: resolved("NOOR", "several payments have these references; quote the UETR or OrgnlMsgId"),
-  replaced: resolved(
+  none: resolved(
     "NOOR",
-    "that attempt has ended, and another waits under another MsgId: name that one to cancel it",
+    "no such payment of yours has been executed. One may yet be: withdraw its file, or recall it again",
   ),
+  several: resolved("NOOR", "several payments have these references; quote the UETR or OrgnlMsgId"),
+  replaced: resolved("NOOR", "the payment waits under another MsgId than OrgnlMsgId: name that one to cancel it"),
+  unnamed: resolved("NOOR", "an attempt was rejected, but another may yet pay: name the rejected one in OrgnlMsgId"),
 };
 
 const COPY = resolved("DU03", "another recall has this CxlId");
@@ -51,17 +64,14 @@ const UNDER_REVIEW_DECLINE = {
 const mayBeCancelled = (found: Original): found is KnownPayment =>
   typeof found === "object" && found.pending !== undefined && isPending(found.code) && found.code !== HELD;
 
-/** Returns whether the recall names an earlier attempt that has ended. A copy of the waiting one stands for that. */
-async function namesOtherAttempt(
-  attempt: SubmissionAttempt,
-  { messageId }: Quote,
-  { messageIdHash: idHash }: KnownPayment,
-) {
-  if (messageId === undefined || (await runCooperatively(isOfFile(idHash!, messageId)))) return false;
-  const scope = lookupScopeOf(attempt);
-  const isKnown = await isMessageKnown(scope, messageIdHash(messageId));
-  const named = isKnown && (await readSettledMessage(scope, messageIdHash(messageId)));
-  return named && !("outcome" in named && named.outcome.reasons.includes(DUPLICATE_PENDING));
+/**
+ * Returns whether the recall names another attempt than the waiting one. That may yet be executed, and would then pay
+ * in place of the cancelled one. An executed copy of the waiting one stands for that. Undefined: not known.
+ */
+async function namesOtherAttempt({ history }: SubmissionAttempt, { messageId }: Quote, waiting: KnownPayment) {
+  if (messageId === undefined || (await runCooperatively(isOfFile(waiting.messageIdHash!, messageId)))) return false;
+  const named = await history.findMessage(messageIdHash(messageId));
+  return named && !(typeof named === "object" && named.outcome.reasons.includes(DUPLICATE_PENDING));
 }
 
 /** Cancels the payment if it waits. Returns the recall's resolution, or else the payment as it is now; undefined: not known. */
@@ -73,17 +83,13 @@ async function cancel(
   // The ledger executes this id once, so a recall that is resent after a crash never cancels a replacement.
   const { sender: _, ...quoted } = quote;
   const idHash = decisionIdHash(JSON.stringify([attempt.messageId, quoted]));
-  const old = await findIdHashAtOldHome(attempt, toHex(idHash));
-  if (old && "kind" in old) return undefined;
-  const scope = lookupScopeOf(old ?? attempt);
-  const wasSent = old !== undefined || (await isMessageKnown(scope, idHash));
-  const earlier = wasSent && (await readSettledMessage(scope, idHash));
+  const earlier = await attempt.history.findMessage(idHash);
   if (earlier === undefined) return undefined;
-  if (earlier && "outcome" in earlier && !isAllRejected(earlier.outcome)) return RESOLVED.cancelled;
+  if (typeof earlier === "object" && !isAllRejected(earlier.outcome)) return RESOLVED.cancelled;
   if (!mayBeCancelled(found)) return found;
   // A bank leaves a home only when nothing of it waits there, so this answer is stale.
   if (found.shard !== undefined && found.shard !== attempt.directory.name) return undefined;
-  const isReplaced = earlier !== false || (await namesOtherAttempt(attempt, quote, found));
+  const isReplaced = earlier !== "none" || (await namesOtherAttempt(attempt, quote, found));
   if (isReplaced !== false) return isReplaced && RESOLVED.replaced;
   if (attempt.file.isDryRun) return RESOLVED.cancelled;
   const decision = { pendingId: found.pending!.id, record: found.record, verdict: "cancel" } as const;
@@ -91,9 +97,60 @@ async function cancel(
   return end && (end.code === CANCELLED ? RESOLVED.cancelled : { ...found, code: end.code, height: end.height });
 }
 
+const looksUnpaid = (state: Finding | Original): boolean =>
+  state === "none" ||
+  state === "forgotten" ||
+  (typeof state === "object" && "record" in state && isRejection(state.code));
+
+type Unpaid = KnownPayment | "none" | "forgotten";
+
+/** The status of each file that a document's recalls name. */
+type NamedFiles = Map<string, Promise<Answer>>;
+
+/**
+ * A lookup that finds no live payment proves nothing, since an attempt may be on its way. So `CNCL` needs the named
+ * attempt's rejection, and then a read that finds its payment unpaid. Undefined: not known.
+ */
+async function confirmUnpaid(
+  { history }: SubmissionAttempt,
+  quote: Quote,
+  found: Unpaid,
+  files: NamedFiles,
+): Promise<Finding | "none" | "forgotten" | undefined> {
+  const unconfirmed = typeof found === "string" ? found : RESOLVED.unnamed;
+  const { messageId } = quote;
+  if (messageId === undefined) return unconfirmed;
+  if (!files.has(messageId))
+    files.set(
+      messageId,
+      history.fileStatus(messageId, () => true),
+    );
+  const file = await files.get(messageId)!;
+  if (file.kind === "unavailable") return undefined;
+  if (file.kind !== "reported") return file.kind === "absent" && found !== "forgotten" ? "none" : "forgotten";
+
+  const { report, payments = [] } = file;
+  const quoted = { ...quote, uetr: undefined, debtorAgent: undefined };
+  const isNamed = (one: ReportedPayment) =>
+    quote.uetr === undefined ? hasReferences(one, quoted) : quote.uetr === (one.statedUetr ?? one.uetr);
+  const places = [...payments.keys().filter((at) => isNamed(payments[at]!))];
+  // The recall was looked up before the file's block.
+  if (places.some((at) => report.transactions[at]!.status !== "RJCT")) return found === "forgotten" ? found : undefined;
+  if (places.some((at) => contradicts(quote, payments[at]!))) return CONTRADICTION;
+  const ids: readonly ReportedPayment[] =
+    report.reasons.length > 0 ? idsOfQuote(history.view, quote) : places.map((at) => payments[at]!);
+  if (ids.length === 0) return unconfirmed;
+  const sinceOf = ({ valueDate }: ReportedPayment) => (valueDate ? endOfDate(valueDate) : report.time) - DATE_SPAN_MS;
+  const verdicts = await history.wasSettled(
+    ids.map((one) => ({ ...one, since: sinceOf(one) })),
+    true,
+  );
+  return verdicts && (verdicts.every((verdict) => verdict === "not-settled") ? RESOLVED.unpaid : "forgotten");
+}
+
 /** The ledger answers DU03 to a recall whose `CxlId` is used up, so that must cancel nothing. */
 async function findCopies(attempt: SubmissionAttempt, recalls: readonly Payment[]) {
-  const isUsed = await readExecutedHeights(lookupScopeOf(attempt), recalls, (_, height) => Number(height !== 0));
+  const isUsed = await readExecutedHeights(attempt.history.view, recalls, (_, height) => Number(height !== 0));
   return (
     isUsed && recalls.map(({ uetr }, at) => isUsed[at] === 1 || recalls.findIndex((one) => one.uetr === uetr) < at)
   );
@@ -101,26 +158,25 @@ async function findCopies(attempt: SubmissionAttempt, recalls: readonly Payment[
 
 export async function judgeRecalls(
   attempt: SubmissionAttempt,
-  valid: PreparedFile,
+  valid: CheckedFile,
   originals: Originals,
-): Promise<PreparedFile | FileResult> {
+): Promise<CheckedFile | FileResult> {
   const { options, client, messageId } = attempt;
-  // Nothing may be cancelled for a document whose id is used up.
-  const isUsed = await isMessageKnown(lookupScopeOf(attempt), messageIdHash(messageId));
-  if (isUsed !== false) return isUsed ? ((await replayExecuted(attempt)) ?? NOT_EXECUTED_YET) : UNDECIDED;
-  const named = valid.checked.payments.map(({ index }) => originals.get(index)!);
+  const named = valid.payments.map(({ index }) => originals.get(index)!);
   if (named.some(({ found }) => typeof found === "object" && found.code === UNDER_REVIEW))
     return declineFile(options.now(), messageId, UNDER_REVIEW_DECLINE);
-  const isCopy = await findCopies(attempt, valid.checked.payments);
+  const isCopy = await findCopies(attempt, valid.payments);
   if (isCopy === undefined) return UNDECIDED;
+  const files: NamedFiles = new Map();
   const states = await Promise.all(
-    named.map(({ quote, found }, at) => (isCopy[at] ? COPY : cancel(attempt, quote, found))),
+    named.map(async ({ quote, found }, at) => {
+      const state = isCopy[at] ? COPY : await cancel(attempt, quote, found);
+      return state && looksUnpaid(state) ? confirmUnpaid(attempt, quote, state as Unpaid, files) : state;
+    }),
   );
   if (states.includes(undefined)) return UNDECIDED;
 
-  const live = states.filter(
-    (one): one is KnownPayment => typeof one === "object" && "record" in one && !isRejection(one.code),
-  );
+  const live = states.filter((one): one is KnownPayment => typeof one === "object" && "record" in one);
   const [returns, recalls] = await Promise.all([
     readAllFollowUps(attempt, live, "return"),
     readAllFollowUps(attempt, live, "recall"),
@@ -129,17 +185,23 @@ export async function judgeRecalls(
   const checkNumber = await createNumberCheck(attempt, valid);
   function judge(payment: Payment, at: number): Finding | Payment {
     const original = states[at]!;
+    if (original === "contradictory") return CONTRADICTION;
     if (original === "several" || (original === "none" && !client.allowUnknownOriginals)) return RESOLVED[original];
     // The other bank may know what is no longer known here.
     if (typeof original === "string") return payment.creditorAccount === UNROUTED ? NO_ASSIGNEE : payment;
     if (!("record" in original)) return original;
-    if (isRejection(original.code)) return RESOLVED.unpaid;
     if (isReturned(original, returns!.get(nameOfPayment(original))!)) return RESOLVED.returned;
     const before = recalls!.get(nameOfPayment(original))!;
     if (before === "forgotten") return tieTo(payment, original, "recall");
     return checkNumber(original, before.length) ?? tieTo(payment, original, "recall", before.length);
   }
-  return { ...valid, checked: await runCooperatively(refusePayments(valid.checked, judge)) };
+  const judged = await runCooperatively(refusePayments(valid, judge));
+  const has = (code: string) => judged.refused.some(({ finding }) => finding.code === code);
+  // A document that has done nothing keeps its id free, so that it is judged anew when it is resent.
+  const isIdle = judged.payments.length === 0 && has("NOOR") && !has("CNCL");
+  return isIdle
+    ? { kind: "no-original", report: await runCooperatively(predictReport(attempt, judged, options.recent.time)) }
+    : judged;
 }
 
 function isReturned(original: KnownPayment, followUps: readonly KnownPayment[] | "forgotten"): boolean {
@@ -150,9 +212,9 @@ function isReturned(original: KnownPayment, followUps: readonly KnownPayment[] |
 /** An answer is always delivered: it may say that no such payment came. It is tied where one did. */
 export async function judgeAnswers(
   attempt: SubmissionAttempt,
-  valid: PreparedFile,
+  valid: CheckedFile,
   originals: Originals,
-): Promise<PreparedFile | FileResult> {
+): Promise<CheckedFile | FileResult> {
   const isPaid = (found: Original): found is KnownPayment => typeof found === "object" && found.code === 0;
   const paid = originals
     .values()
@@ -161,11 +223,11 @@ export async function judgeAnswers(
   const answers = await readAllFollowUps(attempt, paid, "answer");
   if (answers === undefined) return NO_ORIGINAL_YET;
   const checkNumber = await createNumberCheck(attempt, valid);
-  const payments = valid.checked.payments.map((payment) => {
+  const payments = valid.payments.map((payment) => {
     const { found } = originals.get(payment.index)!;
     const before = isPaid(found) && answers.get(nameOfPayment(found));
     if (!isPaid(found) || typeof before !== "object" || checkNumber(found, before.length)) return payment;
     return tieTo(payment, found, "answer", before.length);
   });
-  return { ...valid, checked: { ...valid.checked, payments } };
+  return { ...valid, payments };
 }

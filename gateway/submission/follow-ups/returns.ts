@@ -1,4 +1,5 @@
 /** Judges the returns of a file. The ledger cannot: they come long after it has forgotten their payments. */
+
 import { currencyByNumber } from "../../../protocol/ledger/state/accounts/currencies.ts";
 import { isPending, isRejection } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { type Payment, pathOf } from "../../iso20022/file-validation.ts";
@@ -6,16 +7,25 @@ import { formatMinorUnits } from "../../iso20022/money.ts";
 import type { Finding } from "../../iso20022/reason-codes.ts";
 import { profileOf } from "../../iso20022/rulebook.ts";
 import { uuidToBytes } from "../../iso20022/uetr.ts";
-import { lookUpAll } from "../../outcomes/reconciliation.ts";
+import { lookUpAll } from "../../runtime/concurrent-lookups.ts";
+import { runCooperatively } from "../../runtime/fair-cpu-scheduler.ts";
 import { isPaidOrPending } from "../../search/follow-ups.ts";
 import { isTransfer, type KnownPayment } from "../../search/known-payment.ts";
 import { isFromOtherBank, nameOfPayment, type Original, type Quote } from "../../search/originals.ts";
 import { withFields } from "../../search/scan.ts";
-import { type PreparedFile, type SubmissionAttempt, searchScopeOf } from "../attempt.ts";
-import { applyCheck, replayExecuted } from "../pre-signing-checks.ts";
+import type { SubmissionAttempt } from "../attempt.ts";
+import type { CheckedFile, PaymentCheck } from "../refuse-payments.ts";
+import { refusePayments } from "../refuse-payments.ts";
 import { declineFile, type FileResult } from "../submission-results.ts";
 import { judgeReturn, type Return, type ReturnVerdict } from "./return-rules.ts";
-import { createNumberCheck, NO_ORIGINAL_YET, type Originals, readAllFollowUps, tieTo } from "./traced-file.ts";
+import {
+  CONTRADICTION,
+  createNumberCheck,
+  NO_ORIGINAL_YET,
+  type Originals,
+  readAllFollowUps,
+  tieTo,
+} from "./traced-file.ts";
 
 const UNCHECKED = "no original payment is known here, so the amount was not compared";
 const NOT_ADDED_UP = "earlier returns of this payment are no longer known, so they were not added up";
@@ -27,6 +37,7 @@ const FAULTS = {
   none: noOriginal("no payment with these references has reached you from this bank"),
   forgotten: noOriginal("no such payment is known any more; quote its UETR, or its TxId and settlement date"),
   several: noOriginal("several payments have these references; quote the UETR, or the MsgId of the delivery"),
+  contradictory: CONTRADICTION,
   unpaid: noOriginal("the original payment is still pending or was rejected, so there is nothing to return"),
   "no-transfer": noOriginal("only a pacs.008 or a pacs.009 can be returned"),
   "other-bank": { code: "AGNT", element: "InstdAgt", message: "another bank made this payment, and gets its return" },
@@ -70,11 +81,11 @@ function findingOf(verdict: ReturnVerdict<Earlier>, currency: number): Finding |
 
 /** Returns what each return is tied to, by its position; undefined while a source does not answer. */
 async function traceAll(attempt: SubmissionAttempt, originals: Originals) {
-  const scope = searchScopeOf(attempt);
+  const scope = attempt.history.view;
   async function trace(quote: Quote, found: Original): Promise<Traced | undefined> {
     if (typeof found === "object" && found.code === 0 && isTransfer(found.record))
       return attempt.client.screening ? withFields(scope, found) : found;
-    if (found === "several") return found;
+    if (found === "several" || found === "contradictory") return found;
     const isOfOtherBank = await isFromOtherBank(scope, quote);
     if (isOfOtherBank !== false) return isOfOtherBank && "other-bank";
     if (typeof found === "string") return found;
@@ -86,9 +97,9 @@ async function traceAll(attempt: SubmissionAttempt, originals: Originals) {
 
 export async function judgeReturns(
   attempt: SubmissionAttempt,
-  valid: PreparedFile,
+  valid: CheckedFile,
   originals: Originals,
-): Promise<PreparedFile | FileResult> {
+): Promise<CheckedFile | FileResult> {
   const { options, client, messageId, transfer } = attempt;
   const traced = await traceAll(attempt, originals);
   const paid = traced?.values().filter((one) => typeof one === "object");
@@ -119,15 +130,16 @@ export async function judgeReturns(
     if (known === "forgotten") return { ...tieTo(payment, original, "return"), note: NOT_ADDED_UP };
     return tieTo(payment, original, "return", before.length);
   }
-  const verdicts = valid.checked.payments.map(judge);
+  const verdicts = valid.payments.map(judge);
 
   // Neither a rejection nor a payment would be true of it while the other one waits.
   if (repeatsPending !== undefined) {
     const description = `nothing was executed: transaction ${repeatsPending + 1} repeats a return that is pending`;
-    return (await replayExecuted(attempt)) ?? declineFile(options.now(), messageId, { reason: "PENDING", description });
+    return declineFile(options.now(), messageId, { reason: "PENDING", description });
   }
-  return applyCheck(attempt, valid, ({ index }, at) => {
+  const check: PaymentCheck = ({ index }, at) => {
     const verdict = verdicts[at]!;
     return "code" in verdict ? { ...verdict, element: pathOf(transfer, index, verdict.element) } : verdict;
-  });
+  };
+  return runCooperatively(refusePayments(valid, check));
 }

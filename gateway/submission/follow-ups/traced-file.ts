@@ -5,13 +5,14 @@ import { unavailable } from "../../chain/chains.ts";
 import type { Payment } from "../../iso20022/file-validation.ts";
 import type { FollowUpKind } from "../../iso20022/message-type.ts";
 import type { Finding } from "../../iso20022/reason-codes.ts";
-import { lookUpAll } from "../../outcomes/reconciliation.ts";
+import { lookUpAll } from "../../runtime/concurrent-lookups.ts";
 import { runCooperatively } from "../../runtime/fair-cpu-scheduler.ts";
 import { readFollowUps, sequenceOf } from "../../search/follow-ups.ts";
 import type { KnownPayment } from "../../search/known-payment.ts";
 import { nameOfPayment, type Original, type Quote } from "../../search/originals.ts";
-import { type PreparedFile, type SubmissionAttempt, searchScopeOf, signingKeysOf } from "../attempt.ts";
-import { buildUnsignedMessages } from "../pre-signing-checks.ts";
+import { type SubmissionAttempt, signingKeysOf } from "../attempt.ts";
+import { buildUnsignedMessages } from "../ledger-route.ts";
+import type { CheckedFile } from "../refuse-payments.ts";
 
 /** By the position of a valid transaction in its file. */
 export type Originals = ReadonlyMap<number, { readonly quote: Quote; readonly found: Original }>;
@@ -20,6 +21,12 @@ export const NO_ORIGINAL_YET = unavailable(
   "the original payment and its returns cannot be looked up now: validators or the archive do not answer, or the search of older payments goes on with the next attempt",
 );
 
+export const CONTRADICTION: Finding = {
+  code: "AG09",
+  element: "OrgnlUETR",
+  message: "the payment with this UETR has other references than those that are quoted",
+};
+
 /** Returns the follow-ups of each of these payments by `nameOfPayment`; undefined while some cannot be read. */
 export async function readAllFollowUps(
   attempt: SubmissionAttempt,
@@ -27,7 +34,7 @@ export async function readAllFollowUps(
   kind: FollowUpKind,
 ) {
   const distinct = new Map(Array.from(payments, (one) => [nameOfPayment(one), one]));
-  const lists = await lookUpAll([...distinct.values()], (one) => readFollowUps(searchScopeOf(attempt), one, kind));
+  const lists = await lookUpAll([...distinct.values()], (one) => readFollowUps(attempt.history.view, one, kind));
   return lists && new Map(distinct.keys().map((name, at) => [name, lists[at]!]));
 }
 
@@ -43,10 +50,11 @@ export function tieTo(payment: Payment, original: KnownPayment, kind: FollowUpKi
  * Returns a check that counts each follow-up of the file against its original's numbers. The parts of a split file are
  * executed in any order, which could leave a gap, so such a file has one follow-up of a payment at most.
  */
-export async function createNumberCheck(attempt: SubmissionAttempt, valid: PreparedFile) {
+export async function createNumberCheck(attempt: SubmissionAttempt, valid: CheckedFile) {
   const [key] = signingKeysOf(attempt);
-  const mayRepeat = key !== undefined && valid.checked.payments.length > 1;
-  const isSplit = mayRepeat && (await runCooperatively(buildUnsignedMessages(attempt, valid, key))).length > 1;
+  const mayRepeat = key !== undefined && valid.payments.length > 1;
+  const isSplit =
+    mayRepeat && (await runCooperatively(buildUnsignedMessages(attempt, valid, key, { expiry: 0 }))).length > 1;
   const inFile = new Map<string, number>();
   return (original: KnownPayment, followUps: number): Finding | undefined => {
     const earlier = inFile.get(nameOfPayment(original)) ?? 0;

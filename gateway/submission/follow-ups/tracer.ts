@@ -6,7 +6,6 @@
 
 import { crc32 } from "node:zlib";
 import { codeIndexOf, referenceOfNumber } from "../../../protocol/codec/follow-up.ts";
-import { isRejection } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { unavailable } from "../../chain/chains.ts";
 import { readExecutedHeights } from "../../chain/payment-lookup.ts";
 import { parseDate } from "../../iso20022/field-validation.ts";
@@ -14,16 +13,14 @@ import type { Payment } from "../../iso20022/file-validation.ts";
 import type { FollowUpKind } from "../../iso20022/message-type.ts";
 import { originalOf } from "../../iso20022/original-payment.ts";
 import { uuidFromBytes } from "../../iso20022/uetr.ts";
-import { runTask, type Task, wait } from "../../runtime/tasks.ts";
+import { runTask, type Task } from "../../runtime/tasks.ts";
 import { nameOfSequence } from "../../search/follow-ups.ts";
 import { ownerOf } from "../../search/known-payment.ts";
-import { findOriginals, idsOfQuote, type Original, type Quote } from "../../search/originals.ts";
+import { findOriginals, type Quote } from "../../search/originals.ts";
 import { awaitNewestBlock } from "../../search/scan.ts";
-import type { FoundPayment } from "../../store/idempotency-store.ts";
-import { isDone } from "../../store/message-state.ts";
-import { awaitBlocks, type PreparedFile, type Route, type SubmissionAttempt, searchScopeOf } from "../attempt.ts";
-import type { RecordedFile } from "../routes/ledger.ts";
-import { type FileResult, NOT_EXECUTED_YET } from "../submission-results.ts";
+import type { SubmissionAttempt } from "../attempt.ts";
+import type { CheckedFile } from "../refuse-payments.ts";
+import type { FileResult } from "../submission-results.ts";
 import { judgeAnswers, judgeRecalls } from "./recalls.ts";
 import { judgeReturns } from "./returns.ts";
 import { NO_ORIGINAL_YET, type Originals } from "./traced-file.ts";
@@ -38,18 +35,19 @@ const NUMBER_TAKEN = unavailable("many returns or recalls of this payment came a
 const JUDGES = { return: judgeReturns, recall: judgeRecalls, answer: judgeAnswers };
 
 /** Returns the file with each transaction tied to its original or refused, or else its result. */
-export type Trace = (valid: PreparedFile) => Promise<PreparedFile | FileResult>;
+export type Trace = (valid: CheckedFile) => Promise<CheckedFile | FileResult>;
 
-/** Runs `accept`, the rest of the pipeline, until the document has not lost a number. */
-export async function acceptFollowUps(
+/** Runs `submit`, the rest of the pipeline, which traces the document anew in each round. */
+export async function withTracer(
   attempt: SubmissionAttempt,
   kind: FollowUpKind,
-  accept: (attempt: SubmissionAttempt, trace: Trace) => Task<FileResult>,
+  submit: (attempt: SubmissionAttempt, trace: Trace) => Task<FileResult>,
 ): Promise<FileResult> {
   const endsAt = performance.now() + PATIENCE_MS;
   const done = Promise.withResolvers<void>();
   let originals: Originals | undefined;
-  async function trace(valid: PreparedFile): Promise<PreparedFile | FileResult> {
+
+  async function trace(valid: CheckedFile): Promise<CheckedFile | FileResult> {
     const isFirst = originals === undefined;
     // A return's original has settled for good. That of a recall may have moved on.
     originals = (kind === "return" && originals) || (await findAll(attempt, kind, valid));
@@ -57,51 +55,24 @@ export async function acceptFollowUps(
     if (isFirst && !attempt.file.isDryRun) await takeTurn(attempt, originals, done.promise);
     return performance.now() > endsAt ? NUMBER_TAKEN : JUDGES[kind](attempt, valid, originals);
   }
-  try {
-    for (;;) {
-      const result = await runTask(accept(attempt, trace));
-      if (result !== NUMBER_TAKEN || performance.now() > endsAt) return result;
-    }
-  } finally {
-    done.resolve();
-  }
+
+  return runTask(submit(attempt, trace)).finally(done.resolve);
 }
 
-async function findAll(attempt: SubmissionAttempt, kind: FollowUpKind, { checked }: PreparedFile) {
+async function findAll(attempt: SubmissionAttempt, kind: FollowUpKind, checked: CheckedFile) {
   const { institution, transfer } = attempt;
-  const scope = searchScopeOf(attempt);
+  const scope = attempt.history.view;
   const quotes = checked.payments.map(({ transaction, creditorAccount }): Quote => {
     const quoted = { ...originalOf(transfer.group, transaction), date: parseDate(transaction.originalDate ?? "") };
     if (kind === "recall") return { ...quoted, sender: institution };
     return { ...quoted, debtorAgent: transaction.creditorAgent, sender: ownerOf(attempt, creditorAccount)! };
   });
-  const isOnItsWay = kind === "recall" ? await awaitAccepted(attempt, quotes) : [];
   // A recall or an answer is forwarded without its original, but a return would be refused for good.
   const documentId = `${attempt.file.isDryRun ? "tried" : "sent"} ${attempt.messageId}`;
   const continuation = kind === "return" ? { scanDeeply: attempt.options.scanDeeply, documentId } : undefined;
   const found = await findOriginals(scope, kind === "recall" ? "sent" : "received", quotes, continuation);
-  const looksUnpaid = (one: Original) => typeof one === "string" || isRejection(one.code);
-  if (found === undefined || found.some((one, at) => isOnItsWay[at] && looksUnpaid(one))) return undefined;
+  if (found === undefined) return undefined;
   return new Map(checked.payments.map(({ index }, at) => [index, { quote: quotes[at]!, found: found[at]! }]));
-}
-
-/** Waits for the blocks of the quoted payments that this gateway has accepted. Returns which still have none. */
-async function awaitAccepted(attempt: SubmissionAttempt, quotes: readonly Quote[]): Promise<readonly boolean[]> {
-  const accepted: (readonly FoundPayment[])[] = [];
-  for (const quote of quotes) accepted.push(await findAccepted(attempt, quote));
-  const listOpen = () => accepted.map((some) => some.some(({ file }) => !isDone(file.parts)));
-  await awaitBlocks(attempt.options, () => !listOpen().includes(true));
-  return listOpen();
-}
-
-async function findAccepted(attempt: SubmissionAttempt, quote: Quote): Promise<readonly FoundPayment[]> {
-  const { uetr, transactionId, endToEndId, instructionId, messageId } = quote;
-  const references =
-    (transactionId ?? endToEndId ?? instructionId) ? { transactionId, endToEndId, instructionId } : { messageId };
-  const queries = uetr === undefined ? [references] : idsOfQuote(searchScopeOf(attempt), quote);
-  const stored = await Promise.all(queries.map((query) => attempt.options.store.search(attempt.institution, query)));
-  // A recall is recorded with the references that it quotes.
-  return stored.flat().filter(({ file, at }) => file.payments[at]!.kind !== attempt.transfer.type.kind);
 }
 
 /** Resolves when no other document of this gateway follows up the first original, and keeps it so until `done`. */
@@ -117,9 +88,9 @@ function takeTurn({ options, institution }: SubmissionAttempt, originals: Origin
 }
 
 /** Numbers come last, since a payment that screening refuses must leave no gap. */
-function withNumbers(kind: FollowUpKind, prepared: PreparedFile): PreparedFile {
+export function withNumbers(kind: FollowUpKind, file: CheckedFile): CheckedFile {
   const last = new Map<string, number>();
-  const payments = prepared.checked.payments.map((payment): Payment => {
+  const payments = file.payments.map((payment): Payment => {
     const { tie, transaction } = payment;
     const codeIndex = codeIndexOf(kind === "answer" ? transaction.status : transaction.reasonCode);
     if (tie?.followUps === undefined) return { ...payment, codeIndex };
@@ -129,37 +100,23 @@ function withNumbers(kind: FollowUpKind, prepared: PreparedFile): PreparedFile {
     const reference = uuidFromBytes(referenceOfNumber(sequence, number));
     return { ...payment, codeIndex, number, occurrence: sequence.occurrence, reference };
   });
-  return { ...prepared, checked: { ...prepared.checked, payments } };
+  return { ...file, payments };
 }
 
-/** Returns a route into the ledger that numbers its payments, and answers only after their block. */
-export function numbering(route: Route, kind: FollowUpKind): Route {
-  return {
-    sign: (attempt, prepared) => route.sign(attempt, withNumbers(kind, prepared)),
-    record: route.record,
-    submit: route.submit,
-    *report(attempt, recorded) {
-      const failure = yield* wait(awaitNumbers(attempt, recorded as RecordedFile));
-      return failure ?? (yield* route.report(attempt, recorded));
-    },
-  };
-}
-
-/** Resolves with undefined once the file is executed. One that has lost a number leaves no outcome to wait for. */
-async function awaitNumbers(attempt: SubmissionAttempt, { signed, state }: RecordedFile) {
-  const { recent, submitTimeoutMs } = attempt.options;
-  const numbered = signed.prepared.checked.payments
-    .filter(({ number }) => number)
-    .map(({ reference }) => ({ reference }));
-  const scope = searchScopeOf(attempt);
+/** Resolves once another follow-up has taken one of the file's numbers, or `isOver`. The ledger would say nothing. */
+export async function awaitLostNumber(
+  { options, history }: SubmissionAttempt,
+  file: CheckedFile,
+  isOver: () => boolean,
+) {
+  const { recent, submitTimeoutMs } = options;
+  const numbered = file.payments.filter(({ number }) => number).map(({ reference }) => ({ reference }));
   const signal = AbortSignal.timeout(submitTimeoutMs);
-  while (numbered.length > 0 && !isDone(state.parts)) {
-    if (signal.aborted) return NOT_EXECUTED_YET;
-    await recent.waitFor(recent.height + 1, signal);
-    if (isDone(state.parts)) break;
-    const taken = await readExecutedHeights(scope, numbered, (_, height) => Number(height !== 0));
-    const hasLost = taken?.includes(1) && (await awaitNewestBlock(scope)) !== undefined && !isDone(state.parts);
-    if (hasLost) return NUMBER_TAKEN;
+  for (let seen = recent.height; !signal.aborted; ) {
+    const taken = await readExecutedHeights(history.view, numbered, (_, height) => Number(height !== 0));
+    if (isOver() || (taken?.includes(1) && (await awaitNewestBlock(history.view)) !== undefined)) return;
+    await recent.waitFor(seen + 1, signal);
+    if (isOver()) return;
+    seen = recent.height;
   }
-  return undefined;
 }

@@ -11,7 +11,14 @@ import { findInstitution } from "../state/lookup.ts";
 import { approveVersion } from "../state/protocol-version.ts";
 import { type ActionContext, type ActionResult, grant, refuse } from "./action-result.ts";
 import { changeAccount, openAccounts } from "./banks/accounts.ts";
-import { addInstitution, changeKeys, routeParties, suspend, updateInstitution } from "./banks/institutions.ts";
+import {
+  addInstitution,
+  changeKeys,
+  routeParties,
+  setSecondReference,
+  suspend,
+  updateInstitution,
+} from "./banks/institutions.ts";
 import { changeShares } from "./banks/share-changes.ts";
 import { changeLearners, rotateSeat, setLearners } from "./membership/validator-set-changes.ts";
 import { admitSite } from "./sites/admission.ts";
@@ -43,7 +50,7 @@ export function applyGovernanceAction(
     case "set-lei":
       return updateInstitution(state, action.bic, { lei: action.lei });
     case "set-second-reference":
-      return updateInstitution(state, action.bic, { secondReference: action.secondReference });
+      return setSecondReference(state, action, now.time);
     case "rotate-institution":
     case "delegate-institution":
       return changeKeys(state, accounts, action, now);

@@ -26,6 +26,8 @@ export interface InstitutionState extends Home {
   readonly suspended: boolean;
   readonly lei?: string | undefined;
   readonly secondReference?: SecondReference | undefined;
+  /** The value before its last change, and that block's time, ms. Earlier payments have their ids by it. */
+  readonly formerReference?: { readonly name: SecondReference; readonly changedAt: number } | undefined;
   /** Agents for which the institution sends and receives payments (`partySchema`). Absent if there are none. */
   readonly reachableParties?: readonly string[] | undefined;
   /** Recent keys, oldest first. Each is valid until block time `until`, ms, and never used again. Absent if none. */

@@ -44,6 +44,8 @@ export interface Settlement {
   readonly finalization: Certificate | undefined;
   /** Has at least the wanted resolutions; by default, all. */
   outcome(height: Height, wanted?: WantedResolutions): Promise<BlockOutcome | undefined>;
+  /** Returns a block's time, ms since the Unix epoch; undefined if the block is not kept here. */
+  timeOf(height: Height): Promise<number | undefined>;
   /** Returns the height of an executed message by institution and id, or by hash, if it is still in memory. */
   heightOfMessage(institution: number, messageIdHash: Uint8Array): Height | undefined;
   heightOfHash(messageHash: Uint8Array): Height | undefined;
@@ -147,9 +149,11 @@ export function createSettlement(options: SettlementOptions): Settlement {
     return read.value;
   }
 
+  const headerOf = async (height: Height) => headers.peek(height) ?? (await store.finalBlock(height))?.block;
+
   /** Returns undefined if the block is not kept here. */
   async function settledBlock(height: Height, wanted?: WantedResolutions): Promise<SettledBlock | undefined> {
-    const block = headers.peek(height) ?? (await store.finalBlock(height))?.block;
+    const block = await headerOf(height);
     const result = await outcome(height, wanted);
     if (!block || !result) return undefined;
     const { view, epoch, time } = block.header;
@@ -226,6 +230,7 @@ export function createSettlement(options: SettlementOptions): Settlement {
       advance();
     },
     outcome,
+    timeOf: async (height) => (await headerOf(height))?.header.time,
     ...heightLookups,
     stream(fromHeight, signal, wanted) {
       const lowest = lowestQueryableHeight(store);

@@ -50,7 +50,7 @@ interface ExecutedMessage {
 export interface Queries
   extends Pick<
     ValidatorServices,
-    "message" | "payment" | "followUp" | "paidAt" | "findPending" | "listPending" | "privatePayload"
+    "message" | "messages" | "payment" | "followUp" | "paidAt" | "findPending" | "listPending" | "privatePayload"
   > {
   /** Returns the executed message with this id; undefined if none is remembered, or its block is gone. */
   executedMessage(institution: number, messageIdHash: Uint8Array): Promise<ExecutedMessage | undefined>;
@@ -95,20 +95,25 @@ export function createQueries(options: QueriesOptions): Queries {
     return location && toHeight(location.height);
   }
 
-  async function executedMessage(institution: number, messageIdHash: Uint8Array): Promise<ExecutedMessage | undefined> {
+  const readOutcome = (height: Height) => settlement.outcome(height, "none");
+
+  async function executedMessage(
+    institution: number,
+    messageIdHash: Uint8Array,
+    read = readOutcome,
+  ): Promise<ExecutedMessage | undefined> {
     // A bundle leaves no id of its own.
     const height = executedAt(institution, messageIdHash) ?? settlement.heightOfMessage(institution, messageIdHash);
-    const block = height === undefined ? undefined : await settlement.outcome(height, "none");
+    const block = height === undefined ? undefined : await read(height);
     const outcome = block && findOutcome(block.messages, { institution, messageIdHash })?.outcome;
     return outcome && { height: block.height, outcome };
   }
 
-  async function message(institution: number, messageIdHash: Uint8Array): Promise<MessageState> {
-    const done = await executedMessage(institution, messageIdHash);
+  async function message(institution: number, messageIdHash: Uint8Array, read = readOutcome): Promise<MessageState> {
+    const done = await executedMessage(institution, messageIdHash, read);
     const stateAt = (height: Height, rejected: number, outcome?: MessageOutcome): MessageState => {
       if (height > settlement.height) return { kind: "ordered", height };
-      const keptFor = options.ledger().idKeptFor(institution, messageIdHash, height);
-      return { kind: "settled", height, outcome, rejected, keptFor };
+      return { kind: "settled", height, outcome, rejected };
     };
     if (done) return stateAt(done.height, done.outcome.payments - done.outcome.settled, done.outcome);
     // Its block may be missing because this validator came by a checkpoint, while a late copy of its batch is held.
@@ -117,6 +122,21 @@ export function createQueries(options: QueriesOptions): Queries {
     const held = index.find(institution, messageIdHash);
     const height = held && state().finalBatches.get(held.batch);
     return height === undefined ? { kind: held ? "pending" : "unknown" } : { kind: "ordered", height };
+  }
+
+  async function messages(institution: number, ids: readonly Uint8Array[]): Promise<readonly MessageState[]> {
+    const states = new Array<MessageState>(ids.length);
+    for (const [height, places] of Map.groupBy(ids.keys(), (at) => executedAt(institution, ids[at]!))) {
+      const time = height === undefined ? undefined : await settlement.timeOf(height);
+      const block = time === undefined ? undefined : await readOutcome(height!);
+      for (const at of places) {
+        const state = await message(institution, ids[at]!, height === undefined ? readOutcome : async () => block);
+        // A message that was executed since the grouping has no time yet, and must not read like a pruned one.
+        const isNew = state.kind === "settled" && state.height !== height;
+        states[at] = isNew ? { kind: "ordered", height: state.height } : ({ ...state, time } as MessageState);
+      }
+    }
+    return states;
   }
 
   /** Finds a payment that used up no id, because it waits or was rejected recently. Searches only memory. */
@@ -168,6 +188,7 @@ export function createQueries(options: QueriesOptions): Queries {
     executedMessage,
     executedAt,
     message,
+    messages,
     async payment(institution, ids) {
       const known = findByIds(options, messageReader, institution, ids);
       if (known) return known;

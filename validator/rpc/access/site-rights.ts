@@ -18,6 +18,7 @@ const siteMethods: ReadonlySet<string> = new Set([
   "WatchSettlements",
   "RequestBlocks",
   "GetMessage",
+  "FindMessages",
   "GetPayment",
   "GetReceivedPayment",
   "FindPayments",

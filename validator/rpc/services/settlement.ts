@@ -69,6 +69,7 @@ export interface ReadServices
   extends Pick<
     ValidatorServices,
     | "message"
+    | "messages"
     | "payment"
     | "followUp"
     | "received"
@@ -366,6 +367,20 @@ function routeLookups(router: ConnectRouter, options: ReadOptions): void {
         if (!exists(institution)) return messageStateMessage({ kind: "unknown" });
         if (!(await mayRead(context, institution, messageIdHash))) throw forbidden("read this message");
         return messageStateMessage(await services().message(institution, messageIdHash));
+      }),
+    ),
+  );
+
+  router.rpc(
+    SettlementService.method.findMessages,
+    calls.unary(({ institution, messageIdHashes: ids }, context) =>
+      withHorizon(services, async () => {
+        if (ids.length > maxPrivateQueries) throw invalid("message_id_hashes", `must be at most ${maxPrivateQueries}`);
+        for (const id of ids) requireLength("message_id_hashes", id, 32);
+        if (!isOperator(context) && !actsFor(context, [institution])) throw forbidden("read these messages");
+        const unknown = () => ids.map(() => ({ kind: "unknown" }) as const);
+        const states = exists(institution) ? await services().messages(institution, ids) : unknown();
+        return { messages: states.map(messageStateMessage) };
       }),
     ),
   );

@@ -77,7 +77,7 @@ export function messageStateMessage(state: MessageState): MessageInitShape<typeo
         state: State.SETTLED,
         height: BigInt(state.height),
         rejected: state.rejected,
-        keptFor: state.keptFor ?? 0,
+        time: BigInt(state.time ?? 0),
         ...(state.outcome && { outcome: outcomeMessage(state.outcome) }),
       };
   }
@@ -106,18 +106,21 @@ export function directoryMessage(directory: Directory): MessageInitShape<typeof 
   const { restored, links, leaders } = directory;
   return {
     chainId: bytesOf(directory.chainId),
-    institutions: directory.institutions.map(({ delegate, home, moves = 0, formerHomes = [], ...institution }) => ({
-      ...institution,
-      ...(home && { home }),
-      moves,
-      formerHomes: formerHomes.map(({ name, leftAt, height }) => ({
-        name,
-        leftAt: BigInt(leftAt),
-        height: BigInt(height),
-      })),
-      reachableParties: [...institution.reachableParties],
-      ...(delegate && { delegate: { ...delegate, limits: [...delegate.limits] } }),
-    })),
+    institutions: directory.institutions.map(
+      ({ delegate, home, moves = 0, formerHomes = [], formerReference: former, ...institution }) => ({
+        ...institution,
+        ...(former && { formerReference: { name: former.name, changedAt: BigInt(former.changedAt) } }),
+        ...(home && { home }),
+        moves,
+        formerHomes: formerHomes.map(({ name, leftAt, height }) => ({
+          name,
+          leftAt: BigInt(leftAt),
+          height: BigInt(height),
+        })),
+        reachableParties: [...institution.reachableParties],
+        ...(delegate && { delegate: { ...delegate, limits: [...delegate.limits] } }),
+      }),
+    ),
     accounts: directory.accounts.map(({ balance: _, debitCap: __, ...account }) => account),
     calendars: Object.entries(directory.calendars ?? {})
       .sort(([a], [b]) => (a < b ? -1 : 1))

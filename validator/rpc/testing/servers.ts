@@ -237,6 +237,7 @@ export function scriptedServices(): Script {
         script.submitted.push({ message, privatePayload, traceparents });
         return script.answerSubmit(message);
       },
+      messages: async (_, ids) => ids.map(() => ({ kind: "unknown" })),
       shed: () => undefined,
       gatherMs: () => 0,
       requestBlocks() {},

@@ -17,6 +17,17 @@ export function updateInstitution(state: ChainState, bic: string, change: Partia
   return grant({ ...state, institutions: state.institutions.with(index, { ...institution, ...change }) });
 }
 
+/** Gateways need the time of a change: for a while they look for copies of payments under the former ids too. */
+export function setSecondReference(
+  state: ChainState,
+  { bic, secondReference }: Required<Pick<InstitutionState, "bic" | "secondReference">>,
+  time: number,
+): ActionResult {
+  const name = state.institutions[findInstitution(state, bic)]?.secondReference ?? "TxId";
+  const former = name !== secondReference && { formerReference: { name, changedAt: time } };
+  return updateInstitution(state, bic, { secondReference, ...former });
+}
+
 export function suspend(state: ChainState, bic: string, time: number): ActionResult {
   const bank = state.institutions[findInstitution(state, bic)] ?? {};
   return updateInstitution(state, bic, { suspended: true, stoppedAt: recordStop(bank, "suspension", time) });

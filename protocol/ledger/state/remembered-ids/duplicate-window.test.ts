@@ -14,15 +14,7 @@ import {
 import { eraBlocks } from "../../trees/receipt-history-tree.ts";
 import type { ActionDocument } from "../governance/action.ts";
 import { receiptOf } from "../receipt-codes.ts";
-import {
-  advanceRetention,
-  dateAt,
-  dayMs,
-  isRemembered,
-  lastCoveredDate,
-  nothingForgotten,
-  openDates,
-} from "./duplicate-window.ts";
+import { advanceRetention, dateAt, dayMs, isRemembered, nothingForgotten, openDates } from "./duplicate-window.ts";
 
 const hour = 3_600_000;
 const namesOf = (codes: Uint8Array) => [...codes].map((code) => receiptOf(code)?.name);
@@ -159,12 +151,4 @@ test("the retention marks of a busy chain stay few", () => {
     marks = advanceRetention(marks, { height: era * eraBlocks, time: era * 60_000 }, windows);
   expect(marks.length).toBeLessThanOrEqual(258);
   expect(20_000 * 60_000 - marks[0].time).toBeLessThan(5 * dayMs + hour);
-});
-
-test("a block's ids cover the dates that were open at the mark with which they go", () => {
-  const noon = Date.UTC(2027, 0, 4, 12);
-  const marks = [...nothingForgotten, { height: eraBlocks, time: noon }] as const;
-  const dates = [1, eraBlocks, eraBlocks + 1].map((height) => lastCoveredDate(marks, height, noon + 3 * dayMs));
-  expect(dates).toEqual([2027_01_05, 2027_01_05, 2027_01_08]);
-  expect([isRemembered(2027_01_05, noon), isRemembered(2027_01_06, noon)]).toEqual([false, true]);
 });

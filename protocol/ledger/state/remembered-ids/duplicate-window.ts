@@ -55,10 +55,6 @@ export type RetentionMarks = readonly [forgotten: BlockTime, ...pending: BlockTi
 
 export const nothingForgotten: RetentionMarks = [{ height: 0, time: 0 }];
 
-/** Returns the latest date, yyyymmdd, that is sure to close before a block's ids go. `time`: the newest block's, ms. */
-export const lastCoveredDate = (marks: RetentionMarks, height: number, time: number): number =>
-  dateAt((marks.find((mark) => mark.height >= height)?.time ?? time) + earliestZoneMs);
-
 const marksPerWindow = 256;
 
 /** Returns the marks after this block; the same array if they have not changed. `agesFrom`: see `retentionTimeOf`. */

@@ -47,11 +47,6 @@ export class KeptIds {
     return this.counts.has(institution) ? this.index.find(0, institution, source, at) : undefined;
   }
 
-  /** Returns the date, yyyymmdd, for which an id is kept; 0 if it is not. The index has it in place of a position. */
-  dateOf(institution: number, id: Uint8Array): number {
-    return this.index.find(0, institution, id, 0)?.position ?? 0;
-  }
-
   /** Keeps an id for as long as the ledger may accept this date, yyyymmdd. */
   keep(institution: number, id: Uint8Array, date: number, height: number, unsettled: number): void {
     assert(this.find(institution, id) === undefined, "a kept id executes once");

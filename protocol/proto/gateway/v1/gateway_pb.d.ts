@@ -344,7 +344,8 @@ export enum Outcome {
   UNSPECIFIED = 0,
 
   /**
-   * pacs.002 ACTC or PART. The final status follows in the reports feed.
+   * pacs.002 ACSC, PDNG or PART, from the block that has executed the document. The reports feed has it too, and later
+   * the end of each pending payment.
    *
    * @generated from enum value: OUTCOME_ACCEPTED = 1;
    */
@@ -372,14 +373,14 @@ export enum Outcome {
   INVALID = 4,
 
   /**
-   * admi.002: the pacs.028 refers to an unknown payment or file.
+   * No verdict. admi.002: the pacs.028 refers to an unknown payment or file. camt.029 NOOR: the recall has found nothing.
    *
    * @generated from enum value: OUTCOME_NOT_FOUND = 5;
    */
   NOT_FOUND = 5,
 
   /**
-   * admi.002: whether the subject of the pacs.028 has settled is no longer known.
+   * admi.002: what became of the document, or of the subject of the pacs.028, is no longer known.
    *
    * @generated from enum value: OUTCOME_NO_LONGER_KNOWN = 6;
    */
@@ -511,6 +512,17 @@ export declare const DocumentService: GenService<{
    * @generated from rpc gateway.v1.DocumentService.SubmitDocuments
    */
   submitDocuments: {
+    methodKind: "bidi_streaming";
+    input: typeof SubmitDocumentsRequestSchema;
+    output: typeof SubmitDocumentsResponseSchema;
+  },
+  /**
+   * Like SubmitDocuments, but whatever of a document the ledger has not executed is rejected with DS02, so that no copy
+   * can pay it later. Each result is the document's outcome. `dry_run` and `atomic` are ignored.
+   *
+   * @generated from rpc gateway.v1.DocumentService.WithdrawDocuments
+   */
+  withdrawDocuments: {
     methodKind: "bidi_streaming";
     input: typeof SubmitDocumentsRequestSchema;
     output: typeof SubmitDocumentsResponseSchema;

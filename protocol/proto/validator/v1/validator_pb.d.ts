@@ -847,11 +847,11 @@ export declare type GetMessageResponse = Message<"validator.v1.GetMessageRespons
   horizon?: Horizon | undefined;
 
   /**
-   * A settled message's id is remembered at least until this settlement date closes, yyyymmdd. 0 from the archive.
+   * In FindMessages, beside an outcome: the time of its block, ms since the Unix epoch.
    *
-   * @generated from field: uint32 kept_for = 6;
+   * @generated from field: uint64 time = 6;
    */
-  keptFor: number;
+  time: bigint;
 };
 
 /**
@@ -894,6 +894,52 @@ export enum GetMessageResponse_State {
  * Describes the enum validator.v1.GetMessageResponse.State.
  */
 export declare const GetMessageResponse_StateSchema: GenEnum<GetMessageResponse_State>;
+
+/**
+ * @generated from message validator.v1.FindMessagesRequest
+ */
+export declare type FindMessagesRequest = Message<"validator.v1.FindMessagesRequest"> & {
+  /**
+   * The messages' sender.
+   *
+   * @generated from field: uint32 institution = 1;
+   */
+  institution: number;
+
+  /**
+   * @generated from field: repeated bytes message_id_hashes = 2;
+   */
+  messageIdHashes: Uint8Array[];
+};
+
+/**
+ * Describes the message validator.v1.FindMessagesRequest.
+ * Use `create(FindMessagesRequestSchema)` to create a new message.
+ */
+export declare const FindMessagesRequestSchema: GenMessage<FindMessagesRequest>;
+
+/**
+ * @generated from message validator.v1.FindMessagesResponse
+ */
+export declare type FindMessagesResponse = Message<"validator.v1.FindMessagesResponse"> & {
+  /**
+   * One for each id, in order, without a horizon of its own.
+   *
+   * @generated from field: repeated validator.v1.GetMessageResponse messages = 1;
+   */
+  messages: GetMessageResponse[];
+
+  /**
+   * @generated from field: validator.v1.Horizon horizon = 2;
+   */
+  horizon?: Horizon | undefined;
+};
+
+/**
+ * Describes the message validator.v1.FindMessagesResponse.
+ * Use `create(FindMessagesResponseSchema)` to create a new message.
+ */
+export declare const FindMessagesResponseSchema: GenMessage<FindMessagesResponse>;
 
 /**
  * The blocks that an answer covers. UNKNOWN says that nothing settled after `forgotten_until` and up to `time`. About
@@ -1910,6 +1956,13 @@ export declare type Institution = Message<"validator.v1.Institution"> & {
    * @generated from field: repeated validator.v1.FormerHome former_homes = 12;
    */
   formerHomes: FormerHome[];
+
+  /**
+   * Absent if `second_reference` has never changed.
+   *
+   * @generated from field: validator.v1.FormerReference former_reference = 13;
+   */
+  formerReference?: FormerReference | undefined;
 };
 
 /**
@@ -1917,6 +1970,31 @@ export declare type Institution = Message<"validator.v1.Institution"> & {
  * Use `create(InstitutionSchema)` to create a new message.
  */
 export declare const InstitutionSchema: GenMessage<Institution>;
+
+/**
+ * @generated from message validator.v1.FormerReference
+ */
+export declare type FormerReference = Message<"validator.v1.FormerReference"> & {
+  /**
+   * The value of `second_reference` before its last change.
+   *
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * The block time of that change, ms since the Unix epoch.
+   *
+   * @generated from field: uint64 changed_at = 2;
+   */
+  changedAt: bigint;
+};
+
+/**
+ * Describes the message validator.v1.FormerReference.
+ * Use `create(FormerReferenceSchema)` to create a new message.
+ */
+export declare const FormerReferenceSchema: GenMessage<FormerReference>;
 
 /**
  * @generated from message validator.v1.FormerHome
@@ -3812,6 +3890,16 @@ export declare const SettlementService: GenService<{
     methodKind: "unary";
     input: typeof GetMessageRequestSchema;
     output: typeof GetMessageResponseSchema;
+  },
+  /**
+   * Like GetMessage, for up to 1,000 messages of one sender, and with the time of their blocks.
+   *
+   * @generated from rpc validator.v1.SettlementService.FindMessages
+   */
+  findMessages: {
+    methodKind: "unary";
+    input: typeof FindMessagesRequestSchema;
+    output: typeof FindMessagesResponseSchema;
   },
   /**
    * @generated from rpc validator.v1.SettlementService.GetPayment

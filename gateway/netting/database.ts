@@ -1,17 +1,12 @@
 /** SQLite in a worker thread, so that no sync blocks the event loop. Concurrent transactions share one commit. */
+
 import { once } from "node:events";
 import type { SQLInputValue } from "node:sqlite";
 import { Worker } from "node:worker_threads";
 import { createBatcher } from "../runtime/batcher.ts";
+import { StorageError } from "../runtime/storage-error.ts";
 
 export type Statement = readonly [sql: string, ...parameters: SQLInputValue[]];
-
-/** The volume is full or failing. Nothing of the transaction was written, and a later one may succeed. */
-export class StorageError extends Error {}
-
-/** Resolves with undefined if the store cannot answer. */
-export const orUnknown = <Answer>(call: Promise<Answer>): Promise<Answer | undefined> =>
-  call.catch((error) => (error instanceof StorageError ? undefined : Promise.reject(error)));
 
 export interface Database {
   /** Runs statements atomically, in the order of the calls. Resolves with the last one's rows once all are durable. */
@@ -81,7 +76,7 @@ export async function openDatabase(file: string, schema: string, maxBytes: numbe
   });
   async function runAll<Row>(statements: readonly Statement[]) {
     const result = closed ? "the store is closed" : await batcher.add(statements);
-    if (typeof result === "string") throw new StorageError(`the gateway's volume cannot be used: ${result}`);
+    if (typeof result === "string") throw new StorageError(`the netting writer's volume cannot be used: ${result}`);
     return result as readonly Row[];
   }
   return {

@@ -1,10 +1,11 @@
 /** The steps of one payment, as far as they are still known. */
+
 import { isPending, isRejection, receiptOf } from "../../protocol/ledger/state/receipt-codes.ts";
 import { receiptAt } from "../chain/message-outcome.ts";
 import type { AgreedPayment } from "../chain/payment-lookup.ts";
-import type { PendingState } from "../chain/pending-lookup.ts";
+import type { Resolved } from "../chain/recent-blocks.ts";
 import { formatTime } from "../iso20022/field-validation.ts";
-import type { RebuiltFile } from "../outcomes/rebuild-file-from-chain.ts";
+import type { ExecutedMessage } from "../outcomes/message-content.ts";
 
 /** The fields are described in `http/schemas.ts`. */
 export interface TimelineStep {
@@ -19,28 +20,11 @@ const stepOf = (code: number, height: number | bigint, time?: number | bigint): 
   time: time ? formatTime(Number(time)) : undefined,
 });
 
-/** Returns the steps of a file's payment. `later`: its state in the ledger, if it was pending. */
-export function timelineInFile(
-  { record, parts }: Pick<RebuiltFile, "record" | "parts">,
-  at: number,
-  later?: PendingState,
-) {
-  // Only the gateway that got the file knows when it came.
-  const steps: TimelineStep[] =
-    record.receivedAfter === undefined ? [] : [{ event: "received", time: formatTime(record.received) }];
-  let position = at;
-  let part = 0;
-  while (position >= (record.messages[part]?.count ?? Number.POSITIVE_INFINITY))
-    position -= record.messages[part++]!.count;
-  const state = parts[part];
-  if (state?.kind === "refused" || state?.kind === "expired") steps.push({ event: "rejected" });
-  else if (state?.kind === "settled")
-    steps.push(
-      stepOf(receiptAt(state, position), state.height, later?.payment?.time ?? (state.adopted ? 0 : state.time)),
-    );
-  if (later?.kind === "resolved") steps.push(stepOf(later.code, later.height, later.time));
-  return steps;
-}
+/** Returns the steps of a message's payment. `end`: the block that ended it, if it was pending. */
+export const timelineInMessage = (message: ExecutedMessage, index: number, end?: Resolved): readonly TimelineStep[] => [
+  stepOf(receiptAt(message.outcome, index), message.height, message.time),
+  ...(end ? [stepOf(end.code, end.height, end.time)] : []),
+];
 
 /** Returns the steps of a payment that was found by its ids. `time`: that of its last block, ms, if known. */
 export const timelineOnLedger = (

@@ -7,10 +7,10 @@ import { readRecord } from "../../protocol/codec/payment-message.ts";
 import { maxPrivateQueries } from "../../protocol/codec/private-payload.ts";
 import { isReceived } from "../../protocol/ledger/state/receipt-codes.ts";
 import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { type LookupScope, payloadSources } from "../chain/message-lookup.ts";
-import { HELD, receiptAt, recordCount } from "../chain/message-outcome.ts";
-import type { Directory } from "../chain/participant-directory.ts";
-import { fetchMessages, type MessageWithPayload } from "../chain/private-payload-fetcher.ts";
+import { type LookupScope, payloadSources } from "./message-lookup.ts";
+import { HELD, receiptAt, recordCount } from "./message-outcome.ts";
+import type { Directory } from "./participant-directory.ts";
+import { fetchMessages, type MessageWithPayload } from "./private-payload-fetcher.ts";
 
 /** The delay between rounds over all validators grows to this multiple of the first. */
 const MAX_BACKOFF_FACTOR = 20;

@@ -5,9 +5,9 @@ import { expect, test } from "vitest";
 import { hashEntry } from "../../protocol/codec/payment-bundle.ts";
 import { entryLength } from "../../protocol/codec/payment-message.ts";
 import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { readDirectory } from "../chain/participant-directory.ts";
 import { testDirectory } from "../testing/directory-fixture.ts";
 import { fetchSettled, groupMessages } from "./message-fetcher.ts";
+import { readDirectory } from "./participant-directory.ts";
 
 const entry = new Uint8Array(entryLength);
 const outcome = { message: hashEntry(entry), settled: 1, rejected: 0 } as MessageOutcome;

@@ -1,0 +1,104 @@
+/**
+ * Brings the rows of a report up to date. A message's receipts never change, but later blocks end its pending payments,
+ * and those that it has repeated.
+ */
+
+import type { Work } from "../../lib/async/slices.ts";
+import { isRemembered } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
+import { readBlockTime } from "../chain/block-history.ts";
+import { readExecutedHeights } from "../chain/payment-lookup.ts";
+import { readPendingStates } from "../chain/pending-lookup.ts";
+import type { Resolved } from "../chain/recent-blocks.ts";
+import { OVERRIDING_REASONS, wasSettled } from "../outcomes/idempotency.ts";
+import type { ReportedPayment } from "../outcomes/message-content.ts";
+import type { Outcome, Row } from "../outcomes/status-report-builder.ts";
+import { outcomeOfPending, outcomeOfRefusal, PENDING_COPY, resolveRow } from "../outcomes/status-report-builder.ts";
+import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
+import type { View } from "./views.ts";
+
+const ENDED_UNPAID: Outcome = {
+  status: "RJCT",
+  reason: { code: "NARR", message: "it was cancelled or rejected while it waited, and the reason is no longer known" },
+};
+const COPY_OF_UNPAID: Outcome = {
+  status: "RJCT",
+  reason: { code: "DUPL", message: "it repeated a pending payment, which has since ended unpaid" },
+};
+
+export interface CurrentRows {
+  readonly rows: readonly Row[];
+  /** How those that were pending have ended, by position. */
+  readonly ends: ReadonlyMap<number, Resolved>;
+}
+
+/** `forgotten`: how one of them ended is no longer known. Undefined: a source does not answer. */
+export async function bringUpToDate(
+  view: View,
+  before: readonly Row[],
+): Promise<CurrentRows | "forgotten" | undefined> {
+  const rows = await followCopies(view, before);
+  if (rows === undefined) return undefined;
+  const places = [...rows.keys().filter((at) => rows[at]!.outcome.pendingId)];
+  const states = await readPendingStates(
+    view,
+    places.map((at) => rows[at]!.outcome.pendingId!),
+  );
+  if (states.includes(undefined)) return undefined;
+
+  const unknown = places.filter((_, i) => states[i]?.kind === "unknown").map((at) => rows[at]!.payment);
+  const areUnpaid = unknown.length === 0 || (await wouldShowIfPaid(view, unknown));
+  if (areUnpaid !== true) return areUnpaid === false ? "forgotten" : undefined;
+
+  // A report is dated by its newest block.
+  const newest = states.reduce<Resolved | undefined>(
+    (last, one) => (one?.kind === "resolved" && one.height > (last?.height ?? 0) ? one : last),
+    undefined,
+  );
+  const time = newest && (newest.time ?? (await readBlockTime(view, view.recent, newest.height)));
+  if (newest && time === undefined) return undefined;
+
+  const current = [...rows];
+  const ends = new Map<number, Resolved>();
+  function* update(): Work<void> {
+    for (const [i, at] of places.entries()) {
+      const [row, state] = [rows![at]!, states[i]!];
+      if (state.kind === "resolved") {
+        const end = state.height === newest?.height && typeof time === "number" ? { ...state, time } : state;
+        ends.set(row.position, end);
+        current[at] = resolveRow(row, end, view.directory);
+      } else if (state.kind === "unknown") current[at] = { ...row, outcome: ENDED_UNPAID };
+      else if (state.payment) current[at] = { ...row, outcome: outcomeOfPending(state.payment) };
+      yield;
+    }
+  }
+  await runCooperatively(update());
+  return { rows: current, ends };
+}
+
+/** A payment for a later date outlives its resolution. True if the ledger's ids show that none of these has settled. */
+async function wouldShowIfPaid(view: View, payments: readonly ReportedPayment[]): Promise<boolean | undefined> {
+  const known = view.recent.height;
+  const verdicts = await readExecutedHeights(view, payments, ({ valueDate = 0 }, height, ledger) => {
+    if (ledger.settledHeight < known) return undefined;
+    return height === 0 && isRemembered(valueDate, ledger.forgottenUntil) ? "unpaid" : "unknown";
+  });
+  return verdicts && !verdicts.includes("unknown");
+}
+
+/** The copy of a pending payment has no end of its own, so it follows the payments with its ids. */
+export async function followCopies(view: View, rows: readonly Row[]): Promise<readonly Row[] | undefined> {
+  const copies = rows.filter(({ outcome }) => outcome === PENDING_COPY);
+  if (copies.length === 0) return rows;
+  const questions = copies.map(({ payment: { uetr, reference }, time }) => ({ uetr, reference, since: time }));
+  const verdicts = await wasSettled(view, questions);
+  if (verdicts === undefined) return undefined;
+  const verdictOf = new Map(copies.map((row, at) => [row, verdicts[at]!]));
+  return rows.map((row) => {
+    const verdict = verdictOf.get(row) ?? "pending";
+    if (verdict === "pending") return row;
+    return {
+      ...row,
+      outcome: verdict === "not-settled" ? COPY_OF_UNPAID : outcomeOfRefusal(OVERRIDING_REASONS[verdict]),
+    };
+  });
+}

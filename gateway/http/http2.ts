@@ -1,0 +1,91 @@
+/**
+ * HTTP/2 on the client port, for clients that choose it in their TLS handshake. A request waits for its block, so one
+ * connection with many streams replaces hundreds of HTTP/1.1 connections. The same routes serve both.
+ */
+
+import type { RequestListener } from "node:http";
+import { createServer, Http2ServerResponse, type ServerHttp2Session } from "node:http2";
+import type { Server } from "node:https";
+import type { TLSSocket } from "node:tls";
+
+const OPTIONS = {
+  settings: {
+    enablePush: false,
+    maxConcurrentStreams: 4_096,
+    initialWindowSize: 256 * 1024,
+    maxHeaderListSize: 16_384,
+  },
+  /** Megabytes. */
+  maxSessionMemory: 64,
+  streamResetBurst: 1_000,
+  streamResetRate: 33,
+};
+
+const CONNECTION_WINDOW_BYTES = 4 * 2 ** 20;
+
+/** Adds what the handlers use of an HTTP/1.1 response. */
+class StreamResponse extends Http2ServerResponse {
+  // @ts-expect-error The types promise these properties, which Node does not have.
+  override get destroyed(): boolean {
+    return this.stream.destroyed;
+  }
+
+  // @ts-expect-error As above.
+  override get writableNeedDrain(): boolean {
+    return this.stream.writableNeedDrain;
+  }
+
+  /** HTTP/2 forbids `connection: close`. GOAWAY makes the client connect again, and lets its other streams end. */
+  override setHeader(name: string, value: number | string | readonly string[]): void {
+    if (name === "connection") this.stream.session?.close();
+    else super.setHeader(name, value);
+  }
+}
+
+interface Timeouts {
+  /** For a whole request, ms. */
+  readonly requestMs: number;
+  /** For a client to read some of its answer, or to use its connection, ms. */
+  readonly idleMs: number;
+}
+
+/** Takes over the connections that have chosen HTTP/2. They close with the server's own. */
+export function acceptHttp2(server: Server, handle: RequestListener, { requestMs, idleMs }: Timeouts): void {
+  const http2 = createServer({ ...OPTIONS, Http2ServerResponse: StreamResponse });
+  const sessions = new Set<ServerHttp2Session>();
+  http2.on("session", (session) => {
+    sessions.add(session);
+    session.once("close", () => sessions.delete(session));
+    session.setLocalWindowSize(CONNECTION_WINDOW_BYTES);
+    session.setTimeout(idleMs, () => session.close());
+    server.emit("session", session);
+    if (!server.listening) session.close();
+  });
+  http2.on("request", (request, response) => {
+    const { stream } = request;
+    const upload = setTimeout(() => stream.state.remoteClose || stream.destroy(), requestMs);
+    stream.once("close", () => clearTimeout(upload));
+    stream.on("timeout", () => response.headersSent && stream.destroy()).setTimeout(idleMs);
+    // Node gives each stream a socket of its own, for which the client's certificate would be read again.
+    Object.defineProperty(request, "socket", { value: stream.session!.socket });
+    request.headers.host ??= request.headers[":authority"];
+    handle(request as never, response as never);
+  });
+
+  const serveHttp1 = server.listeners("secureConnection")[0] as (socket: TLSSocket) => void;
+  server.off("secureConnection", serveHttp1).prependListener("secureConnection", (socket) => {
+    if (socket.alpnProtocol === "h2") http2.emit("connection", socket);
+    else serveHttp1.call(server, socket);
+  });
+
+  // `close` calls the first of these.
+  const { closeIdleConnections, closeAllConnections } = server;
+  server.closeIdleConnections = () => {
+    closeIdleConnections.call(server);
+    for (const session of sessions) session.close();
+  };
+  server.closeAllConnections = () => {
+    closeAllConnections.call(server);
+    for (const session of sessions) session.destroy();
+  };
+}

@@ -1,0 +1,207 @@
+/** The route into the ledger: a judged file becomes messages, and the first message under each of their ids decides. */
+
+import { randomInt } from "node:crypto";
+import type { Work } from "../../lib/async/slices.ts";
+import { andThen, finished } from "../../lib/async/slices.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { dateAt } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
+import { unavailable } from "../chain/chains.ts";
+import type { InstitutionKey } from "../chain/institution-keys.ts";
+import { shardOf } from "../chain/participant-directory.ts";
+import type { UnsignedMessage } from "../chain/signed-message-builder.ts";
+import { buildFileRefusal, buildMessages } from "../chain/signed-message-builder.ts";
+import type { ExecutedFile } from "../history/files.ts";
+import { parseDateTime } from "../iso20022/field-validation.ts";
+import { isReasonCode } from "../iso20022/reason-codes.ts";
+import type { TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
+import type { ExecutedMessage } from "../outcomes/message-content.ts";
+import { withContent } from "../outcomes/message-content.ts";
+import { buildFirstReport } from "../outcomes/status-report-builder.ts";
+import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
+import type { Task } from "../runtime/tasks.ts";
+import { wait } from "../runtime/tasks.ts";
+import type { JudgedFile, Sender, SubmissionAttempt } from "./attempt.ts";
+import { AGAIN, signingKeysOf, validatorsFor } from "./attempt.ts";
+import type { AwaitedId } from "./courier.ts";
+import type { Posted } from "./dispatch.ts";
+import { dispatchAlone, dispatchInBundle, isBundled } from "./dispatch.ts";
+import { awaitLostNumber, withNumbers } from "./follow-ups/tracer.ts";
+import type { CheckedFile } from "./refuse-payments.ts";
+import type { FileResult } from "./submission-results.ts";
+import { declineUsedId, NO_KEY } from "./submission-results.ts";
+
+/** How long a message without any payment may wait for its block, ms. */
+const REFUSAL_LIFETIME_MS = 60_000;
+
+/** Each round shortens the expiry by up to this, ms. Validators do not order the same bytes twice. */
+const MAX_JITTER_MS = 16;
+
+/** Messages of one file that are submitted at once. */
+const SUBMIT_CONCURRENCY = 4;
+
+export const NOT_ATOMIC: JudgedFile = {
+  kind: "refused",
+  findings: [
+    {
+      code: "AM18",
+      element: "GrpHdr/NbOfTxs",
+      message: "settling all payments or none is only possible if the file fits into one message",
+    },
+  ],
+};
+
+/** Returns the expiry of a refusal, ms since the Unix epoch. */
+export const refusalExpiryOf = ({ options, directory }: Sender): number =>
+  Math.max(options.now(), options.recent.time) + Math.min(REFUSAL_LIFETIME_MS, directory.maxLifetime);
+
+/** Returns the latest expiry of a file's messages, ms since the Unix epoch. */
+export function expiryOf(attempt: SubmissionAttempt, file: JudgedFile): number {
+  const { options, directory, transfer } = attempt;
+  if (file.kind === "refused" || file.payments.length === 0) return refusalExpiryOf(attempt);
+  const deadline = transfer.group.expiry === undefined ? undefined : parseDateTime(transfer.group.expiry);
+  const end = options.now() + Math.min(options.messageLifetimeMs, directory.maxLifetime);
+  return Math.min(end, deadline ?? end);
+}
+
+type Terms = { readonly expiry: number; readonly fencingToken?: number | undefined };
+
+export function buildUnsignedMessages(
+  attempt: SubmissionAttempt,
+  file: JudgedFile,
+  { salts }: InstitutionKey,
+  { expiry, fencingToken }: Terms,
+): Work<readonly UnsignedMessage[]> {
+  const { options, client: bank, directory, institution, transfer, lastDate, screened, span, round } = attempt;
+  const today = dateAt(Math.max(options.now(), options.recent.time));
+  const earlierByMs = round === 0 ? 0 : 1 + randomInt(MAX_JITTER_MS * round);
+  const { atomic } = attempt.file;
+  // biome-ignore format: the header, then what goes into private items.
+  const terms = { institution, directory, zone: bank.zone, atomic, expiry, earlierByMs, today, fencingToken,
+    bank, salts, screened, traceparent: span?.traceparent };
+  if (file.kind === "checked") return buildMessages(transfer, file, terms);
+  return andThen(buildFileRefusal(transfer, file.findings, lastDate, terms), (message) => [message]);
+}
+
+/** Has the ledger execute a file, except for the parts that it has executed `before`, and reports what it chose. */
+export function* executeFile(
+  attempt: SubmissionAttempt,
+  judged: JudgedFile,
+  before?: ExecutedFile,
+): Task<FileResult | typeof AGAIN> {
+  const { options, client, directory, institution, messageId } = attempt;
+  if (client.zone !== undefined && validatorsFor(options.scopeOf(institution), client).length === 0)
+    return unavailable(`no validator of residency zone ${client.zone} is known`);
+  const [key] = signingKeysOf(attempt);
+  if (key === undefined) return NO_KEY;
+
+  const expiry = expiryOf(attempt, judged);
+  const books = options.netting.booksOf(institution);
+  const claimed = books && (yield* wait(books.claimIds(attempt, judged, expiry)));
+  if (claimed && claimed.kind !== "claimed") return claimed;
+  const { followsUp } = attempt.transfer.type;
+  const file = followsUp && judged.kind === "checked" ? withNumbers(followsUp, judged) : (claimed?.file ?? judged);
+  const messages = yield* buildUnsignedMessages(attempt, file, key, { expiry, fencingToken: claimed?.fencingToken });
+  if (attempt.file.atomic && messages.length > 1 && !before) return yield* executeFile(attempt, NOT_ATOMIC);
+  // The first part fixes the cut. A copy that is cut differently could pay what a part has rejected.
+  if (before && before.first.content.file?.fingerprint !== messages[0]!.fingerprint)
+    return declineUsedId(options.now(), messageId);
+
+  const first = before
+    ? ({ kind: "executed", message: before.first } as const)
+    : yield* executeFirst(attempt, file, messages);
+  if (first.kind !== "executed") return first;
+  const parts =
+    messages.length === 1
+      ? [first.message]
+      : yield* wait(executeRest(attempt, messages, before?.parts ?? [first.message]));
+  if (!Array.isArray(parts)) return parts;
+
+  attempt.span?.booked(parts);
+  const sent = "sent" in first && parts.length === 1 ? first.sent : undefined;
+  const report = yield* sent ? sent.reportOn(first.message, directory) : buildFirstReport(parts, directory);
+  // Later blocks, or even the same one, may have ended a pending payment.
+  const hasEnded = ({ pendingId }: TransactionStatus) =>
+    pendingId !== undefined && options.recent.resolutionOf(pendingId);
+  if (before || report.transactions.some(hasEnded)) return yield* wait(attempt.history.reportAgain(parts));
+  const heights = parts.map(({ height }) => height);
+  return { kind: "reported", report, heights, shard: shardOf(directory), messages: parts, sent };
+}
+
+function* executeFirst(attempt: SubmissionAttempt, file: JudgedFile, [message]: readonly UnsignedMessage[]) {
+  const payments = file.kind === "checked" ? file.payments : [];
+  const isSingle = file.kind === "refused" || attempt.transfer.transactions.length === 1;
+  const posted = yield* isSingle && isBundled(attempt, payments[0])
+    ? dispatchInBundle(attempt, message!)
+    : wait(dispatchAlone(attempt, message!));
+  if (posted.kind === "refused") {
+    if (payments.length === 0) return unavailable(`the validators refuse this gateway's messages: ${posted.reason}`);
+    // That is no verdict, so the gateway makes it its own.
+    attempt.turnedAway = {
+      code: isReasonCode(posted.code) ? posted.code : "NARR",
+      element: "",
+      message: posted.reason,
+    };
+    return AGAIN;
+  }
+  if (posted.kind !== "posted") return posted;
+
+  const { awaited, ended } = posted;
+  attempt.name = awaited.name;
+  attempt.onSubmitted?.();
+  const isNumbered =
+    file.kind === "checked" && attempt.transfer.type.followsUp && payments.some(({ number }) => number);
+  const end = yield* wait(isNumbered ? unlessNumberIsLost(attempt, file, posted) : ended);
+  const own = yield* ownOutcome(awaited);
+  if (own) return { kind: "executed", message: own, sent: awaited.sent } as const;
+  // The delegate may have reached its limit, or the bank its share.
+  if (end === "executed" && posted.isBundled) attempt.signsItself = true;
+  return AGAIN;
+}
+
+function unlessNumberIsLost(attempt: SubmissionAttempt, file: CheckedFile, { ended }: Posted) {
+  let isOver = false;
+  return Promise.race([ended, awaitLostNumber(attempt, file, () => isOver)]).finally(() => (isOver = true));
+}
+
+/** Returns the request's own message, if that is what has used up its id. */
+function ownOutcome({ executed, name, sent }: AwaitedId): Work<ExecutedMessage | undefined> {
+  if (executed === undefined || toHex(executed.outcome.message) !== name) return finished(undefined);
+  return andThen(sent.readContent(), (content) => withContent(executed, content, name));
+}
+
+/** Submits the parts that are missing, and returns all of them. Each one that is executed counts as progress. */
+async function executeRest(
+  attempt: SubmissionAttempt,
+  messages: readonly UnsignedMessage[],
+  before: ExecutedFile["parts"],
+): Promise<ExecutedMessage[] | FileResult | typeof AGAIN> {
+  const parts = messages.map((_, at) => before[at]);
+  const missing = parts.keys().filter((at) => parts[at] === undefined);
+  const endings: Promise<void>[] = [];
+  const noteProgress = () => {
+    attempt.endsAt = performance.now() + attempt.options.submitTimeoutMs;
+  };
+  async function follow(at: number, { awaited, ended }: Posted): Promise<void> {
+    await ended;
+    if (awaited.executed) noteProgress();
+    parts[at] = await runCooperatively(ownOutcome(awaited));
+  }
+  let failure: FileResult | undefined;
+  async function work(): Promise<void> {
+    // Submitting the rest after a failure would only add to the overload.
+    for (let next = missing.next(); !next.done && !failure; next = missing.next()) {
+      const posted = await dispatchAlone(attempt, messages[next.value]!, next.value);
+      if (posted.kind === "posted") endings.push(follow(next.value, posted));
+      else
+        failure =
+          posted.kind === "refused"
+            ? unavailable(`the validators refuse a part of the file: ${posted.reason}`)
+            : posted;
+    }
+  }
+  if (attempt.round === 0) noteProgress();
+  await Promise.all(Array.from({ length: SUBMIT_CONCURRENCY }, work));
+  if (!failure) attempt.onSubmitted?.();
+  await Promise.all(endings);
+  return failure ?? (parts.every((part) => part !== undefined) ? parts : AGAIN);
+}

@@ -46,6 +46,7 @@ import { statusOutputSchema } from "./swarms/status-schema.ts";
 export const outputSchemas = {
   submit: submitResultSchema,
   "bank check": checkResultSchema,
+  "bank withdraw": submitResultSchema,
   balance: balanceResultSchema,
   "bank payments": paymentsResultSchema,
   "bank webhook status": webhookStatusSchema,

@@ -2127,7 +2127,7 @@ spec:
                         - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                           message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
                     retainPolicy:
-                      description: "What happens to the volumes of validators and gateways when the swarm is deleted. Default: `Retain`."
+                      description: "What happens to the volumes of validators and the netting writer when the swarm is deleted. Default: `Retain`."
                       type: string
                       enum:
                         - Retain
@@ -2708,12 +2708,12 @@ spec:
                       x-kubernetes-list-map-keys:
                         - seat
                 gateway:
-                  description: ISO 20022 gateways, which run as a StatefulSet.
+                  description: ISO 20022 gateways, which run as a Deployment without volumes.
                   type: object
                   default: {}
                   properties:
                     replicas:
-                      description: "Number of gateways. With a single one banks cannot submit while it is upgraded or moved. Default: `2`."
+                      description: "Number of gateways. With a single one banks cannot submit while it is evicted or its node fails. Default: `2`."
                       type: integer
                       default: 2
                       format: int32
@@ -2732,7 +2732,7 @@ spec:
                       minimum: 1024
                       maximum: 65535
                     netting:
-                      description: Makes the first gateway the netting writer of the institutions that are in a netting group. Their payments then depend on that pod.
+                      description: Runs the netting writer of the institutions that are in a netting group, as the StatefulSet `<swarm>-writer`. Their payments then depend on that pod.
                       type: object
                       properties:
                         reconciledUntil:
@@ -2740,6 +2740,26 @@ spec:
                           type: string
                           pattern: ^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$
                           maxLength: 20
+                        storage:
+                          description: The writer's volume, with the banks' journals. `storage.retainPolicy` applies to it too.
+                          type: object
+                          default: {}
+                          properties:
+                            size:
+                              description: "Size of the volume. An existing one grows, but does not shrink. Default: `2Gi`."
+                              type: string
+                              default: 2Gi
+                              maxLength: 15
+                              x-kubernetes-validations:
+                                - rule: self.matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$') && quantity(self).compareTo(quantity('1Gi')) >= 0
+                                  message: Must be a quantity of at least 1Gi, such as 20Gi.
+                            storageClassName:
+                              description: "StorageClass of the volume. Only a class whose volumes can move to another node lets the writer survive the loss of its node. Default: `storage.storageClassName`."
+                              type: string
+                              maxLength: 253
+                              x-kubernetes-validations:
+                                - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                                  message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
                     service:
                       description: How clients reach the gateways.
                       type: object
@@ -2758,24 +2778,6 @@ spec:
                           additionalProperties:
                             type: string
                             maxLength: 16384
-                    storage:
-                      description: "Volumes of the gateways: one for each, with its open and recent files. `storage.retainPolicy` applies to them too."
-                      type: object
-                      properties:
-                        size:
-                          description: "Size of each gateway's volume. Existing ones grow, but do not shrink. A gateway uses about half of it at most, and no more than 1 GiB. Default: 2Gi."
-                          type: string
-                          maxLength: 15
-                          x-kubernetes-validations:
-                            - rule: self.matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$') && quantity(self).compareTo(quantity('1Gi')) >= 0
-                              message: Must be a quantity of at least 1Gi, such as 20Gi.
-                        storageClassName:
-                          description: "StorageClass of the volumes. Only a class whose volumes can move to another node lets a gateway survive the loss of its node. Default: `storage.storageClassName`."
-                          type: string
-                          maxLength: 253
-                          x-kubernetes-validations:
-                            - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
-                              message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
                     institutions:
                       description: "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm governance propose`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone, screening or a webhook."
                       type: array
@@ -3112,7 +3114,7 @@ spec:
                                     x-kubernetes-list-type: atomic
                           x-kubernetes-list-type: atomic
                     podTemplate:
-                      description: Pods of the gateways. By default they are spread over zones and nodes, where possible. With webhooks their account is `<swarm>-webhooks`, and they take no sidecars.
+                      description: Pods of the gateways and the netting writer. By default gateways are spread over zones and nodes, where possible. With webhooks their account is `<swarm>-webhooks`, and they take no sidecars.
                       type: object
                       default: {}
                       properties:
@@ -4028,10 +4030,10 @@ spec:
                   minimum: 0
                   maximum: 9007199254740991
                 conditions:
-                  description: "Ready: Every desired seat is voting, and a gateway accepts payments. Absent in hibernation. Reconciling: What the spec asks for does not run yet, and the operator works on it. Stalled: What the spec asks for cannot run until a person acts. Absent otherwise. GenesisMatches: Present, and false, when the chain did not start from the spec's `genesis`. ValidatorsRunning: Every seat votes, and every validator's pod runs, those of greens and canaries too. PlacementSatisfied: The current validator set satisfies `placement`. QuorumAvailable: Enough voting power is seen voting to form a quorum. RolloutHealthy: No rollout is halted or rolled back. EvictionAllowed: A seat's pod may be evicted now, for example by `kubectl drain`. ZonesAvailable: More than two thirds of each residency zone's power votes, so its payments can settle. GatewaysAvailable: A gateway accepts payments. The message says why others do not. ArchiversRunning: Every archiver's pod is ready. Linked: At a shard, packets of the last minute have arrived in both directions, and no money is withheld. At a hub, that holds for every shard. AuditSealed: Present, and false, when `audit.auditorKey` is missing or that of a sample. CheckpointFresh: The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones. WrappingKeyAvailable: The Secret has the key that opens validators' and archivers' volumes. Present during a rotation, and whenever that is not known to hold. With the reason `Rotated`, no volume needs the previous key. CapacitySufficient: The memory and volumes of the spec carry `capacity.paymentsPerDay`. If not, the swarm still runs."
+                  description: "Ready: Every desired seat is voting, and a gateway accepts payments. Absent in hibernation. Reconciling: What the spec asks for does not run yet, and the operator works on it. Stalled: What the spec asks for cannot run until a person acts. Absent otherwise. GenesisMatches: Present, and false, when the chain did not start from the spec's `genesis`. ValidatorsRunning: Every seat votes, and every validator's pod runs, those of greens and canaries too. PlacementSatisfied: The current validator set satisfies `placement`. QuorumAvailable: Enough voting power is seen voting to form a quorum. RolloutHealthy: No rollout is halted or rolled back. EvictionAllowed: A seat's pod may be evicted now, for example by `kubectl drain`. ZonesAvailable: More than two thirds of each residency zone's power votes, so its payments can settle. GatewaysAvailable: A gateway accepts payments. The message says why others, or the netting writer, do not. ArchiversRunning: Every archiver's pod is ready. Linked: At a shard, packets of the last minute have arrived in both directions, and no money is withheld. At a hub, that holds for every shard. AuditSealed: Present, and false, when `audit.auditorKey` is missing or that of a sample. HistoryKept: Present, and false, when the swarm has no `archive`. The message says what it will forget. CheckpointFresh: The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones. WrappingKeyAvailable: The Secret has the key that opens validators' and archivers' volumes. Present during a rotation, and whenever that is not known to hold. With the reason `Rotated`, no volume needs the previous key. CapacitySufficient: The memory and volumes of the spec carry `capacity.paymentsPerDay`. If not, the swarm still runs."
                   type: array
                   default: []
-                  maxItems: 17
+                  maxItems: 18
                   items:
                     type: object
                     required:
@@ -4060,6 +4062,7 @@ spec:
                           - ArchiversRunning
                           - Linked
                           - AuditSealed
+                          - HistoryKept
                           - CheckpointFresh
                           - WrappingKeyAvailable
                           - CapacitySufficient
@@ -4526,7 +4529,6 @@ spec:
                     - validatorMemory
                     - validatorVolume
                     - gatewayMemory
-                    - gatewayVolume
                     - archiveGrowthPerDay
                   properties:
                     paymentsPerDay:
@@ -4551,10 +4553,6 @@ spec:
                       maxLength: 32
                     gatewayMemory:
                       description: Memory that each gateway needs.
-                      type: string
-                      maxLength: 32
-                    gatewayVolume:
-                      description: Volume that each gateway needs.
                       type: string
                       maxLength: 32
                     archiveGrowthPerDay:

@@ -30,7 +30,7 @@ test("with three gateways, each has its own port and settles a payment", async (
   for (let n = 0; n < replicas; n++) {
     const body = writeFile({ messageId: `VIA-${n}`, payments: [{ uetr: crypto.randomUUID() }] });
     const answer = await fetchChecked(`${urlOf(n)}/iso20022`, { method: "POST", headers, body });
-    expect(answer.status, await answer.text()).toBe(202);
+    expect(answer.status, await answer.text()).toBe(200);
     const atNextGateway = `${urlOf((n + 1) % replicas)}/messages/VIA-${n}`;
     await expect
       .poll(async () => (await fetchChecked(atNextGateway, { headers })).json(), { interval: 200 })

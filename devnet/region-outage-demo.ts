@@ -1,6 +1,6 @@
 /** `npm start -- --demo`: submits payments continuously while one region goes down and returns, again and again. */
 import { randomInt, randomUUID } from "node:crypto";
-import { awaitSettlement, submitFile } from "../cli/client/gateway-client.ts";
+import { submitFile } from "../cli/client/gateway-client.ts";
 import type { LiveStats } from "../cli/live/live-stats.ts";
 import { green, red, yellow } from "../cli/output/terminal-formatting.ts";
 import { sleep } from "../lib/async/sleep.ts";
@@ -104,10 +104,9 @@ async function repeatOutages({ plan: { region }, cluster, view, live, progress, 
 async function submitPayments({ plan: { banks, currency }, view, signal }: DemoOptions, totals: Totals) {
   const settlePayment = async (debtor: string, creditor: string) => {
     const { gateway } = view.endpoints;
-    const submission = await submitFile(gateway, debtor, buildPayment(debtor, creditor, currency));
-    if (submission.kind !== "accepted") return false;
-    const { status } = await awaitSettlement(gateway, debtor, submission.messageId, settleTimeoutMs, signal);
-    return status?.status === "ACSC";
+    const file = buildPayment(debtor, creditor, currency);
+    const submission = await submitFile(gateway, debtor, file, { timeoutMs: settleTimeoutMs });
+    return submission.kind === "accepted" && submission.status.status === "ACSC";
   };
   for (let sent = 0; !signal.aborted; await sleep(paymentIntervalMs, signal)) {
     if (sent - totals.settled - totals.unconfirmed >= maxInFlight) continue;

@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { awaitSettlement, submitFile } from "../cli/client/gateway-client.ts";
+import { submitFile } from "../cli/client/gateway-client.ts";
 import { openAccess } from "../cli/cluster/select-api-server.ts";
 import { addShard } from "../cli/links/add-and-renew.ts";
 import { moveBanks } from "../cli/links/move.ts";
@@ -92,10 +92,9 @@ async function expectStatus(view: SwarmView, payment: string, expected: string, 
     await delay(500);
     sent = await submitFile(gateway, debtor, file);
   }
-  const answer = sent.kind === "accepted" ? await awaitSettlement(gateway, debtor, sent.messageId, paymentMs) : sent;
-  const { status, reason } = ("status" in answer && answer.status?.payments[0]) || {};
+  const { status, reason } = ("status" in sent && sent.status.payments[0]) || {};
   const isExpected = status === expected && (status === "ACSC" || reason?.code === "DU03");
   if (isExpected) progress(`${story}: ${green(status)} ${reason ? `${reason.code} ${reason.message}` : "settled"}`);
-  else reportFailure(`Not ${expected}: ${story}.`, `${JSON.stringify(answer)}\nLogs: ${view.layout.logs}`);
+  else reportFailure(`Not ${expected}: ${story}.`, `${JSON.stringify(sent)}\nLogs: ${view.layout.logs}`);
   return isExpected;
 }

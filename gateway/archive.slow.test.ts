@@ -28,7 +28,7 @@ const readAll = async () => ({
 
 /** Settles a file of which the ledger rejects a part, and one of which the gateway refuses a part. */
 async function pay(): Promise<void> {
-  await it.post(
+  await it.submit(
     writeFile({
       messageId: "PART",
       payments: [
@@ -37,11 +37,11 @@ async function pay(): Promise<void> {
       ],
     }),
   );
-  await it.post(file);
+  await it.submit(file);
   await it.settle();
 }
 
-/** Archives the chain, has validators drop it, and starts a gateway with an empty volume so many hours later. */
+/** Archives the chain, has validators drop it, and starts a new gateway so many hours later. */
 async function age(hours: number, more = {}) {
   const archived = it.swarm.validator.services.horizon();
   const archive = await it.swarm.startArchive();
@@ -49,7 +49,7 @@ async function age(hours: number, more = {}) {
   if (hours > 120) it.swarm.validator.forgetUpTo(archived);
   const now = Date.now() + hours * HOUR;
   await it.swarm.pass(now);
-  await it.restart({ ...archive.settings, dataDir: join(it.folder, "new"), ...more }, undefined, () => now);
+  await it.restart({ ...archive.settings, ...more }, undefined, () => now);
   return archive;
 }
 
@@ -62,19 +62,15 @@ test.each([26, 30 * 24])(
     expect(await readAll()).toEqual(first);
     expect(await it.statusOf("PART")).toMatchObject({ status: "PART" });
     expect((await it.get(`/payments/${uetrAt(9)}`)).status).toBe(404);
-    expect(await statusesIn(await it.post(file))).toBe("ACTC ACTC");
+    expect(await statusesIn(await it.post(file))).toBe("ACSC AM04");
     expect(await readAll()).toEqual(first);
     expect(it.swarm.submissions).toHaveLength(2);
   },
 );
 
-test.each([
-  ["data", false],
-  ["new", false],
-  ["new", true],
-])(
-  "a cancelled payment for day 9 gets its first outcome on day 6 (volume %s, bundled: %s)",
-  async (volume, bundled) => {
+test.each([false, true])(
+  "a cancelled payment for day 9 gets its first outcome on day 6 (bundled: %s)",
+  async (bundled) => {
     const signer = bundled ? { delegateKeyFile: join(it.folder, "delegate") } : {};
     if (bundled) await it.restart(signer);
     const scheduled = writeFile({ payments: [{ date: utcDayOf(Date.now() + 9 * 24 * HOUR) }] });
@@ -82,7 +78,7 @@ test.each([
     await it.settle();
     await it.swarm.decide(it.swarm.pending()[0]!, "cancel");
     await it.settle();
-    await age(6 * 24, { ...signer, dataDir: join(it.folder, volume) });
+    await age(6 * 24, signer);
     expect(await statusesIn(await it.post(scheduled, asSender, "?wait=1"))).toBe("DS02");
     for (const [path, bic] of queries.slice(0, 2))
       expect(await statusesIn(await it.get(path, bic, { accept: "application/xml" })), path).toBe("DS02");
@@ -96,8 +92,7 @@ test("after the duplicate window, the same ids in a new document are a new payme
   await age(30 * 24);
   const now = Date.now() + 30 * 24 * HOUR;
   const date = new Date(now).toISOString().slice(0, 10);
-  await it.post(writeFile({ creationTime: new Date(now).toISOString(), payments: [{ date }, { date }] }));
-  expect(await it.statusOf()).toMatchObject({ status: "ACTC" });
+  await it.submit(writeFile({ creationTime: new Date(now).toISOString(), payments: [{ date }, { date }] }));
   await it.settle(now);
   expect(await it.statusOf()).toMatchObject({ status: "ACSC", heights: [5] });
 });
@@ -107,10 +102,11 @@ test.each([Code.Unavailable, Code.DataLoss])("an archive that fails with code %i
   const archive = await age(30 * 24, { submitTimeoutMs: 500 });
   const feed = [`/institutions/${receiver}/feed`, receiver] as const;
   for (const [method, ask] of [
-    ["getMessage", () => it.get(...queries[0])],
+    ["findMessages", () => it.get(...queries[0])],
     ["getPayment", () => it.get(...queries[1])],
     ["getReceivedPayment", () => it.get(...queries[3])],
-    ["findPayments", () => it.post(file)],
+    ["findMessages", () => it.post(file)],
+    ["findPayments", () => it.post(file.replace("FILE-1", "COPY"))],
     ["report", () => it.get(...feed)],
     ["getPrivate", () => it.get(...feed)],
   ] as const) {
@@ -127,15 +123,15 @@ test("after an erasure a payment is still settled, its entry is a notice, and no
   (await age(30 * 24)).script = { getPrivate: failWith("erased", Code.FailedPrecondition) };
   expect(await it.feedOf(receiver)).toMatchObject([{ kind: "erased", cursor: entry?.cursor, xml: "" }]);
   expect(await (await it.get(...queries[1])).json()).toMatchObject({ status: "ACSC" });
-  expect(await it.statusOf("PART")).toMatchObject({ status: "PART", note: expect.stringContaining("ask for each") });
+  expect((await it.get("/messages/PART")).status).toBe(410);
 });
 
-test("a file that was open while its gateway was down for six days gets its outcome from the archive", async () => {
-  await it.post(writeFile({ payments: [{}, {}] }));
+test("a file that was executed after its gateway had stopped, six days ago, gets its outcome from the archive", async () => {
+  await it.submit(writeFile({ payments: [{}, {}] }));
   await it.stop();
   await it.swarm.settle();
-  await age(150, { dataDir: join(it.folder, "data") });
-  await expect.poll(() => it.statusOf()).toMatchObject({ status: "ACSC" });
+  await age(150);
+  expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
 });
 
 test("a recent payment has its status while the archive is down", async () => {

@@ -1,12 +1,12 @@
 /**
  * Runs files as banks send them and compares the outcomes with `cases/README.md`, which also says what would be right.
- * `npx vitest run gateway/cases -u` writes that file again.
+ * `npx vitest run gateway/bank-file-cases -u` writes that file again.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { BANKS } from "./testing/directory-fixture.ts";
-import { harness, until } from "./testing/harness.ts";
+import { harness } from "./testing/harness.ts";
 
 const it = harness({ time: Date.UTC(2026, 11, 20), startsGateway: false });
 
@@ -19,8 +19,6 @@ interface Outcome {
   readonly answer: string;
   readonly status: string;
   readonly reasons: readonly { readonly code: string; readonly text: string }[];
-  /** Statuses of the payments once everything has settled. */
-  readonly final: readonly string[];
   /** Number of payments that moved money. */
   readonly settled: number;
   readonly delivered: string;
@@ -93,7 +91,7 @@ const cases: readonly Case[] = [
     files: ["09a-date-next-week"],
     situation: "settlement date next week",
     right: "accepted, and not settled before that day",
-    isRight: ({ final, settled }) => final[0] === "PDNG" && settled === 0,
+    isRight: ({ status, settled }) => status === "PDNG" && settled === 0,
   },
   {
     files: ["09b-date-last-year"],
@@ -171,7 +169,7 @@ const cases: readonly Case[] = [
     files: ["22a-v02-first", "22b-v02-again-new-msgid"],
     situation: "the same TxId without a UETR, under a new message id",
     right: "the second is a duplicate",
-    isRight: (first, second) => settles(first) && second.settled === 0 && second.final[0] === "RJCT DU03",
+    isRight: (first, second) => settles(first) && second.settled === 0 && second.reasons[0]?.code === "DU03",
   },
   {
     files: ["30-sic-namespace"],
@@ -189,7 +187,7 @@ const cases: readonly Case[] = [
     files: ["40a-inst-no-uetr-first", "40b-inst-no-uetr-again-new-msgid"],
     situation: "the same in version 08",
     right: "the second is a duplicate",
-    isRight: (first, second) => settles(first) && second.settled === 0 && second.final[0] === "RJCT DU03",
+    isRight: (first, second) => settles(first) && second.settled === 0 && second.reasons[0]?.code === "DU03",
   },
   {
     files: ["50a-return-pacs004"],
@@ -304,16 +302,13 @@ Situations of public bug reports, samples and rulebooks, with invented names and
 |---|---|---|---|---|
 `;
 
-/** Sends a file and lets it settle. */
+/** Sends a file at this time, ms since the Unix epoch. */
 async function send(name: string, sender: string, now: number): Promise<Outcome> {
   const file = readFileSync(join(import.meta.dirname, "cases", `${name}.xml`), "utf8");
   const before = await it.swarm.pass(now);
   const response = await it.post(file, { "x-institution": sender });
   const answer = await response.text();
-  const block = await it.swarm.settle(now);
-  await until(() => it.settledHeight() >= block.height || block.messages.length === 0);
-  const messageId = response.headers.get("x-message-id") ?? "";
-  const { payments } = response.status === 202 ? await it.statusOf(messageId, sender) : { payments: [] };
+  await it.caughtUp();
   const entries = (await Promise.all(BANKS.map((bic) => it.feedOf(bic)))).flat();
   return {
     file,
@@ -323,7 +318,6 @@ async function send(name: string, sender: string, now: number): Promise<Outcome>
       code,
       text,
     })),
-    final: payments.map(({ status, reason }) => (reason === undefined ? status : `${status} ${reason.code}`)),
     settled: it.gateway.recent
       .from(before.height)
       .flatMap(({ messages }) => messages)
@@ -336,9 +330,7 @@ async function send(name: string, sender: string, now: number): Promise<Outcome>
 }
 
 /** Formats an outcome for a cell of the table. */
-function formatOutcome({ status, reasons, final, answer }: Outcome): string {
+function formatOutcome({ status, reasons, answer }: Outcome): string {
   const why = reasons.map(({ code, text }) => ` ${code} ${text}`).join(",");
-  const first =
-    status === "400" || status === "200" ? (/<RsnDesc>([^<]*)/.exec(answer)?.[1] ?? status) : `${status}${why}`;
-  return final.length === 0 ? first : `${first}, then ${final.join(" and ")}`;
+  return status === "400" || status === "200" ? (/<RsnDesc>([^<]*)/.exec(answer)?.[1] ?? status) : `${status}${why}`;
 }

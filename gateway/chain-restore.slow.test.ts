@@ -1,12 +1,11 @@
 /** What banks see after a disaster, when the chain was restored from a checkpoint and reuses the heights above it. */
-import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { SteppedSwarm } from "../testkit/virtual-time/stepped-swarm.ts";
 import type { Backup } from "../testkit/virtual-time/stepped-validator.ts";
 import { harness, until } from "./testing/harness.ts";
 import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
-import { startWebhookServer } from "./testing/webhook-server.ts";
+import { startPushing, startWebhookServer } from "./testing/webhook-server.ts";
 
 const it = harness();
 const receiver = "QSWDSESSXXX";
@@ -18,9 +17,9 @@ let backup: Backup;
 
 /** Settles a file of one payment in a block of its own. */
 async function pay(n: number, height: number): Promise<void> {
-  expect((await it.post(fileOf(n))).status).toBe(202);
-  await it.swarm.settle();
-  await until(() => it.settledHeight() === height);
+  expect((await it.submit(fileOf(n))).status).toBe(202);
+  await it.settle();
+  expect(it.settledHeight()).toBe(height);
   if (height === 1) backup = await it.swarm.validator.backup();
 }
 
@@ -48,12 +47,11 @@ test("a payment that the restored ledger never had is made when its file comes a
   expect(await it.statusOf("FILE-2")).toMatchObject({ status: "ACSC" });
 });
 
-test("a payment that the restored ledger has is refused as a duplicate, under its message id and under another", async () => {
+test("a payment that the restored ledger has is not made again, under its message id or under another", async () => {
   await pay(1, 1);
   await pay(2, 2);
   await restore();
-  const again = await it.post(fileOf(1));
-  expect([again.status, /<Cd>(\w+)</.exec(await again.text())?.[1]]).toEqual([422, "DU03"]);
+  expect((await it.post(fileOf(1))).status).toBe(410);
   await it.post(writeFile({ messageId: "OTHER", payments: [{ uetr: uetrAt(1) }] }));
   await it.settle();
   expect(await it.statusOf("OTHER")).toMatchObject({ payments: [{ status: "RJCT", reason: { code: "DU03" } }] });
@@ -77,12 +75,12 @@ test("a cursor from before the restore skips no payment, and the response says w
 });
 
 test("a lagging reader gets what settled before the checkpoint from the archive, or learns that it is missing", async () => {
-  await it.post(fileOf(0));
+  await it.submit(fileOf(0));
   await pay(1, 1);
   const { settings } = await it.swarm.startArchive();
   await pay(2, 3);
   const [first] = await it.feedOf(receiver);
-  await restore({ dataDir: join(it.folder, "other") });
+  await restore();
   await pay(3, 2);
   const { from } = await problemOf(`?from=${first!.cursor}`);
   const gap = await problemOf(`?from=${from}`);
@@ -113,6 +111,7 @@ test("a webhook gets what had settled before the checkpoint, nothing that was lo
     return isOpen ? 204 : 500;
   });
   await it.restart({}, url);
+  await startPushing(it.base);
   await pay(1, 1);
   const { settings } = await it.swarm.startArchive();
   await pay(2, 3);
@@ -124,7 +123,7 @@ test("a webhook gets what had settled before the checkpoint, nothing that was lo
   close();
 });
 
-test("a gateway that was running during the restore stops serving its old records", async () => {
+test("a gateway that was running during the restore stops serving the old chain", async () => {
   await pay(1, 1);
   await it.swarm.restore(backup);
   await it.gateway.outdated;
@@ -139,22 +138,12 @@ test("a reader is notified of pruned blocks before it gets later entries", async
   await pay(2, 2);
   const all = await it.feedOf(receiver);
   await it.swarm.prune();
-  await it.restart({ dataDir: join(it.folder, "other") });
+  await it.restart();
   await pay(3, 4);
   const { status, detail, from } = await problemOf(`?from=${all[0]!.cursor}`);
   expect([status, detail]).toEqual([410, expect.stringContaining("blocks 1 to 2")]);
   expect(uetrsOf(await it.feedOf(receiver, `?from=${from}`))).toEqual([uetrAt(3)]);
   expect(uetrsOf(await it.feedOf(receiver))).toEqual([uetrAt(3)]);
-});
-
-test("records of an earlier chain are removed after a week", async () => {
-  await pay(1, 1);
-  await restore();
-  await pay(2, 2);
-  const stores = async () => (await readdir(join(it.folder, "data"))).filter((name) => name.endsWith(".sqlite"));
-  expect(await stores()).toHaveLength(2);
-  await it.swarm.pass(Date.now() + 8 * 86_400_000);
-  await expect.poll(stores).toEqual([`${it.swarm.validator.chain.chainId.slice(0, 16)}.sqlite`]);
 });
 
 test("a cursor from before the swarm was recreated skips no payment", async () => {
@@ -166,7 +155,7 @@ test("a cursor from before the swarm was recreated skips no payment", async () =
   await other.close();
 });
 
-test("a chain that the validators come back to has its records again", async () => {
+test("a chain that the validators come back to has its outcomes again", async () => {
   await pay(1, 1);
   await pay(2, 2);
   const other = await SteppedSwarm.start();

@@ -8,13 +8,12 @@ import { openGateway } from "./gateway.ts";
 import { gatewayProgram } from "./runtime/config.ts";
 
 test.each([
-  ["an unnumbered format", "feeds", '["QSWBFRPPXXX"]'],
-  ["format 1", "format", "1\n"],
-  ["an unknown format", "format", "two"],
-])("a data directory of %s is refused and left untouched", async (found, file, content) => {
+  ["format 1", "1\n"],
+  ["an unknown format", "two"],
+])("a data directory of %s is refused and left untouched", async (found, content) => {
   const dataDir = temporaryFolder();
   await mkdir(join(dataDir, "intake"));
-  await writeFile(join(dataDir, file), content);
+  await writeFile(join(dataDir, "format"), content);
   const parsed = parseConfig(gatewayProgram, {
     listen: { port: 8443 },
     validators: [{ seat: "a", url: "http://127.0.0.1:1" }],
@@ -23,8 +22,8 @@ test.each([
   });
   await expect(openGateway(parsed, pino({ level: "silent" }))).rejects.toMatchObject({
     exit: { code: 8 },
-    message: expect.stringContaining(`${dataDir} has data of ${found}, and this release reads only format 7`),
+    message: expect.stringContaining(`${dataDir} has data of ${found}, and this release reads only format 8`),
   });
-  expect((await readdir(dataDir, { recursive: true })).sort()).toEqual([file, "intake"].sort());
-  expect(await readFile(join(dataDir, file), "utf8")).toBe(content);
+  expect((await readdir(dataDir, { recursive: true })).sort()).toEqual(["format", "intake"]);
+  expect(await readFile(join(dataDir, "format"), "utf8")).toBe(content);
 });

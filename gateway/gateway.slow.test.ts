@@ -21,20 +21,15 @@ import { longestRemittance, uetrAt, writeFile, writeHeader } from "./testing/pac
 
 const it = harness();
 
-test("a file is accepted, settles, is delivered to the creditor's bank and reported to the sender", async () => {
+test("a file settles, is delivered to the creditor's bank and reported to the sender", async () => {
   const answer = await it.post(
     writeFile({ payments: [{}, { creditorAgent: "QSWBUS33XXX", amount: "12.34", currency: "USD" }] }),
   );
-  expect(answer.status).toBe(202);
+  expect(answer.status).toBe(200);
   expect(answer.headers.get("x-message-id")).toBe("FILE-1");
   const report = await answer.text();
   expect(report).toContain("urn:iso:std:iso:20022:tech:xsd:pacs.002.001.10");
-  expect(report).toContain("<GrpSts>ACTC</GrpSts>");
-  expect(await it.statusOf()).toMatchObject({ status: "ACTC" });
-  expect(await it.feedOf("QSWDSESSXXX")).toEqual([]);
-
-  await it.settle();
-
+  expect(report).toContain("<GrpSts>ACSC</GrpSts>");
   expect(await it.statusOf()).toMatchObject({ status: "ACSC", payments: [{ status: "ACSC" }, { status: "ACSC" }] });
   const [delivered, ...rest] = await it.feedOf("QSWDSESSXXX");
   expect(rest).toEqual([]);
@@ -58,14 +53,21 @@ test("a file is accepted, settles, is delivered to the creditor's bank and repor
   expect(delivered!.xml).toContain("<RmtInf><Ustrd>Invoice 7</Ustrd></RmtInf>");
   expect((await it.feedOf("QSWBUS33XXX"))[0]!.xml).toContain('<IntrBkSttlmAmt Ccy="USD">12.34</IntrBkSttlmAmt>');
   const [final] = await it.feedOf("QSWADEFFXXX", "", "reports");
-  expect(final!.xml).toContain("<GrpSts>ACSC</GrpSts>");
-  const metrics = async () => (await it.get("/metrics")).text();
-  expect(await metrics()).toContain('gateway_files_total{result="accepted"} 1');
-  await expect.poll(metrics).toMatch(/^gateway_volume_free_ratio 0\.\d+$/m);
+  expect(final!.xml).toBe(report);
+  expect(await (await it.get("/metrics")).text()).toContain('gateway_files_total{result="accepted"} 1');
+});
+
+test("a file that waits for its block is neither reported nor delivered", async () => {
+  const answer = await it.submit(writeFile());
+  expect([answer.status, await answer.text()]).toEqual([202, ""]);
+  expect((await it.get("/messages/FILE-1")).status).toBe(404);
+  expect([await it.feedOf("QSWDSESSXXX"), await it.feedOf("QSWADEFFXXX", "", "reports")]).toEqual([[], []]);
+  await it.settle();
+  expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
 });
 
 test("the longest remittance that a scheme allows is delivered as it came, beside a short payment", async () => {
-  expect((await it.post(writeFile({ payments: [{}, { after: longestRemittance }] }))).status).toBe(202);
+  expect((await it.post(writeFile({ payments: [{}, { after: longestRemittance }] }))).status).toBe(200);
   await it.settle();
   expect(await it.statusOf()).toMatchObject({ status: "ACSC", payments: [{ status: "ACSC" }, { status: "ACSC" }] });
   expect((await it.feedOf("QSWDSESSXXX")).some(({ xml }) => xml.includes(longestRemittance))).toBe(true);
@@ -95,21 +97,20 @@ test("a payment the ledger rejects is reported with its reason and not delivered
   });
 });
 
-test("a retry with the same message id is idempotent, before and after settlement and a restart", async () => {
+test("a retry with the same message id is idempotent, also after a restart", async () => {
   const first = await (await it.post(writeFile())).text();
   expect(await (await it.post(writeFile())).text()).toBe(first);
   expect(it.swarm.submissions).toHaveLength(1);
   await it.settle();
   await it.restart();
   const again = await it.post(writeFile());
-  expect(again.status).toBe(202);
+  expect(again.status).toBe(200);
   expect(await again.text()).toBe(first);
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
 });
 
 test("the same message id with other content is a duplicate", async () => {
   await it.post(writeFile());
-  await it.settle();
   const answer = await it.post(writeFile({ payments: [{ amount: "1.00" }] }));
   expect(answer.status).toBe(422);
   expect(await answer.text()).toContain("<Cd>DU01</Cd>");
@@ -117,7 +118,7 @@ test("the same message id with other content is a duplicate", async () => {
 
 test("the same message id with another account is a duplicate, also where accounts have no IBAN", async () => {
   const to = (account: string) => writeFile().replace(/<IBAN>SE\d+<\/IBAN>/, `<Othr><Id>${account}</Id></Othr>`);
-  expect((await it.post(to("1001"))).status).toBe(202);
+  expect((await it.post(to("1001"))).status).toBe(200);
   await it.settle();
   expect(await (await it.post(to("1002"))).text()).toContain("<Cd>DU01</Cd>");
 });
@@ -136,23 +137,21 @@ test("the same payments with another envelope, copy mark, version or time get th
   expect(it.swarm.submissions).toHaveLength(1);
 });
 
-test("a file whose first attempt failed is submitted again with the same bytes, after a restart too", async () => {
+test("a file whose first attempt failed has no status, and is paid when it is resent, after a restart too", async () => {
   it.swarm.scriptAll({ submit: failWith("stopping", Code.Unavailable) });
   const refused = await it.post(writeFile());
   expect(refused.status).toBe(503);
   expect(refused.headers.get("retry-after")).toBe("1");
   expect(new Set(it.swarm.submissions.map(({ seat }) => seat)).size).toBe(4);
-  // A status query does not report the file as accepted.
-  for (const path of ["/messages/FILE-1", `/payments/${uetrAt(1)}`]) expect((await it.get(path)).status).toBe(503);
+  for (const path of ["/messages/FILE-1", `/payments/${uetrAt(1)}`]) expect((await it.get(path)).status).toBe(404);
   it.swarm.scripts.clear();
   await it.restart();
-  expect((await it.post(writeFile())).status).toBe(202);
+  expect((await it.post(writeFile())).status).toBe(200);
   const [first, last] = [it.swarm.submissions[0]!, it.swarm.submissions.at(-1)!];
-  expect(Buffer.compare(first.message, last.message)).toBe(0);
   expect(Buffer.compare(first.private, last.private)).toBe(0);
 });
 
-test("an unacknowledged file is signed with the rotated key at its retry, and settles", async () => {
+test("a file that no validator took is signed with the rotated key at its retry, and settles", async () => {
   const unavailable = { submit: failWith("stopping", Code.Unavailable) };
   it.swarm.scriptAll(unavailable);
   expect((await it.post(writeFile())).status).toBe(503);
@@ -167,8 +166,8 @@ test("an unacknowledged file is signed with the rotated key at its retry, and se
   const bank = it.gateway.institutions.get("QSWADEFFXXX")!;
   const [old] = bank.keys.all();
   Object.assign(bank, { keys: { ...bank.keys, all: () => [next, old] } });
-  expect((await it.post(writeFile())).status).toBe(202);
-  expect((await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(9) }] }))).status).toBe(202);
+  expect((await it.post(writeFile())).status).toBe(200);
+  expect((await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(9) }] }))).status).toBe(200);
   const [first, again, other] = [0, -2, -1].map((at) => it.swarm.submissions.at(at)!.message);
   const signedBy = (message: Uint8Array) => {
     const checked = unwrap(checkMessage(message));
@@ -195,7 +194,7 @@ test("full queues become 429 with a validator's retry delay, and only two valida
 
 test("one full validator is skipped", async () => {
   it.swarm.scripts.set(it.swarm.validators[0]!.seat, { submit: failWith("full", Code.ResourceExhausted) });
-  expect((await it.post(writeFile())).status).toBe(202);
+  expect((await it.post(writeFile())).status).toBe(200);
 });
 
 test("payments of a residency zone go to its validators alone", async () => {
@@ -204,8 +203,8 @@ test("payments of a residency zone go to its validators alone", async () => {
     it.swarm.scripts.set(seat, {
       submit: () => ({ outcome: Outcome.REFUSED, reasonCode: "AG01", reason: "not of this zone" }),
     });
-  for (const messageId of ["ONE", "TWO", "THREE", "FOUR"])
-    expect((await it.post(writeFile({ messageId }))).status).toBe(202);
+  for (const at of [1, 2, 3, 4])
+    expect((await it.post(writeFile({ messageId: `FILE-${at}`, payments: [{ uetr: uetrAt(at) }] }))).status).toBe(200);
 });
 
 test("an unknown residency zone submits nothing, and the file is accepted once the zone is corrected", async () => {
@@ -218,7 +217,7 @@ test("an unknown residency zone submits nothing, and the file is accepted once t
   expect(ready).toMatch("QSWADEFFXXX cannot send: the chain has no residency zone EUU");
   expect(it.swarm.submissions).toEqual([]);
   await it.serve(["QSWADEFFXXX"], { zone: "EU" });
-  expect((await it.post(writeFile())).status).toBe(202);
+  expect((await it.post(writeFile())).status).toBe(200);
 });
 
 test("no refusal is final while another validator may have the message queued", async () => {
@@ -231,7 +230,7 @@ test("no refusal is final while another validator may have the message queued", 
   // The second attempt begins with a validator that refuses.
   for (const _ of ["first", "second"]) expect((await it.post(writeFile())).status).toBe(503);
   it.swarm.scripts.delete(first!);
-  expect((await it.post(writeFile())).status).toBe(202);
+  expect((await it.post(writeFile())).status).toBe(200);
 });
 
 test("validators that refuse all of a gateway's messages give no verdict", async () => {
@@ -246,17 +245,17 @@ test("a file with one bad payment is accepted in part", async () => {
     ...asSender,
     accept: "application/json",
   });
-  expect(answer.status).toBe(202);
+  expect(answer.status).toBe(200);
   expect(await answer.json()).toMatchObject({
     status: "PART",
-    payments: [{ status: "ACTC" }, { status: "RJCT", reason: { code: "AC01" } }],
+    payments: [{ status: "ACSC" }, { status: "RJCT", reason: { code: "AC01" } }],
   });
 });
 
 test("all or none: refused with one bad payment, flagged in the message otherwise", async () => {
   const atomic = { ...asSender, "x-atomicity": "message" };
   expect((await it.post(writeFile({ payments: [{}, { currency: "XXX" }] }), atomic)).status).toBe(422);
-  expect((await it.post(writeFile({ messageId: "NEW", payments: [{}, {}] }), atomic)).status).toBe(202);
+  expect((await it.post(writeFile({ messageId: "NEW", payments: [{}, {}] }), atomic)).status).toBe(200);
   expect(it.swarm.submissions[1]!.message[14]).toBe(1);
 });
 
@@ -273,7 +272,7 @@ test("a file that its deadlines would split into more than 8,000 messages is ref
 
 test("a large file is split into numbered messages and its status joins them", async () => {
   const payments = Array.from({ length: 8_001 }, (_, at) => ({ after: "", ...(at === 8_000 && unfunded) }));
-  expect((await it.post(writeFile({ payments }))).status).toBe(202);
+  expect((await it.post(writeFile({ payments }))).status).toBe(200);
   expect(it.swarm.submissions.length).toBeGreaterThan(1);
   await it.settle();
   const status = await it.statusOf();
@@ -295,7 +294,7 @@ test("a retry completes a partly submitted file, although its first part has set
   await it.settle();
   it.swarm.scripts.clear();
   const before = it.swarm.submissions.length;
-  expect((await it.post(file)).status).toBe(202);
+  expect((await it.post(file)).status).toBe(200);
   expect(it.swarm.submissions.slice(before).map(({ message }) => isSecond(message))).toEqual([true]);
   await it.settle();
   expect((await it.statusOf()).status).toBe("ACSC");
@@ -304,6 +303,10 @@ test("a retry completes a partly submitted file, although its first part has set
 test("a bank has one large message in flight at a time, and its other payments overtake them", async () => {
   // After a timeout the held message would go to a second validator.
   await it.restart({ submitTimeoutMs: 120_000 });
+  const { signer } = it.gateway.institutions.get("QSWADEFFXXX")!.keys.all()[0]!;
+  const sign = signer.sign.bind(signer);
+  let signed = 0;
+  Object.assign(signer, { sign: (bytes: Uint8Array) => Promise.resolve(sign(bytes)).finally(() => signed++) });
   const held = Promise.withResolvers<undefined>();
   const isLarge = (message: Uint8Array) => message.length > 200_000;
   it.swarm.scriptAll({ submit: ({ message }) => (isLarge(message) ? held.promise : undefined) });
@@ -313,14 +316,13 @@ test("a bank has one large message in flight at a time, and its other payments o
       writeFile({ messageId, payments: payments.map((one, at) => ({ ...one, uetr: uetrAt(5_000 * file + at) })) }),
     ),
   );
-  // Each message is on record before it is submitted.
-  for (const name of ["LARGE-1", "LARGE-2"])
-    while ((await it.get(`/messages/${name}`)).status !== 503) await new Promise((resolve) => setImmediate(resolve));
-  expect((await it.post(writeFile({ payments: [{ uetr: uetrAt(20_000) }] }))).status).toBe(202);
+  // A message asks for its turn as soon as it is signed.
+  await until(() => signed === 2);
+  expect((await it.post(writeFile({ payments: [{ uetr: uetrAt(20_000) }] }))).status).toBe(200);
   const large = () => it.swarm.submissions.filter(({ message }) => isLarge(message)).length;
   await expect.poll(large).toBe(1);
   held.resolve(undefined);
-  expect((await Promise.all(files)).map(({ status }) => status)).toEqual([202, 202]);
+  expect((await Promise.all(files)).map(({ status }) => status)).toEqual([200, 200]);
   expect(large()).toBe(2);
 });
 
@@ -342,9 +344,8 @@ test("a bank that this gateway does not serve yet is directed to another gateway
   expect((await it.get("/accounts", "QSWDSESSXXX")).status).toBe(503);
 });
 
-test("a payment's status is visible only to its two parties, from the ledger if there is no record", async () => {
+test("a payment's status is visible only to its two parties", async () => {
   await it.post(writeFile());
-  await it.settle();
   expect(await (await it.get(`/payments/${uetrAt(1)}`, "QSWDSESSXXX")).json()).toMatchObject({
     status: "ACSC",
     from: "QSWADEFFXXX",
@@ -356,7 +357,6 @@ test("a payment's status is visible only to its two parties, from the ledger if 
 test("a receiver finds its payment however many banks might have sent it", async () => {
   await it.startOver({ otherBanks: 100 });
   await it.post(writeFile());
-  await it.settle();
   expect(await (await it.get(`/payments/${uetrAt(1)}`, "QSWDSESSXXX")).json()).toMatchObject({ from: "QSWADEFFXXX" });
 });
 
@@ -371,7 +371,7 @@ test("a receiver must retry while too few validators can look up its payment", a
 test("a validator that takes over a seat at run time is followed", async () => {
   const { validators } = it.swarm;
   it.gateway.useValidators({ validators: validators.slice(0, 1) });
-  await it.post(writeFile());
+  await it.submit(writeFile());
   await it.swarm.settle();
   it.gateway.useValidators({ validators: [...validators] });
   await until(() => it.settledHeight() === 1);
@@ -387,7 +387,6 @@ test("a seat whose power changes keeps its connection", async () => {
 
 test("a validator that does not answer holds up no payment's status", async () => {
   await it.post(writeFile());
-  await it.settle();
   const waiting: AbortSignal[] = [];
   it.swarm.scripts.set("a", { getPayment: (_request, _truth, signal) => new Promise(() => waiting.push(signal)) });
   expect((await it.get(`/payments/${uetrAt(1)}`, "QSWDSESSXXX")).status).toBe(200);
@@ -422,7 +421,7 @@ test("one bank's slow uploads and idle readers leave capacity for the others", a
     instructingAgent: "QSWDSESSXXX",
     payments: [{ debtorAgent: "QSWDSESSXXX", creditorAgent: "QSWADEFFXXX" }],
   });
-  expect((await it.post(file, other)).status).toBe(202);
+  expect((await it.post(file, other)).status).toBe(200);
   expect((await it.get("/institutions/QSWDSESSXXX/feed", "QSWDSESSXXX")).status).toBe(200);
   for (const each of [...slow, ...readers]) each.destroy();
 });

@@ -339,8 +339,9 @@ async function startAtHead(gateway: Running, directory: Directory): Promise<bool
   if (directory.name !== name) log.error(`the validators configured for ${name} are those of ${directory.name}`);
   const height = directory.name === name ? await readHead(gateway, directory) : undefined;
   if (height === undefined) return false;
-  // Reading the newest block gives the chain's time, and shows that the streams work.
-  recent.skipTo(Math.max(0, height - 1), now());
+  // Reading the newest block gives the chain's time, and shows that the streams work. A restored chain has
+  // no block up to its backup's.
+  recent.skipTo(Math.max(directory.restored?.height ?? 0, height - 1), now());
   head.note(height);
   return true;
 }

@@ -14,7 +14,7 @@ const feedOf = async (bic: string, name: string) => (await it.get(`/institutions
 async function pay(bic: string, number: number): Promise<void> {
   const payments = [{ uetr: uetrAt(number), debtorAgent: bic }];
   const file = writeFile({ messageId: `F-${number}`, instructingAgent: bic, payments });
-  expect((await it.post(file, { "x-institution": bic })).status).toBe(202);
+  expect((await it.post(file, { "x-institution": bic })).status).toBe(200);
 }
 
 /** Changes what a chain says of banks, by index. */
@@ -29,7 +29,7 @@ function forgeBanks(changes: Record<number, Partial<GetDirectoryResponse["instit
 
 async function awaitForgery(isSeen: () => boolean): Promise<void> {
   await until(() => {
-    hostile().submission.refreshDirectory();
+    hostile().refreshDirectory();
     return isSeen();
   });
 }
@@ -75,7 +75,7 @@ test("it delivers and reports nothing in the name of a bank that pays elsewhere,
   expect((await it.get(`/payments?reference=${uetrAt(1)}`, payee)).status).toBe(503);
   // The hub's directory may only have been late, so nothing is skipped.
   it.swarm.scripts.clear();
-  it.gateway.submission.refreshDirectory();
+  it.gateway.refreshDirectory();
   expect(await feedOf(payee, `feed?wait=10&from=${page.next}`)).toMatchObject({ entries: [{ from: insider }] });
 });
 
@@ -101,7 +101,7 @@ test("a change of its chain reopens that shard alone", async () => {
     isOutdated = true;
   });
   await it.swarm.chain("p1").restore(await validator.backup());
-  before.submission.refreshDirectory();
+  before.refreshDirectory();
   await until(() => {
     it.gateway.useValidators({ validators: it.swarm.validators, shards: shardsOf(it.swarm) });
     return isOutdated || Boolean(hostile()?.directory()?.restored);

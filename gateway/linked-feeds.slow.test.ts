@@ -10,7 +10,7 @@ import { harness, serveGateway, shardsOf, until } from "./testing/harness.ts";
 import { outcomesIn, writeDecision, writeHeld } from "./testing/instant-fixtures.ts";
 import { fetchChecked } from "./testing/openapi-client.ts";
 import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
-import { startWebhookServer, type WebhookAnswer, type WebhookCall } from "./testing/webhook-server.ts";
+import { startPushing, startWebhookServer, type WebhookAnswer, type WebhookCall } from "./testing/webhook-server.ts";
 
 const [first, second, third, payee] = BANKS;
 const senders = { p1: first, p2: second, hub: third };
@@ -18,12 +18,11 @@ const it = harness({ shards: { p1: [first], p2: [second] }, euro: { confirmInsta
 const asPayee = { "x-institution": payee };
 const fail = () => Promise.reject(new Error("down"));
 const uetrsOf = (entries: readonly { readonly uetrs: readonly string[] }[]) => entries.flatMap(({ uetrs }) => uetrs);
-const elsewhere = (more = {}) => it.restart({ dataDir: join(it.folder, "other"), ...more });
 
 async function pay(home: keyof typeof senders, n: number, write = writeFile as typeof writeHeld, chain: string = home) {
   const bic = senders[home];
   const file = write({ messageId: `F-${n}`, instructingAgent: bic, payments: [{ uetr: uetrAt(n), debtorAgent: bic }] });
-  expect((await it.post(file, { "x-institution": bic })).status).toBe(202);
+  expect((await it.submit(file, { "x-institution": bic })).status).toBe(202);
   await it.settleOn(chain);
 }
 
@@ -61,6 +60,7 @@ async function receive(answer: WebhookAnswer) {
   onTestFinished(server.close);
   const webhook = { url: server.url, requestsUrl: server.url, secretFile: join(it.folder, "secret") };
   await it.restartPayee({ webhook });
+  await startPushing(it.base);
   const status = async () => (await read("webhook")).feeds[0];
   await expect.poll(status).toMatchObject({ state: "current" });
   return { calls, status, uetrs: () => uetrsOf(calls.map(({ data }) => data)) };
@@ -72,7 +72,7 @@ test("one cursor reads every chain once and in order, at any gateway, over HTTP 
   await it.allCaughtUp();
   expect(uetrsOf((await read("reports", first)).entries)).toEqual([1, 4].map(uetrAt));
   const start = await drain(2);
-  await elsewhere();
+  await it.restart();
   const rest = await drain(4, start.from);
   const all = [...start.uetrs, ...rest.uetrs];
   for (const n of [1, 2, 3])
@@ -92,11 +92,11 @@ test("one cursor reads every chain once and in order, at any gateway, over HTTP 
 
 test("a shard that is away or slow is named, holds up no other, and gets its turn", async () => {
   for (const [at, home] of (["p2", "p2", "p1"] as const).entries()) await pay(home, at + 1);
-  await elsewhere({ shards: shardsOf(it.swarm).slice(0, 1) });
+  await it.restart({ shards: shardsOf(it.swarm).slice(0, 1) });
   const page = await read("feed");
   expect([uetrsOf(page.entries), page.delayedChains]).toEqual([[uetrAt(3)], ["p2"]]);
 
-  await elsewhere();
+  await it.restart();
   let fetches = 0;
   it.swarm.chain("p2").forgePrivate = async (content) => delay(600, content).finally(() => fetches++);
   const seen: string[] = [];
@@ -131,7 +131,6 @@ test("a restored shard alone is gone from the cursor", async () => {
 });
 
 test("a webhook gets every chain, also an added one, and is replayed from one cursor", async () => {
-  await pay("p1", 1);
   const bank = await receive(({ entryPath, data }, response) => {
     response.setHeader("x-entry-fetched", "true");
     return entryPath || data.uetrs[0] !== uetrAt(3) ? 204 : 413;
@@ -174,7 +173,7 @@ test("holds are listed together, and decided in their shard by a gateway that ha
   }
   const { entries } = await drain(2, "0", "requests");
   expect(entries.map(({ messageId }) => messageId).sort()).toEqual(listed.toSorted());
-  await elsewhere();
+  await it.restart();
   it.swarm.chain("p1").scriptAll({ findPending: fail });
   const decide = (messageId: string) => it.post(writeDecision({ messageId }), asPayee);
   expect(outcomesIn(await (await settling("p2", decide(listed[1]!))).text())).toBe("ACSC");
@@ -209,7 +208,7 @@ test("a gateway that starts while the hub is down serves and pushes a shard's en
   it.swarm.scriptAll({ getDirectory: fail });
   const { gateway, port, close } = await serveGateway(config);
   await until(() => "files" in gateway.chains.named("p1") && gateway.chains.directory() !== undefined);
-  const headers = { "x-institution": first, "content-type": "application/xml" };
+  const headers = { "x-institution": first, "content-type": "application/xml", prefer: "respond-async" };
   const base = `http://127.0.0.1:${port}`;
   expect((await fetch(`${base}/iso20022`, { method: "POST", body: writeFile(), headers })).status).toBe(202);
   await it.swarm.chain("p1").settle();
@@ -221,29 +220,28 @@ test("a gateway that starts while the hub is down serves and pushes a shard's en
   await it.start();
 });
 
-test("a bank gets the report of a fenced file, and then that of its new home under another id", async () => {
+test("a fenced file has no report, until it is executed in its new home", async () => {
   const thaw = Promise.withResolvers<never>();
   thaw.promise.catch(() => {});
   const chains = ["hub", "p1", "p2"].map((name) => it.swarm.chain(name));
   for (const chain of chains) chain.scriptAll({ getDirectory: () => thaw.promise });
   await it.swarm.move("begin", first, "p2");
   const file = writeFile();
-  expect((await it.post(file)).status).toBe(202);
+  expect((await it.submit(file)).status).toBe(202);
   await it.swarm.chain("p1").settle();
   for (const chain of chains) chain.scripts.clear();
   thaw.reject(new Error("ask again"));
   await it.allCaughtUp();
   await it.settleOn("p1");
-  const fenced = await read("reports?wait=5", first);
-  expect(fenced.entries).toMatchObject([{ xml: expect.stringContaining("send the file again") }]);
+  const fenced = await read("reports", first);
+  expect(fenced.entries).toEqual([]);
 
   await it.swarm.move("finish", first, "p2");
   await it.allCaughtUp();
-  expect((await it.post(file)).status).toBe(202);
+  expect((await it.submit(file)).status).toBe(202);
   await it.settleOn("p2");
   const { entries } = await read(`reports?wait=5&from=${fenced.next}`, first);
-  expect(entries).toMatchObject([{ xml: expect.stringContaining("ACSC") }]);
-  expect(entries[0].messageId).not.toBe(fenced.entries[0].messageId);
+  expect(entries).toMatchObject([{ shard: "p2", xml: expect.stringContaining("ACSC") }]);
 });
 
 test("feed and webhook replay answer 410 for a newer shard's pruned blocks, and cursor `0` skips them", async () => {

@@ -9,7 +9,7 @@ import { utcDayOf } from "../lib/utc-day.ts";
 import { dayMs } from "../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { screeningRequest } from "./screening/schema.ts";
 import { BANKS } from "./testing/directory-fixture.ts";
-import { newId, type TestReturn, writeRecall, writeRecallAnswer, writeReturn } from "./testing/follow-up-documents.ts";
+import { type TestReturn, writeRecall, writeRecallAnswer, writeReturn } from "./testing/follow-up-documents.ts";
 import { harness, shardsOf, until } from "./testing/harness.ts";
 import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
 
@@ -23,7 +23,7 @@ const read = async (path: string, bic: string = payee) => (await it.get(path, bi
 async function pay(home: string, number: number, amount: string, from: string = payer, time = Date.now()) {
   const payments = [{ uetr: uetrAt(number), transactionId: `TX-${number}`, endToEndId: `E-${number}`, amount }];
   const file = writeFile({ messageId: `FILE-${number}`, payments }).replaceAll(payer, from);
-  expect((await it.post(file, { "x-institution": from })).status).toBe(202);
+  expect((await it.submit(file, { "x-institution": from })).status).toBe(202);
   await it.swarm.chain(home).settle(time);
   await it.allCaughtUp();
 }
@@ -38,8 +38,7 @@ async function move(bic: string, to: string): Promise<void> {
 async function send(bic: string, document: string): Promise<string> {
   const answer = await it.post(document, { "x-institution": bic, accept: "application/json" });
   await it.allCaughtUp();
-  const [, id] = /<(?:MsgId|Id)>([^<]+)/.exec(document)!;
-  const [one] = (answer.status === 202 ? await read(`/messages/${id}`, bic) : await answer.json()).payments ?? [];
+  const [one] = (await answer.json()).payments ?? [];
   return one?.resolution ?? one?.reason?.code ?? one?.status ?? `${answer.status}`;
 }
 const sendBack = (one: TestReturn) => send(payee, writeReturn(one));
@@ -63,7 +62,7 @@ test("a received payment has a status while another shard is down, and an unknow
   await pay("hub", 1, "1000.00", third);
   it.swarm.chain("p1").scriptAll({ getDirectory: fail });
   const p1 = it.gateway.chains.followed().find(({ name }) => name === "p1")!;
-  p1.submission.refreshDirectory();
+  p1.refreshDirectory();
   await until(() => p1.notReady() !== undefined);
   expect(await read(`/payments/${uetrAt(1)}`)).toMatchObject({ status: "ACSC" });
   expect(await read(`/payments/${uetrAt(2)}`)).toMatchObject({ status: 503 });
@@ -81,17 +80,18 @@ test("after a move, a received payment does not answer for the rejected one that
   for (const number of [1, 2]) await pay("hub", number, "10.00", third);
   const payments = [{ ...first, amount: "900000.00", debtorAgent: payee, creditorAgent: payer }];
   const passedOn = writeFile({ messageId: "ON", instructingAgent: payee, payments });
-  expect((await it.post(passedOn, { "x-institution": payee })).status).toBe(202);
+  expect((await it.submit(passedOn, { "x-institution": payee })).status).toBe(202);
   await it.settleOn("p2");
   await move(payee, "hub");
   expect(await read(`/payments/${uetrAt(1)}`)).toMatchObject({ status: "RJCT" });
   expect(await read(`/payments/${uetrAt(2)}`)).toMatchObject({ status: "ACSC" });
 });
 
-test("a compliance desk's release and its verdict are still known after a move", async () => {
+test("a compliance desk's release and a refusal's verdict are still known after a move", async () => {
+  let verdict = "hold";
   const service = createServer(async (request, response) => {
     const { purpose, subjects } = screeningRequest.parse(await json(request));
-    const results = subjects.map(({ id }) => ({ id, verdict: purpose === "submission" ? "hold" : "clear" }));
+    const results = subjects.map(({ id }) => ({ id, verdict: purpose === "submission" ? verdict : "clear" }));
     response.end(JSON.stringify({ listVersion: "v1", results }));
   });
   onTestFinished(() => void service.close().closeAllConnections());
@@ -100,14 +100,13 @@ test("a compliance desk's release and its verdict are still known after a move",
   await pay("p1", 1, "1000.00");
   const hold = `/desk/holds/${(await read("/desk/holds", payer)).holds[0].pendingId}`;
   const release = () => fetch(`${it.base}${hold}/release`, { method: "POST", headers: { "x-institution": payer } });
-  const released = release();
-  await until(() => it.swarm.chain("p1").submissions.length === 2);
-  await it.settleOn("p1");
-  expect((await released).status).toBe(200);
+  expect((await release()).status).toBe(200);
+  verdict = "refuse";
+  expect(await send(payer, writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(2) }] }))).toBe("RR04");
   await move(payer, "p2");
   for (const answer of [await it.get(`${hold}/decision`), await release()])
     expect(await answer.json()).toMatchObject({ action: "release", outcome: "settled" });
-  expect((await read("/desk/verdicts?messageId=FILE-1", payer)).verdicts).toMatchObject([{ verdict: "hold" }]);
+  expect((await read("/desk/verdicts?messageId=FILE-2", payer)).verdicts).toMatchObject([{ verdict: "refuse" }]);
 });
 
 describe("a return", () => {
@@ -125,7 +124,7 @@ describe("a return", () => {
     await pay("p1", 1, "1000.00");
     expect(await sendBack({ ...first, amount: "600.00", returnId: "R-1" })).toBe("ACSC");
     await move(payee, "hub");
-    await it.restart({ dataDir: join(it.folder, newId()) });
+    await it.restart();
     expect(await sendBack({ ...first, amount: "600.00" })).toBe("AM09");
     expect(await sendBack({ ...first, amount: "100.00", returnId: "R-1" })).toBe("DU03");
     expect(await sendBack({ ...first, amount: "400.00" })).toBe("ACSC");
@@ -166,13 +165,13 @@ test("a recall from a new home and its answer are tied to the payment", async ()
     { kind: "recall", shard: "hub" },
     { kind: "answer", shard: "p2" },
   ]);
-  expect(await send(payer, writeRecall({ uetr: uetrAt(2) }))).toBe("unknown");
+  expect(await send(payer, writeRecall({ uetr: uetrAt(2) }))).toBe("404");
 });
 
 test("a recall that is resent after a crash and a move does not cancel the replacement", async () => {
   const schedule = async (home: string, messageId: string) => {
     const file = writeFile({ messageId, payments: [{ ...first, date: utcDayOf(Date.now() + 2 * dayMs) }] });
-    expect((await it.post(file)).status).toBe(202);
+    expect((await it.submit(file)).status).toBe(202);
     await it.settleOn(home);
   };
   await schedule("p1", "FILE-1");
@@ -182,7 +181,7 @@ test("a recall that is resent after a crash and a move does not cancel the repla
   old.scriptAll({ submit: () => (old.pending().length === 0 ? fail() : undefined) });
   expect(await send(payer, recall)).toBe("503");
   expect(old.pending()).toEqual([]);
-  await it.restart({ dataDir: join(it.folder, newId()) });
+  await it.restart();
   old.scripts.clear();
   await move(payer, "hub");
   await schedule("hub", "FILE-2");
@@ -239,11 +238,11 @@ describe("statements", () => {
   });
 
   /** Archives every chain so far, and starts a gateway with these archives. */
-  async function archiveAll(): Promise<void> {
+  async function archiveAll(now = Date.now): Promise<void> {
     const settingsOf = async (name: string) => (await it.swarm.chain(name).startArchive()).settings;
     const shards = [];
     for (const one of shardsOf(it.swarm)) shards.push({ ...one, ...(await settingsOf(one.name)) });
-    await it.restart({ ...(await settingsOf("hub")), shards });
+    await it.restart({ ...(await settingsOf("hub")), shards }, undefined, now);
   }
 
   async function fetchDocument(path: string) {
@@ -266,13 +265,13 @@ describe("statements", () => {
     await payInTurns();
     await it.swarm.relay("p1", "hub");
     for (const name of ["hub", "p1"]) await it.swarm.chain(name).pass(tomorrow);
-    await archiveAll();
+    await archiveAll(() => tomorrow);
     expect(await fetchDocument("statement")).toMatchObject({ status: 409 });
     expect(await fetchDocument("report")).toMatchObject({ status: 503 });
 
     await it.swarm.relayAll();
     await it.swarm.addShard("p3");
-    await archiveAll();
+    await archiveAll(() => tomorrow + 60_000);
     const statement = await fetchDocument(`statement?date=${utcDayOf(today)}`);
     expect(statement).toMatchObject({ balances: ["5000.00", "5010.00"], entries: amounts });
     expect(statement.endToEndIds).toEqual(["E-1", "E-2", "E-3", "E-4"]);

@@ -30,7 +30,7 @@ const [payer, payee] = ["QSWADEFFXXX", "QSWDSESSXXX"];
 
 /** Returns the MsgIds of the requests. Validators then accept every decision, and lose it. */
 async function hold(count = 1, time = Date.now()): Promise<readonly string[]> {
-  await it.post(writeHeld({ payments: Array(count).fill({}) }));
+  await it.submit(writeHeld({ payments: Array(count).fill({}) }));
   it.swarm.submissions.length = 0;
   it.swarm.scriptAll({ submit: () => ({ outcome: SubmitResponse_Outcome.ACCEPTED }) });
   await it.settle(time);
@@ -163,8 +163,13 @@ test("one validator's forged resolution settles nothing", async () => {
     report: (block) => ({ ...block, resolutions: block.resolutions.map((one) => ({ ...one, code: 0 })) }),
   });
   await it.swarm.pass(afterDeadline());
-  expect(await it.statusOf()).toMatchObject({ status: "RJCT" });
+  // The report needs the time of a block that too few validators have sent.
+  expect((await it.get("/messages/FILE-1")).status).toBe(503);
   expect([await it.feedOf(payee), it.settledHeight()]).toEqual([[], 1]);
+  for (const seat of ["c", "d"]) it.swarm.scripts.delete(seat);
+  it.swarm.disconnect();
+  await it.caughtUp();
+  expect([(await it.statusOf()).status, await it.feedOf(payee)]).toEqual(["RJCT", []]);
 });
 
 test("a gateway that missed the blocks finds each pending payment's state, and admits when it is forgotten", async () => {
@@ -172,27 +177,28 @@ test("a gateway that missed the blocks finds each pending payment's state, and a
   const morning = new Date().setUTCHours(6);
   await it.startOver({ euro: { queue: true, openingBalance: 0 }, time: morning });
   await it.restart({}, undefined, () => morning);
-  await it.post(writeFile({ payments: [{}, {}, {}] }));
+  await it.submit(writeFile({ payments: [{}, {}, {}] }));
   await it.stop();
   await it.swarm.settle(morning);
   await it.swarm.decide(it.swarm.pending()[1]!, "cancel");
   await fundOnePayment();
   await it.swarm.pass(morning);
   await it.swarm.settle(morning);
-  await it.swarm.prune(morning + 3_700_000);
+  await it.swarm.pass(morning + 3_700_000);
   await it.start();
   await it.caughtUp();
   const pending = { status: "PDNG", pending: { waitsFor: "funds" } };
   expect((await it.statusOf()).payments).toMatchObject([{ status: "ACSC" }, { reason: { code: "DS02" } }, pending]);
   await it.swarm.forget(morning);
-  const unknown = { status: "ACTC", reason: { code: "NARR" } };
-  expect((await it.statusOf()).payments).toMatchObject([unknown, unknown, pending]);
+  await it.restart();
+  expect((await it.get("/messages/FILE-1")).status).toBe(410);
+  expect(await (await it.get(`/payments/${uetrAt(3)}`)).json()).toMatchObject({ payments: [pending] });
 });
 
-test("a hold that timed out is found by its UETR after a restart, when its blocks are gone", async () => {
+test("a hold that timed out is found by its UETR in the archive, when its blocks are gone", async () => {
   await hold();
   await it.settle(afterDeadline());
-  await it.restart();
+  await it.restart((await it.swarm.startArchive()).settings);
   await it.swarm.prune();
   expect(await (await it.get(`/payments/${uetrAt(1)}`)).json()).toMatchObject({
     payments: [{ reason: { code: "AB05" } }],
@@ -203,7 +209,7 @@ test("both banks get the final report even if the payload is gone", async () => 
   await hold();
   await it.swarm.restore(await it.swarm.validator.backup());
   await it.swarm.pass();
-  await it.restart({ dataDir: join(it.folder, "empty") });
+  await it.restart();
   for (const bic of [payer, payee])
     expect(await it.feedOf(bic, "", "reports")).toMatchObject([
       { uetrs: [uetrAt(1)], xml: expect.stringContaining("AB04") },
@@ -211,6 +217,7 @@ test("both banks get the final report even if the payload is gone", async () => 
 });
 
 test("a notice under a payment's UETR does not read as money received", async () => {
+  await it.settle();
   for (const [receipt, status] of [
     ["settled", 200],
     ["delivered", 404],
@@ -253,17 +260,17 @@ test("a report on some of a file's payments has no group status, at any gateway"
     ["<TxSts>PDNG"],
     ["<TxSts>ACSC"],
   ]);
-  await it.restart({ dataDir: join(it.folder, "empty") });
+  await it.restart();
   expect(await it.feedOf(payer, "", "reports")).toEqual(reports);
 });
 
 test("a file that is resent with another time is the same file at another gateway", async () => {
   await it.post(writeTimed(timed("FrTm", "11:00:00Z", 1)));
   await it.settle();
-  await it.restart({ dataDir: join(it.folder, "empty") });
-  await until(() => it.settledHeight() === 1);
+  await it.restart();
+  await it.caughtUp();
   it.swarm.scriptAll({ submit: () => ({ outcome: SubmitResponse_Outcome.REFUSED, reasonCode: "DU01" }) });
-  expect((await it.post(writeTimed(timed("FrTm", "12:00:01Z", 1)))).status).toBe(202);
+  expect((await it.post(writeTimed(timed("FrTm", "12:00:01Z", 1)))).status).toBe(200);
 });
 
 test("a request's MsgId has 35 characters, and gives its pending id back", () => {

@@ -1,7 +1,6 @@
 /** Banks with profiles, and schemes' releases from the configuration, through a whole gateway. */
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { acceptAndDrop } from "../testkit/virtual-time/lying-proxy.ts";
 import { BANKS } from "./testing/directory-fixture.ts";
 import { asSender, harness, statusesIn } from "./testing/harness.ts";
 import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
@@ -18,7 +17,7 @@ test.each([
   ["reports", payer, [1, 2, 3, 4]],
 ] as const)("under a profile with a header, each entry of `%s` is one document", async (feed, bic, payments) => {
   await startWith("T2");
-  expect((await it.post(writeFile({ payments: [{}, { creditorAgent: bystander }, {}, {}] }))).status).toBe(202);
+  expect((await it.post(writeFile({ payments: [{}, { creditorAgent: bystander }, {}, {}] }))).status).toBe(200);
   await it.settle();
   const entries = await it.feedOf(bic, "", feed);
   expect(entries.map(({ uetrs }) => uetrs)).toEqual(payments.map((at) => [uetrAt(at)]));
@@ -27,19 +26,16 @@ test.each([
     expect(xml).toContain(`UETR>${uetrs[0]}<`);
   }
   expect(new Set(entries.map(({ xml }) => /<BizMsgIdr>(\w+)/.exec(xml)![1])).size).toBe(payments.length);
-  // A reader that continues in the middle of the file gets the same documents, also from a gateway without its record.
+  // A reader that continues in the middle of the file gets the same documents, also from another gateway.
   await it.stop();
-  await startWith("T2", { dataDir: join(it.folder, "other") });
+  await startWith("T2");
   expect(await it.feedOf(bic, `?from=${entries[0]!.cursor}`, feed)).toEqual(entries.slice(1));
 });
 
-test("under a profile with a header, each payment of an expired file has a report of its own", async () => {
+test("under a profile with a header, each payment of a withdrawn file has a report of its own", async () => {
   await startWith("T2");
-  it.swarm.scriptAll(acceptAndDrop);
-  await it.post(writeFile({ payments: [{}, {}, {}] }));
-  await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(4) }, { uetr: uetrAt(5) }] }));
-  it.swarm.scripts.clear();
-  await it.expire(Date.now() + 2 * 3_600_000);
+  await it.withdraw(writeFile({ payments: [{}, {}, {}] }));
+  await it.withdraw(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(4) }, { uetr: uetrAt(5) }] }));
   const entries = await it.feedOf(payer, "", "reports");
   expect(entries.map(({ uetrs }) => uetrs.join()).sort()).toEqual([1, 2, 3, 4, 5].map(uetrAt));
   expect(new Set(entries.map(({ xml }) => /<BizMsgIdr>(\w+)/.exec(xml)![1])).size).toBe(5);
@@ -52,7 +48,7 @@ test("under a profile with a header, each payment of an expired file has a repor
 
 test("under the profile SCTInst, a payment without cover gets AM23, and in JSON still AM04", async () => {
   await startWith("SCTInst");
-  await it.post(writeFile());
+  await it.submit(writeFile());
   await it.settleUnfunded();
   expect(await statusesIn(await it.get("/messages/FILE-1", payer, asXml))).toBe("AM23");
   expect((await it.feedOf(payer, "", "reports")).at(-1)?.xml).toContain("<Cd>AM23</Cd>");

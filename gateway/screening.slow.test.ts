@@ -43,7 +43,7 @@ const service = createServer(async (request, response) => {
 const port = await listenLocally(service);
 afterAll(() => service.close().closeAllConnections());
 
-async function start(behaviour: Behaviour, hook = {}, volume = "data", bank = {}) {
+async function start(behaviour: Behaviour, hook = {}, bank = {}) {
   [behave, requests] = [behaviour, []];
   const screening = {
     url: `http://127.0.0.1:${port}/`,
@@ -52,7 +52,6 @@ async function start(behaviour: Behaviour, hook = {}, volume = "data", bank = {}
   };
   await it.restart({
     institutions: BANKS.map((each) => ({ bic: each, keyFile: join(it.folder, each), screening, ...bank })),
-    dataDir: join(it.folder, volume),
   });
 }
 
@@ -104,7 +103,7 @@ test.each(["Refuse", "Hold"])("no outage or malformed answer clears a payment, w
     send(writeFile({ messageId: `M${serial}`, payments: [{ uetr: uetrAt(++serial) }, { uetr: uetrAt(++serial) }] }));
   const property = fc.asyncProperty(faults, async (fault) => {
     behave = fault;
-    expect(await pay()).toBe(onOutage === "Hold" ? "ACTC ACTC" : 503);
+    expect(await pay()).toBe(onOutage === "Hold" ? "PDNG PDNG" : 503);
     expect(submitted()).toEqual(Array(onOutage === "Hold" ? serial : 0).fill(true));
   });
   await fc.assert(property, { numRuns: 50, examples: knownFaults.map((fault): [Behaviour] => [fault]) });
@@ -121,9 +120,9 @@ test("an answer that does not end by the deadline is an outage, and so is a miss
 });
 
 test.each([
-  [["clear", "refuse", "hold"], "ACTC RR04 ACTC"],
-  [["clear", "hold", "refuse"], "ACTC ACTC RR04"],
-  [["clear", "clear", "clear"], "ACTC ACTC ACTC"],
+  [["clear", "refuse", "hold"], "ACSC RR04 PDNG"],
+  [["clear", "hold", "refuse"], "ACSC PDNG RR04"],
+  [["clear", "clear", "clear"], "ACSC ACSC ACSC"],
 ])("a file that got %j keeps its answer at any gateway, whatever the service says later", async (verdicts, first) => {
   await start(answering(...verdicts));
   expect(await send(three)).toBe(first);
@@ -131,21 +130,21 @@ test.each([
   const signed = submitted();
   const later = [answering(), answering("refuse", "refuse", "refuse"), answering("hold", "refuse"), failing];
   await it.settle();
-  for (const [at, behaviour] of later.entries()) {
-    await start(behaviour, {}, `empty ${at}`);
+  for (const behaviour of later) {
+    await start(behaviour);
     expect(await send(three)).toBe(first);
   }
   expect(submitted()).toEqual(signed);
 });
 
-test("a retry of a recorded file keeps its verdicts, even after the hook is removed", async () => {
+test("an executed file keeps its verdicts, even after the hook is removed", async () => {
   await start(answering("hold", "refuse"));
-  await sendInVain(three);
+  await send(three);
   await it.restart();
-  expect([await send(three), submitted()]).toEqual(["ACTC RR04 ACTC", [true, "refused", false]]);
+  expect([await send(three), submitted()]).toEqual(["PDNG RR04 ACSC", [true, "refused", false]]);
 });
 
-/** Leaves the gateway with a record of the document, which no validator has got. */
+/** Has the gateway judge and sign a document, which no validator takes. */
 async function sendInVain(...args: Parameters<typeof send>) {
   it.swarm.scriptAll({ submit: () => Promise.reject(new Error("down")) });
   expect(await send(...args)).toBe(503);
@@ -160,28 +159,26 @@ test("a retry with another name is not signed on the first attempt's verdict", a
   behave = failing;
   expect([await send(renamed), submitted()]).toEqual([503, []]);
   behave = answering("refuse");
-  expect([await send(renamed), submitted()]).toEqual(["RR04 ACTC ACTC", ["refused", false, false]]);
+  expect([await send(renamed), submitted()]).toEqual(["RR04 ACSC ACSC", ["refused", false, false]]);
   expect(JSON.stringify(requests.at(-1))).toContain("Zorvath");
-  await it.settle();
-  expect((await it.gateway.store.find(0, "FILE-1"))?.parts).toMatchObject([{ kind: "settled" }]);
 });
 
 test("a payment that one gateway has refused is not paid on another's earlier verdict", async () => {
   const atomic = { ...asSender, "x-atomicity": "message" };
   await start(answering());
   await sendInVain(three, atomic);
-  await start(answering("refuse"), {}, "other");
+  await start(answering("refuse"));
   expect(await send(three, atomic)).toBe("RR04 ED05 ED05");
   await start(answering());
-  expect(await send(three, atomic)).toBe("NARR NARR NARR");
+  expect(await send(three, atomic)).toBe("RR04 ED05 ED05");
   expect((await it.swarm.settle()).messages).toEqual([]);
 });
 
-test("a file that was recorded before the hook was added is screened at its retry", async () => {
+test("a file that was first sent before the hook was added is screened at its retry", async () => {
   await it.start();
   await sendInVain(three);
   await start(answering("clear", "hold"));
-  expect([await send(three), submitted()]).toEqual(["ACTC ACTC ACTC", [false, true, false]]);
+  expect([await send(three), submitted()]).toEqual(["ACSC PDNG ACSC", [false, true, false]]);
 });
 
 test("the service gets a party that a return names outside its transactions", async () => {
@@ -191,7 +188,7 @@ test("the service gets a party that a return names outside its transactions", as
   const original = "<OrgnlMsgId>M</OrgnlMsgId><OrgnlMsgNmId>pacs.008.001.08</OrgnlMsgNmId>";
   const group = `<OrgnlGrpInf>${original}<RtrRsnInf><Orgtr><Nm>Zorvath</Nm></Orgtr></RtrRsnInf></OrgnlGrpInf>`;
   const xml = sample("pacs.004").replace("</GrpHdr>", `</GrpHdr>${group}`);
-  expect(await send(xml, { "x-institution": "QSWDSESSXXX" })).toBe("ACTC");
+  expect(await send(xml, { "x-institution": "QSWDSESSXXX" })).toBe("ACSC");
   expect(JSON.stringify(requests)).toContain("Zorvath");
 });
 
@@ -220,7 +217,7 @@ test("what cannot wait is refused instead of held, and SCT Inst is screened only
   expect(await send(instant("B"))).toBe(503);
   await start(answering("refuse"));
   expect(await send(instant("C").replace(/<SvcLvl>.*?<\/SvcLvl>/, ""))).toBe("RR04");
-  expect([await send(instant("D")), requests.length]).toEqual(["ACTC", 1]);
+  expect([await send(instant("D")), requests.length]).toEqual(["ACSC", 1]);
 });
 
 test("a transfer between banks is screened, and a return with the UETR and the parties of its original", async () => {
@@ -237,7 +234,7 @@ test("a transfer between banks is screened, and a return with the UETR and the p
 });
 
 test("a return that cannot be added up is screened with what is known of its original", async () => {
-  await start(answering(), {}, "data", { allowUnknownOriginals: true });
+  await start(answering(), {}, { allowUnknownOriginals: true });
   await it.settle();
   await it.swarm.forget();
   await send(writeFile({ payments: [{ debtorName: "Listed Ltd" }] }));
@@ -268,10 +265,11 @@ test("a query for a decision that is on its way into a block waits for it", asyn
   await it.settle();
   const [{ pendingId }] = (await (await it.get("/desk/holds")).json()).holds;
   const before = it.swarm.submissions.length;
+  it.swarm.settlesAtOnce = "none";
   const deciding = fetch(`${it.base}/desk/holds/${pendingId}/release`, { method: "POST", headers: asSender });
   await until(() => it.swarm.submissions.length > before);
   let lookups = 0;
-  it.swarm.scriptAll({ getMessage: (_, next) => next().finally(() => lookups++) });
+  it.swarm.scriptAll({ findMessages: (_, next) => next().finally(() => lookups++) });
   const asking = it.get(`/desk/holds/${pendingId}/decision`);
   await until(() => lookups > 100);
   await it.settle();

@@ -18,8 +18,8 @@ const fail = () => Promise.reject(new Error("down"));
 const other = (more = {}) =>
   writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(9), transactionId: "TX-9", ...more }] });
 
-async function pay(home: string, file = writeFile()): Promise<void> {
-  expect(await send(file)).toBe("202 ACTC");
+async function pay(home: string, file = writeFile(), answer = "200 ACSC"): Promise<void> {
+  expect(await send(file)).toBe(answer);
   await it.settleOn(home);
 }
 
@@ -79,7 +79,7 @@ test("a gateway that starts while the hub is down takes the payments of a shard"
   const { gateway, port, close } = await serveGateway(config);
   await until(() => "files" in gateway.chains.named("p1") && gateway.chains.directory() !== undefined);
   const request = { method: "POST", body: writeFile(), headers: { ...asSender, "content-type": "application/xml" } };
-  expect((await fetch(`http://127.0.0.1:${port}/iso20022`, request)).status).toBe(202);
+  expect((await fetch(`http://127.0.0.1:${port}/iso20022`, request)).status).toBe(200);
   expect((await fetch(`http://127.0.0.1:${port}/readyz`)).status).toBe(200);
   expect(gateway.directory()).toBeUndefined();
   await close();
@@ -92,8 +92,8 @@ describe("after a move", () => {
     const file = writeFile({ payments: [{ transactionId: "TX-1" }] });
     await pay("p1", file);
     await move("p2");
-    await it.restart({ dataDir: join(it.folder, "other") });
-    expect(await send(file)).toBe("202 ACTC");
+    await it.restart();
+    expect(await send(file)).toBe("200 ACSC");
     expect(await send(writeFile({ payments: [{ amount: "7.00" }] }))).toBe("422 DU01");
     expect(submitted("p2")).toBe(0);
     expect(await send(writeFile({ messageId: "DRY" }), asSender, "?dry-run=true")).toBe("422 DU03");
@@ -111,24 +111,26 @@ describe("after a move", () => {
     const date = utcDayOf(Date.now() + dayMs);
     const deadline = "<SttlmTmReq><RjctTm>23:00:00Z</RjctTm></SttlmTmReq>$&";
     const file = writeFile({ payments: [{ date }, { date }] }).replace("<ChrgBr>", deadline);
-    expect((await it.post(file)).status).toBe(202);
-    expect(submitted("p1")).toBe(2);
+    it.swarm.chain("p1").scriptAll({ submit: () => (submitted("p1") > 1 ? fail() : undefined) });
+    expect(await send(file)).toBe("503");
+    expect(await it.statusOf()).toMatchObject({ status: "PDNG", payments: { length: 1 } });
+    it.swarm.chain("p1").scripts.clear();
     await move("p2");
     expect(await send(file)).toBe("400 DU01");
     expect(submitted("p2")).toBe(0);
   });
 
   test("a rejection stays final", async () => {
-    await pay("p1", other(unfunded));
+    await pay("p1", other(unfunded), "422 AM04");
     await move("hub");
-    await send(other(unfunded));
+    expect(await send(other(unfunded))).toBe("422 AM04");
     expect(submitted("hub")).toBe(0);
     expect(await ask("/messages/FILE-2")).toBe("200 AM04");
   });
 
   test("nothing is signed while the old home is silent", async () => {
     await move("p2");
-    for (const script of [{ getMessage: fail }, { findPayments: fail }]) {
+    for (const script of [{ findMessages: fail }, { findPayments: fail }]) {
       it.swarm.chain("p1").scriptAll(script);
       expect(await send(writeFile())).toBe("503");
     }
@@ -152,16 +154,12 @@ test.for(["its own key", "the delegate"])("a fenced file signed by %s is asked f
   const chains = ["hub", "p1", "p2"].map((name) => it.swarm.chain(name));
   for (const chain of chains) chain.scriptAll({ getDirectory: () => thaw.promise });
   await it.swarm.move("begin", payer, "p2");
-  expect(await send(writeFile())).toBe("202 ACTC");
-  await it.swarm.chain("p1").settle();
+  expect(await send(writeFile())).toBe("503");
   for (const chain of chains) chain.scripts.clear();
   thaw.reject(new Error("ask again"));
   await it.allCaughtUp();
   await it.settleOn("p1");
-  const home = it.gateway.chains.followed().find(({ name }) => name === "p1")!;
-  const [report, another] = await home.store.reportsBetween(0, 1, home.store.height);
-  expect([report?.state, another]).toEqual([{ kind: "lapsed", isFenced: true }, undefined]);
-  expect(home.files.hasOpen()).toBe(false);
+  expect(await it.feedOf(payer, "", "reports")).toEqual([]);
 
   const refused = await it.post(other());
   expect([refused.status, refused.headers.get("retry-after")]).toEqual([503, "1"]);
@@ -169,7 +167,7 @@ test.for(["its own key", "the delegate"])("a fenced file signed by %s is asked f
 
   await it.swarm.move("finish", payer, "p2");
   await it.allCaughtUp();
-  expect(await ask("/messages/FILE-1")).toBe("503");
+  expect(await ask("/messages/FILE-1")).toBe("404");
   await pay("p2");
   expect(await ask("/messages/FILE-1")).toBe("200 ACSC");
 });

@@ -6,15 +6,20 @@ kind: HorizontalPodAutoscaler
 metadata:
   name: frankfurt-gateway
 spec:
-  scaleTargetRef: { apiVersion: apps/v1, kind: StatefulSet, name: frankfurt-gateway }
+  scaleTargetRef: { apiVersion: apps/v1, kind: Deployment, name: frankfurt-gateway }
   minReplicas: 3
   maxReplicas: 12
   metrics:
-    # Open files per gateway: each accepts 32 at once, so 16 leave room for a peak.
+    # Files that a gateway is receiving and judging: each takes 32 at once, so 16 leave room for a peak.
     - type: External
       external:
         metric: { name: gateway_files_in_flight }
         target: { type: AverageValue, averageValue: "16" }
+    # Files that wait for their block: each gateway has 20,000 places for them.
+    - type: External
+      external:
+        metric: { name: gateway_files_waiting }
+        target: { type: AverageValue, averageValue: 10k }
 ---
 # Seats, within the limits of `spec.autoscaling`. Every seat votes on every block, so more seats survive more failures but
 # do not settle payments faster. A second seat only shares the work of checking and holding this site's submissions.

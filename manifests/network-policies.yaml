@@ -60,6 +60,21 @@ spec:
   ingress:
     - ports: [{ port: clients, protocol: TCP }, { port: grpc, protocol: TCP }, { port: metrics, protocol: TCP }]
 ---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: swarm-netting-writers
+spec:
+  podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: netting-writer } }
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{ port: writer, protocol: TCP }]
+      from:
+        - podSelector:
+            matchLabels: { app.kubernetes.io/name: validator-swarm }
+            matchExpressions: [{ key: app.kubernetes.io/component, operator: In, values: [gateway, green-gateway] }]
+    - ports: [{ port: metrics, protocol: TCP }]
+---
 # A separate policy, because kube-router (and so k3s) mixes up incoming and outgoing rules within one policy.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -68,9 +83,11 @@ metadata:
 spec:
   podSelector:
     matchLabels: { app.kubernetes.io/name: validator-swarm }
-    matchExpressions: [{ key: app.kubernetes.io/component, operator: In, values: [gateway, green-gateway] }]
+    matchExpressions: [{ key: app.kubernetes.io/component, operator: In, values: [gateway, green-gateway, netting-writer] }]
   policyTypes: [Egress]
   egress:
+    - ports: [{ port: 7101, protocol: TCP }]
+      to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: netting-writer } } }]
     - ports: [{ port: 7101, protocol: TCP }]
       to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: validator } } }]
     - ports: [{ port: 7101, protocol: TCP }]

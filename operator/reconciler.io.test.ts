@@ -196,7 +196,7 @@ describe("a new swarm", () => {
     fixture.server.objects.remove(at);
     await waitForObjects(() => textAt(read(at), "kind") === "Status");
     // The volumes are kept, and this server has no garbage collector.
-    for (const resource of ["/v1/persistentvolumeclaims", "apps/v1/statefulsets"])
+    for (const resource of ["/v1/persistentvolumeclaims", "apps/v1/deployments"])
       for (const { metadata } of fixture.server.objects.list(resource, namespace)) {
         const left = textAt(metadata, "name");
         if (/^quickstart-eu-(-|gateway)/.test(left)) fixture.server.objects.remove({ resource, namespace, name: left });
@@ -315,7 +315,7 @@ describe("a swarm that is reached from outside", () => {
   });
 
   test("leaves gateway replicas to an external scaler and keeps reconciling", async () => {
-    const resource = "apps/v1/statefulsets";
+    const resource = "apps/v1/deployments";
     const gateways = { resource, namespace, name: "quickstart-gateway" };
     const replicas = () => numberAt(read(gateways)["spec"], "replicas");
     await waitForObjects(() => replicas() === 1);
@@ -336,7 +336,7 @@ describe("a swarm that is reached from outside", () => {
         await waitForObjects(() => list(services).some(({ metadata }) => textAt(metadata, "name") === "quickstart"));
       }
     };
-    // Replicas are applied once more after the StatefulSet has changed.
+    // Replicas are applied once more after the Deployment has changed.
     await waitForObjects(() => isObserved(read(gateways)));
     await runReconciles(2);
     const before = countPatches();
@@ -349,7 +349,7 @@ describe("a changed swarm", () => {
   test("recovers soon after a nonexistent image is corrected", async () => {
     change({ image: "validator-swarm:missing", disruption: { allowSettlementPause: true } });
     await waitForSwarm((each) => JSON.stringify(each["status"]).includes("UpdatedPodNotVoting"));
-    const gateways = { resource: "apps/v1/statefulsets", namespace, name: "quickstart-gateway" };
+    const gateways = { resource: "apps/v1/deployments", namespace, name: "quickstart-gateway" };
     expect(JSON.stringify(read(gateways))).toContain("validator-swarm:next");
     change({ image: "validator-swarm:next" });
     await waitForSwarm((each) => isTrue(each, "Ready") && isObserved(each) && list(pods).every(isNext));
@@ -469,8 +469,8 @@ describe("a swarm that loses objects", () => {
     change({ rollout: { strategy: "BlueGreen" }, image: "validator-swarm:third" });
     await waitForObjects(() => list(pods).length === 8);
     const gateways = () =>
-      ["apps/v1/statefulsets", "apps/v1/deployments"]
-        .flatMap((resource) => fixture.server.objects.list(resource, namespace))
+      fixture.server.objects
+        .list("apps/v1/deployments", namespace)
         .map(({ metadata, spec }) => `${textAt(metadata, "name")} ${/validator-swarm:\w+/.exec(JSON.stringify(spec))}`);
     // The gateways that take payments stay, with one of the new release beside them.
     const beside = ["quickstart-gateway validator-swarm:next", "quickstart-gateway-green validator-swarm:third"];
@@ -492,7 +492,7 @@ describe("a swarm that loses objects", () => {
   });
 
   test("is deleted pod by pod with its volumes retained, even if its spec is unsatisfiable", async () => {
-    const [name, labels] = ["data-quickstart-gateway-1", swarmLabels("quickstart", "gateway")];
+    const [name, labels] = ["data-quickstart-writer-0", swarmLabels("quickstart", "netting-writer")];
     const claim = { metadata: { name, namespace, labels }, spec: {} };
     fixture.server.objects.create({ resource: "/v1/persistentvolumeclaims", namespace, name }, claim, "controller");
     change({ exposure: { announce: [{ seat: "unknown", host: "seat.example.org" }] } });

@@ -69,6 +69,7 @@ export const bounds: Readonly<Record<string, Bound>> = {
   "payments/beside-stalled-sender": atMost(3_000, "scaled ms", "20 payments are delivered while a sender stalls", {
     titles: /delays no other sender's entries/,
   }),
+  "payments/resend-delay": atMost(2_000, "ms", "a new payment's delay by 10,000 resends"),
   "payments/gateway-failover": atMost(120_000, "scaled ms", "a scenario in which a gateway fails"),
   "payments/instant-progress": below(60_000, "ms", "40 instant payments are delivered after a kill"),
   "payments/fuzzed-response": below(1_000, "scaled ms", "the response to a fuzzed document"),

@@ -69,6 +69,13 @@ test("finds rejections, second references and received payments, and prefers the
   await sync();
   await expectServed({ client }, chain, paid);
   expect(await client.getMessage(duplicate)).toMatchObject({ rejected: 1 });
+  const messageIdHashes = [duplicate.messageIdHash, new Uint8Array(32), paid.messageIdHash];
+  const timeOf = ({ height }: typeof paid) => BigInt(chain.range(Number(height)).blocks[0]!.time);
+  expect((await client.findMessages({ institution: 0, messageIdHashes })).messages).toMatchObject([
+    { height: duplicate.height, time: timeOf(duplicate), rejected: 1 },
+    { state: State.UNKNOWN },
+    { height: paid.height, time: timeOf(paid), rejected: 0 },
+  ]);
   expect(await client.getPayment(rejected)).toMatchObject({ reason: receiptCode("zero-amount") });
   await expect(client.getProof(rejected)).rejects.toMatchObject({ code: Code.NotFound });
   expect(await client.getReceivedPayment({ institution: 1, reference: paid.second })).toMatchObject({ height: 1n });

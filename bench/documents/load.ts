@@ -9,8 +9,8 @@ import { httpTransport } from "./http-transport.ts";
 import { type Load, type Round, type RoundOptions, runRound } from "./round.ts";
 import { scenarios } from "./scenarios.ts";
 
-/** Connections of a bank. Those of four stay within the files that a gateway takes at once. */
-const maxPoolSize = 200;
+/** Connections of a bank. Each payment occupies one until its block, and those of four banks stay within a gateway's limit. */
+const maxPoolSize = 480;
 
 /** Returns the context's scenarios by the variant that they run on. */
 export const scenariosByVariant = ({ scenario }: Context) => Map.groupBy(scenario, (name) => scenarios[name].variant);

@@ -1,11 +1,12 @@
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
+import { text } from "node:stream/consumers";
 import { expect, test, vi } from "vitest";
 import { sampleFiles } from "../../devnet/view/send-sample-payments.ts";
 import { writeFile } from "../../gateway/testing/pacs008-fixtures.ts";
 import { listenLocally } from "../../lib/testing/free-port.ts";
 import { groupThousands } from "../output/terminal-formatting.ts";
-import { isFinal, readCreditTransfer, submitFile, withAllPayments, withTodaysDate } from "./gateway-client.ts";
+import { isFinal, readCreditTransfer, submitDocument, submitFile, withTodaysDate } from "./gateway-client.ts";
 import { paymentTable } from "./payment-table.ts";
 
 test("every sample file is read with its parties, and each payment has a UETR", () => {
@@ -48,9 +49,9 @@ test("a stored file gets today's date, with any namespace prefix, and keeps ever
 
 test.each<[number, Record<string, string>, string, object]>([
   [
-    202,
+    200,
     { "x-message-id": "A%20B" },
-    '{"status":"ACTC","payments":[{"status":"ACTC"}]}',
+    '{"status":"ACSC","payments":[{"status":"ACSC"}]}',
     { kind: "accepted", messageId: "A B" },
   ],
   [422, {}, '{"status":"RJCT","reasons":[{"code":"AM10","message":"sum"}]}', { kind: "rejected" }],
@@ -66,16 +67,34 @@ test.each<[number, Record<string, string>, string, object]>([
     '{"status":403,"detail":"no such institution"}',
     { kind: "failed", reason: "The gateway refuses: no such institution." },
   ],
-  [202, {}, "<html>", { kind: "failed", reason: "The gateway's answer cannot be read." }],
+  [410, {}, '{"detail":"pruned"}', { kind: "unknown", reason: "The gateway gives no verdict: pruned." }],
+  [200, {}, "<html>", { kind: "failed", reason: "The gateway's answer cannot be read." }],
   [500, {}, "", { kind: "failed", reason: "The gateway refuses: HTTP 500." }],
 ])("an answer of %i with %j", async (status, headers, body, expected) => {
   const server = createServer((request, response) => {
     request.resume().once("end", () => response.writeHead(status, headers).end(body));
   });
   const port = await listenLocally(server);
-  expect(await submitFile(`http://127.0.0.1:${port}`, "QSWADEFFXXX", Buffer.from("<x/>"))).toMatchObject(expected);
+  const url = `http://127.0.0.1:${port}`;
+  expect(await submitFile(url, "QSWADEFFXXX", Buffer.from("<x/>"), { timeoutMs: 3_000 })).toMatchObject(expected);
   server.closeAllConnections();
   server.close();
+});
+
+test.each([
+  [false, "/iso20022"],
+  [true, "/iso20022/withdrawals"],
+])("a file is sent again, unchanged, until it has an outcome (withdrawal: %s)", async (isWithdrawal, path) => {
+  const statuses = [503, 429, 422];
+  const requests: string[] = [];
+  await using server = createServer(async (request, response) => {
+    requests.push(`${request.url} ${await text(request)}`);
+    response.writeHead(statuses.shift()!, { "retry-after": "0" }).end('{"status":"RJCT"}');
+  });
+  const url = `http://127.0.0.1:${await listenLocally(server)}`;
+  const result = await submitDocument(url, "QSWADEFFXXX", Buffer.from("<x/>"), { isWithdrawal });
+  expect(result).toMatchObject({ kind: "rejected" });
+  expect(requests).toEqual(Array(3).fill(`${path} <x/>`));
 });
 
 test("an unreachable gateway", async () => {
@@ -98,16 +117,7 @@ test("a file is final when each of its payments is", () => {
   });
   expect(isFinal(status("ACSC", "RJCT"))).toBe(true);
   expect(isFinal(status("ACSC", "ACSP"))).toBe(false);
-  expect(isFinal({ ...status(), status: "ACTC" })).toBe(false);
-});
-
-test("a refused payment does not get the status of the next one from a gateway that omits it", () => {
-  const [refused, paid] = [
-    { uetr: "a", status: "RJCT" },
-    { uetr: "b", status: "ACSC" },
-  ];
-  const file = { status: "PART", reasons: [], heights: [], payments: [refused, { ...paid, status: "ACTC" }] };
-  expect(withAllPayments(file, { ...file, payments: [paid] }).payments).toEqual([refused, paid]);
+  expect(isFinal({ ...status(), status: "PDNG" })).toBe(false);
 });
 
 test("a table shows each payment's status", () => {

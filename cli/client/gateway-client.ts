@@ -1,4 +1,4 @@
-/** Sends files to a gateway and follows their status until it is final. */
+/** Sends files to a gateway until they have an outcome, and follows payments that are still open then. */
 
 import { setTimeout as delay } from "node:timers/promises";
 import { z } from "zod";
@@ -106,13 +106,15 @@ const statusSchema = z.object({
 export type FileStatus = z.infer<typeof statusSchema>;
 
 export type Submission =
-  /** Members hold the file's messages durably. */
+  /** A block has settled some of the file's payments or left them pending, or they wait for their netting cycle. */
   | { readonly kind: "accepted"; readonly messageId: string; readonly status: FileStatus; readonly repeated: boolean }
   /** Every payment of the file is rejected, and no copy of it settles. */
   | { readonly kind: "rejected"; readonly status: FileStatus }
   /** No verdict: the file may still settle. Send it again. */
   | { readonly kind: "busy"; readonly retryAfterSeconds: number; readonly reason: string }
-  /** There was no answer. The file may have been accepted nevertheless, and sending it again is safe. */
+  /** No verdict: the gateway finds nothing that the document refers to, or no longer knows what became of it. */
+  | { readonly kind: "unknown"; readonly reason: string }
+  /** There was no answer. The file may settle nevertheless, and sending it again is safe. */
   | { readonly kind: "unreachable"; readonly reason: string }
   | { readonly kind: "failed"; readonly reason: string };
 
@@ -127,10 +129,11 @@ async function postFile(
   path: string,
   institution: string,
   content: Uint8Array,
+  waitMs = responseTimeoutMs,
 ): Promise<(GatewayResponse & { readonly kind: "answer" }) | Unreachable> {
   try {
     const headers = { "content-type": "application/xml", "x-institution": institution };
-    const timeoutMs = responseTimeoutMs + Math.ceil(content.length / bytesPerMs);
+    const timeoutMs = Math.ceil(waitMs + content.length / bytesPerMs);
     const request = { method: "POST", path, headers, body: content, timeoutMs } as const;
     return { kind: "answer", ...(await requestGateway(gateway, request)) };
   } catch (error) {
@@ -177,26 +180,49 @@ export async function submitFile(...request: Parameters<typeof submitDocument>):
   return result.kind === "answered" ? { kind: "failed", reason: "The file orders no payment." } : result;
 }
 
-/** Sends any document. A decision, a status request and a recall that cancels are `answered` at once. */
+interface SubmitOptions {
+  /** Asks the ledger to refuse every part of the file that it has not executed. */
+  readonly isWithdrawal?: boolean;
+  /** How long to wait and to resend for an outcome. */
+  readonly timeoutMs?: number;
+}
+
+/** A decision, a status request and a recall that cancels have no file of their own to follow. */
+type Answered = { readonly kind: "answered"; readonly status: FileStatus };
+
+/** Sends any document, and sends it again while the gateway is busy. The result is `busy` once the time is up. */
 export async function submitDocument(
   gateway: GatewayAddress,
   institution: string,
   content: Uint8Array,
-): Promise<Submission | { readonly kind: "answered"; readonly status: FileStatus }> {
-  const answer = await postFile(gateway, "/iso20022", institution, content);
-  if (answer.kind === "unreachable") return answer;
+  { isWithdrawal = false, timeoutMs = responseTimeoutMs }: SubmitOptions = {},
+): Promise<Submission | Answered> {
+  const path = isWithdrawal ? "/iso20022/withdrawals" : "/iso20022";
+  const deadline = performance.now() + timeoutMs;
+  const leftMs = () => Math.max(0, deadline - performance.now());
+  let busy: Submission = { kind: "busy", retryAfterSeconds: 0, reason: "the gateway has not answered" };
+  for (;;) {
+    const answer = await postFile(gateway, path, institution, content, leftMs() + 1);
+    if (answer.kind === "unreachable") return leftMs() > 0 ? answer : busy;
+    const result = readSubmission(answer);
+    if (result.kind !== "busy" || result.retryAfterSeconds * 1_000 >= leftMs()) return result;
+    busy = result;
+    await delay(result.retryAfterSeconds * 1_000);
+  }
+}
+
+function readSubmission(answer: GatewayResponse): Submission | Answered {
   const { status: code, headers, body } = answer;
   const reason = problemOf(body) ?? `HTTP ${code}`;
-  if (code === 200 || code === 202 || code === 422) {
-    const status = statusSchema.safeParse(body);
-    if (!status.success) return { kind: "failed", reason: "The gateway's answer cannot be read." };
-    if (code === 200) return { kind: "answered", status: status.data };
-    if (code === 422) return { kind: "rejected", status: status.data };
-    const messageId = decodeURIComponent(textOf(headers["x-message-id"]) ?? status.data.messageId ?? "");
-    return { kind: "accepted", messageId, status: status.data, repeated: isRepeated(headers) };
-  }
   if (code === 429 || code === 503) return toBusyResult(answer);
-  return { kind: "failed", reason: `The gateway refuses: ${reason}.` };
+  if (code === 404 || code === 410) return { kind: "unknown", reason: `The gateway gives no verdict: ${reason}.` };
+  if (code !== 200 && code !== 422) return { kind: "failed", reason: `The gateway refuses: ${reason}.` };
+  const status = statusSchema.safeParse(body).data;
+  if (status === undefined) return { kind: "failed", reason: "The gateway's answer cannot be read." };
+  if (code === 422) return { kind: "rejected", status };
+  const messageId = textOf(headers["x-message-id"]);
+  if (messageId === undefined) return { kind: "answered", status };
+  return { kind: "accepted", messageId: decodeURIComponent(messageId), status, repeated: isRepeated(headers) };
 }
 
 const textOf = (header: string | string[] | undefined) => (typeof header === "string" ? header : undefined);
@@ -208,28 +234,25 @@ export type SettlementResult =
   | { readonly kind: "final"; readonly status: FileStatus }
   /** All that is left waits for funds or for its date, which may take days. */
   | { readonly kind: "pending"; readonly status: FileStatus }
-  /** The time ran out; `status` is the newest one received, if any. */
-  | { readonly kind: "late"; readonly status: FileStatus | undefined };
+  /** The time ran out; `status` is the newest one received. */
+  | { readonly kind: "late"; readonly status: FileStatus };
 
-/** Polls until every payment of an accepted file is settled, rejected, queued or scheduled. */
+/** Follows the payments of an accepted file that are held for a decision or wait for their netting cycle. */
 export async function awaitSettlement(
   gateway: GatewayAddress,
   institution: string,
-  messageId: string,
+  { messageId, status }: Submission & { readonly kind: "accepted" },
   timeoutMs: number,
-  signal?: AbortSignal,
 ): Promise<SettlementResult> {
   const deadline = performance.now() + timeoutMs;
-  let status: FileStatus | undefined;
-  for (let wait = pollDelayMs.first; performance.now() < deadline; wait = Math.min(pollDelayMs.max, wait * 1.5)) {
+  for (let wait = pollDelayMs.first; ; wait = Math.min(pollDelayMs.max, wait * 1.5)) {
+    if (isFinal(status)) return { kind: "final", status };
+    if (isDeferred(status)) return { kind: "pending", status };
     const left = Math.ceil(deadline - performance.now());
-    status = (await fetchStatus(gateway, institution, messageId, Math.min(responseTimeoutMs, left))) ?? status;
-    if (status && isFinal(status)) return { kind: "final", status };
-    if (status && isDeferred(status)) return { kind: "pending", status };
-    if (signal?.aborted) break;
+    if (left <= 0) return { kind: "late", status };
     await delay(wait);
+    status = (await fetchStatus(gateway, institution, messageId, Math.min(responseTimeoutMs, left))) ?? status;
   }
-  return { kind: "late", status };
 }
 
 async function fetchStatus(
@@ -251,24 +274,14 @@ async function fetchStatus(
   }
 }
 
-/** True when every payment is settled or rejected. */
-export function isFinal(status: FileStatus): boolean {
-  // A gateway that did not receive the file lists no payment that is still pending.
-  if (["ACTC", "ACSP", "PDNG"].includes(status.status)) return false;
-  return status.payments.every((payment) => payment.status === "ACSC" || payment.status === "RJCT");
-}
+const isOpen = ({ status }: { readonly status: string }) => status === "PDNG" || status === "ACSP";
+
+/** True when no payment of the file is open. */
+export const isFinal = (status: FileStatus): boolean => !isOpen(status) && !status.payments.some(isOpen);
 
 function isDeferred({ payments }: FileStatus): boolean {
-  const open = payments.filter(({ status }) => status !== "ACSC" && status !== "RJCT");
+  const open = payments.filter(isOpen);
   return open.length > 0 && open.every(({ pending }) => pending !== undefined && pending.waitsFor !== "decision");
-}
-
-/** Returns `later` with a status at each payment's position: another gateway lists only those that reached the ledger. */
-export function withAllPayments(accepted: FileStatus, later: FileStatus): FileStatus {
-  if (later.payments.length === accepted.payments.length) return later;
-  const listed = Map.groupBy(later.payments, ({ uetr }) => uetr);
-  const payments = accepted.payments.map((one) => (one.status !== "RJCT" && listed.get(one.uetr)?.shift()) || one);
-  return { ...later, payments };
 }
 
 export function problemOf(body: unknown): string | undefined {

@@ -7,14 +7,12 @@ const statusColours: Readonly<Record<string, (text: string) => string>> = {
   ACSC: green,
   RJCT: red,
   ACSP: cyan,
-  ACTC: cyan,
   PDNG: yellow,
 };
 const statusNames: Readonly<Record<string, string>> = {
   ACSC: "settled",
   RJCT: "rejected",
-  ACSP: "ordered",
-  ACTC: "accepted",
+  ACSP: "netted",
   PDNG: "pending",
 };
 

@@ -18,8 +18,8 @@ export function addPaymentCommands({ command, onGateway, withLazyCluster }: Comm
     .argument("<file>", "ISO 20022 document in XML, or - for standard input")
     .option("--as <bic>", "institution that sends the file; default: its instructing agent")
     .option("--today", "replace the file's settlement date by today's", false)
-    .option("--no-wait", "return once the payments are accepted, before they are settled")
-    .option("--timeout <seconds>", "how long to wait for settlement", parseSeconds, 60)
+    .option("--no-wait", "return the block's outcome, without waiting for a decision or a netting cycle")
+    .option("--timeout <seconds>", "how long to resend the file and to wait for settlement", parseSeconds, 60)
     .action((file: string, options: ClusterCommandOptions<SubmitOptions & GatewayOptions>) =>
       withLazyCluster(options, async (open, output) =>
         (await import("./submit.ts")).submitPayments(open, file, options, output),
@@ -49,6 +49,16 @@ export function addBankCommands({ command, onGateway, withLazyCluster }: Command
     .action((files: readonly string[], options: ClusterCommandOptions<CheckOptions & GatewayOptions>) =>
       withLazyCluster(options, async (open, output) =>
         (await import("./validate-payment-files.ts")).checkFiles(open, files, options, output),
+      ),
+    );
+  onGateway(command("withdraw", "Withdraw a file that has no outcome. Succeeds if none of its payments can settle."))
+    .argument("<file>", "the document that was sent, unchanged, or - for standard input")
+    .option("--as <bic>", "institution that sent the file; default: its instructing agent")
+    .option("--today", "replace the file's settlement date by today's, as `swarm submit --today` did", false)
+    .option("--timeout <seconds>", "how long to try for an outcome", parseSeconds, 60)
+    .action((file: string, options: ClusterCommandOptions<SubmitOptions & GatewayOptions>) =>
+      withLazyCluster(options, async (open, output) =>
+        (await import("./submit.ts")).submitPayments(open, file, { ...options, isWithdrawal: true }, output),
       ),
     );
   onGateway(command("payments", "Find a bank's payments, with their recalls and returns."))
@@ -125,7 +135,10 @@ export function addWebhookCommands({ command, onGateway, withLazyCluster }: Comm
         (await import("./webhook.ts")).showWebhook(open, bic, options, output),
       ),
   );
-  ofBank("replay", "Push a feed again from a cursor. A cursor ahead of the webhook skips entries.")
+  ofBank(
+    "replay",
+    "Start a stopped webhook at a cursor, or push a feed again. A cursor ahead of the webhook skips entries.",
+  )
     .requiredOption("--from <cursor>", "cursor of that feed; 0 for its oldest entry")
     .option("--feed <name>", "name of the feed, from `swarm bank webhook status`", "feed")
     .action((bic: string, options: ClusterCommandOptions<ReplayOptions>) =>

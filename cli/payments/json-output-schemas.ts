@@ -6,7 +6,7 @@ const reason = z.object({ code: text("ISO 20022 reason, e.g. `AM04`."), message:
 export const submitResultSchema = z.object({
   messageId: text("MsgId of the file."),
   status: text(
-    "Status of the whole file: `ACSC` settled, `ACSP` ordered, `ACTC` accepted, `PDNG` pending, `PART` payments differ, `RJCT` rejected.",
+    "Status of the whole file: `ACSC` settled, `ACSP` waits for its netting cycle, `PDNG` pending, `PART` payments differ, `RJCT` rejected.",
   ),
   reasons: z.array(reason).meta({ description: "Why the whole file was rejected." }),
   payments: z
@@ -31,10 +31,10 @@ export const submitResultSchema = z.object({
     .meta({ description: "Payments in the file's order; empty if the file cannot be read." }),
   heights: z.array(z.int()).meta({ description: "Heights of the blocks that settled the payments." }),
   milliseconds: amount(
-    "Time from sending to settlement, ms; null if the payments did not settle, or with --no-wait.",
+    "Time from sending to settlement, ms; null if payments are still open, or the file was sent before.",
   ).nullable(),
 });
-/** JSON output of `swarm submit`. */
+/** JSON output of `swarm submit` and `swarm bank withdraw`. */
 export type SubmitResult = Readonly<z.infer<typeof submitResultSchema>>;
 
 const fault = z.object({

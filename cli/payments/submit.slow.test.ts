@@ -36,6 +36,7 @@ function recordResponse({ method = "", url = "" }: IncomingMessage, response: Se
 beforeAll(async () => {
   home = createHome();
   swarm = await SteppedSwarm.start();
+  swarm.settlesAtOnce = "none";
   swarm.scriptAll({ getAccounts: () => testAccounts() });
   const root = await makeAuthority();
   const { cert, key } = await issueCertificate(root, "CN=QSWADEFFXXX");
@@ -115,14 +116,33 @@ describe("submit --gateway", () => {
     expect(result.payments.every(({ status, reason }) => status === "ACSC" && reason === null)).toBe(true);
   });
 
-  test("reports a timeout, and does not wait with --no-wait", async () => {
+  test("a timeout is no verdict, and a file that a block has executed cannot be withdrawn", async () => {
     const other = join(import.meta.dirname, "../../manifests/samples/pacs.008.001.02.xml");
-    const args = ["submit", "--today", other, "--gateway", gateway, ...tls];
-    const late = await home.run([...args, "--timeout", "0.2"]);
-    expect(late).toMatchObject({ code: 5, err: "Not settled within 0.2 s; it is accepted and may still settle.\n" });
-    const { code, out } = await home.run([...args, "--no-wait", "--output", "json"]);
+    const args = ["--today", other, "--gateway", gateway, ...tls];
+    const late = await home.run(["submit", ...args, "--timeout", "0.2"]);
+    expect(late).toMatchObject(failure(5, /^No outcome within 0.2 s: .*The file may still settle/));
+    await until(() => swarm.validator.services.status().queuedPayments > 0);
+    await swarm.settle();
+    const { code, out } = await home.run(["submit", ...args, "--no-wait", "--output", "json"]);
     expect(code).toBe(0);
-    expect(parseDocumentedOutput(outputSchemas.submit, out).milliseconds).toBeNull();
+    expect(parseDocumentedOutput(outputSchemas.submit, out)).toMatchObject({ status: "ACSC", milliseconds: null });
+    expect(await home.run(["bank", "withdraw", ...args])).toMatchObject({
+      code: 1,
+      out: expect.stringContaining("ACSC settled"),
+      err: expect.stringContaining("too late"),
+    });
+  });
+
+  test("a file that was withdrawn stays rejected", async () => {
+    const file = join(import.meta.dirname, "../../manifests/samples/first-payment.xml");
+    const args = ["--today", file, "--gateway", gateway, ...tls];
+    const running = home.start(["bank", "withdraw", ...args, "--output", "json"]);
+    await until(() => swarm.validator.services.status().queuedPayments > 0);
+    await swarm.settle();
+    const { code, out } = await running.ended;
+    expect([code, out]).toEqual([0, expect.stringContaining("DS02")]);
+    expect(parseDocumentedOutput(outputSchemas["bank withdraw"], out).status).toBe("RJCT");
+    expect(await home.run(["submit", ...args])).toMatchObject({ code: 1, out: expect.stringContaining("DS02") });
   });
 
   test("needs the right certificates", async () => {

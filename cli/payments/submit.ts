@@ -1,4 +1,4 @@
-/** `swarm submit FILE` */
+/** `swarm submit FILE` and `swarm bank withdraw FILE` */
 import { readFileSync } from "node:fs";
 import {
   awaitSettlement,
@@ -6,7 +6,6 @@ import {
   type ParsedFile,
   readCreditTransfer,
   submitDocument,
-  withAllPayments,
   withTodaysDate,
 } from "../client/gateway-client.ts";
 import type { GatewayAddress } from "../client/gateway-http.ts";
@@ -20,12 +19,13 @@ import type { SubmitResult } from "./json-output-schemas.ts";
 export interface SubmitOptions {
   readonly as?: string;
   readonly today: boolean;
-  readonly wait: boolean;
+  readonly wait?: boolean;
+  readonly isWithdrawal?: boolean;
   /** Seconds. */
   readonly timeout: number;
 }
 
-/** Sends the file; by default waits until each of its payments is settled, rejected, queued or scheduled. */
+/** Sends or withdraws the file; with `wait`, waits until each of its payments is settled, rejected, queued or scheduled. */
 export const submitPayments = (
   open: OpenAccess,
   file: string,
@@ -57,41 +57,43 @@ async function sendFile(
   if (institution === undefined)
     return output.fail(exitCodes.usage, `${file} names no instructing agent. Say who sends it with --as BIC.`);
   const started = performance.now();
-  const submission = await submitDocument(gateway, institution, content);
+  const { isWithdrawal = false, timeout } = options;
+  const timeoutMs = timeout * 1_000;
+  const submission = await submitDocument(gateway, institution, content, { isWithdrawal, timeoutMs });
   const show = (status: FileStatus, settledMs: number | undefined) => printStatus(read, status, settledMs, output);
   switch (submission.kind) {
-    case "busy":
-      output.error(`The swarm is busy: ${submission.reason}. Try again in ${submission.retryAfterSeconds} s.`);
-      return exitCodes.unreachable;
+    case "busy": {
+      const advice = isWithdrawal ? "Withdraw it again." : "Submit it again, or run `swarm bank withdraw`.";
+      const message = `No outcome within ${timeout} s: ${submission.reason}. The file may still settle. ${advice}`;
+      return output.fail(exitCodes.timeout, message);
+    }
     case "unreachable":
       return output.fail(exitCodes.unreachable, submission.reason);
+    case "unknown":
+      return output.fail(exitCodes.notFound, submission.reason);
     case "failed":
       return output.fail(exitCodes.refused, submission.reason);
     case "rejected":
       show(submission.status, undefined);
-      return exitCodes.failed;
+      return isWithdrawal ? exitCodes.ok : exitCodes.failed;
     case "answered":
       printStatus(undefined, submission.status, undefined, output);
       return exitCodes.ok;
     case "accepted": {
       for (const { uetr, note } of submission.status.payments) if (note) output.error(`${uetr}: ${note}`);
-      if (!options.wait) {
+      if (isWithdrawal) {
         show(submission.status, undefined);
-        return exitCodes.ok;
+        return output.fail(exitCodes.failed, "It is too late to withdraw the file. Recall its payments instead.");
       }
-      const settled = await awaitSettlement(gateway, institution, submission.messageId, options.timeout * 1_000);
-      const status = withAllPayments(submission.status, settled.status ?? submission.status);
-      const isTimed = settled.kind === "final" && !submission.repeated;
-      show(status, isTimed ? performance.now() - started : undefined);
+      const leftMs = options.wait ? started + timeoutMs - performance.now() : 0;
+      const { kind, status } = await awaitSettlement(gateway, institution, submission, leftMs);
+      show(status, kind === "final" && !submission.repeated ? performance.now() - started : undefined);
       if (submission.repeated && !output.json)
         output.line("This file was sent before, and sending it again changed nothing.");
-      if (settled.kind === "pending")
-        return output.fail(exitCodes.timeout, "Payments are pending. Submit the same file again for their status.");
-      if (settled.kind === "late") {
-        output.error(`Not settled within ${options.timeout} s; it is accepted and may still settle.`);
-        return exitCodes.timeout;
-      }
-      return status.status === "ACSC" ? exitCodes.ok : exitCodes.failed;
+      if (kind === "final") return status.status === "ACSC" ? exitCodes.ok : exitCodes.failed;
+      if (!options.wait) return exitCodes.ok;
+      const state = kind === "pending" ? "Payments are pending." : `Payments are still open after ${timeout} s.`;
+      return output.fail(exitCodes.timeout, `${state} Submit the same file again for their status.`);
     }
   }
 }

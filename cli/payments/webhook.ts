@@ -37,5 +37,8 @@ function formatStatus({ feeds, lastRequestError }: z.infer<typeof webhookStatusS
     const entry = messageId ? `, for ${messageId} from ${from}` : "";
     return `Last error of ${feed}: ${reason} at ${time}${entry}.`;
   });
-  return [...table(columns, rows), ...errors];
+  const advice = feeds.some(({ state }) => state === "stopped")
+    ? ["A stopped feed needs a cursor: run `swarm bank webhook replay`."]
+    : [];
+  return [...table(columns, rows), ...errors, ...advice];
 }

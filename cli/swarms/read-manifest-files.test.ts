@@ -74,7 +74,7 @@ test("autoscalers stay within what their swarm allows", () => {
   const [gateways, seats] = parseAllDocuments(readFileSync(join(directory, scalers), "utf8")).map((each) =>
     each.toJS(),
   );
-  expect(gateways.spec.scaleTargetRef).toEqual({ apiVersion: "apps/v1", kind: "StatefulSet", name: `${name}-gateway` });
+  expect(gateways.spec.scaleTargetRef).toEqual({ apiVersion: "apps/v1", kind: "Deployment", name: `${name}-gateway` });
   expect(seats.spec.scaleTargetRef).toMatchObject({ kind: "ValidatorSwarm", name });
   expect(spec.autoscaling).toMatchObject({ minSeats: seats.spec.minReplicas, maxSeats: seats.spec.maxReplicas });
 });

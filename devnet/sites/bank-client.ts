@@ -12,7 +12,7 @@ import type { DevnetSite } from "./site.ts";
 
 export interface BankClient {
   readonly bic: string;
-  /** Pays 1.00, and resends until the gateway accepts it. Returns the UETR; rejects with a refusal. */
+  /** Pays 1.00, and resends until a block has executed it. Returns the UETR; rejects unless it is accepted. */
   readonly pay: (creditor: string) => Promise<string>;
   /** Resolves with the final status of a payment that this bank sent: `ACSC` or `RJCT`. */
   readonly report: (uetr: string) => Promise<string>;

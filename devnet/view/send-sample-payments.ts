@@ -6,7 +6,6 @@ import {
   type FilePayment,
   type FileStatus,
   readCreditTransfer,
-  type Submission,
   submitFile,
   withTodaysDate,
 } from "../../cli/client/gateway-client.ts";
@@ -33,7 +32,6 @@ export type SampleOutcome =
 
 const samples = join(import.meta.dirname, "../../manifests/samples");
 const settleTimeoutMs = 30_000;
-const maxAttempts = 20;
 
 /** Returns the files that `npm start` submits, the plain one first. `first-payment.xml` is left for the user. */
 export function sampleFiles(): readonly string[] {
@@ -66,7 +64,7 @@ async function sendSample(gateway: string, file: string, live: LiveStats): Promi
   if (read.kind === "unreadable") return read.reason;
   const { institution, payments } = read;
   const started = performance.now();
-  const submission = await submitWithRetry(gateway, institution, content);
+  const submission = await submitFile(gateway, institution, content, { timeoutMs: settleTimeoutMs });
   const result = (messageId: string, status: FileStatus): SampleResult => ({
     file: basename(file),
     institution,
@@ -78,15 +76,13 @@ async function sendSample(gateway: string, file: string, live: LiveStats): Promi
   });
   switch (submission.kind) {
     case "accepted": {
-      const settled = await awaitSettlement(gateway, institution, submission.messageId, settleTimeoutMs);
+      const settled = await awaitSettlement(gateway, institution, submission, settleTimeoutMs);
       if (settled.kind !== "late") return result(submission.messageId, settled.status);
-      return `not settled after ${settleTimeoutMs / 1000} s (${settled.status?.status ?? "no status"})`;
+      return `not settled after ${settleTimeoutMs / 1000} s (${settled.status.status})`;
     }
     case "rejected":
       return result(read.messageId, submission.status);
-    case "busy":
-    case "unreachable":
-    case "failed":
+    default:
       return submission.reason;
   }
 }
@@ -95,15 +91,6 @@ function measureFinalityMs(heights: readonly number[], started: number, live: Li
   const settled = heights.map((height) => live.settledAt(height) ?? 0);
   const last = Math.max(...settled);
   return settled.length > 0 && last > started ? last - started : undefined;
-}
-
-async function submitWithRetry(gateway: string, institution: string, content: Uint8Array): Promise<Submission> {
-  let submission = await submitFile(gateway, institution, content);
-  for (let attempt = 1; submission.kind === "busy" && attempt < maxAttempts; attempt++) {
-    await new Promise((resolve) => setTimeout(resolve, 100 * attempt));
-    submission = await submitFile(gateway, institution, content);
-  }
-  return submission;
 }
 
 export type Agreement =

@@ -83,7 +83,7 @@ async function fuzz(caller: "bank" | "desk"): Promise<readonly string[]> {
 
 const mustMeet = {
   bank: [
-    ...["submitFile 200", "submitFile 202", "submitFile 400", "submitFile 422"],
+    ...["submitFile 200", "submitFile 400", "submitFile 422"],
     ...["getFileStatus 200", "getPaymentStatus 200", "findPayments 200", "getIntradayReport 200"],
     ...["readFeed 200 with entries", "readReports 200 with entries", "readFeed 400", "readFeed 410"],
     ...["readRequests 200", "readNetting 200"],

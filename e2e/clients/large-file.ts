@@ -32,7 +32,7 @@ export async function payDuringLargeFile({ sendFile, payInstantly, delivered }: 
   }
   async function deliverFile(): Promise<void> {
     try {
-      expect((await sendFile(file.xml)).status).toBe(202);
+      expect((await sendFile(file.xml)).status).toBe(200);
       await eventually(() => expect(new Set(file.uetrs).difference(new Set(delivered())).size).toBe(0), 120_000);
     } finally {
       hasArrived = true;

@@ -24,13 +24,13 @@ def before_call(context, case, kwargs):
     for parameters in (case.path_parameters or {}, query):
         for name in sorted(parameters.keys() & KNOWN.keys()):
             parameters[name] = choose(KNOWN[name])
-    if case.path == "/iso20022" and case.media_type == "application/xml":
+    if case.path.startswith("/iso20022") and case.media_type == "application/xml":
         case.body = choose(KNOWN["documents"]).encode()
         # Few generated requests are valid throughout, so each document goes once without options.
-        if unsent:
+        if unsent and case.path == "/iso20022":
             case.body = unsent.pop().encode()
             case.query = {}
-            for name in ("x-atomicity", "traceparent"):
+            for name in ("x-atomicity", "prefer", "traceparent"):
                 (case.headers or {}).pop(name, None)
 
 

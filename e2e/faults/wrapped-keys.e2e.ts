@@ -3,9 +3,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
-import { DatabaseSync } from "node:sqlite";
 import { setTimeout as sleep } from "node:timers/promises";
-import { inflateSync } from "node:zlib";
 import { expect } from "vitest";
 import { bundledPrograms } from "../../devnet/bundled-programs.ts";
 import { publicWrappingKeys, type WrappingKey, wrappingKeyId, wrappingKeyOfSeed } from "../../lib/keys/wrapping.ts";
@@ -133,23 +131,6 @@ scenario("a copy of a validator's volume holds no usable key, and no name or IBA
     for (const paths of await searchDisks(copy, customers, { gateway: [], wrapping })) expect(paths).not.toEqual([]);
   }
   return `4 volumes, ${guessed} guessed keys`;
-});
-
-scenario("a copy of a gateway's volume holds no key, and no name or IBAN", async () => {
-  const swarm = await shared();
-  const files = Object.values(await paid());
-  const customers = files.flatMap(({ xml }) => customersIn(xml));
-  const copy = copyVolume(swarm.gateway(0).volume());
-  const held = await swarm.seeds();
-  const seeds = [frankfurt, stockholm].map((bic) => Buffer.from(held.get(bic)!, "hex"));
-  expect(findKeys(copy, seeds)).toEqual([]);
-  expect((await searchDisks(copy, customers, { gateway: [], wrapping: [] })).flat()).toEqual([]);
-  // Records are compressed.
-  using database = new DatabaseSync(join(copy, readdirSync(copy).find((name) => name.endsWith(".sqlite"))!));
-  const rows = database.prepare("SELECT files FROM records").all();
-  const records = rows.map((row) => inflateSync(row["files"] as Uint8Array)).join();
-  for (const { messageId } of files) expect(records).toContain(messageId);
-  expect(customers.filter((text) => records.includes(text))).toEqual([]);
 });
 
 scenario("a copy of the archive's volume holds no usable key, and no name or IBAN", async () => {

@@ -101,10 +101,10 @@ test.each(losses)("$file settles within 3 s when $region $failure, at $roundTrip
 });
 
 /** Pays in one attempt, and returns the scaled milliseconds until the payment has settled. */
-async function pay(bank: Bank, { xml, messageId } = paymentFile(bank.bic, singapore)): Promise<number> {
+async function pay(bank: Bank, { xml } = paymentFile(bank.bic, singapore)): Promise<number> {
   const began = scaledNow();
-  expect(await bank.request("/iso20022", { body: xml })).toMatchObject({ status: 202 });
-  await expect.poll(() => bank.get(`/messages/${messageId}`), { interval: 50 }).toMatchObject({ status: "ACSC" });
+  const settled = { status: 200, body: expect.stringContaining("<GrpSts>ACSC<") };
+  expect(await bank.request("/iso20022", { body: xml })).toMatchObject(settled);
   return scaledNow() - began;
 }
 

@@ -38,7 +38,7 @@ export async function testAutoscaling(context: LocalScenarioContext): Promise<st
     await suite.kubectl(["apply", "-n", namespace, "-f", "-"], JSON.stringify(loadAutoscalers()));
     held = holdUploadsOpen(context);
     const started = performance.now();
-    const scaled = ["wait", "-n", namespace, `statefulset/${gateway}`, "--for=jsonpath={.status.readyReplicas}=4"];
+    const scaled = ["wait", "-n", namespace, `deployment/${gateway}`, "--for=jsonpath={.status.readyReplicas}=4"];
     await suite.kubectl([...scaled, `--timeout=${scaleTimeoutMs}ms`]);
     const gateways = Math.round(performance.now() - started);
     for (const one of held) one.destroy();

@@ -46,7 +46,7 @@ const newBank = { bic: "QSWNNL2AXXX", subject: "CN=payments,O=Another Bank,C=NL"
 export async function testGovernance({ suite, bank, gateways }: ScenarioContext): Promise<string> {
   const started = performance.now();
   await runDocCommands("operations/governance.md", terminalOf(suite));
-  const set = ["-n", namespace, `statefulset/${gateway}`];
+  const set = ["-n", namespace, `deployment/${gateway}`];
   const served = ["get", ...set, "-o", "jsonpath={.spec.template.metadata.annotations}"];
   await pollUntil("the gateways are to serve the new bank", recoveryTimeoutMs, async () =>
     (await suite.kubectl(served)).includes("institutions"),

@@ -131,7 +131,7 @@ scenario("a sender that stalls in the middle of a file delays no other sender's 
 
   upload.end(xml.slice(xml.length / 2));
   const [response] = await answered;
-  expect(response.resume().statusCode).toBe(202);
+  expect(response.resume().statusCode).toBe(200);
   const payee = swarm.bank(stockholm).at(0);
   for (const uetr of uetrs) await payee.entry("feed", uetr);
 });

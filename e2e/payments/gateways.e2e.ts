@@ -20,11 +20,11 @@ function timedScenario(name: string, run: () => Promise<void>): void {
   });
 }
 
-/** Waits until both gateways report this status of the file, with the same reasons. */
+/** Waits until both gateways report this status of the file, with the same report. */
 async function expectSameStatus(bank: Bank, messageId: string, status: string): Promise<void> {
   const answers = [0, 1].map((gateway) =>
     eventually(async () => {
-      const { time: _, ...answer } = await bank.at(gateway).get(`/messages/${messageId}`);
+      const answer = await bank.at(gateway).get(`/messages/${messageId}`);
       expect(answer.status).toBe(status);
       return answer;
     }),
@@ -39,8 +39,8 @@ timedScenario("payments sent to both gateways are made once, although one is kil
   const payee = swarm.bank(stockholm);
   const victim = payer.at(0);
   const opening = await payee.balance();
-  const racing = payer.at(1).pay(payee, { count, copyTo: victim });
-  // The rest are under way at the kill.
+  const racing = payer.at(1).pay(payee, { count, concurrency: 16, copyTo: victim });
+  // The rest are under way at the kill, or follow it.
   await racing.accepted(count - 32);
   await swarm.gateway(0).hold();
   const missed = payer.at(1).pay(payee, { count });
@@ -69,7 +69,7 @@ timedScenario("a resend without its UETR, under another message id, is rejected 
   await payments.expectSettledOnce();
   const resends = payments.files.map(async ({ xml, messageId }, at) => {
     const copy = xml.replace(messageId, `AGAIN-${at}`).replace(/<UETR>.*<\/UETR>/, "");
-    expect(await payer.at(at % 2).post(copy)).toMatchObject({ status: 202 });
+    expect(await payer.at(at % 2).post(copy)).toMatchObject({ status: 422 });
   });
   await Promise.all(resends);
   for (const at of payments.files.keys()) await expectSameStatus(payer, `AGAIN-${at}`, "RJCT");

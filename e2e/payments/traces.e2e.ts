@@ -159,6 +159,7 @@ scenario("an instant payment's trace has its decision, at whichever gateway that
 
 scenario("a trace shows a queue and a failing webhook, and goes on after its gateway is killed", async () => {
   const swarm = await shared();
+  await swarm.bank(newYork).startWebhook();
   const queued = order([{ debtorAgent: newYork }]);
   await send(swarm.bank(newYork).at(0), queued);
   await expectTrace(queued, [booking("queued")]);

@@ -1,8 +1,6 @@
 /** The quickstart with three gateways, a bank in the EU, and two webhooks in its ValidatorSwarm. */
 
 import { randomUUID } from "node:crypto";
-import { globSync, readFileSync } from "node:fs";
-import { join } from "node:path";
 import { pino } from "pino";
 import { expect } from "vitest";
 import { readHistory } from "../../gateway/chain/block-history.ts";
@@ -10,13 +8,15 @@ import { archiveScope } from "../../gateway/chain/message-lookup.ts";
 import { readPayment } from "../../gateway/chain/payment-lookup.ts";
 import { RecentBlocks } from "../../gateway/chain/recent-blocks.ts";
 import { connectValidators, fetchDirectory } from "../../gateway/chain/validator-client.ts";
-import { rebuildFile } from "../../gateway/outcomes/rebuild-file-from-chain.ts";
+import { MessageReader } from "../../gateway/outcomes/message-reader.ts";
+import { SentMessages } from "../../gateway/outcomes/sent-messages.ts";
 import { createMetrics } from "../../gateway/runtime/metrics.ts";
 import { outcomesIn, writeDecision, writeInstant } from "../../gateway/testing/instant-fixtures.ts";
 import { startWebhookServer, type WebhookCall } from "../../gateway/testing/webhook-server.ts";
 import { configMaps, leases, secrets } from "../../operator/kube/kinds.ts";
+import { messageIdHash } from "../../protocol/codec/payment-message.ts";
 import { paymentFile } from "../../testkit/bank/payments.ts";
-import { scenario, step, useCleanup, useSwarm } from "../../testkit/scenario.ts";
+import { lazy, scenario, step, useCleanup, useSwarm } from "../../testkit/scenario.ts";
 import { startNginx } from "../../testkit/servers/nginx.ts";
 import { frankfurt, newYork, singapore, stockholm } from "../../testkit/swarm/manifests.ts";
 import type { Swarm } from "../../testkit/swarm/swarm.ts";
@@ -84,28 +84,27 @@ async function senderOf(swarm: Swarm): Promise<number> {
 
 const paid = step("thirty payments through three gateways are pushed once each", async () => {
   const swarm = await shared();
+  await swarm.bank(stockholm).startWebhook();
   await payTenThroughEach(swarm, ordinals);
   await expectDeliveries(swarm, 30);
 });
 
-scenario("the gateways run in the EU, and their volumes have no name or IBAN", async () => {
+scenario("the gateways run in the EU, and have no volume", async () => {
   await paid();
   const swarm = await shared();
   for (const gateway of swarm.gateways()) {
     expect(swarm.observer.pod(gateway.name)).toMatchObject({ spec: { nodeName: expect.stringContaining("eu-") } });
-    const stores = globSync(join(gateway.volume(), "*.sqlite*"));
-    expect(stores).not.toEqual([]);
-    for (const file of stores) expect(/Mustermann|DE8937/.test(readFileSync(file, "latin1"))).toBe(false);
+    expect(JSON.stringify(swarm.observer.pod(gateway.name))).not.toContain("persistentVolumeClaim");
   }
 });
 
-const replaced = step("after the sender is killed and its volume lost, nothing is repeated or left out", async () => {
+const replaced = step("after the sender is killed, nothing is repeated or left out", async () => {
   await paid();
   const swarm = await shared();
   const sender = await senderOf(swarm);
   await swarm.gateway(sender).hold();
   await payTenThroughEach(swarm, ordinals.toSpliced(sender, 1));
-  await swarm.gateway(sender).replaceVolume();
+  await swarm.gateway(sender).release();
   await expectDeliveries(swarm, 50);
 });
 
@@ -126,35 +125,53 @@ const recovered = step(
     expect(stdout).toMatch(/feed +failing +10 .*Last error of feed: HTTP 503/s);
 
     const sender = await senderOf(swarm);
-    await Promise.all(swarm.gateways().map((each) => each.hold()));
+    await swarm.gateway(sender).hold();
     await swarm.objects.delete(leases, "quickstart-webhooks");
     isDown = false;
-    // It has neither the Lease nor a volume, and takes the lead before the others are back.
-    await swarm.gateway(sender).replaceVolume();
-    await eventually(async () => expect(await swarm.gateway(sender).metric("gateway_webhook_sender")).toBe(1));
-    expect(pushed).toHaveLength(50);
-    await Promise.all(ordinals.toSpliced(sender, 1).map((at) => swarm.gateway(at).release()));
+    // Only the two gateways that still run have the cursor.
+    await swarm.gateway(sender).release();
     await expectDeliveries(swarm, 60);
   },
 );
 
-scenario("a webhook is replayed through a gateway that does not send it, and by the command", async () => {
+const restarted = step("with its Lease and every gateway lost, a webhook waits for the bank's cursor", async () => {
   await recovered();
+  const swarm = await shared();
+  await Promise.all(swarm.gateways().map((each) => each.hold()));
+  await swarm.objects.delete(leases, "quickstart-webhooks");
+  await Promise.all(swarm.gateways().map((each) => each.release()));
+  await payTenThroughEach(swarm, [0]);
+  await eventually(async () => {
+    const sender = swarm.gateway(await senderOf(swarm));
+    expect(await sender.metric("gateway_webhook_stopped", `bic="${stockholm}",feed="feed"`)).toBe(1);
+  });
+  expect((await swarm.cli("bank", "webhook", "status", stockholm)).stdout).toMatch(/feed +stopped/);
+  expect(pushed).toHaveLength(60);
+  const replay = await swarm.cli("bank", "webhook", "replay", stockholm, "--from", pushed.at(-1)!);
+  expect(replay).toMatchObject({ code: 0 });
+  await expectDeliveries(swarm, 70);
+});
+
+scenario("a webhook is replayed through a gateway that does not send it, and by the command", async () => {
+  await restarted();
   const swarm = await shared();
   const bank = swarm.bank(stockholm).at(((await senderOf(swarm)) + 1) % 3);
   pushed.length = 40;
   const path = `/institutions/${stockholm}/webhook/replay?from=${pushed.at(-1)}`;
   expect(await bank.send(path, { method: "POST" })).toMatchObject({ status: 202 });
-  await expectDeliveries(swarm, 60);
+  await expectDeliveries(swarm, 70);
   const replay = (cursor: string) => swarm.cli("bank", "webhook", "replay", stockholm, "--from", cursor);
   expect((await replay(`${pushed[0]}0000`)).stderr).toContain("beyond the chain");
   pushed.length = 0;
   expect(await replay("0")).toMatchObject({ code: 0 });
-  await expectDeliveries(swarm, 60);
+  await expectDeliveries(swarm, 70);
 });
+
+const startSingapore = lazy(async () => (await shared()).bank(singapore).startWebhook());
 
 /** Pays Singapore by SCT Inst, and returns the UETR. Rejects unless that settles. */
 async function payInstantly(swarm: Swarm): Promise<string> {
+  await startSingapore();
   const uetr = randomUUID();
   const payments = [{ uetr, amount: "1.00", debtorAgent: newYork, creditorAgent: singapore, debtorName: "Åsa Öberg" }];
   const file = writeInstant({ messageId: uetr.replaceAll("-", ""), instructingAgent: newYork, payments });
@@ -170,7 +187,7 @@ scenario("behind nginx, a file of 8,000 payments arrives once while no instant p
   async function payMeanwhile(): Promise<void> {
     while (!delivered().includes(file.uetrs.at(-1)!)) instant.push(await payInstantly(swarm));
   }
-  const sendFile = async () => expect((await swarm.bank(frankfurt).post(file.xml)).status).toBe(202);
+  const sendFile = async () => expect((await swarm.bank(frankfurt).post(file.xml)).status).toBe(200);
   await Promise.all([sendFile(), payMeanwhile(), payMeanwhile()]);
   const paid = [...file.uetrs, ...instant];
   await eventually(() => expect(delivered().length).toBeGreaterThanOrEqual(paid.length));
@@ -230,9 +247,15 @@ scenario("the archiver alone gives a gateway the same entries and statuses as va
       0,
     );
     const unknown = await readPayment(lookups, "sent", { uetr: randomUUID() }, 0);
-    return { blocks, received, unknown, file: await rebuildFile(lookups, messageId, () => true) };
+    const messages = new MessageReader({ scopeOf: () => lookups, recent, sent: new SentMessages() });
+    const message = await messages.find(lookups, messageIdHash(messageId), 0);
+    const { time, content } = Object(typeof message === "object" && (await messages.open(lookups, message)));
+    return { blocks, received, unknown, time, content };
   };
   const archived = await read(archive, { ...scope, validators: [] });
-  expect(archived).toMatchObject({ file: { total: 1 }, blocks: expect.arrayContaining([expect.anything()]) });
+  expect(archived).toMatchObject({
+    content: { payments: [{ uetr }] },
+    blocks: expect.arrayContaining([expect.anything()]),
+  });
   expect(archived).toEqual(await read(validators, validators));
 });

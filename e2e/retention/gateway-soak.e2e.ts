@@ -1,20 +1,11 @@
-/**
- * Payments with non-Latin names through a gateway whose store holds fewer than 100,000. A fifth are documents of their
- * own, and the others come in files of 1,000.
- */
+/** Payments with non-Latin names through a gateway. A fifth are documents of their own, the others in files of 1,000. */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
-import { readdirSync, statSync } from "node:fs";
 import { get } from "node:https";
-import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { DatabaseSync } from "node:sqlite";
-import { inflateSync } from "node:zlib";
 import { expect } from "vitest";
-import { decodeFiles, linesOf } from "../../gateway/store/file-record.ts";
 import { writeFile } from "../../gateway/testing/pacs008-fixtures.ts";
-import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import type { Bank } from "../../testkit/bank/bank.ts";
 import type { FeedEntry } from "../../testkit/bank/connection.ts";
 import { peakResidentBytes, residentBytes } from "../../testkit/process-stats.ts";
@@ -26,13 +17,10 @@ import { eventually } from "../../testkit/wait.ts";
 
 const total = sized({ usual: 200_000, long: 1_000_000 });
 const round = { payments: 5_000, files: 4, singles: 1_000, connections: 200 };
-const storeBytes = 16 * 2 ** 20;
 const debtorName = "山田 太郎 Ελένη Παπαδοπούλου";
 const options: SwarmOptions = {
   // The heap that Node takes under the 1 GiB of manifests/production/.
   env: { NODE_OPTIONS: "--max-old-space-size=512 --max-semi-space-size=16" },
-  configure: ({ program }, config) =>
-    program === "gateway" ? { ...config, limits: { ...config.limits, storeBytes } } : config,
 };
 
 /** UETRs that were sent and have not been in each feed yet. */
@@ -43,7 +31,7 @@ async function pay(bank: Bank, count: number): Promise<void> {
   const payments = Array.from({ length: count }, () => ({ uetr: randomUUID(), amount: "1.00", debtorName }));
   for (const { uetr } of payments) for (const each of Object.values(awaited)) each.add(uetr);
   const file = writeFile({ messageId: randomUUID().slice(1), creationTime: new Date().toISOString(), payments });
-  const { status, body } = await bank.post(file);
+  const { status, body } = await bank.submit(file);
   assert(status === 202, body);
 }
 
@@ -68,18 +56,10 @@ async function payRound(bank: Bank): Promise<void> {
   await expect.poll(() => awaited.feed.size + awaited.reports.size, { timeout: 120_000 }).toBe(0);
 }
 
-function countStoredPayments(dataDir: string): number {
-  using database = new DatabaseSync(join(dataDir, readdirSync(dataDir).find((name) => name.endsWith(".sqlite"))!));
-  const rows = database.prepare("SELECT files FROM records").all();
-  const files = rows.flatMap((row) => runToCompletion(decodeFiles(linesOf(inflateSync(row["files"] as Uint8Array)))));
-  return files.reduce((sum, { payments }) => sum + payments.length, 0);
-}
-
 scenario("memory stays flat and below 400 MB, and each payment is delivered and reported once", async () => {
   await using swarm = await startSwarm("quickstart", { archive: null }, options);
   const gateway = swarm.gateway(0);
   const pid = gateway.pid()!;
-  const dataDir = gateway.volume();
   const sender = swarm.bank(frankfurt);
   const receiver = swarm.bank(stockholm);
   const readers = [
@@ -90,8 +70,6 @@ scenario("memory stays flat and below 400 MB, and each payment is delivered and 
   for (let sent = 0; sent < total; sent += round.payments) {
     await Promise.race([payRound(sender), ...readers]);
     resident.push(megabytes(residentBytes(pid)));
-    const used = readdirSync(dataDir).reduce((sum, name) => sum + statSync(join(dataDir, name)).size, 0);
-    expect(used).toBeLessThan(2 * storeBytes);
   }
   const peak = megabytes(peakResidentBytes(pid));
   await gateway.hold("SIGTERM");
@@ -99,9 +77,7 @@ scenario("memory stays flat and below 400 MB, and each payment is delivered and 
   const quarters = [0, 1, 2, 3].map((at) =>
     Math.max(...resident.slice((at * resident.length) / 4, ((at + 1) * resident.length) / 4)),
   );
-  const stored = countStoredPayments(dataDir);
-  const figures = `${total} payments, ${stored} still stored; ${quarters.join(", ")} MB by quarter, ${peak} MB at most`;
-  expect(stored, figures).toBeLessThanOrEqual(100_000);
+  const figures = `${total} payments; ${quarters.join(", ")} MB by quarter, ${peak} MB at most`;
   expect(peak, figures).toBeLessThanOrEqual(400);
   expect(quarters[3], figures).toBeLessThan(1.15 * quarters[1]!);
   return figures;

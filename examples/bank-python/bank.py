@@ -3,8 +3,9 @@
   serve                      decide requests and book deliveries
   credits                    list what was booked
   return UETR REASON         return a booked payment
+  resend|withdraw UETR       get the outcome of a payment or return that was interrupted
   statement|report CURRENCY  print the last closed business day, or the open one
-Environment: GATEWAY (URL), TLS (folder with tls.crt, tls.key and ca.crt), BOOKS (folder for BIC.sqlite)"""
+Environment: GATEWAY (URL), TLS (folder with tls.crt, tls.key and ca.crt), BOOKS (folder for its files)"""
 import json
 import logging
 import os
@@ -82,10 +83,23 @@ def read_credits(bic: str) -> list[Incoming]:
     return [Incoming(**payment) for [payments] in rows for payment in json.loads(payments)]
 
 
+def file_of(gateway: Gateway, uetr: str) -> Path:
+    return Path(BOOKS, f"{gateway.bic}-{uetr}.xml")
+
+
 def send(gateway: Gateway, uetr: str, xml: str):
-    print(uetr, end=" ", flush=True)  # First, so that the status of an interrupted payment can be queried.
-    outcome = gateway.send(xml)
+    """Keeps the document until it has an outcome: a gateway keeps none, and only these bytes are safe to send again."""
+    with file_of(gateway, uetr).open("xb", buffering=0) as file:
+        file.write(xml.encode())
+        os.fsync(file)
+    conclude(gateway, uetr, gateway.send)
+
+
+def conclude(gateway: Gateway, uetr: str, post):
+    print(uetr, end=" ", flush=True)  # First, so that an interrupted payment can be resent or withdrawn.
+    outcome = post(file_of(gateway, uetr).read_bytes().decode())
     print(f"{outcome.status} {outcome.reason.code} {outcome.reason.message}" if outcome.reason else outcome.status)
+    file_of(gateway, uetr).unlink()
 
 
 def main(bic="", *command):
@@ -106,6 +120,10 @@ def main(bic="", *command):
             if len(found) != 1:
                 sys.exit(f"{len(found)} booked payments have this UETR.")
             send(gateway, uetr, payment_return(bic, found[0], reason))
+        case "resend", uetr:
+            conclude(gateway, uetr, gateway.send)
+        case "withdraw", uetr:
+            conclude(gateway, uetr, gateway.withdraw)
         case ("statement" | "report") as kind, currency:
             sys.stdout.buffer.write(gateway.statement(kind, currency))
         case _:

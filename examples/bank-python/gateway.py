@@ -30,6 +30,17 @@ def with_retries(operation, *args, **options):
         delay = min(2 * delay, 5)
 
 
+def outcome_of(operation, xml: str, **options) -> api.PaymentStatus:
+    """Only 422, which has a report, is a rejection. Any other error says nothing about the payment."""
+    try:
+        report = with_retries(operation, xml, **options)
+    except api.ApiException as error:
+        if not isinstance(error.data, api.StatusReport):
+            raise
+        report = error.data
+    return api.PaymentStatus(status="RJCT", reason=report.reasons[0]) if report.reasons else report.payments[0]
+
+
 class Gateway:
     def __init__(self, url: str, bic: str, tls: str | None):
         """`tls`: a folder with the bank's certificate and key, and the authority of the gateway's, in PEM."""
@@ -47,19 +58,15 @@ class Gateway:
     def send(self, xml: str) -> api.PaymentStatus:
         """Posts a document, and returns its outcome: ACSC, RJCT, or PDNG if it waits for funds or for its date."""
         while True:
-            try:
-                report = with_retries(self.payments.submit_file, xml, wait=WAIT_SECONDS)
-            except api.ApiException as error:
-                if not isinstance(error.data, api.StatusReport):
-                    raise
-                report = error.data
-            if report.reasons:
-                return api.PaymentStatus(status="RJCT", reason=report.reasons[0])
-            for payment in report.payments:
-                is_held = payment.pending and payment.pending.waits_for == "decision"
-                if payment.status not in ("ACTC", "ACSP") and not is_held:
-                    return payment
+            payment = outcome_of(self.payments.submit_file, xml, wait=WAIT_SECONDS)
+            # A netted payment waits for its cycle, and a held one for its creditor's decision.
+            if payment.status != "ACSP" and not (payment.pending and payment.pending.waits_for == "decision"):
+                return payment
             time.sleep(0.1)
+
+    def withdraw(self, xml: str) -> api.PaymentStatus:
+        """Returns the outcome of a document that was sent: RJCT DS02, unless the ledger has executed it before."""
+        return outcome_of(self.payments.withdraw_file, xml)
 
     def follow(self, read_page, cursor: str):
         """Yields the entries after a cursor, and waits for new ones. Raises at a gap, which needs a reconciliation."""

@@ -16,6 +16,7 @@ export interface Connection {
 }
 export type Gateway = ReturnType<typeof connect>;
 export type Schemas = components["schemas"];
+type Answer<Data> = { response: Response; data?: Data | undefined; error?: unknown };
 
 export function connect({ url, bic, tls, log, signal }: Connection) {
   const dispatcher = new Agent({ connect: { ...tls } });
@@ -45,23 +46,19 @@ export function connect({ url, bic, tls, log, signal }: Connection) {
     headers: { "x-institution": bic },
   });
 
+  const asXml = (body: string) => ({ headers: { "content-type": "application/xml" }, body, bodySerializer: String });
+
   /** Posts a document, and returns its outcome: ACSC, RJCT, or PDNG if it waits for funds or for its date. */
   async function send(body: string): Promise<Schemas["PaymentStatus"]> {
-    const headers = { "content-type": "application/xml" };
     for (; ; await sleep(100, undefined, { signal })) {
-      const answer = await api.POST("/iso20022", {
-        params: { query: { wait: 30 } },
-        headers,
-        body,
-        bodySerializer: String,
-      });
-      const report = answer.response.status === 422 ? (answer.error as Schemas["StatusReport"]) : resultOf(answer);
-      const [payment] = report.payments;
-      if (report.reasons[0]) return { status: "RJCT", reason: report.reasons[0] };
-      if (payment && !["ACTC", "ACSP"].includes(payment.status) && payment.pending?.waitsFor !== "decision")
-        return payment;
+      const payment = outcomeOf(await api.POST("/iso20022", { params: { query: { wait: 30 } }, ...asXml(body) }));
+      // A netted payment waits for its cycle, and a held one for its creditor's decision.
+      if (payment.status !== "ACSP" && payment.pending?.waitsFor !== "decision") return payment;
     }
   }
+
+  /** Returns the outcome of a document that was sent: RJCT DS02, unless the ledger has executed it before. */
+  const withdraw = async (body: string) => outcomeOf(await api.POST("/iso20022/withdrawals", asXml(body)));
 
   /** Yields the entries after a cursor, and waits for new ones. Throws at a gap, which needs a reconciliation. */
   async function* follow(feed: "feed" | "requests", from: string): AsyncGenerator<Schemas["FeedEntry"]> {
@@ -85,10 +82,16 @@ export function connect({ url, bic, tls, log, signal }: Connection) {
     return xml;
   }
 
-  return { bic, log, send, follow, statement };
+  return { bic, log, send, withdraw, follow, statement };
 }
 
-function resultOf<Data>({ response, data, error }: { response: Response; data?: Data; error?: unknown }) {
+/** Only 422 is a rejection. Any other error says nothing about the payment. */
+function outcomeOf(answer: Answer<Schemas["StatusReport"]>): Schemas["PaymentStatus"] {
+  const report = answer.response.status === 422 ? (answer.error as Schemas["StatusReport"]) : resultOf(answer);
+  return report.reasons[0] ? { status: "RJCT", reason: report.reasons[0] } : report.payments[0]!;
+}
+
+function resultOf<Data>({ response, data, error }: Answer<Data>) {
   if (data === undefined) throw new Error(`The gateway answers ${response.status}: ${JSON.stringify(error)}`);
   return data;
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /** The sample bank's command line (docs/integration/connect-a-bank.md). */
 import { randomUUID } from "node:crypto";
-import { readFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { bookDeliveries, booksFolder, customer, decideRequests, openBooks, readCredits } from "./bank.ts";
 import { connect } from "./gateway.ts";
 import { instantPayment, paymentReturn } from "./messages.ts";
@@ -11,8 +11,9 @@ const usage = `Usage: main.ts BIC COMMAND
   serve                      decide requests and book deliveries
   credits                    list what was booked
   return UETR REASON         return a booked payment
+  resend|withdraw UETR       get the outcome of a payment or return that was interrupted
   statement|report CURRENCY  print the last closed business day, or the open one
-Environment: GATEWAY (URL), TLS (folder with tls.crt, tls.key and ca.crt), BOOKS (folder for BIC.sqlite)`;
+Environment: GATEWAY (URL), TLS (folder with tls.crt, tls.key and ca.crt), BOOKS (folder for its files)`;
 
 const { GATEWAY = "http://127.0.0.1:7400", TLS } = process.env;
 const [bic = "", command = "", ...args] = process.argv.slice(2);
@@ -21,11 +22,20 @@ const tls = TLS ? { cert: pem("tls.crt"), key: pem("tls.key"), ca: pem("ca.crt")
 const gateway = connect({ url: GATEWAY, bic, tls, log: console.error, signal: new AbortController().signal });
 const books = () => openBooks(`${booksFolder}/${bic}.sqlite`);
 
+const fileOf = (uetr: string) => `${booksFolder}/${bic}-${uetr}.xml`;
+
+/** Keeps the document until it has an outcome: a gateway keeps none, and only these bytes are safe to send again. */
 async function send(uetr: string, xml: string): Promise<void> {
-  // Printed first, so that the status of an interrupted payment can be queried.
+  writeFileSync(fileOf(uetr), xml, { flag: "wx", flush: true });
+  await conclude(uetr, gateway.send);
+}
+
+async function conclude(uetr: string, post: typeof gateway.send): Promise<void> {
+  // Printed first, so that an interrupted payment can be resent or withdrawn.
   process.stdout.write(`${uetr} `);
-  const { status, reason } = await gateway.send(xml);
+  const { status, reason } = await post(readFileSync(fileOf(uetr), "utf8"));
   console.log(reason ? `${status} ${reason.code} ${reason.message}` : status);
+  rmSync(fileOf(uetr));
 }
 
 const commands: Record<string, (...args: string[]) => Promise<unknown>> = {
@@ -42,6 +52,8 @@ const commands: Record<string, (...args: string[]) => Promise<unknown>> = {
     if (found.length !== 1) throw new Error(`${found.length} booked payments have this UETR.`);
     await send(uetr, paymentReturn(bic, found[0]!, reason));
   },
+  resend: (uetr) => conclude(uetr, gateway.send),
+  withdraw: (uetr) => conclude(uetr, gateway.withdraw),
   statement: (currency) => gateway.statement("statement", currency).then(console.log),
   report: (currency) => gateway.statement("report", currency).then(console.log),
 };

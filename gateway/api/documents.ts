@@ -106,7 +106,11 @@ export function* answerDocument(
   quotas.bulk.noteActivity(institution.bic);
   const home = gateway.chains.homeOf(caller.index);
   if (isUnavailable(home)) return retryLater(503, 1000, home.reason);
-  if (!exchange.takePlaces(size)) return TOO_MANY_WAITING;
+  const transactions = parsed.kind === "parsed" ? parsed.transfer.transactions.length : 0;
+  if (!exchange.takePlaces(size, transactions)) return TOO_MANY_WAITING;
+  // An empty element is a refused payment, and far larger in its message than in its document.
+  const extraBytes = Math.max(0, MIN_RECORD_BYTES * transactions - size);
+  if (extraBytes > SMALL_BYTES) yield* wait(delay(quotas.bulk.reserve(institution.bic, extraBytes)));
 
   const messageId =
     parsed.kind === "declined" ? undefined : (parsed.kind === "parsed" ? parsed.transfer : parsed).group.messageId;
@@ -125,10 +129,12 @@ export function* answerDocument(
     atomic,
     isDryRun,
     isWithdrawal,
+    isAsync: respondEarly !== undefined,
     traceContext,
     onSubmitted,
   });
-  quotas.bulk.charge(institution.bic, wastedBytes(first, size));
+  const isRejected = first.kind === "reported" ? first.report.status === "RJCT" : first.kind === "declined";
+  quotas.bulk.charge(institution.bic, extraBytes + (isRejected && size > SMALL_BYTES ? size : 0));
   if (early && respondEarly) return early;
   const result =
     waitMs && first.kind === "reported" ? yield* wait(awaitDecisions(exchange, home, first, waitMs)) : first;
@@ -136,14 +142,6 @@ export function* answerDocument(
 }
 
 const PREFERENCE_APPLIED = { "preference-applied": "respond-async" };
-
-/** Returns the bytes that a document has cost beyond the payments that it made. */
-function wastedBytes(result: FileResult, size: number): number {
-  const isRejected = result.kind === "reported" ? result.report.status === "RJCT" : result.kind === "declined";
-  // An empty element is a refused payment, and far larger in its message than in its document.
-  const signedBytes = result.kind === "reported" ? MIN_RECORD_BYTES * result.report.transactions.length : 0;
-  return (isRejected && size > SMALL_BYTES ? size : 0) + Math.max(0, signedBytes - size);
-}
 
 function respond(
   exchange: Exchange,

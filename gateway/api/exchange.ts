@@ -3,7 +3,7 @@
 import type { ReserveCapacity } from "../runtime/http-responses.ts";
 import type { Caller } from "./authentication.ts";
 import type { GatewayContext } from "./handler-context.ts";
-import { BYTES_PER_PLACE, type Quotas, SMALL_BYTES, UNITS_PER_FILE } from "./quotas.ts";
+import { BYTES_PER_PLACE, type Quotas, SMALL_BYTES, TRANSACTION_BYTES, UNITS_PER_FILE } from "./quotas.ts";
 
 /** Each `take` method returns false, and takes nothing, if the quota is used up. A class, as each document has one. */
 export class Exchange {
@@ -16,6 +16,7 @@ export class Exchange {
   private messageBytes = 0;
   private payments = 0;
   private streams = 0;
+  private requests = 0;
 
   constructor(gateway: GatewayContext, quotas: Quotas, caller: Caller) {
     this.gateway = gateway;
@@ -33,10 +34,15 @@ export class Exchange {
     return true;
   }
 
-  /** Takes the places in which a file of this size, in bytes, will wait for its outcome. */
-  takePlaces(size: number): boolean {
+  /** Takes the places in which a file will wait for its outcome. `size` in bytes. */
+  takePlaces(size: number, transactions: number): boolean {
     const { bic, zone } = this.caller.institution;
-    const places = Math.ceil(Math.min(size, SMALL_BYTES) / BYTES_PER_PLACE);
+    // However short a transaction is in its document, it takes memory as a record.
+    const weight = Math.max(size, TRANSACTION_BYTES * transactions);
+    const isLarge = this.units === UNITS_PER_FILE;
+    if (isLarge && !this.takeBytes(Math.max(0, Math.min(weight, this.gateway.config.limits.maxFileBytes) - this.bytes)))
+      return false;
+    const places = Math.ceil((isLarge ? SMALL_BYTES : weight) / BYTES_PER_PLACE);
     const isTaken = this.quotas.outcomes.tryAcquire(bic, places, zone);
     if (isTaken) this.places += places;
     return isTaken;
@@ -76,6 +82,13 @@ export class Exchange {
     this.quotas.released.notify();
   }
 
+  /** Takes the place of a request without a document. */
+  takeRequest(): boolean {
+    const isTaken = this.quotas.requests.tryAcquire(this.caller.institution.bic, 1);
+    if (isTaken) this.requests += 1;
+    return isTaken;
+  }
+
   /** Takes the place of a long poll or a stream. */
   takeStream(): boolean {
     const isTaken = this.quotas.waiting.tryAcquire(this.caller.institution.bic, 1);
@@ -97,15 +110,16 @@ export class Exchange {
 
   /** Releases everything. Call it when the work has ended, and its answer has been read or its client has left. */
   release(): void {
-    const { outcomes, waiting, responsePayments, released } = this.quotas;
+    const { outcomes, requests, waiting, responsePayments, released } = this.quotas;
     const { bic, zone } = this.caller.institution;
     this.releaseBytes();
     this.releaseMessage();
     this.releaseSlot();
     if (this.places > 0) outcomes.release(bic, this.places, zone);
+    if (this.requests > 0) requests.release(bic, this.requests);
     if (this.streams > 0) waiting.release(bic, this.streams);
     if (this.payments > 0) responsePayments.release(bic, this.payments);
-    this.places = this.streams = this.payments = 0;
+    this.places = this.requests = this.streams = this.payments = 0;
     released.notify();
   }
 }

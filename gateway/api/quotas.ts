@@ -9,8 +9,14 @@ import { type BulkThrottle, createBulkThrottle } from "./bulk-throttle.ts";
  */
 export const UNITS_PER_FILE = 32;
 export const SMALL_BYTES = 64 * 1024;
-/** A file that waits takes one place for each of so many bytes. Those beyond a small file's count in `bytes`. */
+/** A file that waits takes one place for each of so many bytes. A large file takes 16, and counts in `bytes`. */
 export const BYTES_PER_PLACE = 4 * 1024;
+
+/** What a transaction counts at least, bytes. */
+export const TRANSACTION_BYTES = 1024;
+
+/** Queries that are answered at once, besides the readers of feeds. One HTTP/2 connection can ask thousands. */
+const MAX_QUERIES = 512;
 
 /** Size of the largest gRPC request: the default of gRPC servers. */
 export const MAX_MESSAGE_BYTES = 4 * 2 ** 20;
@@ -28,6 +34,8 @@ export interface Quotas {
   readonly bytes: GroupedQuota;
   /** Bytes of gRPC messages whose documents do not have their slots yet. Small messages are exempt. */
   readonly messages: GroupedQuota;
+  /** Requests without a document, until their handler has ended and their response has been read. */
+  readonly requests: Quota;
   /** Readers of feeds, and streams of documents. */
   readonly waiting: Quota;
   /** Payments in other responses, from before these are built until they have been read. */
@@ -56,6 +64,7 @@ export function createQuotas(limits: GatewayConfig["limits"]): Quotas {
     statements: createQuota(4, 1),
     bulk: createBulkThrottle(),
     released: createCondition(),
+    requests: shared(MAX_QUERIES + maxWaiting),
     waiting: shared(maxWaiting),
     responsePayments: createQuota(2 * maxTransactions, maxTransactions),
   };

@@ -12,7 +12,7 @@ export interface Unavailable {
 export const isUnavailable = (found: object): found is Unavailable => "reason" in found;
 export const unavailable = (reason: string): Unavailable => ({ kind: "unavailable", reason });
 
-export const MOVING = unavailable("the institution is moving to another shard: send it again later, unchanged");
+export const MOVING = unavailable("the institution is moving to another shard: repeat the request later, unchanged");
 
 export interface Followed {
   /** `hub`, also for a swarm without links, or a shard's name. */

@@ -3,7 +3,6 @@
 import { identityOfReply, oncePerValidator, quorumRead } from "../../client/quorum-read.ts";
 import { isBelieved } from "../../client/trust.ts";
 import type { Validator } from "../../client/validator-pool.ts";
-import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { Horizon } from "../../protocol/proto/validator/v1/validator_pb.js";
 import {
   type GetMessageResponse,
@@ -50,6 +49,8 @@ export interface SettledMessage {
   readonly height: number;
   readonly time: number;
   readonly outcome: MessageOutcome;
+  /** Only the archive knows it: the ledger would execute another message under its id. */
+  readonly isForgotten?: true;
 }
 
 /** What validators say about a message's id. */
@@ -76,11 +77,8 @@ export function sightingIn(
     : { kind: "pruned", height: Number(height) };
 }
 
-function identityOfSighting(one: Sighting): string {
-  if (one.kind !== "settled") return Object.values(one).join();
-  const { message, reasons, settled } = one.outcome;
-  return `${one.height}/${one.time}/${toHex(message)}/${toHex(reasons)}/${settled}`;
-}
+/** How long slower validators are waited for if they could only improve on an answer, ms. One may hang. */
+const GRACE_MS = 300;
 
 interface Vote {
   readonly seat: string;
@@ -100,6 +98,7 @@ export async function findMessages(
   const votes = messageIdHashes.map((): Vote[] => []);
   const agreed = new Array<Sighting | undefined>(messageIdHashes.length).fill(undefined);
   const complete = Promise.withResolvers<void>();
+  let grace: NodeJS.Timeout | undefined;
   const request = { institution, messageIdHashes: [...messageIdHashes] };
   const replies = validators.map(async ({ seat, client }) => {
     const { messages, horizon } = await client.findMessages(request, { timeoutMs });
@@ -107,15 +106,18 @@ export async function findMessages(
     for (const [at, reply] of messages.entries()) {
       const sighting = agreed[at] ? undefined : sightingIn(reply, horizon, minHeight);
       if (sighting === undefined) continue;
-      const identity = identityOfSighting(sighting);
+      const identity = identityOfReply(sighting);
       votes[at]!.push({ seat, sighting, identity });
       // Slower validators may still have a block that the first ones have pruned.
       if (sighting.kind !== "pruned" && isBacked(directory, votes[at]!, (vote) => vote.identity === identity))
         agreed[at] = sighting;
     }
     if (!agreed.includes(undefined)) complete.resolve();
+    else if (agreed.every((one, at) => one ?? weakestAgreement(directory, votes[at]!)))
+      grace ??= setTimeout(complete.resolve, GRACE_MS);
   });
   await Promise.race([complete.promise, Promise.allSettled(replies)]);
+  clearTimeout(grace);
   return agreed.map((one, at) => one ?? weakestAgreement(directory, votes[at]!));
 }
 

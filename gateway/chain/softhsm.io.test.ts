@@ -31,11 +31,11 @@ describe.skipIf(!hasSoftHsm)(`a PKCS #11 token (${needsSoftHsm})`, () => {
     expect([ready.status, await ready.text()]).toEqual([200, expect.stringContaining(`${bic} cannot send`)]);
     const other = "QSWBUS33XXX";
     const theirs = writeFile({ instructingAgent: other, payments: [{ debtorAgent: other }] });
-    expect((await it.post(theirs, { "x-institution": other })).status).toBe(202);
+    expect((await it.post(theirs, { "x-institution": other })).status).toBe(200);
 
     device.addToken("bank");
     device.addKey("bank", "pay", seed);
-    await expect.poll(async () => (await it.post(file())).status).toBe(202);
+    await expect.poll(async () => (await it.post(file())).status).toBe(200);
     expect(await (await it.get("/readyz")).text()).toBe("ready\n");
     const { message } = it.swarm.submissions.at(-1)!;
     const parsed = unwrap(parseMessage(message));
@@ -43,16 +43,18 @@ describe.skipIf(!hasSoftHsm)(`a PKCS #11 token (${needsSoftHsm})`, () => {
     expect(verifyEd25519(seedSigner(seed).publicKey, messageSignedBytes(message), signature)).toBe(true);
   });
 
-  test("another gateway with the same token makes the same messages of a file that is sent again", async () => {
+  test("another gateway with the same token makes the same private payload of a file that is sent again", async () => {
     device.addToken("bank");
     device.addKey("bank", "pay", seed);
     const sent = file();
-    for (const dataDir of ["one", "other"]) {
-      await it.restart({ dataDir: join(it.folder, dataDir) });
-      await expect.poll(async () => (await it.post(sent)).status).toBe(202);
+    for (const _ of ["one", "other"]) {
+      await it.restart();
+      await expect.poll(async () => (await it.submit(sent)).status).toBe(202);
     }
-    const [first, second, ...more] = it.swarm.submissions;
-    expect(more).toEqual([]);
-    expect([second?.message, second?.private]).toEqual([first?.message, first?.private]);
+    const [first, ...copies] = it.swarm.submissions;
+    expect(copies).not.toEqual([]);
+    for (const copy of copies) expect(copy.private).toEqual(first?.private);
+    await it.settle();
+    expect(await it.feedOf("QSWDSESSXXX")).toHaveLength(1);
   });
 });

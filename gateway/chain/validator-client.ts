@@ -94,6 +94,12 @@ export function connectValidators(
   };
 }
 
+/** The queues of several validators, or of the only one that answers, are full. */
+export interface Busy {
+  readonly kind: "busy";
+  readonly retryAfterMs: number;
+}
+
 export type SubmitResult =
   | {
       readonly kind: "accepted";
@@ -105,8 +111,7 @@ export type SubmitResult =
       readonly gatherMs?: number;
     }
   | { readonly kind: "refused"; readonly code: string; readonly reason: string }
-  /** The queues of several validators, or of the only one that answers, are full. */
-  | { readonly kind: "busy"; readonly retryAfterMs: number }
+  | Busy
   | {
       readonly kind: "unavailable";
       readonly reason: string;
@@ -161,7 +166,7 @@ export async function submitWithFailover(
   /** Why a validator that is up takes no message. It says more than the error of one that is down. */
   let explained: string | undefined;
   const limitingSeats: string[] = [];
-  const refusals: (SubmitResult & { readonly kind: "refused" })[] = [];
+  const refusals: Refusal[] = [];
   let executed: SubmitResult | undefined;
   const attempt = async (validator: Validator) => {
     if (isSwarmBusy([...busy.keys()], validators) || options.signal?.aborted) return undefined;
@@ -182,13 +187,13 @@ export async function submitWithFailover(
       const refusal = { kind: "refused", code: answer.reasonCode, reason: answer.reason } as const;
       if (isRefused && refusal.code === "DU01" && !isBundle(message)) executed ??= refusal;
       // "Too late" is never final: this validator's clock may be ahead, and a late message may have settled in time.
-      if (isRefused && refusal.code !== "TM01") refusals.push(refusal);
+      if (isRefused && refusal.code !== "TM01") refusals.push({ ...refusal, seat });
       reason = `${seat}: ${isRefused ? answer.reason : "the answer has no outcome"}`;
     } catch (error) {
       const failure = ConnectError.from(error);
       if (failure.code === Code.ResourceExhausted) busy.set(seat, retryDelayMs(failure));
       else if (failure.code === Code.InvalidArgument || failure.code === Code.PermissionDenied)
-        refusals.push({ kind: "refused", code: "NARR", reason: failure.rawMessage });
+        refusals.push({ kind: "refused", code: "NARR", reason: failure.rawMessage, seat });
       else if (isUnresponsive(failure)) markUnresponsive(validator);
       else explained = `${seat}: ${failure.message}`;
       if (failure.rawMessage.includes(partOfVolumeUsed)) limitingSeats.push(seat);
@@ -197,24 +202,44 @@ export async function submitWithFailover(
     return undefined;
   };
   const isLarge = message.length + content.length > MAX_MAKER_BYTES;
-  const maker = isLarge ? [] : preferredMaker(validators, options.directory, options.position);
-  const began = performance.now();
   const skipped = validators.findIndex((_, at) => !isAvoided(validators[(options.first + at) % validators.length]!));
-  const fresh = await failOver(validators, options.first + Math.max(0, skipped), attempt, undefined, maker);
+  const first = options.first + Math.max(0, skipped);
+  const chosen = isLarge ? [] : preferredMaker(validators, options.directory, options.position);
+  // The next validator is asked too if a preferred one is slow. A bundle has all others behind it, so it always has one.
+  const own =
+    isLarge || chosen.length > 0
+      ? []
+      : validators.filter(({ isRemote }, at) => !isRemote && at === first % validators.length);
+  const maker = options.directory ? [...chosen, ...own] : [];
+  const began = performance.now();
+  const fresh = await failOver(validators, first, attempt, undefined, maker);
   if (fresh !== undefined) {
     judgeMaker(maker, options.directory, { seat: fresh.seat, afterMs: performance.now() - began });
     return fresh;
   }
   if (executed !== undefined) return executed;
-  // A bank reads DU03 as "paid", so one validator's word is not enough for it.
-  const first = refusals.find(({ code }) => code !== "DU03") ?? refusals[0];
-  if (first !== undefined && refusals.length === validators.length) return first;
+  if (refusals.length > 0 && refusals.length === validators.length) return agreedRefusal(refusals, validators);
   // Validators say this of a settled message whose block is gone, which the caller can verify like any used id.
   const duplicate = refusals.find(({ code }) => code === "DU03");
-  if (duplicate !== undefined && !isBundle(message)) return { ...duplicate, code: "DU01" };
+  if (duplicate !== undefined && !isBundle(message)) return { kind: "refused", code: "DU01", reason: duplicate.reason };
   if (busy.size > 0) return { kind: "busy", retryAfterMs: Math.min(...busy.values()) };
   const isBankLimited = limitingSeats.length > 0 && isBelieved(configuredTrust(validators), limitingSeats);
   return { kind: "unavailable", reason: explained ?? reason, ...(isBankLimited && { isBankLimited }) };
+}
+
+type Refusal = SubmitResult & { readonly kind: "refused"; readonly seat: string };
+
+/** A bank may get these words in a final report, so one validator's are not enough. */
+function agreedRefusal(refusals: readonly Refusal[], validators: readonly Validator[]): SubmitResult {
+  const alike = Map.groupBy(refusals, ({ code, reason }) => `${code} ${reason}`).values();
+  const agreed = alike.find((some) =>
+    isBelieved(
+      configuredTrust(validators),
+      some.map(({ seat }) => seat),
+    ),
+  );
+  const { code = "NARR", reason = "the validators refuse it for different reasons" } = agreed?.[0] ?? {};
+  return { kind: "refused", code, reason };
 }
 
 /** A bundle's id is its hash, so a duplicate-id claim is false and counts as an ordinary refusal. */

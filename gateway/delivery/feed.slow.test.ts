@@ -1,11 +1,7 @@
 /** A bank that is added to an existing gateway, or returns to it, misses no payment. */
-import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
 import { expect, test, vi } from "vitest";
-import { parseMessage } from "../../protocol/codec/payment-message.ts";
 import { decodePrivatePayload, encodePrivatePayload } from "../../protocol/codec/private-payload.ts";
-import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
-import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { failWith } from "../../testkit/virtual-time/lying-proxy.ts";
 import { BANKS } from "../testing/directory-fixture.ts";
 import { harness, until } from "../testing/harness.ts";
@@ -18,89 +14,71 @@ const others = BANKS.filter((bic) => bic !== newcomer);
 
 const unavailable = failWith("not now", Code.Unavailable);
 
-const serve = (bics: readonly string[]) => it.serve(bics, { dataDir: join(it.folder, "other") });
-
 const heights = async (bic: string, feed?: "reports") => (await it.feedOf(bic, "", feed)).map(({ height }) => height);
 
 /** Pays the new bank in a block of its own, which is processed at once. */
 async function pay(height: number): Promise<void> {
   const file = writeFile({ messageId: `FILE-${height}`, payments: [{ uetr: uetrAt(height) }] });
-  expect((await it.post(file)).status).toBe(202);
+  expect((await it.submit(file)).status).toBe(202);
   await it.swarm.settle();
   await until(() => it.settledHeight() === height);
 }
 
-/** Has the new bank send a file that validators accept and no block ever includes. */
-async function sendDroppedFile(): Promise<void> {
-  const isTheirs = (message: Uint8Array) => BANKS[unwrap(parseMessage(message)).header.institution] === newcomer;
-  it.swarm.scriptAll({
-    submit: ({ message }) => (isTheirs(message) ? { outcome: Outcome.ACCEPTED, message } : undefined),
-  });
-  const payments = [{ uetr: uetrAt(0), debtorAgent: newcomer, creditorAgent: "QSWCSGSGXXX" }];
-  const file = writeFile({ messageId: "IN-VAIN", instructingAgent: newcomer, payments });
-  expect((await it.post(file, { "x-institution": newcomer })).status).toBe(202);
-  it.swarm.scripts.clear();
-}
-
-const afterExpiry = () => Date.now() + 2 * 60 * 60 * 1000;
-
 test("a new bank gets earlier payments once and in order, and the others get no duplicates", async () => {
-  await serve(others);
+  await it.serve(others);
   await pay(1);
-  await serve(BANKS);
+  await it.serve(BANKS);
   await pay(2);
-  await serve(others);
+  await it.serve(others);
   await pay(3);
-  await serve(BANKS);
+  await it.serve(BANKS);
   await pay(4);
   await expect.poll(() => heights(newcomer)).toEqual([1, 2, 3, 4]);
   expect(await heights("QSWADEFFXXX", "reports")).toEqual([1, 2, 3, 4]);
 });
 
-test("a stalled feed blocks no other bank, and later delivers payments and gateway-local reports", async () => {
-  await serve(others);
+test("a stalled feed blocks no other bank, and later delivers its payments", async () => {
+  await it.serve(others);
   await pay(1);
-  it.swarm.forgePrivate = unavailable;
-  await serve(BANKS);
+  it.swarm.forgePrivate = (content) => (Buffer.from(content).includes("FILE-1") ? unavailable() : content);
+  await it.serve(BANKS);
   await pay(2);
-  await sendDroppedFile();
-  await it.expire(afterExpiry());
-  expect(await heights("QSWADEFFXXX", "reports")).toEqual([1, 2]);
+  const [other, payments] = [BANKS[1], [{ debtorAgent: BANKS[1], creditorAgent: BANKS[2] }]];
+  await it.post(writeFile({ messageId: "OTHER", instructingAgent: other, payments }), { "x-institution": other });
+  expect([await heights(other, "reports"), await heights(BANKS[2])]).toEqual([[3], [3]]);
   it.swarm.forgePrivate = undefined;
-  await it.restart({ dataDir: join(it.folder, "other") }, undefined, () => it.swarm.validator.services.horizon().time);
+  await it.restart();
+  await pay(4);
+  await expect.poll(() => heights(newcomer)).toEqual([1, 2, 4]);
   await pay(5);
-  await expect.poll(() => heights(newcomer)).toEqual([1, 2, 5]);
-  await pay(6);
-  await expect.poll(() => heights(newcomer)).toEqual([1, 2, 5, 6]);
-  expect(await heights(newcomer, "reports")).toEqual([4]);
+  await expect.poll(() => heights(newcomer)).toEqual([1, 2, 4, 5]);
 });
 
 test("a returning bank is notified of a gap if no validator has all the blocks since", async () => {
-  await serve(BANKS);
+  await it.serve(BANKS);
   await pay(1);
   const [last] = await it.feedOf(newcomer);
-  await serve(others);
+  await it.serve(others);
   await pay(2);
   await pay(3);
   it.swarm.validator.keptFrom = 3;
-  await serve(BANKS);
+  await it.serve(BANKS);
   const readOn = () => it.get(`/institutions/${newcomer}/feed?from=${last!.cursor}`, newcomer);
   await expect.poll(async () => (await readOn()).status).toBe(410);
   // The feed knows it after a restart, too.
-  await serve(BANKS);
+  await it.serve(BANKS);
   const problem: { readonly detail: string; readonly from: string } = JSON.parse(await (await readOn()).text());
   expect(problem.detail).toContain("to 2 are no longer kept");
   expect(await it.feedOf(newcomer, `?from=${problem.from}`)).toMatchObject([{ height: 3 }]);
 });
 
-test("a returning bank gets reports for files that expired meanwhile", async () => {
-  await serve(BANKS);
-  await sendDroppedFile();
-  await serve(others);
-  await it.settle(afterExpiry());
-  await serve(BANKS);
-  await it.expire(afterExpiry() + 5_000);
-  expect(await heights(newcomer, "reports")).toEqual([3]);
+test("a returning bank gets reports for files that were executed meanwhile", async () => {
+  const payments = [{ debtorAgent: newcomer, creditorAgent: "QSWCSGSGXXX" }];
+  await it.submit(writeFile({ instructingAgent: newcomer, payments }), { "x-institution": newcomer });
+  await it.serve(others);
+  await it.settle();
+  await it.serve(BANKS);
+  expect(await heights(newcomer, "reports")).toEqual([1]);
 });
 
 test("entries of one block keep their own cursors at any height", () => {
@@ -113,7 +91,7 @@ test("entries of one block keep their own cursors at any height", () => {
 test("a bank that polls with an old cursor has the blocks after it read once", async () => {
   await pay(1);
   for (let block = 0; block < 50; block++) await it.swarm.pass();
-  await serve(BANKS);
+  await it.serve(BANKS);
   const [last] = await it.feedOf(newcomer);
   const streams = it.gateway.validators.map(({ client }) => vi.spyOn(client.undecoded, "watchSettlements"));
   expect(await it.feedOf(newcomer, `?from=${last?.cursor}`)).toEqual([]);
@@ -135,6 +113,7 @@ test("readers that do not read hold a bounded part of a feed", async () => {
     report: (block) => ({ ...block, messages: block.messages.map((one) => ({ ...one, settled: 8_192 })) }),
   });
   await pay(1);
+  await it.restart();
   const fetches = vi.spyOn(it.gateway.validators[0]!.client, "getPrivate");
   const readers = [1, 2, 3, 4].map(() => it.gateway.readFeed(3, "feed", { cursor: 0n }, new AbortController().signal));
   const entries = readers.map((reader) => reader.next());
@@ -146,7 +125,9 @@ test("readers that do not read hold a bounded part of a feed", async () => {
 
 test("messages that exceed their reservation are fetched one at a time, as the reader takes them", async () => {
   const after = `<RmtInf>${`<Ustrd>${"x".repeat(140)}</Ustrd>`.repeat(400)}</RmtInf>`;
-  for (const n of [1, 2, 3]) await it.post(writeFile({ messageId: `M-${n}`, payments: [{ uetr: uetrAt(n), after }] }));
+  for (const n of [1, 2, 3])
+    await it.submit(writeFile({ messageId: `M-${n}`, payments: [{ uetr: uetrAt(n), after }] }));
+  await it.restart();
   await it.settle();
   const fetches = vi.spyOn(it.gateway.validators[0]!.client, "getPrivate");
   await it.feedOf(newcomer, "?limit=1");
@@ -156,6 +137,7 @@ test("messages that exceed their reservation are fetched one at a time, as the r
 
 test("a payment to an account that the gateway does not know yet is not skipped", async () => {
   await pay(1);
+  await it.restart();
   const accounts = it.gateway.directory()!.accounts as Map<number, unknown>;
   const all = [...accounts];
   accounts.clear();
@@ -168,7 +150,8 @@ test("a payment to an account that the gateway does not know yet is not skipped"
 });
 
 test("a delivery needs no other bank's items, and a validator cannot withhold the bank's own", async () => {
-  await it.post(writeFile({ payments: [{}, { creditorAgent: "QSWCSGSGXXX" }] }));
+  await it.submit(writeFile({ payments: [{}, { creditorAgent: "QSWCSGSGXXX" }] }));
+  await it.restart();
   await it.settle();
   const whole = await it.feedOf(newcomer);
   const empty = { salt: new Uint8Array(16), content: new Uint8Array(0) };

@@ -1,7 +1,5 @@
 /** Messages that take several entries. */
-import { join } from "node:path";
 import { expect, test } from "vitest";
-import { acceptAndDrop } from "../../testkit/virtual-time/lying-proxy.ts";
 import { BANKS } from "../testing/directory-fixture.ts";
 import { harness } from "../testing/harness.ts";
 import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
@@ -27,7 +25,7 @@ test("every gateway cuts deliveries and reports alike, and a search finds an ent
   const readBoth = (bytes: number) =>
     Promise.all([expectCut(payee, "feed", bytes), expectCut(payer, "reports", bytes)]);
   const feeds = await readBoth(100_000);
-  await it.restart({ dataDir: join(it.folder, "other") });
+  await it.restart();
   expect(await readBoth(100_000)).toEqual(feeds);
 
   const second = feeds[0][1]!;
@@ -39,10 +37,7 @@ test("every gateway cuts deliveries and reports alike, and a search finds an ent
   expect(await search()).toMatchObject({ payments: found });
 });
 
-test("the report on a message that has expired is cut too", async () => {
-  it.swarm.scriptAll(acceptAndDrop);
-  await it.post(writeFile({ payments }));
-  it.swarm.scripts.clear();
-  await it.expire(Date.now() + 2 * 3_600_000);
+test("the report on a withdrawn file is cut too", async () => {
+  expect((await it.withdraw(writeFile({ payments }))).status).toBe(422);
   await expectCut(payer, "reports", 100_000);
 });

@@ -45,10 +45,10 @@ test.for([
 ] as const)("with %i shards a Lease holds the cursors of %i webhooks", ([shards, webhooks]) => {
   expect(() => configure(shards, webhooks + 1)).toThrow(`the cursors of ${webhooks} webhooks`);
   const records: Records = new Map();
-  const status = { entries: 1, blocks: 1, isFailing: false };
+  const status = { entries: 1, blocks: 1, isFailing: false, isStopped: false };
   const record = { cursor: `0123abcd-${last}`, epoch: -Date.now(), revision: 9_999_999_999, status };
   for (const { bic } of configure(shards, webhooks).institutions)
     for (const chain of ["hub", ...namesOf(shards)])
-      for (const feed of ["feed", "chain-reports"]) records.set(recordName(bic, feed, chain), record);
+      for (const feed of ["feed", "reports"]) records.set(recordName(bic, feed, chain), record);
   expect(encodeRecords(records, MAX_ANNOTATION_LENGTH).length).toBeLessThanOrEqual(MAX_ANNOTATION_LENGTH);
 });

@@ -2,19 +2,21 @@ import { Code, ConnectError } from "@connectrpc/connect";
 import { expect, onTestFinished, test } from "vitest";
 import { recordBound } from "../../testkit/bounds.ts";
 import { BANKS } from "../testing/directory-fixture.ts";
-import { harness, until } from "../testing/harness.ts";
+import { harness, serveGateway, until } from "../testing/harness.ts";
 import { writeHeld } from "../testing/instant-fixtures.ts";
 import { uetrAt } from "../testing/pacs008-fixtures.ts";
 
 const it = harness({ euro: { confirmInstant: true } });
 const [honest, hostile, , payee] = BANKS;
 
-/** Settles a block with the holds `first`, of the hostile sender, and `first + 1`. */
-async function holdPair(first: number): Promise<void> {
+/** Settles a block with the holds `first`, of the hostile sender, and `first + 1`, from the gateway at this port. */
+async function holdPair(first: number, port: number): Promise<void> {
   for (const [at, bic] of [hostile, honest].entries()) {
     const payments = [{ uetr: uetrAt(first + at), debtorAgent: bic }];
     const file = writeHeld({ messageId: `F-${first}`, instructingAgent: bic, payments });
-    expect((await it.post(file, { "x-institution": bic })).status).toBe(202);
+    const headers = { "x-institution": bic, "content-type": "application/xml", prefer: "respond-async" };
+    const request = { method: "POST", headers, body: file };
+    expect((await fetch(`http://127.0.0.1:${port}/iso20022`, request)).status).toBe(202);
   }
   await it.settle();
 }
@@ -27,6 +29,11 @@ test.for(["hang", "are withheld"])("a sender whose payloads %s delays only its o
     if (fault === "hang") return back.promise.then(() => content);
     throw new ConnectError("withheld", seat === "d" ? Code.Unavailable : Code.NotFound);
   };
+  // A gateway fetches nothing that it has sent itself.
+  const sending = await serveGateway(it.gateway.config);
+  onTestFinished(sending.close);
+  await until(() => sending.gateway.notReady() === undefined);
+  it.swarm.settlesAtOnce = "none";
   const streamed: string[] = [];
   void (async () => {
     for await (const event of it.gateway.readFeed(3, "requests", { cursor: 0n }, stop.signal))
@@ -39,7 +46,7 @@ test.for(["hang", "are withheld"])("a sender whose payloads %s delays only its o
     return entries.flatMap(({ uetrs }) => uetrs);
   }
   for (const first of [1, 3, 5]) {
-    await holdPair(first);
+    await holdPair(first, sending.port);
     const start = performance.now();
     expect(await poll("wait=5")).toEqual([uetrAt(first + 1)]);
     await until(() => streamed.includes(uetrAt(first + 1)));
@@ -58,7 +65,7 @@ test("requests overtake another sender's burst, in a stream and in pages, and ea
   async function hold(bic: string, uetrs: readonly string[]): Promise<void> {
     const payments = uetrs.map((uetr) => ({ uetr, debtorAgent: bic, amount: "0.01" }));
     const file = writeHeld({ messageId: uetrs[0]!.slice(-8), instructingAgent: bic, payments });
-    expect((await it.post(file, { "x-institution": bic })).status).toBe(202);
+    expect((await it.submit(file, { "x-institution": bic })).status).toBe(202);
     await it.settle();
   }
   const [first = "", second = "", ...burst] = Array.from({ length: 602 }, (_, at) => uetrAt(at + 1));

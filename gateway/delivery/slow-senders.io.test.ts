@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { BANKS } from "../testing/directory-fixture.ts";
 import { harness, until } from "../testing/harness.ts";
 import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
-import { startWebhookServer } from "../testing/webhook-server.ts";
+import { startPushing, startWebhookServer } from "../testing/webhook-server.ts";
 
 const it = harness();
 const payee = "QSWDSESSXXX";
@@ -14,7 +14,7 @@ const payee = "QSWDSESSXXX";
 async function payFrom(bic: string, n: number, more = {}): Promise<void> {
   const payments = [{ uetr: uetrAt(n), debtorAgent: bic, ...more }];
   const file = writeFile({ messageId: `FILE-${n}`, instructingAgent: bic, payments });
-  expect((await it.post(file, { "x-institution": bic })).status).toBe(202);
+  expect((await it.submit(file, { "x-institution": bic })).status).toBe(202);
   await it.settle();
 }
 
@@ -36,7 +36,7 @@ test("feeds and webhooks go on past a sender whose zone is down, and have its pa
   onTestFinished(() => void close());
   const other = { dataDir: join(it.folder, "other") };
   await it.restart(other, url);
-  await expect.poll(async () => (await it.get("/metrics")).text()).toContain("gateway_webhook_lag_blocks{");
+  await startPushing(it.base);
   await it.restart();
   await payFrom(BANKS[0], 1);
   await payFrom(BANKS[1], 2, { after: "" });
@@ -70,7 +70,7 @@ test("feeds and webhooks go on past a sender whose zone is down, and have its pa
 
 test("a fetch that takes longer than each poll still ends, while another sender keeps the polls short", async () => {
   await payFrom(BANKS[0], 1);
-  await it.restart({ dataDir: join(it.folder, "other") });
+  await it.restart();
   it.swarm.forgePrivate = (content) => (Buffer.from(content).includes("Invoice 7") ? delay(1_500, content) : content);
   const read: string[] = [];
   for (let [n, from] = [2, "0"]; !read.includes(uetrAt(1)); n++) {
@@ -84,7 +84,7 @@ test("a fetch that takes longer than each poll still ends, while another sender 
 });
 
 test("a cursor between two payments of a message continues with the second, under another MsgId", async () => {
-  await it.post(writeFile({ payments: [1, 2, 3].map((n) => ({ uetr: uetrAt(n) })) }));
+  await it.submit(writeFile({ payments: [1, 2, 3].map((n) => ({ uetr: uetrAt(n) })) }));
   await it.settle();
   for (const [bic, feed] of [
     [payee, "feed"],

@@ -6,9 +6,11 @@ import { Code } from "@connectrpc/connect";
 import { encodeEnvelope } from "@connectrpc/connect/protocol";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { EntryKind, Feed, Outcome } from "../../protocol/proto/gateway/v1/gateway_pb.js";
+import { unfunded } from "../../testkit/virtual-time/stepped-swarm.ts";
 import { wait } from "../runtime/tasks.ts";
-import { frameDocuments, openFeed, openSubmission } from "../testing/grpc-client.ts";
+import { frameDocuments, openFeed, openSubmission, openWithdrawal } from "../testing/grpc-client.ts";
 import { asSender, harness, until } from "../testing/harness.ts";
+import { outcomesIn } from "../testing/instant-fixtures.ts";
 import { longestRemittance, uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
 
 const it = harness();
@@ -80,7 +82,8 @@ test("a resend is a replay on the other transport too, and cursors are the same"
   await it.post(payment(2).xml);
   expect(await ask(payment(2))).toMatchObject({ repeated: true });
   await it.settle();
-  const { entries } = await feed.next();
+  const entries = [];
+  while (entries.length < 2) entries.push(...(await feed.next()).entries);
   const overHttp = await it.feedOf("QSWDSESSXXX");
   expect(overHttp).toMatchObject(entries.map(({ cursor, xml }) => ({ cursor, xml: Buffer.from(xml).toString() })));
   const rest = await openFeed(session, Feed.DELIVERIES, overHttp[0]!.cursor, asReceiver).next();
@@ -262,19 +265,43 @@ test("a message that is too large or malformed ends its call, after the results 
 });
 
 test("a draining gateway answers what it took, delivers the outcomes, and ends with UNAVAILABLE", async () => {
-  const [files, session, flushed] = [holdFiles(), open(), Promise.withResolvers<void>()];
+  it.swarm.settlesAtOnce = "none";
+  const [files, session] = [holdFiles(), open()];
   const [call, reports] = [openSubmission(session, asSender), openFeed(session, Feed.REPORTS, "", asSender)];
   call.send(payments(2));
   await Promise.all([reports.next(), until(() => files.taken() === 2)]);
-  const drained = it.served.drain(new AbortController().signal, () => flushed.promise);
+  const drained = it.served.drain(new AbortController().signal);
   await once(session, "goaway");
   call.send([payment(3)]);
   files.release();
+  await until(() => it.swarm.validator.services.status().queuedPayments === 2);
+  await it.settle();
   expect(await call.read(2)).toMatchObject(Array(2).fill({ outcome: Outcome.ACCEPTED }));
   expect([await call.status, files.taken()]).toEqual([Code.Unavailable, 2]);
-  await it.settle();
-  flushed.resolve();
   expect([(await reports.next()).entries.length, await reports.status]).toEqual([2, Code.Unavailable]);
   await Promise.allSettled([call.next(), reports.next()]);
   await drained;
+});
+
+test("a result is the document's outcome, also if the ledger rejects it", async () => {
+  const { ask } = openSubmission(open(), asSender);
+  const results = [await ask(payment(7)), await ask({ xml: writeFile({ payments: [unfunded] }) })];
+  expect(results.map(({ outcome, xml }) => [outcome, outcomesIn(xml)])).toEqual([
+    [Outcome.ACCEPTED, "ACSC"],
+    [Outcome.REJECTED, "AM04"],
+  ]);
+});
+
+test("a withdrawal ends a document that is not executed, and reports on one that is", async () => {
+  const session = open();
+  const [submission, withdrawal] = [openSubmission(session, asSender), openWithdrawal(session, asSender)];
+  const paid = await submission.ask(payment(1));
+  expect(await withdrawal.ask(payment(1))).toMatchObject({ id: "1", outcome: Outcome.ACCEPTED, xml: paid.xml });
+  const { outcome, xml } = await withdrawal.ask(payment(2));
+  expect([outcome, outcomesIn(xml)]).toEqual([Outcome.REJECTED, "DS02"]);
+  expect(await submission.ask(payment(2))).toMatchObject({ outcome, xml, repeated: true });
+  expect(await (await it.withdraw(payment(2).xml)).text()).toBe(xml);
+  expect(await withdrawal.ask(statusRequest(1))).toMatchObject({ outcome: Outcome.INVALID });
+  expect(await it.feedOf("QSWDSESSXXX")).toMatchObject([{ uetrs: [uetrAt(1)] }]);
+  expect(await openWithdrawal(session).status).toBe(Code.Unauthenticated);
 });

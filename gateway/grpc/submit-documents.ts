@@ -34,6 +34,8 @@ import { ResponseWriter } from "./response-writer.ts";
 
 const MAX_ID_LENGTH = 128;
 const ID_TOO_LONG = problem(400, `nothing was executed: an id has at most ${MAX_ID_LENGTH} characters`);
+const NO_DRY_RUN = problem(400, "nothing was executed: a withdrawal has no dry run");
+
 /** How long a message's documents wait for quota before they are answered with BUSY, ms. */
 const MAX_WAIT_MS = 5_000;
 /** Unsent results at which no further message is read. It bounds those that hold no quota. */
@@ -155,7 +157,7 @@ export class DocumentStream {
       if (!pacer.tryTake(1)) await start().then(() => pacer.take(1));
       const exchange = new Exchange(gateway, quotas, caller);
       const size = Math.min(xml.length, gateway.config.limits.maxFileBytes);
-      let refusal = id.length > MAX_ID_LENGTH ? ID_TOO_LONG : undefined;
+      let refusal = id.length > MAX_ID_LENGTH ? ID_TOO_LONG : dryRun && isWithdrawal ? NO_DRY_RUN : undefined;
       while (!refusal && !signal.aborted && !(exchange.takeFile(xml.length) && exchange.takeBytes(size))) {
         timer ??= setTimeout(giveUp, Math.max(0, deadline - performance.now()));
         if (isLate) refusal = TOO_MANY_FILES;
@@ -169,7 +171,7 @@ export class DocumentStream {
       // A copy, because a slice would keep all of a long id in memory.
       const shortId = refusal === ID_TOO_LONG ? structuredClone(id.slice(0, MAX_ID_LENGTH)) : id;
       const traceContext = gateway.tracing && (parseTraceparent(traceparent) ?? this.call.traceContext);
-      const mode = { isDryRun: dryRun && !isWithdrawal, atomic: atomic && !isWithdrawal, isWithdrawal };
+      const mode = { isDryRun: dryRun, atomic: atomic && !isWithdrawal, isWithdrawal };
       const taken = { id: shortId, exchange, ...mode, xml: true, traceContext };
       if (refusal) this.complete(taken, refusal);
       else if (xml.length <= SMALL_BYTES) batch.push({ taken, xml });

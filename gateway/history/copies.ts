@@ -6,6 +6,7 @@ import { midnightOf } from "../../protocol/ledger/state/business-days.ts";
 import { isReceived } from "../../protocol/ledger/state/receipt-codes.ts";
 import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import type { Unavailable } from "../chain/chains.ts";
+import { hasClosed } from "../chain/settlement-date.ts";
 import { fileFingerprint, isOfSameFile } from "../chain/signed-message-builder.ts";
 import { deriveMessageId } from "../iso20022/envelope.ts";
 import type { CreditTransfer } from "../iso20022/message-type.ts";
@@ -14,16 +15,16 @@ import type { ExecutedMessage } from "../outcomes/message-content.ts";
 import type { Reported, Unknown } from "./answers.ts";
 import { forgotten, UNDECIDED } from "./answers.ts";
 import type { ExecutedFile } from "./files.ts";
-import { CONTENT_GONE, findMessage, findOtherParts, MAY_BE_GONE, reportOnFile } from "./files.ts";
-import { followCopies } from "./later-outcomes.ts";
+import { CONTENT_GONE, findMessage, findOtherParts, MAY_BE_GONE, reportOnFile, reportOnNetted } from "./files.ts";
 import type { NettedOutcomes, View } from "./views.ts";
 
 /** What identifies a document among those with its MsgId. */
 export interface DocumentIdentity {
   readonly messageId: string;
-  readonly transfer: Pick<CreditTransfer, "content" | "version" | "group" | "transactions">;
+  readonly transfer: Pick<CreditTransfer, "content" | "type" | "version" | "group" | "transactions">;
   /** Its latest settlement date, yyyymmdd; undefined if none is readable. */
   readonly lastDate: number | undefined;
+  readonly file: { readonly isWithdrawal?: boolean | undefined };
 }
 
 export type Earlier =
@@ -48,11 +49,11 @@ const DATES_CLOSED = forgotten(
 /** A payment may be sent this long before its date, ms. */
 const EARLIEST_MS = (MAX_DAYS_AHEAD + 2) * dayMs;
 
-/** Looks in one home. `isClosed`: the ledger need not remember the id any more. */
-export async function findEarlierIn(view: View, document: DocumentIdentity, isClosed: boolean): Promise<Earlier> {
+/** Looks in one home. A date may be forgotten although it is open, once the duplicate window has been raised. */
+export async function findEarlierIn(view: View, document: DocumentIdentity): Promise<Earlier> {
   const { messageId, transfer, lastDate = 0 } = document;
-  const since = isClosed ? midnightOf(lastDate) - EARLIEST_MS : Number.POSITIVE_INFINITY;
-  const first = await findMessage(view, messageIdHash(messageId, 1, sha256), since);
+  const since = lastDate > 0 ? midnightOf(lastDate) - EARLIEST_MS : Number.POSITIVE_INFINITY;
+  const first = await findMessage(view, messageIdHash(messageId, 1, sha256), { since, keptFor: lastDate });
   if (first.kind === "absent") return FREE;
   if (first.kind === "too-large") return UNDECIDED;
   if (first.kind !== "settled" || first.content.file?.closed) {
@@ -62,9 +63,12 @@ export async function findEarlierIn(view: View, document: DocumentIdentity, isCl
     return first === MAY_BE_GONE ? DATES_CLOSED : first.kind === "settled" ? CONTENT_GONE : first;
   }
 
+  // The id may have been used more than once since this file's dates.
+  const isOld = first.isForgotten || hasClosed(view.directory, document.lastDate, first.time);
   if (!isOfSameFile(first.content.file?.fingerprint ?? "", fileFingerprint(transfer))) {
-    // A later file may have taken the id after this one had settled under it.
-    if (isClosed) return DATES_CLOSED;
+    if (isOld) return DATES_CLOSED;
+    // A withdrawal is about the file that has the id, which its rejection would seem to have stopped.
+    if (document.file.isWithdrawal) return TAKEN;
     // An unreadable document may be a damaged copy of the other file. And once that file's dates have closed, the id is
     // free again for a later date.
     return transfer.transactions.length > 0 && lastDate <= first.content.lastDate
@@ -77,7 +81,7 @@ export async function findEarlierIn(view: View, document: DocumentIdentity, isCl
   // The same payments may have been sent under the same id again, for other dates.
   const dates = parts.map(({ content }) => content.file?.fileDate ?? content.lastDate);
   const isWhole = parts.length === file.parts.length;
-  if (isClosed && isWhole && !dates.includes(lastDate)) return DATES_CLOSED;
+  if (isOld && isWhole && !dates.includes(lastDate)) return DATES_CLOSED;
   if (parts.some((part) => outlivesRejection(lastDate, part))) return TAKEN;
   return isWhole ? reportOnFile(view, parts) : file;
 }
@@ -88,7 +92,7 @@ function outlivesRejection(lastDate: number, { content, outcome }: ExecutedMessa
   return lastDate > content.lastDate && !isKept && !outcome.reasons.every(isReceived);
 }
 
-const OTHER_CONTENT = { code: "DU01", message: "MsgId: this message id was used before with other content" };
+const OTHER_CONTENT = "this message id was used before with other content";
 
 /** The block that executed the other file is what rejects this one. */
 function rejectOtherFile({ messageId, transfer }: DocumentIdentity, { name, time, height }: ExecutedMessage): Reported {
@@ -98,7 +102,7 @@ function rejectOtherFile({ messageId, transfer }: DocumentIdentity, { name, time
     version: transfer.version,
     original: { messageId, creationTime: transfer.group.creationTime },
     status: "RJCT",
-    reasons: [OTHER_CONTENT],
+    reasons: [{ code: "DU01", message: `${transfer.type.paths.messageId}: ${OTHER_CONTENT}` }],
     transactions: [],
   } as const;
   return { kind: "reported", report, heights: [height] };
@@ -113,5 +117,5 @@ export async function compareNetted(view: View, document: DocumentIdentity, foun
   // Only the writer's volume may know this id, so the rejection of another file would not be final.
   if (outlives || file.content !== document.transfer.content) return TAKEN;
   if (payments.length < file.total) return FREE;
-  return (await found.report((rows) => followCopies(view, rows))) ?? UNDECIDED;
+  return reportOnNetted(view, found);
 }

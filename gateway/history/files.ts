@@ -3,7 +3,7 @@
 import { messageIdHash } from "../../protocol/codec/payment-message.ts";
 import type { Unavailable } from "../chain/chains.ts";
 import { recordCount } from "../chain/message-outcome.ts";
-import { shardOf } from "../chain/participant-directory.ts";
+import { isAway, shardOf } from "../chain/participant-directory.ts";
 import { MAX_DEADLINE_RUNS } from "../chain/signed-message-builder.ts";
 import type { ExecutedMessage } from "../outcomes/message-content.ts";
 import { buildReport, rowAt, rowsOf } from "../outcomes/status-report-builder.ts";
@@ -30,20 +30,23 @@ export const CONTENT_GONE = forgotten(
 );
 export const MAY_BE_GONE = forgotten(`no ${FILE} is known, and whether older blocks have one is no longer known`);
 
-/** Returns the message with an id. `since`: see `MessageReader.find`. */
+/** Returns the message with an id. `since` and `keptFor`: see `MessageReader.find`. */
 export async function findMessage(
   view: View,
   idHash: Uint8Array,
-  since: number,
+  { since, keptFor }: { readonly since: number; readonly keptFor?: number },
   reserve: ReserveCapacity = () => true,
 ): Promise<ExecutedMessage | Exclude<Answer, Reported>> {
-  const found = await view.messages.find(view, idHash, since);
+  const found = await view.messages.find(view, idHash, since, keptFor);
   if (found === "none") return absent(FILE, view.recent.height);
   if (found === "forgotten") return MAY_BE_GONE;
   if (typeof found === "object" && !reserve(recordCount(found.outcome))) return TOO_LARGE;
   const opened = typeof found === "object" ? await view.messages.open(view, found) : found;
   return typeof opened === "string" ? CONTENT_GONE : (opened ?? UNDECIDED);
 }
+
+/** Above what deadlines and size together make of a file. Any program with the bank's key may claim more. */
+const MAX_PARTS = MAX_DEADLINE_RUNS + 1_000;
 
 /** Adds the other parts to a file's first message. */
 export async function findOtherParts(
@@ -53,8 +56,8 @@ export async function findOtherParts(
 ): Promise<ExecutedFile | Exclude<Answer, Reported>> {
   const { messageId = "", fingerprint, fileParts = 1 } = first.content.file ?? {};
   const others = await Promise.all(
-    Array.from({ length: Math.min(fileParts, MAX_DEADLINE_RUNS + 1_000) - 1 }, (_, at) =>
-      findMessage(view, messageIdHash(messageId, at + 2), first.time, reserve),
+    Array.from({ length: Math.min(fileParts, MAX_PARTS) - 1 }, (_, at) =>
+      findMessage(view, messageIdHash(messageId, at + 2), { since: first.time }, reserve),
     ),
   );
   const failure = others.find((one) => one.kind !== "settled" && one.kind !== "absent");
@@ -67,7 +70,7 @@ export async function findOtherParts(
 
 /** Finds the file that the ledger has under a MsgId, at any age. */
 export async function findFile(view: View, messageId: string, reserve?: ReserveCapacity) {
-  const first = await findMessage(view, messageIdHash(messageId), 0, reserve);
+  const first = await findMessage(view, messageIdHash(messageId), { since: 0 }, reserve);
   if (first.kind !== "settled") return first;
   // Only the netting writer knows the payments of a file that it has closed.
   return first.content.file?.closed ? CONTENT_GONE : findOtherParts(view, first, reserve);
@@ -76,19 +79,22 @@ export async function findFile(view: View, messageId: string, reserve?: ReserveC
 /** Returns the status of a file in one home. */
 export async function findFileStatus(view: View, messageId: string, reserve: ReserveCapacity): Promise<Answer> {
   const booked = await view.books?.findFile(messageId);
-  if (booked?.file)
-    return booked.payments.length < booked.file.total ? UNDECIDED : reportOnNetted(view, booked, reserve);
+  if (booked?.file && booked.payments.length < booked.file.total) return UNDECIDED;
+  if (booked?.file) return reserve(booked.payments.length) ? reportOnNetted(view, booked) : TOO_LARGE;
   const file = await findFile(view, messageId, reserve);
   if (file.kind === "executed") return reportOnFile(view, file.parts);
   return isUnknown(file) && view.books && !booked ? UNDECIDED : file;
 }
 
-export async function reportOnNetted(view: View, found: NettedOutcomes, reserve?: ReserveCapacity): Promise<Answer> {
-  if (reserve?.(found.payments.length) === false) return TOO_LARGE;
-  return (await found.report((rows) => followCopies(view, rows))) ?? UNDECIDED;
+export async function reportOnNetted(view: View, found: NettedOutcomes): Promise<Reported | Unknown | Unavailable> {
+  const rows = await followCopies(view, await runCooperatively(found.rows()));
+  if (typeof rows !== "object") return rows ? ENDS_GONE : UNDECIDED;
+  return runCooperatively(found.report(rows));
 }
 
 const PARTS_MISSING = "the payments that are not listed have not been executed: resend the file, or withdraw it";
+const PARTS_CUT_OFF =
+  "your move to another shard has cut off the payments that are not listed: send them under a new id";
 const ENDS_GONE = forgotten(
   "a payment of this file was pending, and how it ended is no longer known: ask for each by its UETR",
 );
@@ -101,7 +107,8 @@ export async function reportOnFile(
   const messages = parts.filter((part) => part !== undefined);
   const current = await bringUpToDate(view, await runCooperatively(rowsOf(messages, view.directory)));
   if (typeof current !== "object") return current ? ENDS_GONE : UNDECIDED;
-  const note = messages.length < parts.length ? PARTS_MISSING : undefined;
+  const missing = isAway(view.directory, view.institution) ? PARTS_CUT_OFF : PARTS_MISSING;
+  const note = messages.length < parts.length ? missing : undefined;
   return { ...(await describe(view, messages, current, note)), messages };
 }
 

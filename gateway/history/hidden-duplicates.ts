@@ -12,6 +12,7 @@ import { parseDateTime } from "../iso20022/field-validation.ts";
 import type { Payment } from "../iso20022/file-validation.ts";
 import type { CreditTransfer } from "../iso20022/message-type.ts";
 import { idsAt } from "../iso20022/message-type.ts";
+import type { PaymentIds } from "../iso20022/payment-ids.ts";
 import { MAX_DAYS_AHEAD } from "../iso20022/settlement-times.ts";
 import type { Question, Verdict } from "../outcomes/idempotency.ts";
 import { wasSettled } from "../outcomes/idempotency.ts";
@@ -74,8 +75,11 @@ export function hasChangedReference({ directory, institution }: LookupScope, tim
   return former !== undefined && time < former.changedAt + keptMs;
 }
 
+/** A payment's ids, with its position in its document. */
+export type Numbered = PaymentIds & { readonly index: number };
+
 /** Looks payments up under the second references that they are not signed with. It may have changed more than once. */
-export async function findUnderOtherReferences(view: View, transfer: CreditTransfer, payments: readonly Payment[]) {
+export async function findUnderOtherReferences(view: View, transfer: CreditTransfer, payments: readonly Numbered[]) {
   const asked: (Question & { readonly at: number })[] = [];
   function* list(): Work<void> {
     for (const [at, payment] of payments.entries()) {
@@ -88,7 +92,7 @@ export async function findUnderOtherReferences(view: View, transfer: CreditTrans
     }
   }
   await runCooperatively(list());
-  const answers = await wasSettled({ ...view, awaitsPending: true }, asked);
+  const answers = await wasSettled(view, asked);
   const verdicts = payments.map((): Verdict => "not-settled");
   for (const [i, verdict] of answers?.entries() ?? []) if (verdict !== "not-settled") verdicts[asked[i]!.at] = verdict;
   return answers && verdicts;

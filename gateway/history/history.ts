@@ -22,9 +22,9 @@ import type { Answer, Reported, Unknown } from "./answers.ts";
 import { isUnknown, UNDECIDED } from "./answers.ts";
 import type { DocumentIdentity, Earlier } from "./copies.ts";
 import { compareNetted, findEarlierIn, TAKEN } from "./copies.ts";
-import { reportOnFile } from "./files.ts";
+import { reportOnFile, reportOnNetted } from "./files.ts";
+import type { Numbered } from "./hidden-duplicates.ts";
 import { findOldCopies, findUnderOtherReferences, hasChangedReference, mayBeOldCopy } from "./hidden-duplicates.ts";
-import { followCopies } from "./later-outcomes.ts";
 import type { PaymentQuery } from "./payments.ts";
 import { PAID_ELSEWHERE } from "./payments.ts";
 import { findOwnFile, findQuoted, findTransferStatus } from "./status-request.ts";
@@ -86,12 +86,12 @@ export class BankHistory {
       : [oldHomeOf(chain, owner.institution) ?? []].flat();
     for (const home of homes) {
       const view = viewFrom(home, owner);
-      const earlier = view ? await findEarlierIn(view, document, isClosed) : OLD_HOME_SILENT;
+      const earlier = view ? await findEarlierIn(view, document) : OLD_HOME_SILENT;
       // The rest of a split file that a move has cut off needs a new id.
       if (earlier.kind === "executed") return TAKEN;
       if (earlier.kind !== "free") return earlier.kind === "reported" ? { ...earlier, messages: undefined } : earlier;
     }
-    return findEarlierIn(this.view, document, isClosed);
+    return findEarlierIn(this.view, document);
   }
 
   /** Like `findEarlier`, for the file that the netting writer has under the document's id. */
@@ -100,8 +100,8 @@ export class BankHistory {
   }
 
   /** Reports on payments that the netting writer has just taken. */
-  async reportOnNetted(found: NettedOutcomes): Promise<Reported | Unavailable> {
-    return (await found.report((rows) => followCopies(this.view, rows))) ?? UNDECIDED;
+  reportOnNetted(found: NettedOutcomes): Promise<Reported | Unknown | Unavailable> {
+    return reportOnNetted(this.view, found);
   }
 
   /** Returns the message that has used up an id at the bank's home, or at the one that it has lately left. */
@@ -120,6 +120,14 @@ export class BankHistory {
     return wasSettled({ ...this.view, awaitsPending }, questions);
   }
 
+  /** Like `wasSettled`, for the refused payments of a document, under every id that a copy may have had. */
+  wereRefusedSettled(transfer: CreditTransfer, refused: readonly (Question & Numbered)[], awaitsPending: boolean) {
+    const view = { ...this.view, awaitsPending };
+    const verdicts = wasSettled(view, refused);
+    if (!hasChangedReference(view, this.chain.now())) return verdicts;
+    return strongestVerdicts([verdicts, findUnderOtherReferences(view, transfer, refused)]);
+  }
+
   /**
    * Returns the verdicts on these payments from where the ledger cannot look; undefined, without a promise, if it sees
    * all their possible copies. `time`: by when they will have been executed, ms since the Unix epoch.
@@ -136,7 +144,7 @@ export class BankHistory {
     return strongestVerdicts([
       ...(isOld ? [findOldCopies(view, payments)] : []),
       ...(isMoved ? [askOtherHomes(view, questions())] : []),
-      ...(isChanged ? [findUnderOtherReferences(view, transfer, payments)] : []),
+      ...(isChanged ? [findUnderOtherReferences({ ...view, awaitsPending: true }, transfer, payments)] : []),
     ]);
   }
 
@@ -174,7 +182,7 @@ export class BankHistory {
 type Find = (query: PaymentQuery) => Promise<Answer>;
 
 const DENIES_LESS: readonly Answer["kind"][] = ["absent", "forgotten", "ambiguous", "unavailable"];
-const OLD_HOME_SILENT = unavailable("the institution's former shard does not answer: send it again, unchanged");
+const OLD_HOME_SILENT = unavailable("the institution's former shard does not answer: repeat the request, unchanged");
 
 /** An archive that fails must not hide what validators know. Without it, "unknown" is no answer. */
 async function askChain(query: PaymentQuery, find: Find): Promise<Answer> {

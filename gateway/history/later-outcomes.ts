@@ -4,15 +4,17 @@
  */
 
 import type { Work } from "../../lib/async/slices.ts";
+import { isPending } from "../../protocol/ledger/state/receipt-codes.ts";
 import { isRemembered } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { readBlockTime } from "../chain/block-history.ts";
-import { readExecutedHeights } from "../chain/payment-lookup.ts";
+import { readExecutedHeights, readPayment } from "../chain/payment-lookup.ts";
 import { readPendingStates } from "../chain/pending-lookup.ts";
 import type { Resolved } from "../chain/recent-blocks.ts";
 import { OVERRIDING_REASONS, wasSettled } from "../outcomes/idempotency.ts";
 import type { ReportedPayment } from "../outcomes/message-content.ts";
 import type { Outcome, Row } from "../outcomes/status-report-builder.ts";
 import { outcomeOfPending, outcomeOfRefusal, PENDING_COPY, resolveRow } from "../outcomes/status-report-builder.ts";
+import { lookUpAll } from "../runtime/concurrent-lookups.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { View } from "./views.ts";
 
@@ -37,7 +39,7 @@ export async function bringUpToDate(
   before: readonly Row[],
 ): Promise<CurrentRows | "forgotten" | undefined> {
   const rows = await followCopies(view, before);
-  if (rows === undefined) return undefined;
+  if (typeof rows !== "object") return rows;
   const places = [...rows.keys().filter((at) => rows[at]!.outcome.pendingId)];
   const states = await readPendingStates(
     view,
@@ -61,7 +63,7 @@ export async function bringUpToDate(
   const ends = new Map<number, Resolved>();
   function* update(): Work<void> {
     for (const [i, at] of places.entries()) {
-      const [row, state] = [rows![at]!, states[i]!];
+      const [row, state] = [current[at]!, states[i]!];
       if (state.kind === "resolved") {
         const end = state.height === newest?.height && typeof time === "number" ? { ...state, time } : state;
         ends.set(row.position, end);
@@ -86,19 +88,29 @@ async function wouldShowIfPaid(view: View, payments: readonly ReportedPayment[])
 }
 
 /** The copy of a pending payment has no end of its own, so it follows the payments with its ids. */
-export async function followCopies(view: View, rows: readonly Row[]): Promise<readonly Row[] | undefined> {
+export async function followCopies(view: View, rows: readonly Row[]) {
   const copies = rows.filter(({ outcome }) => outcome === PENDING_COPY);
   if (copies.length === 0) return rows;
   const questions = copies.map(({ payment: { uetr, reference }, time }) => ({ uetr, reference, since: time }));
   const verdicts = await wasSettled(view, questions);
   if (verdicts === undefined) return undefined;
-  const verdictOf = new Map(copies.map((row, at) => [row, verdicts[at]!]));
-  return rows.map((row) => {
-    const verdict = verdictOf.get(row) ?? "pending";
-    if (verdict === "pending") return row;
-    return {
-      ...row,
-      outcome: verdict === "not-settled" ? COPY_OF_UNPAID : outcomeOfRefusal(OVERRIDING_REASONS[verdict]),
-    };
+  if (verdicts.includes("no-longer-known")) return "forgotten";
+  const outcomes = await lookUpAll([...copies.keys()], async (at) => {
+    if (verdicts[at] === "settled") return outcomeOfRefusal(OVERRIDING_REASONS.settled);
+    const hasEnded = verdicts[at] !== "pending" || (await waitsSinceLater(view, copies[at]!));
+    if (hasEnded === undefined) return undefined;
+    return hasEnded ? COPY_OF_UNPAID : PENDING_COPY;
   });
+  const outcomeOf = outcomes && new Map<Row, Outcome>(copies.map((row, at) => [row, outcomes[at]!]));
+  return outcomeOf && rows.map((row) => (outcomeOf.has(row) ? { ...row, outcome: outcomeOf.get(row)! } : row));
+}
+
+/** True if the pending payment is a newer attempt than the copy, which has then been rejected and must stay so. */
+async function waitsSinceLater(view: View, { payment: { uetr, reference }, time }: Row): Promise<boolean | undefined> {
+  for (const id of [{ uetr }, ...(reference ? [{ reference }] : [])]) {
+    const found = await readPayment({ ...view, archives: [] }, "sent", id, view.recent.height);
+    if (found === "no-quorum") return undefined;
+    if (found?.pending && isPending(found.reason)) return found.pending.time > time;
+  }
+  return false;
 }

@@ -10,7 +10,7 @@ import type { AgreedPayment } from "../chain/payment-lookup.ts";
 import { readPayment } from "../chain/payment-lookup.ts";
 import { deriveMessageId } from "../iso20022/envelope.ts";
 import { hasReferences } from "../iso20022/payment-ids.ts";
-import { askOtherHomes, OVERRIDING_REASONS, wasSettled } from "../outcomes/idempotency.ts";
+import { askOtherHomes, isLive, OVERRIDING_REASONS, wasSettled } from "../outcomes/idempotency.ts";
 import type { ExecutedMessage, ReportedPayment } from "../outcomes/message-content.ts";
 import type { Outcome } from "../outcomes/status-report-builder.ts";
 import {
@@ -56,7 +56,7 @@ export async function findPaymentStatus(scope: PaymentQuery, wanted: ReportedPay
   const mayBeBooked = query.books !== undefined && booked === undefined;
   const { state, references = {} } = booked?.payments[0] ?? {};
   const isWanted = state !== undefined && (uetr !== undefined || hasReferences(references, wanted));
-  const netted = async () => about(await reportOnNetted(query, booked!, query.reserve), uetr);
+  const netted = async () => about(await reportOnNetted(query, booked!), uetr);
   if (isWanted && (state === "open" || state === "settled")) return netted();
   // A netted attempt that did not pay must not hide an ordinary one.
   const answer = query.isAway
@@ -84,7 +84,7 @@ async function findSent(
     const id = wanted.uetr === undefined ? { reference: wanted.reference } : { uetr: wanted.uetr };
     const [elsewhere] = (await askOtherHomes(query, [{ ...id, since: Date.now() }])) ?? [];
     if (elsewhere === undefined) return UNDECIDED;
-    if (elsewhere === "settled" || elsewhere === "pending") return PAID_ELSEWHERE;
+    if (isLive(elsewhere)) return PAID_ELSEWHERE;
   }
   // The rejection of another attempt says nothing about the named one, which may still settle.
   const named = query.attempt === undefined ? undefined : await findInFile(query, query.attempt, wanted);
@@ -100,10 +100,10 @@ async function unlessPaidSince(query: PaymentQuery, wanted: ReportedPayment, rej
   const payment = rejected.payments?.[0] ?? wanted;
   const [verdict] = (await wasSettled(query, [{ ...payment, since: Number.POSITIVE_INFINITY }])) ?? [];
   if (verdict === undefined) return UNDECIDED;
-  const isTold = rejected.report.transactions[0]?.reason?.code === OVERRIDING_REASONS[verdict]?.code;
-  return verdict === "not-settled" || isTold
-    ? rejected
-    : reportOnIds(query, payment, outcomeOfRefusal(OVERRIDING_REASONS[verdict]));
+  if (!isLive(verdict)) return rejected;
+  const reason = OVERRIDING_REASONS[verdict];
+  const isTold = rejected.report.transactions[0]?.reason?.code === reason.code;
+  return isTold ? rejected : reportOnIds(query, payment, outcomeOfRefusal(reason));
 }
 
 /** Reports on a payment in the file with this MsgId. Undefined if that file is executed, and has no such payment. */
@@ -128,7 +128,7 @@ export async function findInFile(
 async function reportOnAgreed(query: PaymentQuery, wanted: ReportedPayment, agreed: AgreedPayment): Promise<Answer> {
   const { uetr, reference } = wanted;
   const { messageIdHash: idHash, pending, reason } = agreed;
-  const message = idHash.some(Boolean) ? await findMessage(query, idHash, 0, query.reserve) : CONTENT_GONE;
+  const message = idHash.some(Boolean) ? await findMessage(query, idHash, { since: 0 }, query.reserve) : CONTENT_GONE;
   if (message.kind === "too-large" || message.kind === "unavailable") return message;
   const isAgreed = (one: ReportedPayment, at: number, { outcome }: ExecutedMessage) =>
     (uetr === undefined ? one.reference === reference : one.uetr === uetr) &&
@@ -153,7 +153,7 @@ async function findReceived(query: PaymentQuery, wanted: ReportedPayment, isOwn:
   if (!received || !(received.reason === 0 || received.pending?.reason === HELD)) return notFound(query, wanted);
   if (!mayHavePaid(query, received.sender)) return UNDECIDED;
   const [own] = (await wasSettled(query, [{ uetr: wanted.uetr, since: 0 }])) ?? [];
-  if (own === undefined || own === "settled" || own === "pending") return UNDECIDED;
+  if (own === undefined || isLive(own)) return UNDECIDED;
   const detail = "you received a payment with this reference; none that you sent is known to have settled";
   return isOwn ? { kind: "ambiguous", detail } : reportOnLedger(query, wanted, received);
 }
@@ -163,8 +163,8 @@ async function notFound(query: PaymentQuery, wanted: ReportedPayment): Promise<A
   if (query.isAway) return none;
   const questions = [{ uetr: wanted.uetr }, { reference: wanted.reference }].map((id) => ({ ...id, since: 0 }));
   const [byUetr, byReference] = (await wasSettled(query, questions)) ?? [];
-  if (byUetr === undefined || byUetr === "settled" || byUetr === "pending") return UNDECIDED;
-  if (byReference === "settled" || byReference === "pending")
+  if (byUetr === undefined || isLive(byUetr)) return UNDECIDED;
+  if (byReference && isLive(byReference))
     return reportOnIds(query, wanted, outcomeOfRefusal(OVERRIDING_REASONS[byReference]));
   if (byUetr === "not-settled") return none;
   return forgotten(`no ${PAYMENT} has settled within the duplicate window; whether one did before is no longer known`);

@@ -142,5 +142,7 @@ async function searchLedger(query: PaymentQuery, wanted: PaymentReferences): Pro
   const { reference } = idsOf({ bic, secondReference: terms.secondReference }, wanted);
   const answer = reference && (await findPaymentStatus(query, { ...wanted, reference }, attempt !== undefined));
   if (answer && answer.kind !== "absent") return answer;
-  return forgotten("the payment was never sent, or is no longer known by these references: ask by its OrgnlUETR");
+  return forgotten(
+    "the payment was never sent, or is no longer known by these references: ask by its OrgnlUETR or OrgnlMsgId",
+  );
 }

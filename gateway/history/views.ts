@@ -1,5 +1,6 @@
 /** A bank's view of one chain, and the ways from there to its other homes. */
 
+import type { Work } from "../../lib/async/slices.ts";
 import type { Followed, HomeChain, Unavailable } from "../chain/chains.ts";
 import { type Chains, isUnavailable } from "../chain/chains.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
@@ -49,8 +50,9 @@ export interface NettedOutcomes {
     readonly state: "refused" | "open" | "settled" | "void" | "received";
     readonly references: ReportedPayment;
   }[];
-  /** Builds the report on these payments, after `change` has brought them up to date. */
-  report(change: (rows: readonly Row[]) => Promise<readonly Row[] | undefined>): Promise<Reported | undefined>;
+  rows(): Work<readonly Row[]>;
+  /** Builds the report on those rows, once they are up to date. */
+  report(rows: readonly Row[]): Work<Reported>;
 }
 
 export interface View extends SearchScope {

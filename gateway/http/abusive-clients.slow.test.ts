@@ -3,7 +3,7 @@
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
 import { expect, test } from "vitest";
-import { asSender, harness } from "../testing/harness.ts";
+import { asSender, harness, until } from "../testing/harness.ts";
 import { LARGE_FILES } from "../testing/large-files.ts";
 import { loadContract, readCheckedStatus } from "../testing/openapi-client.ts";
 import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
@@ -19,7 +19,7 @@ test("a bank that does not read its responses is throttled, and leaves capacity 
   await it.restart({ limits: { maxTransactions: 30_000 } });
   // The kernel buffers about 4 MiB of an unread response.
   const file = LARGE_FILES["payments"]!(18 * 1024 * 1024, "LARGE").toString();
-  expect((await it.post(file)).status).toBe(202);
+  expect((await it.post(file)).status).toBe(200);
   const unread = request(`${it.base}/messages/LARGE`, { headers: { ...asSender, accept: "application/xml" } }).end();
   unread.on("error", () => {});
   const [answer] = (await once(unread, "response")) as [IncomingMessage];
@@ -29,7 +29,7 @@ test("a bank that does not read its responses is throttled, and leaves capacity 
   const other = "QSWDSESSXXX";
   const payments = [{ debtorAgent: other, creditorAgent: "QSWADEFFXXX" }];
   expect((await it.post(writeFile({ instructingAgent: other, payments }), { "x-institution": other })).status).toBe(
-    202,
+    200,
   );
   expect((await it.get("/messages/FILE-1", other)).status).toBe(200);
   unread.destroy();
@@ -48,14 +48,12 @@ test("a bank's next large file waits while two others are in memory, and its sin
     message.length > 10_000 && waiting-- > 0 ? held.promise : undefined;
   it.swarm.scriptAll({ submit });
   const first = [1, 2].map((nth) => it.post(large(nth)));
-  // Each file is on record before it is submitted.
-  for (const name of ["LARGE-1", "LARGE-2"])
-    while ((await it.get(`/messages/${name}`)).status !== 503) await new Promise((resolve) => setImmediate(resolve));
+  await until(() => waiting <= 0);
   expect((await it.post(large(3))).status).toBe(429);
-  expect((await it.post(writeFile())).status).toBe(202);
+  expect((await it.post(writeFile())).status).toBe(200);
   held.resolve(undefined);
-  expect((await Promise.all(first)).map(({ status }) => status)).toEqual([202, 202]);
-  expect((await it.post(large(3))).status).toBe(202);
+  expect((await Promise.all(first)).map(({ status }) => status)).toEqual([200, 200]);
+  expect((await it.post(large(3))).status).toBe(200);
 });
 
 test("a payment that is throttled for too many in flight keeps its connection", async () => {

@@ -12,7 +12,7 @@ const payee = "QSWDSESSXXX";
 const feed = `/institutions/${payee}/feed`;
 
 const ask = async (path: string) => (await it.get(path, payee)).json();
-const send = (n: number) => it.post(writeFile({ messageId: `FILE-${n}`, payments: [{ uetr: uetrAt(n) }] }));
+const send = (n: number) => it.submit(writeFile({ messageId: `FILE-${n}`, payments: [{ uetr: uetrAt(n) }] }));
 const cursorAfter = (height: number) => formatCursor(it.gateway.directory()!, { cursor: lastCursorOfBlock(height) });
 
 function changeLimits(limits: Partial<typeof FEED_LIMITS>): void {

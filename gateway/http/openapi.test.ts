@@ -37,7 +37,9 @@ test("every operation has one declared tag, which no webhook shares", () => {
 
 test("every response has one schema, and all successes of an operation the same", () => {
   for (const { operationId, responses } of operations) {
-    const bodies = Object.entries(responses).filter(([status]) => status !== "204");
+    // A client gets the empty 202 only if it asks for it.
+    const empty = operationId === "submitFile" ? "202" : "204";
+    const bodies = Object.entries(responses).filter(([status]) => status !== empty);
     for (const [status, body] of bodies) expect(schemasOf(body), `${operationId} ${status}`).toHaveLength(1);
     const results = bodies.filter(([status]) => status.startsWith("2")).flatMap(([, body]) => schemasOf(body));
     for (const result of results) expect(result, operationId).toEqual(results[0]);
@@ -47,7 +49,9 @@ test("every response has one schema, and all successes of an operation the same"
 });
 
 test("XML is sent as text, the only body that all clients pass whole", () => {
-  expect(operations.flatMap(({ requestBody = {} }) => schemasOf(requestBody))).toEqual([{ type: "string" }]);
+  expect(operations.flatMap(({ requestBody = {} }) => schemasOf(requestBody))).toEqual(
+    Array(2).fill({ type: "string" }),
+  );
 });
 
 test("XML and HTML are fetched as bytes, because clients read only JSON and plain text", () => {

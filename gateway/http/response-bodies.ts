@@ -47,8 +47,12 @@ const backlog = z
   .meta({ id: "WebhookBacklog" });
 export const pushedFeed = z
   .object({
-    feed: text("Its name, or `local-reports`: this gateway's reports on messages in no block"),
-    state: z.enum(["current", "behind", "failing", "unknown"]).describe("`unknown`: no gateway is known to send it"),
+    feed: text("`feed`, `reports` or `netting`"),
+    state: z
+      .enum(["current", "behind", "failing", "stopped", "unknown"])
+      .describe(
+        "`stopped`: it has no cursor or has met a gap, and waits for a replay. `unknown`: no gateway is known to send it",
+      ),
     cursor: text("All entries up to here are acknowledged").optional(),
     backlog: backlog.optional(),
     lastError: error.optional(),

@@ -34,7 +34,7 @@ test("a request with a foreign Host or Origin makes no payment", async () => {
   };
   expect([await post({ host: "evil.example" }), await post({ origin: "https://evil.example" })]).toEqual([403, 403]);
   expect(it.swarm.submissions).toEqual([]);
-  expect(await post({ host: "localhost:50123" })).toBe(202);
+  expect(await post({ host: "localhost:50123" })).toBe(200);
 });
 
 test("invalid parameters are named, and execute nothing", async () => {
@@ -92,7 +92,7 @@ test.each([
 test("a status has an operation that is always XML", async () => {
   await it.post(writeFile());
   for (const path of ["/messages/FILE-1", `/payments/${uetrAt(1)}`])
-    expect(await statusesIn(await it.get(`${path}/document`))).toBe("ACTC");
+    expect(await statusesIn(await it.get(`${path}/document`))).toBe("ACSC");
 });
 
 test("a message id with reserved characters is found at its location", async () => {
@@ -102,7 +102,7 @@ test("a message id with reserved characters is found at its location", async () 
 });
 
 test("an internal error is a 500 that does not reveal its cause", async () => {
-  vi.spyOn(it.gateway.store, "find").mockRejectedValueOnce(new Error("secret"));
+  vi.spyOn(it.gateway.messages, "find").mockRejectedValueOnce(new Error("secret"));
   vi.spyOn(it.gateway.metrics, "scrape").mockRejectedValueOnce(new Error("secret"));
   for (const path of ["/messages/A", "/metrics"])
     expect(await (await it.get(path)).json()).toEqual({ status: 500, detail: expect.not.stringContaining("secret") });

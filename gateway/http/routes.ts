@@ -62,6 +62,7 @@ import { createUploadHandler, withConnectionClose } from "./upload.ts";
 import { getEntry, getWebhookStatus, replayWebhook } from "./webhook-handlers.ts";
 import * as webhook from "./webhook-schemas.ts";
 
+const TOO_MANY_REQUESTS = retryLater(429, 1000, "too many of your requests are open");
 const INVALID_PATH = problem(400, "the path is not valid");
 
 /** Returns the request listener of the client port. `stopping` returns the signal that ends long polls and streams. */
@@ -296,7 +297,8 @@ async function runHandler({ gateway, quotas, log }: ApiContext, reply: FastifyRe
   const { request, raw: response } = reply.hijack();
   const exchange = new Exchange(gateway, quotas, request.getDecorator<Caller>("caller"));
   try {
-    const answer = await runAsInstitution(exchange.caller.institution.bic, () => handle(exchange));
+    const { bic } = exchange.caller.institution;
+    const answer = exchange.takeRequest() ? await runAsInstitution(bic, () => handle(exchange)) : TOO_MANY_REQUESTS;
     if (answer) sendResponse(response, answer);
   } catch (error) {
     reportFailure(log, reply, error);

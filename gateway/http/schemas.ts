@@ -52,13 +52,13 @@ const timeline = z
   .array(
     z
       .object({
-        event: z.enum(["received", "held", "queued", "scheduled", "under-review", "settled", "delivered", "rejected"]),
+        event: z.enum(["held", "queued", "scheduled", "under-review", "settled", "delivered", "rejected"]),
         height: z.int().optional(),
         time: time.optional(),
       })
       .meta({ id: "TimelineStep" }),
   )
-  .describe("Steps of one payment, as far as this gateway knows them");
+  .describe("Steps of one payment, as far as they are still known");
 
 export const pendingPayment = waiting
   .extend({
@@ -283,8 +283,8 @@ export const lookupErrors = {
 };
 const statusErrors = {
   ...lookupErrors,
-  404: describeProblem("It has never settled, and this gateway has no record of it"),
-  410: describeProblem("It has not settled within the duplicate window; what came before is no longer known"),
+  404: describeProblem("No block has executed it so far. That is no verdict: resend the file, or withdraw it"),
+  410: describeProblem("What became of it is no longer known. That is no rejection"),
 };
 
 const submitted = { location: "Path of the file's status", "x-message-id": "MsgId of the file, percent-encoded" };

@@ -63,7 +63,7 @@ function post(issued: Partial<Issued>, more: Record<string, string> = {}): Promi
 }
 
 test("a client with a certificate may use any host name", async () => {
-  expect(await post(await issueCertificate(root, "CN=QSWADEFFXXX"), { host: "pay.example" })).toBe(202);
+  expect(await post(await issueCertificate(root, "CN=QSWADEFFXXX"), { host: "pay.example" })).toBe(200);
 });
 
 test("a web page cannot pay with the certificate that its browser holds", async () => {
@@ -72,7 +72,7 @@ test("a web page cannot pay with the certificate that its browser holds", async 
 });
 
 test("the registered certificate authenticates its institution", async () => {
-  expect(await post(await issueCertificate(root, "CN=QSWADEFFXXX"))).toBe(202);
+  expect(await post(await issueCertificate(root, "CN=QSWADEFFXXX"))).toBe(200);
 });
 
 test("another institution's certificate does not send this one's file, whatever the header says", async () => {
@@ -89,7 +89,7 @@ test("a certificate of several institutions authenticates the one that the heade
   Object.assign(gateway, { directory: () => shared });
   const all = await issueCertificate(root, "CN=all");
   const named = (bic: string) => post(all, { "x-institution": bic });
-  expect([await named("QSWADEFFXXX"), await named("QSWDSESSXXX")]).toEqual([202, 422]);
+  expect([await named("QSWADEFFXXX"), await named("QSWDSESSXXX")]).toEqual([200, 422]);
   expect([await post(all), await named("QSWDSES")]).toEqual([401, 401]);
   // A feed's path names the institution.
   const path = "/institutions/QSWDSESSXXX/feed";
@@ -157,7 +157,7 @@ test("the CA next to the banks' keys overrides the one in the configuration", as
   const file = join(folder, "clients-ca.crt");
   await writeToDisk(file, banks.cert);
   while ((await post(real)) === "refused");
-  expect([await post(real), await post(forged)]).toEqual([202, "refused"]);
+  expect([await post(real), await post(forged)]).toEqual([200, "refused"]);
   await rm(file);
   while ((await post(forged)) === "refused");
 });

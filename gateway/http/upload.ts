@@ -52,7 +52,9 @@ export function createUploadHandler(log: Logger) {
   return (exchange: Exchange, request: IncomingMessage, response: ServerResponse, options: DocumentOptions): void => {
     const { headers } = request;
     const { bic } = exchange.caller.institution;
-    const upload = new Upload(exchange, response, options, PREFERS_ASYNC.test(String(headers["prefer"])));
+    // A withdrawal is sent for its answer.
+    const isAsync = !options.isWithdrawal && PREFERS_ASYNC.test(String(headers["prefer"]));
+    const upload = new Upload(exchange, response, options, isAsync);
     if (!/xml|octet-stream/i.test(headers["content-type"] ?? "application/xml"))
       return upload.end(withConnectionClose(problem(415, "the body must be XML")));
     if (headers["content-encoding"] !== undefined)

@@ -7,7 +7,7 @@ function piecesOf(payments: number): Iterable<string> {
     messageId: "S",
     time: 0,
     version: "pacs.008.001.08",
-    original: { messageId: "M", creationTime: undefined, numberOfTransactions: undefined, controlSum: undefined },
+    original: { messageId: "M", creationTime: undefined },
     status: "ACSC",
     reasons: [],
     transactions: new Array(payments).fill({ ...references, status: "ACSC", reason: undefined }),

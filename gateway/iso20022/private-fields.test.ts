@@ -31,7 +31,9 @@ test.each([
   { messageId: "M".repeat(141) },
   { endToEndId: null },
   { filePayments: 1.5 },
-  { standsFor: -1 },
+  { fileParts: 1.5 },
+  { findings: [{ code: "<a/>", message: "" }] },
+  { screening: { verdict: "clear" } },
   { reason: { code: "<a/>", message: "" } },
   { reason: { code: "AM04" } },
 ])("fields with %j are not read", (change) => {

@@ -3,7 +3,7 @@
  * gives out, including those that the ledger's receipts map to. `docs/integration/gateway.md` shows this table.
  */
 export const REASONS = {
-  AB03: "settlement did not happen before the message expired",
+  AB03: "no netting cycle settled the payment",
   AB04: "payment was pending when the chain was restored",
   AB05: "creditor's bank did not answer in time",
   AC01: "account number is missing or its checksum is wrong",

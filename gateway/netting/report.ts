@@ -1,5 +1,5 @@
 import type { Work } from "../../lib/async/slices.ts";
-import { mapSliced } from "../../lib/async/slices.ts";
+import { andThen, mapSliced } from "../../lib/async/slices.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { shardOf } from "../chain/participant-directory.ts";
@@ -14,7 +14,6 @@ import {
   outcomeOfResolution,
   statusOf,
 } from "../outcomes/status-report-builder.ts";
-import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { NettedPayment, NettedPayments } from "./writer-api.ts";
 
 export const VOIDED = {
@@ -69,15 +68,13 @@ export const toOutcomes = (
   { directory, institution }: Pick<LookupScope, "directory" | "institution">,
 ): NettedOutcomes => ({
   ...found,
-  async report(change) {
-    const rows = await change(await runCooperatively(nettedRowsOf(found, directory)));
-    if (rows === undefined) return undefined;
-    return {
+  rows: () => nettedRowsOf(found, directory),
+  report: (rows) =>
+    andThen(buildNettedReport(found, rows, institution), (report) => ({
       kind: "reported",
-      report: await runCooperatively(buildNettedReport(found, rows, institution)),
+      report,
       heights: [...new Set(found.payments.flatMap(({ height }) => height || []))],
       shard: shardOf(directory),
       payments: rows.map(({ payment }) => payment),
-    };
-  },
+    })),
 });

@@ -1,13 +1,14 @@
 /** A payment is made once, and no answer about a settled payment says anything else. */
-import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
 import { expect, test } from "vitest";
 import { utcDayOf } from "../../lib/utc-day.ts";
+import { parseMessage, readRecord } from "../../protocol/codec/payment-message.ts";
+import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import type { SecondReference } from "../../protocol/ledger/state/institutions/second-reference.ts";
 import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { failLookups, failWith } from "../../testkit/virtual-time/lying-proxy.ts";
 import { testAccounts } from "../testing/directory-fixture.ts";
-import { asSender, harness, statusesIn } from "../testing/harness.ts";
+import { asSender, harness, statusesIn, until } from "../testing/harness.ts";
 import { type TestFile, type TestPayment, uetrAt, writeFile, writeHeader } from "../testing/pacs008-fixtures.ts";
 import { decide } from "./idempotency.ts";
 
@@ -21,15 +22,15 @@ const statusAt = async (path: string, bic?: string) =>
 
 /** Sends a file and returns its final statuses. */
 async function pay(messageId: string, payments: readonly TestPayment[] = [{}], settle = it.settle) {
-  await it.post(writeFile({ messageId, payments }));
+  await it.submit(writeFile({ messageId, payments }));
   await settle();
   return statusAt(`/messages/${messageId}`);
 }
 
-/** Moves the chain and the gateway with this volume to a time. */
-async function travel(time: number, volume = "data"): Promise<void> {
+/** Moves the chain to a time, and starts a new gateway there. */
+async function travel(time: number): Promise<void> {
   await it.swarm.pass(time);
-  await it.restart({ dataDir: join(it.folder, volume) }, undefined, () => time);
+  await it.restart({}, undefined, () => time);
   await it.caughtUp();
 }
 
@@ -48,8 +49,8 @@ test("the decision table, at the bounds of each row", () => {
 
 test("two gateways that get a payment at once pay it once, if its copies share either reference", async () => {
   const copy = (transactionId: string, uetr?: number) => ({ transactionId, uetr: uetr ? uetrAt(uetr) : undefined });
-  await it.post(writeFile({ payments: [copy("A", 1), copy("B"), copy("C", 3), copy("D", 4)] }));
-  await it.restart({ dataDir: join(it.folder, "other") });
+  await it.submit(writeFile({ payments: [copy("A", 1), copy("B"), copy("C", 3), copy("D", 4)] }));
+  await it.restart();
   const again = [copy("A"), copy("B", 2), copy("C", 13), copy("X", 4), copy("E", 5), copy("E", 5)];
   expect(await pay("AGAIN", again)).toBe("DU03 DU03 DU03 DU03 ACSC DU03");
   expect(await statusAt("/messages/FILE-1")).toBe("ACSC ACSC ACSC ACSC");
@@ -66,7 +67,8 @@ test("two banks behind one sender may use one TxId, and NOTPROVIDED is no refere
 async function setSecondReference(secondReference: SecondReference): Promise<void> {
   await it.swarm.validator.govern({ kind: "set-second-reference", bic: "QSWADEFFXXX", secondReference });
   await it.settle();
-  await it.restart();
+  // The change takes effect a while after its block.
+  await travel(Date.now() + 60_000);
 }
 
 test.each<[SecondReference, string]>([
@@ -82,7 +84,8 @@ test.each<[SecondReference, string]>([
 test("a payment is unfunded until it has settled, and never afterwards", async () => {
   expect(await pay("BEFORE", [{ uetr: undefined }], it.settleUnfunded)).toBe("AM04");
   expect(await pay("MADE")).toBe("ACSC");
-  expect(await statusAt("/messages/BEFORE")).toBe("DU03");
+  // A file's report is final; the payment's own status is what changes.
+  expect([await statusAt("/messages/BEFORE"), await statusAt(`/payments/${uetrAt(1)}`)]).toEqual(["AM04", "ACSC"]);
   // The account has less than this payment left.
   it.swarm.scriptAll({ getAccounts: () => testAccounts() });
   expect(await answerTo({ messageId: "AFTER", payments: [{}, {}] }, "?dry-run")).toBe("DU03 AM04");
@@ -108,26 +111,26 @@ const original = { creationTime: new Date(MORNING).toISOString(), payments: [dat
 
 async function payInTheMorning(): Promise<void> {
   await travel(MORNING);
-  await it.post(writeFile(original));
+  await it.submit(writeFile(original));
   await it.settle(MORNING);
 }
 
 test.each([
-  ["the same gateway", "ACTC"],
-  ["a new gateway", "ACTC"],
-  ["a new gateway, without the block", "DU03"],
+  ["a new gateway", "ACSC"],
+  ["a new gateway, without the block", "NOLONGERKNOWN"],
 ])("for 110 hours a settled payment is neither made again nor denied at %s", async (where, sameBytes) => {
   await payInTheMorning();
   if (where.endsWith("block")) await it.swarm.prune();
   for (const hours of [0, 27, 72, 110]) {
     const now = MORNING + hours * HOUR;
-    await travel(now, where.includes("new") ? `after ${hours}` : "data");
+    await travel(now);
     for (const query of ["?dry-run", ""]) expect(await answerTo(original, query), `${hours} h`).toBe(sameBytes);
     const copies = [dated, { ...dated, uetr: undefined }, { date: new Date(now).toISOString().slice(0, 10) }];
-    for (const [at, copy] of copies.entries()) await answerTo({ messageId: `${hours}-${at}`, payments: [copy] });
+    for (const [at, copy] of copies.entries())
+      await it.submit(writeFile({ messageId: `${hours}-${at}`, payments: [copy] }));
     await it.settleUnfunded(now);
     for (const at of copies.keys()) expect(await statusAt(`/messages/${hours}-${at}`)).toBe("DU03");
-    expect(await it.statusOf()).toMatchObject({ status: where.endsWith("block") ? "ACSP" : "ACSC" });
+    expect(await it.statusOf()).toMatchObject({ status: where.endsWith("block") ? 410 : "ACSC" });
     for (const bic of ["QSWADEFFXXX", "QSWDSESSXXX"])
       expect(await statusAt(`/payments/${uetrAt(1)}`, bic)).toBe("ACSC");
   }
@@ -136,7 +139,7 @@ test.each([
 test("beyond the duplicate window the answer is that it is no longer known", async () => {
   await payInTheMorning();
   await it.swarm.forget();
-  await travel(MORNING + 150 * HOUR, "other");
+  await travel(MORNING + 150 * HOUR);
   const unknown = expect.stringContaining("no longer known");
   const path = `/payments/${uetrAt(1)}`;
   for (const answer of [await it.get("/messages/FILE-1"), await it.get(path), await it.get(path, "QSWDSESSXXX")])
@@ -144,12 +147,12 @@ test("beyond the duplicate window the answer is that it is no longer known", asy
   for (const query of ["?dry-run", ""])
     expect(await (await it.post(writeFile(original), asSender, query)).text()).toEqual(unknown);
   expect(it.swarm.submissions).toHaveLength(1);
-  expect(await answerTo({ payments: [dated, { date: utcDayOf(MORNING + 48 * HOUR) }] })).toBe("NARR DT05");
+  expect(await answerTo({ payments: [dated, { date: utcDayOf(MORNING + 48 * HOUR) }] })).toBe("NOLONGERKNOWN");
 });
 
 test("a message id that the ledger has forgotten is free, although the gateway saw it settle", async () => {
   await pay("FILE-1");
-  await travel(Date.now(), "other");
+  await travel(Date.now());
   await it.swarm.forget();
   expect(await pay("FILE-1", [{ uetr: uetrAt(2) }])).toBe("ACSC");
 });
@@ -176,21 +179,27 @@ test("no refusal before the ledger hides that a payment has settled", async () =
   for (const _ of ["first", "replayed"]) expect(await answerTo(both({}))).toBe("DU03 NARR");
 });
 
-test("the copy of a settled payment that expires is reported as a duplicate", async () => {
+test("a payment whose earlier fate is no longer known is not rejected, and nothing of its file is executed", async () => {
   await pay("MADE");
-  expect(await answerTo({ payments: [{}, {}] })).toBe("ACTC ACTC");
-  it.swarm.scriptAll({ getMessage: () => ({}) });
-  await it.expire(Date.now() + 2 * HOUR);
-  expect(await statusAt("/messages/FILE-1")).toBe("DU03 AB03");
+  await it.swarm.forget();
+  const file = writeFile({ payments: [{ uetr: uetrAt(8) }, { uetr: uetrAt(1), date: "2020-01-01" }] });
+  const response = await it.post(file);
+  expect([response.status, await statusesIn(response)]).toEqual([410, "NOLONGERKNOWN"]);
+  expect(it.swarm.submissions).toHaveLength(1);
+});
+
+test("the copy of a settled payment that is withdrawn is reported as a duplicate", async () => {
+  await pay("MADE");
+  expect(await statusesIn(await it.withdraw(writeFile({ payments: [{}, {}] })))).toBe("DU03 DS02");
   const [, report] = await it.feedOf("QSWADEFFXXX", "", "reports");
-  expect(await statusesIn(new Response(report?.xml))).toBe("DU03 AB03");
+  expect(await statusesIn(new Response(report?.xml))).toBe("DU03 DS02");
 });
 
 test("a payment that was refused for its date does not settle afterwards", async () => {
   const end = MORNING + 31 * HOUR;
   await travel(end - 1_000);
-  expect(await answerTo(original)).toBe("ACTC");
-  await travel(end, "other");
+  expect((await it.submit(writeFile(original))).status).toBe(202);
+  await travel(end);
   const { messages } = await it.swarm.settle(end + 1);
   expect(messages).toMatchObject([{ settled: 0 }]);
   expect(await answerTo(original)).toBe("DT05");
@@ -209,15 +218,15 @@ test("validators that lie, lag or fail cannot make a settled payment late", asyn
   expect(await answerTo(late)).toBe("DU03");
 });
 
-test("a settled file whose payload or block is gone is a duplicate, also while a validator is down", async () => {
+test("a settled file whose payload or block is gone is no longer known, and never rejected, also while a validator is down", async () => {
   await pay("FILE-1");
   it.swarm.forgePrivate = failWith("no longer kept", Code.NotFound);
   it.swarm.scripts.set("a", { submit: failWith("down", Code.Unavailable) });
   for (const keptFrom of [0, 2]) {
     it.swarm.validator.keptFrom = keptFrom;
-    await travel(Date.now(), `from ${keptFrom}`);
-    expect(await answerTo({})).toBe("DU03");
-    expect(await it.statusOf()).toMatchObject({ status: "ACSP", heights: [1] });
+    await travel(Date.now());
+    expect(await answerTo({})).toBe("NOLONGERKNOWN");
+    expect((await it.get("/messages/FILE-1")).status).toBe(410);
     expect(await statusAt(`/payments/${uetrAt(1)}`)).toBe("ACSC");
   }
 });
@@ -225,21 +234,28 @@ test("a settled file whose payload or block is gone is a duplicate, also while a
 test.each<[string, TestPayment, TestPayment]>([
   ["date", { date: "2026-01-02" }, { date: "2026-01-03" }],
   ["debtor's agent", { debtorAgent: "QSWBUS33XXX" }, { debtorAgent: "QSWCSGSGXXX" }],
-])("a file in which a payment's wrong %s was corrected does not get the old refusal again", async (_, wrong, other) => {
-  const send = async (payment: TestPayment) =>
-    (await it.post(writeFile({ payments: [{}, payment] }).replace(/<InstgAgt>.*<\/InstgAgt>/, ""))).text();
-  const first = await send(wrong);
-  expect(first).toContain("<GrpSts>PART</GrpSts>");
-  expect(await send({})).toContain("<RjctgPtyRsn>DU01<");
-  // What is still wrong was not corrected.
-  expect(await send(other)).toBe(first);
-});
+])(
+  "a file in which a payment's wrong %s was corrected keeps its outcome, and pays nothing more",
+  async (_, wrong, other) => {
+    const send = async (payment: TestPayment) =>
+      (await it.post(writeFile({ payments: [{}, payment] }).replace(/<InstgAgt>.*<\/InstgAgt>/, ""))).text();
+    const first = await send(wrong);
+    expect(first).toContain("<GrpSts>PART</GrpSts>");
+    for (const payment of [{}, other]) expect(await send(payment)).toBe(first);
+    expect((await it.feedOf("QSWDSESSXXX")).flatMap(({ uetrs }) => uetrs)).toEqual([uetrAt(1)]);
+  },
+);
 
 test("an unchanged payment without a UETR is made once, also after its bank has changed its second reference", async () => {
   const payments = [{ uetr: undefined, endToEndId: "E-1" }];
   expect(await pay("FILE-1", payments)).toBe("ACSC");
   await setSecondReference("EndToEndId");
   expect(await pay("AGAIN", payments)).toBe("DU03");
+  // The ledger must see the copy by itself, also if the gateway's search under other references comes too early.
+  const [first, again] = it.swarm.submissions.map(({ message }) =>
+    readRecord(unwrap(parseMessage(message)).records, 0),
+  );
+  expect(again!.uetr).toEqual(first!.uetr);
 });
 
 test("debtor agents without a BIC use up neither each other's TxIds nor the sender's", async () => {
@@ -253,8 +269,8 @@ test("debtor agents without a BIC use up neither each other's TxIds nor the send
 
 test("a payment is neither refused nor denied while an attempt through another gateway may settle", async () => {
   await pay("REJECTED", [{}], it.settleUnfunded);
-  await travel(Date.now(), "other");
-  await answerTo({ payments: [{}, {}] });
+  await travel(Date.now());
+  await it.submit(writeFile({ payments: [{}, {}] }));
   await travel(Date.now());
   const copy = writeFile({ messageId: "COPY", payments: [{ uetr: uetrAt(2), creditorAgent: "DEUTDEFFXXX" }] });
   const ask = () => Promise.all([it.post(copy), ...[1, 2].map((at) => it.get(`/payments/${uetrAt(at)}`))]);
@@ -266,25 +282,33 @@ test("a payment is neither refused nor denied while an attempt through another g
 test("another amount under a settled file's ids is not reported as settled once the block is gone", async () => {
   await pay("FILE-1");
   it.swarm.validator.keptFrom = 2;
-  await travel(Date.now(), "other");
+  await travel(Date.now());
   // As for a bundle, validators accept the message without looking at its id.
   it.swarm.scriptAll({ submit: () => ({ outcome: Outcome.ACCEPTED }) });
-  expect(await answerTo({ creationTime: new Date().toISOString(), payments: [{ amount: "999.00" }, {}] })).toBe(
-    "ACTC ACTC",
-  );
-  await it.settle(Date.now() + 2 * HOUR);
-  expect(await statusAt("/messages/FILE-1")).toBe("DU03 DU01");
+  const other = writeFile({
+    creationTime: new Date(Date.now() + 60_000).toISOString(),
+    payments: [{ amount: "999.00" }, {}],
+  });
+  const answer = it.post(other);
+  await until(() => it.swarm.submissions.length === 2);
+  await it.settle(Date.now() + 20_000);
+  expect([(await answer).status, (await it.get("/messages/FILE-1")).status]).toEqual([410, 410]);
 });
 
-test("another gateway also lists the payments of a file that were refused or have expired", async () => {
+test("another gateway also lists the payments of a file that were refused, and does not take a part for the whole", async () => {
   expect(await pay("REFUSED", [{}, { currency: "SEK" }])).toBe("ACSC AM03");
   const deadline = Date.now() + 60_000;
   const [date, time] = new Date(deadline).toISOString().split("T");
-  const file = writeFile({ messageId: "LATE", payments: [{ uetr: uetrAt(3) }, { uetr: uetrAt(4), date }] });
-  await it.post(file.replace(/<ChrgBr>(?!.*<ChrgBr>)/s, `<SttlmTmReq><RjctTm>${time}</RjctTm></SttlmTmReq><ChrgBr>`));
-  await it.expire(deadline + 1);
-  expect(await statusAt("/messages/LATE")).toBe("ACSC AB03");
-  await travel(deadline + 2, "other");
+  const file = writeFile({ messageId: "LATE", payments: [{ uetr: uetrAt(3) }, { uetr: uetrAt(4), date }] }).replace(
+    /<ChrgBr>(?!.*<ChrgBr>)/s,
+    `<SttlmTmReq><RjctTm>${time}</RjctTm></SttlmTmReq><ChrgBr>`,
+  );
+  expect((await it.submit(file)).status).toBe(202);
+  await travel(deadline + 1);
+  expect(await it.statusOf("LATE")).toMatchObject({ status: "PDNG", payments: [{ status: "ACSC" }] });
+  await it.settle(deadline + 2);
+  expect(await statusesIn(await it.post(file))).toBe("ACSC TM01");
+  await travel(deadline + 3);
   for (const id of ["REFUSED", "LATE"])
     expect(await it.statusOf(id)).toMatchObject({ status: "PART", payments: [{ status: "ACSC" }, { status: "RJCT" }] });
 });

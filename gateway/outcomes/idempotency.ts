@@ -32,15 +32,12 @@ export function decide({ since, deadline = 0 }: Question, height: number, ledger
   return "not-settled";
 }
 
+export const isLive = (verdict: Verdict) => verdict === "settled" || verdict === "pending";
+
 /** The reasons that replace any other reason for a rejection. */
 export const OVERRIDING_REASONS = {
   settled: { code: "DU03", message: "a payment with this UETR or reference has settled" },
-  "no-longer-known": {
-    code: "NARR",
-    message: "whether the payment has settled is no longer known: check the audit trail before you send it again",
-  },
   pending: PENDING_COPY.reason,
-  "not-settled": undefined,
 } as const;
 
 export interface IdempotencyScope extends LookupScope {

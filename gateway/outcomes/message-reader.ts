@@ -6,6 +6,7 @@
 import type { Work } from "../../lib/async/slices.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { maxPrivateQueries } from "../../protocol/codec/private-payload.ts";
+import { isRemembered } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import type { FetchedMessage } from "../chain/message-fetcher.ts";
 import { fetchSettled, MAX_GROUP_PAYMENTS } from "../chain/message-fetcher.ts";
 import type { LookupScope, SettledMessage, Sighting } from "../chain/message-lookup.ts";
@@ -53,18 +54,27 @@ export class MessageReader {
     this.options = options;
   }
 
-  /** `since`: the earliest time at which the id may have been used, ms since the Unix epoch; 0 if there is no bound. */
-  find(scope: LookupScope, idHash: Uint8Array, since: number): Promise<MessageLookup> {
-    return withRetries(() => this.findOnce(scope, idHash, since));
+  /**
+   * `since`: the earliest time at which the id may have been used, ms since the Unix epoch; 0 if there is no bound.
+   * `keptFor`: a date, yyyymmdd, with which the ledger would remember the id if it had been used.
+   */
+  find(scope: LookupScope, idHash: Uint8Array, since: number, keptFor = 0): Promise<MessageLookup> {
+    return withRetries(() => this.findOnce(scope, idHash, since, keptFor));
   }
 
-  private async findOnce(scope: LookupScope, idHash: Uint8Array, since: number): Promise<MessageLookup> {
+  private async findOnce(
+    scope: LookupScope,
+    idHash: Uint8Array,
+    since: number,
+    keptFor: number,
+  ): Promise<MessageLookup> {
     const { live, archived } = this.batchersOf(scope);
     const seen = await live.add(idHash);
     if (seen === undefined || seen.kind === "ordered") return undefined;
     if (seen.kind === "settled") return this.whenFollowed(scope, seen);
     const covers = (forgottenUntil: number) => forgottenUntil === 0 || forgottenUntil < since;
-    if (seen.kind === "absent" && covers(seen.forgottenUntil)) return "none";
+    if (seen.kind === "absent" && (covers(seen.forgottenUntil) || isRemembered(keptFor, seen.forgottenUntil)))
+      return "none";
     if (archiveScope(scope) === undefined) return seen.kind === "pruned" ? "pruned" : "forgotten";
 
     const { sighting, height = 0, time = 0 } = (await archived.add(idHash)) ?? {};
@@ -73,7 +83,7 @@ export class MessageReader {
       return undefined;
     if (seen.kind === "pruned")
       return sighting.kind === "settled" && sighting.height === seen.height ? sighting : "pruned";
-    if (sighting.kind === "settled") return sighting;
+    if (sighting.kind === "settled") return { ...sighting, isForgotten: true };
     return sighting.kind === "absent" && covers(sighting.forgottenUntil) ? "none" : "forgotten";
   }
 
@@ -88,15 +98,21 @@ export class MessageReader {
   async open(scope: LookupScope, message: SettledMessage): Promise<ExecutedMessage | "erased" | undefined> {
     const own = this.options.sent.get(toHex(message.outcome.message));
     const content = await (own ? runCooperatively(own.readContent()) : this.batchersOf(scope).contents.add(message));
-    return typeof content === "object" ? withContent(message, content) : content;
+    return typeof content === "object" ? { ...message, ...withContent(message, content) } : content;
   }
 
   private batchersOf({ institution, timeoutMs }: LookupScope): Batchers {
     const { scopeOf, recent } = this.options;
     const scope = () => ({ ...scopeOf(institution), timeoutMs });
     const batchers = this.byInstitution.get(institution) ?? {
-      live: createBatcher({ maxItems: maxPrivateQueries, send: (ids) => findMessages(scope(), ids, recent.height) }),
-      archived: createBatcher({ maxItems: MAX_ARCHIVE_LOOKUPS, send: (ids) => findArchived(scope(), ids) }),
+      live: createBatcher({
+        maxItems: maxPrivateQueries,
+        send: (ids) => onceEach(ids, (distinct) => findMessages(scope(), distinct, recent.height)),
+      }),
+      archived: createBatcher({
+        maxItems: MAX_ARCHIVE_LOOKUPS,
+        send: (ids) => onceEach(ids, (distinct) => findArchived(scope(), distinct)),
+      }),
       contents: createBatcher({
         maxItems: maxPrivateQueries,
         maxBytes: MAX_GROUP_PAYMENTS,
@@ -109,10 +125,22 @@ export class MessageReader {
   }
 }
 
+/** Sources refuse a request that repeats an id. */
+async function onceEach<Found>(
+  ids: readonly Uint8Array[],
+  find: (distinct: Uint8Array[]) => Promise<readonly Found[]>,
+) {
+  const names = ids.map((id) => toHex(id));
+  const distinct = new Map(names.map((name, at) => [name, ids[at]!]));
+  const found = await find([...distinct.values()]);
+  const byName = new Map(distinct.keys().map((name, at) => [name, found[at]!]));
+  return names.map((name) => byName.get(name)!);
+}
+
 async function findArchived(scope: LookupScope, ids: readonly Uint8Array[]): Promise<readonly Archived[]> {
   const { institution, timeoutMs } = scope;
   const reply = await archiveScope(scope)
-    ?.validators[0]!.client.findMessages({ institution, messageIdHashes: [...ids] }, { timeoutMs })
+    ?.validators[0]?.client.findMessages({ institution, messageIdHashes: [...ids] }, { timeoutMs })
     .catch(() => undefined);
   const { messages = [], horizon } = reply ?? {};
   return ids.map((_, at) => {

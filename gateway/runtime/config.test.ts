@@ -7,7 +7,6 @@ const good = {
   listen: { port: 8443 },
   validators: [{ seat: "a", url: "http://127.0.0.1:7000" }],
   institutions: [{ bic: "QSWADEFF", keyFile: "key" }],
-  dataDir: "data",
 };
 
 test("the environment overrides ports, and an invalid variable is named", () => {

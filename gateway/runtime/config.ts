@@ -191,7 +191,7 @@ const schema = z.strictObject({
         .max(200_000)
         .default(20_000)
         .describe(
-          "Files that wait for their outcome; each 4 KiB of a file count as one, up to 16. Further ones get 429.",
+          "Files that wait for their outcome; each 4 KiB or four transactions count as one, and a file above 64 KiB as 16. Further ones get 429.",
         ),
     })
     .prefault({}),

@@ -6,16 +6,15 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { type ProgramProcess, startProgram } from "../../lib/testing/program-process.ts";
 import { sharedFolder } from "../../lib/testing/temporary-folder.ts";
-import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { limitOf, recordBound } from "../../testkit/bounds.ts";
 import { isLong, sized } from "../../testkit/size.ts";
-import { isAwaited, SteppedSwarm } from "../../testkit/virtual-time/stepped-swarm.ts";
+import { SteppedSwarm } from "../../testkit/virtual-time/stepped-swarm.ts";
 import { BANKS } from "../testing/directory-fixture.ts";
 import { writeKeyFiles } from "../testing/harness.ts";
 import { LARGE_FILES } from "../testing/large-files.ts";
 import { fetchChecked, readWholeFeed } from "../testing/openapi-client.ts";
 import { uetrAt } from "../testing/pacs008-fixtures.ts";
-import { startWebhookServer } from "../testing/webhook-server.ts";
+import { startPushing, startWebhookServer } from "../testing/webhook-server.ts";
 import { runAsInstitution, runCooperatively, stringifyChunks } from "./fair-cpu-scheduler.ts";
 
 const ATTEMPTS = 8;
@@ -54,6 +53,7 @@ async function startGateway(): Promise<void> {
   const { port } = await gateway.logged("started");
   await gateway.logged("directory agreed");
   base = `http://127.0.0.1:${port}`;
+  await startPushing(base);
 }
 
 async function stopGateway(): Promise<void> {
@@ -105,24 +105,18 @@ async function post(body: Buffer<ArrayBuffer>): Promise<number> {
 
 test.each(kinds)("the gateway answers a large file of: $kind", async ({ file }) => {
   await measureTurns(async (attempt) => {
-    // All files have the same UETRs, and a pending copy would postpone a refusal, so none stays pending.
-    swarm.scriptAll({
-      submit: (one) => (isAwaited(one.message, one.private) ? undefined : { outcome: Outcome.ACCEPTED }),
-    });
-    expect([202, 400, 422]).toContain(await post(file(attempt)));
+    expect([200, 400, 422]).toContain(await post(file(attempt)));
   });
 });
 
 test("large files settle, and are reported, delivered and asked for", async () => {
-  // This gateway would resubmit all files from above as soon as blocks lack them.
+  // The files from above have used up these UETRs.
   await stopGateway();
   await startGateway();
-  // The first parts of those files were delivered.
   pushed = 0;
   await measureTurns(async (attempt) => {
     const messageId = `SETTLES-${attempt}`;
-    expect(await post(LARGE_FILES["payments"]!(largest, messageId))).toBe(202);
-    while (swarm.validator.services.status().queuedPayments > 0) await swarm.settle();
+    expect(await post(LARGE_FILES["payments"]!(largest, messageId))).toBe(200);
     await expect
       .poll(async () => (await get("/metrics")).text())
       .toContain(`gateway_settled_height{shard=""} ${swarm.height}\n`);

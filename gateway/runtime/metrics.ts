@@ -55,7 +55,7 @@ export const metricTable = {
   },
   gateway_files_waiting: {
     type: "gauge",
-    help: "Files that wait for their outcome; each 4 KiB of a file count as one, up to 16",
+    help: "Files that wait for their outcome; each 4 KiB or four transactions count as one, and a file above 64 KiB as 16",
     labels: {},
   },
   gateway_grpc_streams: {

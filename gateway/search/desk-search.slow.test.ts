@@ -40,7 +40,7 @@ beforeEach(async () => {
     { amount: "20.00", creditorAgent: third },
     { amount: "9000.00" },
   ];
-  await it.post(writeFile({ payments }));
+  await it.submit(writeFile({ payments }));
   await it.settle(morning);
 });
 
@@ -82,7 +82,7 @@ test("a malformed query is refused, and a search that cannot be answered is not 
 
 test("says that older payments may be missing once their blocks are gone", async () => {
   await it.swarm.forget(morning);
-  await it.restart({ dataDir: `${it.folder}/empty` }, undefined, () => morning);
+  await it.restart({}, undefined, () => morning);
   for (const reference of ["INVOICE-7", uetrAt(1)])
     expect(await page(`reference=${reference}`)).toEqual({ payments: [], note: expect.stringContaining("no longer") });
 });
@@ -103,7 +103,7 @@ test("payloads that only a silent zone may have are not said to be gone", async 
 
 test("a held payment lists the recall that was forwarded", async () => {
   const held = writeHeld({ messageId: "HELD", payments: [{ uetr: uetrAt(5), transactionId: "HELD" }] });
-  await it.post(held.replace(/(?<=<(AccptncDtTm|CreDtTm)>)[^<]+/g, new Date(morning).toISOString()));
+  await it.submit(held.replace(/(?<=<(AccptncDtTm|CreDtTm)>)[^<]+/g, new Date(morning).toISOString()));
   await it.settle(morning);
   await it.post(writeRecall({ uetr: uetrAt(5) }));
   expect((await page(`reference=${uetrAt(5)}`)).payments).toMatchObject([{ followUps: [{ kind: "recall" }] }]);
@@ -181,15 +181,15 @@ test("says that older payments may be missing once the netting writer has droppe
 });
 
 test.for([
-  [0, "unknown"],
-  [1, "forwarded"],
+  [0, { status: 404, detail: expect.stringContaining("NOOR") }],
+  [1, { payments: [{ resolution: "forwarded" }, { resolution: "forwarded" }] }],
 ] as const)(
-  "if the writer has dropped %i blocks, the recall of a payment that it lacks is %s",
-  async ([pruned, resolution]) => {
+  "the recall of a payment that the writer lacks is forwarded only if that has dropped blocks (%i)",
+  async ([pruned, answer]) => {
     await addNetted(pruned);
     const recall = writeRecall([{ uetr: uetrAt(77) }, { endToEndId: "OLD" }], { time: morning });
-    const response = await it.post(recall, { "x-institution": BANKS[0], accept: "application/json" });
-    expect(await response.json()).toMatchObject({ payments: [{ resolution }, { resolution }] });
+    const response = await it.post(recall, { "x-institution": payer, accept: "application/json" });
+    expect(await response.json()).toMatchObject(answer);
   },
 );
 

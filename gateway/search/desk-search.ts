@@ -68,6 +68,8 @@ function filterOf(scope: SearchScope, query: DeskQuery): (payment: KnownPayment)
   return (payment) => {
     const { record } = payment;
     if (reference !== undefined && !hasReference(payment, reference)) return false;
+    // A refused record names no bank and no amount, so only a reference can find it.
+    if (reference !== undefined && record.refused) return true;
     if (counterparty !== undefined && counterpartyOf(scope, payment) !== counterparty) return false;
     if (currency !== undefined && currencyByNumber(record.currency)?.code !== currency) return false;
     if (amounts && !amounts.some(([numeric, minor]) => numeric === record.currency && minor === movedBy(record)))

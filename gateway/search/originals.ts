@@ -343,9 +343,7 @@ async function behindCopy(scope: SearchScope, found: Original): Promise<Original
   const hasSettled = found.code === receiptCode("duplicate-payment") || refusal === OVERRIDING_REASONS.settled.code;
   const isCopy = hasSettled || found.code === receiptCode("duplicate-pending");
   if (isLive(other) && (isCopy || isNear(valueDate, other.record.valueDate))) return other;
-  const mayHaveSettled =
-    found.code === receiptCode("forgotten-date") || refusal === OVERRIDING_REASONS["no-longer-known"].code;
-  return hasSettled || mayHaveSettled ? "forgotten" : found;
+  return hasSettled || found.code === receiptCode("forgotten-date") ? "forgotten" : found;
 }
 
 /** Returns whether a bank other than the quoted one has paid under this UETR; undefined if that is not known. */

@@ -42,6 +42,8 @@ export interface ReceivedFile {
   readonly isDryRun: boolean;
   /** Asks the ledger to refuse whatever of the file it has not executed. */
   readonly isWithdrawal?: boolean | undefined;
+  /** Its sender is answered once it is submitted, and so hears only what the feeds have. */
+  readonly isAsync?: boolean | undefined;
   /** From the bank's `traceparent`. */
   readonly traceContext?: SpanContext | undefined;
   /** Is called when the file begins to wait for a block, perhaps more than once. */

@@ -132,6 +132,11 @@ export class Courier {
     const stop = new AbortController();
     const timer = setTimeout(() => {
       stop.abort();
+      // A faulty validator may have accepted it just too late for blocks to show the loss.
+      avoidMaker(
+        parcel.validators.filter(({ seat }) => seat === flight.seat),
+        "declined",
+      );
       end("timeout");
     }, parcel.timeoutMs);
     const end = (why: ParcelEnd): void => {

@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
 import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { acceptAndDrop } from "../../testkit/virtual-time/lying-proxy.ts";
 import { harness, until } from "../testing/harness.ts";
 import { writeFile } from "../testing/pacs008-fixtures.ts";
 
@@ -17,33 +18,37 @@ const statusesIn = (xml: string) =>
 
 /** Starts another gateway of the same banks, whose clock shows `now`. */
 async function startOther(now: number, more: Record<string, unknown> = {}): Promise<void> {
-  await it.restart({ dataDir: join(it.folder, `at ${now}`), ...more }, undefined, () => now);
+  await it.restart(more, undefined, () => now);
 }
 
 beforeEach(() => startOther(accepted));
 
 test.each(["its bank's key", "a delegate's"])(
-  "under %s, one that no block takes is rejected at its deadline",
+  "under %s, one that no block takes does not settle after its deadline, and its resend is rejected",
   async (key) => {
-    if (key === "a delegate's") await startOther(accepted, { delegateKeyFile: join(it.folder, "delegate") });
+    const signer = key === "a delegate's" ? { delegateKeyFile: join(it.folder, "delegate") } : {};
+    await startOther(accepted, signer);
+    it.swarm.scriptAll(acceptAndDrop);
+    expect((await it.submit(file())).status).toBe(202);
+    await it.stop();
+    it.swarm.scripts.clear();
+    const { message, private: content } = it.swarm.submissions[0]!;
+    await it.swarm.pass(deadline + 1);
+    await it.start(signer, undefined, () => deadline + 1);
+    expect((await it.get("/messages/FILE-1")).status).toBe(404);
+    expect(await it.feedOf("QSWADEFFXXX", "", "reports")).toEqual([]);
+    expect(statusesIn(await (await it.post(file())).text())).toEqual(["RJCT", "TM01"]);
 
-    expect((await it.post(file())).status).toBe(202);
-    await it.swarm.pass(deadline - 1);
-    await until(() => it.settledHeight() === 1);
-    expect(await it.statusOf()).toMatchObject({ status: "ACTC" });
-    await it.expire(deadline + 1);
-    expect(await it.statusOf()).toMatchObject({ status: "RJCT", payments: [{ reason: { code: "AB03" } }] });
-    const [report] = await it.feedOf("QSWADEFFXXX", "", "reports");
-    expect(statusesIn(report?.xml ?? "")).toEqual(["RJCT", "AB03"]);
-
+    await it.swarm.validator.services.submit(message, content, "");
     await it.settle(deadline + 2);
     expect(await it.feedOf("QSWDSESSXXX")).toEqual([]);
-    expect(await it.feedOf("QSWADEFFXXX", "", "reports")).toHaveLength(1);
+    const reports = await it.feedOf("QSWADEFFXXX", "", "reports");
+    expect(reports.map(({ xml }) => statusesIn(xml))).toEqual([["RJCT", "TM01"]]);
   },
 );
 
 test("retried at another gateway after its deadline, it is late only once the chain has passed the deadline", async () => {
-  await it.post(file());
+  await it.submit(file());
   await it.swarm.pass(deadline - 1);
   await startOther(deadline + 1);
   expect((await it.post(file())).status).toBe(503);
@@ -53,11 +58,11 @@ test("retried at another gateway after its deadline, it is late only once the ch
 });
 
 test("retried after settling in time, it is never reported as late", async () => {
-  await it.post(file());
+  await it.submit(file());
   await it.swarm.settle(deadline - 1);
   await startOther(deadline + 1);
   await until(() => it.settledHeight() === 1);
-  expect((await it.post(file())).status).toBe(202);
+  expect((await it.post(file())).status).toBe(200);
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
   expect(statusesIn(await (await it.post(file("OTHER"))).text())).toEqual(["RJCT", "DU03"]);
 });
@@ -68,5 +73,5 @@ test("a refusal by a validator whose clock is ahead is not final; if all refuse,
   for (const seat of seats) it.swarm.scripts.set(seat, late);
   expect((await it.post(file())).status).toBe(503);
   it.swarm.scripts.delete(seats.at(-1)!);
-  expect((await it.post(file())).status).toBe(202);
+  expect((await it.post(file())).status).toBe(200);
 });

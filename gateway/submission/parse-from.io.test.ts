@@ -65,13 +65,13 @@ test("no route takes a document that is unsigned, altered, or too costly to veri
       reason: code,
     });
   }
-  expect((await grpc.ask({ xml: good })).xml).toContain("ACTC");
+  expect((await grpc.ask({ xml: good })).xml).toContain("ACSC");
   session.destroy();
 });
 
 test("each registered certificate counts while it is valid, and an unreadable one admits nothing", async () => {
   await register([old.cert, "not PEM", next.cert]);
-  expect([await post(signed(old)), await post(signed(next))]).toEqual(["ACTC", "ACTC"]);
+  expect([await post(signed(old)), await post(signed(next))]).toEqual(["ACSC", "ACSC"]);
   await register([next.cert], () => next.certificate.notAfter.getTime() + 1_000);
   expect([await post(signed(old)), await post(signed(next))]).toEqual(["DS0B", "DS0D"]);
   await register(["not PEM"]);

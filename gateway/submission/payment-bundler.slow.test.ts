@@ -15,17 +15,15 @@ import {
 import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import { message as ledgerMessage, testChain } from "../../protocol/ledger/testing/chain.ts";
 import { RetryInfoSchema } from "../../protocol/proto/google/rpc/error_details_pb.js";
-import {
-  SubmitResponse_Outcome as Outcome,
-  GetMessageResponse_State as State,
-} from "../../protocol/proto/validator/v1/validator_pb.js";
-import { acceptAndDrop, failWith } from "../../testkit/virtual-time/lying-proxy.ts";
+import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { failWith } from "../../testkit/virtual-time/lying-proxy.ts";
 import { delegateSeed } from "../testing/directory-fixture.ts";
-import { harness, until } from "../testing/harness.ts";
+import { harness, statusesIn, until } from "../testing/harness.ts";
 import { type TestFile, uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
 
 const it = harness({ startsGateway: false });
-const start = (more = {}) => it.start({ delegateKeyFile: join(it.folder, "delegate"), ...more });
+const delegated = () => ({ delegateKeyFile: join(it.folder, "delegate"), submitTimeoutMs: 20_000 });
+const start = (more = {}) => it.start({ ...delegated(), ...more });
 
 beforeEach(() => start());
 
@@ -53,7 +51,7 @@ const files: readonly (TestFile & { readonly sender: string })[] = [
 }));
 
 test("many banks' payments share one signature, and each is settled, delivered and reported as if sent unbundled", async () => {
-  const answers = await Promise.all(files.map((file) => it.post(writeFile(file), { "x-institution": file.sender })));
+  const answers = await Promise.all(files.map((file) => it.submit(writeFile(file), { "x-institution": file.sender })));
   expect(answers.map(({ status }) => status)).toEqual([202, 202, 202]);
   const bundles = submitted();
   expect(bundles.reduce((sum, { header }) => sum + header.count, 0)).toBe(3);
@@ -72,43 +70,43 @@ test("many banks' payments share one signature, and each is settled, delivered a
   expect(statuses.toSorted()).toEqual(["ACSC", "ACSC", "RJCT"]);
   // The same file again gets its first answer and is not submitted.
   const [first] = files;
-  expect((await it.post(writeFile(first), { "x-institution": first!.sender })).status).toBe(202);
+  expect((await it.post(writeFile(first), { "x-institution": first!.sender })).status).toBe(422);
   expect(submitted()).toHaveLength(bundles.length);
 });
 
 test("a gateway delivers from its own bundle without fetching, and gives the same entries as a replica that fetches", async () => {
   const served = vi.fn((content: Uint8Array) => content);
   it.swarm.forgePrivate = served;
-  // Keeps the bundle tracked, however slow the machine is.
-  vi.spyOn(it.gateway.store, "isPending").mockReturnValue(true);
-  await Promise.all(files.map((file) => it.post(writeFile(file), { "x-institution": file.sender })));
+  await Promise.all(files.map((file) => it.submit(writeFile(file), { "x-institution": file.sender })));
   await it.settleUnfunded();
   const own = await it.feedOf("QSWDSESSXXX");
   expect(own).toHaveLength(2);
   expect(await it.feedOf("QSWBUS33XXX")).toEqual([]);
   expect(served).not.toHaveBeenCalled();
 
-  await it.restart({ dataDir: join(it.folder, "replica") });
+  await it.restart();
   await it.caughtUp();
   expect(await it.feedOf("QSWDSESSXXX", "?from=0")).toEqual(own);
   expect(served).toHaveBeenCalled();
 });
 
 test("a settled bundle's private data is released", async () => {
+  const served = vi.fn((content: Uint8Array) => content);
+  it.swarm.forgePrivate = served;
   await it.post(writeFile());
-  expect(it.gateway.sentEntries.size).toBe(1);
-  await it.settle();
-  await expect.poll(() => it.gateway.sentEntries.size, { timeout: 20_000 }).toBe(0);
+  await expect
+    .poll(() => it.statusOf().then(() => served.mock.calls.length), { timeout: 20_000, interval: 500 })
+    .toBeGreaterThan(0);
 });
 
-test("hundreds of concurrent single payments are accepted, and sent in few bundles", async () => {
+test("hundreds of concurrent single payments are paid, and sent in few bundles", async () => {
   const many = Array.from({ length: 400 }, (_, i) => {
     const bank = files[i % files.length]!;
     const payments = bank.payments!.map((payment) => ({ ...payment, uetr: uetrAt(100 + i) }));
     return { ...bank, messageId: `M-${i}`, payments };
   });
   const answers = await Promise.all(many.map((file) => it.post(writeFile(file), { "x-institution": file.sender })));
-  expect(new Set(answers.map(({ status }) => status))).toEqual(new Set([202]));
+  expect(new Set(answers.map(({ status }) => status))).toEqual(new Set([200]));
   // On a busy machine a second validator may also get a bundle, or a payment may go into a second bundle.
   const bundles = new Map(submitted().map((bundle) => [toHex(bundle.header.privateRoot), bundle]));
   const payments = bundles.values().flatMap(({ header, records }) => {
@@ -127,8 +125,7 @@ test("a bank's own key signs payments above the delegate's limit, and multi-paym
 
 test("a bundle that no validator accepts falls back to each bank's own key", async () => {
   it.swarm.scriptAll({ submit: ({ message }) => (isBundle(message) ? notDelegated : undefined) });
-  expect((await it.post(writeFile())).status).toBe(202);
-  await it.settle();
+  expect((await it.post(writeFile())).status).toBe(200);
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
   const bundles = it.swarm.validators.map(() => creditBundle);
   expect(submitted().map(({ header }) => header.kind)).toEqual([...bundles, creditTransfer]);
@@ -156,7 +153,7 @@ test("a bank that has used its part of small volumes is told to retry, and the o
     return it.post(writeFile({ ...bank, messageId: `M-${i}`, payments }), { "x-institution": bank.sender });
   };
   const answers = await Promise.all(Array.from({ length: 30 }, (_, i) => post(i)));
-  expect(answers.map(({ status }) => status)).toEqual(answers.map((_, i) => (i % files.length === 0 ? 503 : 202)));
+  expect(answers.map(({ status }) => status)).toEqual(answers.map((_, i) => (i % files.length === 0 ? 503 : 200)));
 
   const before = submitted().length;
   expect(await (await post(30)).text()).toContain("its part of the volume");
@@ -183,10 +180,11 @@ test.each([
 ])("no payment of a new bundle is looked up because one validator says that $says", async ({ answer }) => {
   await it.swarm.pass();
   await it.caughtUp();
-  const message = vi.fn(() => ({ state: State.UNKNOWN }));
-  it.swarm.scriptAll({ getMessage: message });
-  it.swarm.scripts.set(it.swarm.validators[0]!.seat, { submit: () => answer, getMessage: message });
-  expect((await it.post(writeFile())).status).toBe(202);
+  const message = vi.fn(() => undefined);
+  const lookups = { getMessage: message, findMessages: message };
+  it.swarm.scriptAll(lookups);
+  it.swarm.scripts.set(it.swarm.validators[0]!.seat, { submit: () => answer, ...lookups });
+  expect((await it.post(writeFile({ creationTime: new Date().toISOString() }))).status).toBe(200);
   expect([it.swarm.submissions.length, message.mock.calls.length]).toEqual([2, 0]);
 });
 
@@ -195,9 +193,9 @@ test("a bundle that one validator drops, and no other accepts any more, falls ba
   it.swarm.scripts.set(byzantine!, { submit: () => ({ outcome: Outcome.ACCEPTED }) });
   for (const seat of others)
     it.swarm.scripts.set(seat, { submit: ({ message }) => (isBundle(message) ? notDelegated : undefined) });
-  expect((await it.post(writeFile())).status).toBe(202);
+  expect((await it.submit(writeFile())).status).toBe(202);
   expect(it.swarm.submissions.map(({ seat, message }) => [seat, isBundle(message)]).at(-1)).toEqual([byzantine, true]);
-  it.swarm.scripts.delete(byzantine!);
+  it.swarm.scripts.set(byzantine!, it.swarm.scripts.get(others[0]!)!);
   await it.swarm.pass(Date.now() + 5_000);
   await expect.poll(() => submitted().at(-1)?.header.kind, { timeout: 20_000 }).toBe(creditTransfer);
   await it.settle();
@@ -205,9 +203,10 @@ test("a bundle that one validator drops, and no other accepts any more, falls ba
 });
 
 test("a payment above the delegate's daily limit is paid with the bank's own key, and no rejection is reported", async () => {
-  await it.startOver({ delegateDayLimit: 1 }, { delegateKeyFile: join(it.folder, "delegate") });
-  expect((await it.post(writeFile())).status).toBe(202);
-  await it.swarm.settle();
+  await it.startOver({ delegateDayLimit: 1 }, delegated());
+  expect((await it.submit(writeFile())).status).toBe(202);
+  // Streams do not show an entry that is passed over, so it takes a later block to miss it.
+  await it.settle(Date.now() + 2_000);
   await until(() => it.swarm.submissions.length === 2);
   expect(submitted().map(({ header }) => header.kind)).toEqual([creditBundle, creditTransfer]);
   await it.settle();
@@ -216,53 +215,41 @@ test("a payment above the delegate's daily limit is paid with the bank's own key
   expect(reports.map(({ xml }) => /<GrpSts>(\w+)/.exec(xml)?.[1])).toEqual(["ACSC"]);
 });
 
-test("after a restart, too, the bank's own key pays what the delegate may not, and the status is what the chain decides then", async () => {
-  await it.startOver({ delegateDayLimit: 1 }, { delegateKeyFile: join(it.folder, "delegate") });
-  expect((await it.post(writeFile())).status).toBe(202);
-  const outbox = () => it.gateway.store.tables.run(["SELECT hash FROM outbox"]);
-  expect(await outbox()).toHaveLength(1);
+test("at another gateway, too, the bank's own key pays what the delegate may not, and the status is what the chain decides then", async () => {
+  await it.startOver({ delegateDayLimit: 1 }, delegated());
+  expect((await it.submit(writeFile())).status).toBe(202);
   await it.stop();
   await it.swarm.settle();
   await start();
-  await until(() => it.swarm.submissions.length === 2);
-  expect(submitted().map(({ header }) => header.kind)).toEqual([creditBundle, creditTransfer]);
+  expect((await it.get("/messages/FILE-1")).status).toBe(404);
+  expect((await it.submit(writeFile())).status).toBe(202);
+  it.swarm.settlesAtOnce = "none";
+  await it.settle(Date.now() + 2_000);
+  await until(() => it.swarm.submissions.length === 3 && it.swarm.validator.services.status().queuedPayments === 1);
+  expect(submitted().map(({ header }) => header.kind)).toEqual([creditBundle, creditBundle, creditTransfer]);
   await it.settleUnfunded();
   expect(await it.statusOf()).toMatchObject({ status: "RJCT", payments: [{ reason: { code: "AM04" } }] });
   const [report] = await it.feedOf("QSWADEFFXXX", "", "reports");
   expect(report?.xml).toContain("<Cd>AM04</Cd>");
-  // Private payloads stay no longer than they are needed.
-  while ((await outbox()).length > 0);
 });
 
-test("a payment that another gateway settled long ago gets that outcome, though its new bundle leaves none", async () => {
-  await it.post(writeFile());
-  await it.swarm.settle();
+test.each([
+  ["that another gateway settled gets that outcome", {}, [200, "ACSC"]],
+  ["under a message id that was used before the gateway started is refused", { uetr: uetrAt(2) }, [422, "DU01"]],
+])("a bundled payment %s, though its new bundle leaves no receipt", async (_, payment, expected) => {
+  // A gateway does not look up a file that was created after its start.
+  const creationTime = new Date(Date.now() + 60_000).toISOString();
+  await it.post(writeFile({ creationTime }));
   await it.stop();
-  const other = { dataDir: join(it.folder, "other") };
-  await start(other);
-  await it.post(writeFile({ messageId: "OWN", payments: [{ uetr: uetrAt(9) }] }));
-  await it.settle();
-  // From here on the gateway relies on its record of blocks, which has nothing of other gateways' files.
-  await it.stop();
-  await start(other);
-  it.swarm.scriptAll({ submit: ({ message }) => (isBundle(message) ? undefined : usedBefore) });
-  expect((await it.post(writeFile())).status).toBe(202);
-  await it.swarm.settle(Date.now() + 20_000);
-  await expect.poll(async () => (await it.statusOf()).status, { timeout: 20_000 }).toBe("ACSC");
-});
-
-test("a bundled payment under a message id that was used before the gateway started is refused without expiring", async () => {
-  await it.post(writeFile());
-  await it.settle();
-  await it.stop();
-  await start({ dataDir: join(it.folder, "new") });
-  it.swarm.scriptAll(acceptAndDrop);
-  const other = writeFile({ creationTime: new Date().toISOString(), payments: [{ uetr: uetrAt(2) }] });
-  expect((await it.post(other)).status).toBe(202);
-  const readReports = async () => {
-    await it.swarm.pass(Date.now() + 20_000);
-    return (await it.feedOf("QSWADEFFXXX", "", "reports"))[1]?.xml ?? "";
-  };
-  await expect.poll(readReports, { timeout: 15_000 }).toContain("DU01");
-  expect(await it.statusOf()).toMatchObject({ status: "RJCT" });
+  await it.swarm.pass();
+  await start();
+  it.swarm.settlesAtOnce = "none";
+  const file = writeFile({ creationTime, payments: [payment] });
+  expect((await it.submit(file)).status).toBe(202);
+  // The resend shares the answer of the request that waits.
+  const answer = it.post(file);
+  await it.settle(Date.now() + 2_000);
+  const response = await answer;
+  expect([response.status, await statusesIn(response)]).toEqual(expected);
+  expect(await it.feedOf("QSWDSESSXXX")).toHaveLength(1);
 });

@@ -22,6 +22,7 @@ import type { InstitutionKey, Keys } from "../chain/institution-keys.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import type { EntryMessage } from "../chain/signed-message-builder.ts";
 import { maxPrivateBytes } from "../chain/signed-message-builder.ts";
+import type { Busy } from "../chain/validator-client.ts";
 import type { Payment } from "../iso20022/file-validation.ts";
 import type { Batcher } from "../runtime/batcher.ts";
 import { createBatcher } from "../runtime/batcher.ts";
@@ -31,7 +32,6 @@ import { createLinger, createReadPause } from "../runtime/linger.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import type { Tracing } from "../tracing/tracing.ts";
 import type { AwaitedId, Courier, Dispatched, Parcel } from "./courier.ts";
-import type { Busy } from "./submission-results.ts";
 
 /** A payment queued for a bundle. */
 interface PendingEntry extends Pick<Parcel, "validators" | "traces" | "first" | "round"> {

@@ -42,8 +42,9 @@ function* submitFile(attempt: SubmissionAttempt, trace?: Trace): Task<FileResult
 /** `trace`: for a document about earlier payments. */
 function* runRound(attempt: SubmissionAttempt, trace: Trace | undefined): Task<FileResult | typeof AGAIN> {
   const { history, file, round } = attempt;
-  // Asking first only saves work, except that a recall must cancel nothing under a used id.
-  const asksFirst = round > 0 || trace !== undefined || file.isDryRun || history.mayHaveEarlier(attempt);
+  // Asking first mostly saves work. But a recall must cancel nothing under a used id, and no feed tells of a used id.
+  const asksFirst =
+    round > 0 || trace !== undefined || file.isDryRun || file.isAsync || history.mayHaveEarlier(attempt);
   const before = asksFirst ? yield* wait(history.findEarlier(attempt)) : FREE;
   if (before.kind !== "free" && before.kind !== "executed") return resultOfEarlier(before, attempt);
   if (round > 0 && performance.now() >= attempt.endsAt) return NOT_EXECUTED_YET;
@@ -121,7 +122,7 @@ export function createPipeline(options: SubmissionOptions): Pipeline {
     const first = inFlight.get(key);
     if (first && isResend(attempt, first.attempt)) {
       first.shared ??= Promise.withResolvers();
-      attempt.onSubmitted?.();
+      if (first.attempt.name !== "") attempt.onSubmitted?.();
       const result = yield* wait(first.shared.promise);
       return result.kind === "reported" ? { ...result, repeated: true } : result;
     }

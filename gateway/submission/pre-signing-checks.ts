@@ -3,7 +3,7 @@
 import { finished, flatMapWork, mapSliced, type Work } from "../../lib/async/slices.ts";
 import { unavailable } from "../chain/chains.ts";
 import { fitsPrivateContent, MAX_DEADLINE_RUNS } from "../chain/signed-message-builder.ts";
-import { UNDECIDED } from "../history/answers.ts";
+import { forgotten, UNDECIDED } from "../history/answers.ts";
 import type { Transaction } from "../iso20022/document.ts";
 import { emptyHeader } from "../iso20022/document.ts";
 import { DATE_SPAN_MS, endOfDate, parseDate, parseDateTime } from "../iso20022/field-validation.ts";
@@ -18,7 +18,7 @@ import { type CreditTransfer, idsAt } from "../iso20022/message-type.ts";
 import { pacs008 } from "../iso20022/messages/pacs008.ts";
 import { type Finding, REASONS, reasonOfFinding } from "../iso20022/reason-codes.ts";
 import { checkHorizon, lastDateOf, statedExpiry } from "../iso20022/settlement-times.ts";
-import { OVERRIDING_REASONS, type Question, type Verdict } from "../outcomes/idempotency.ts";
+import { isLive, OVERRIDING_REASONS, type Question, type Verdict } from "../outcomes/idempotency.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type Task, wait } from "../runtime/tasks.ts";
 import type { JudgedFile, ReceivedFile, SubmissionAttempt } from "./attempt.ts";
@@ -125,10 +125,10 @@ export async function refuseSettled(
 }
 
 const COPIES_UNKNOWN = unavailable(
-  "the document may repeat earlier payments, and validators, the archive or a former shard do not answer: send it again, unchanged",
+  "the document may repeat earlier payments, and validators, the archive or a former shard do not answer: repeat the request, unchanged",
 );
 
-const overriding = (transfer: CreditTransfer, index: number, verdict: Exclude<Verdict, "not-settled">): Finding => ({
+const overriding = (transfer: CreditTransfer, index: number, verdict: keyof typeof OVERRIDING_REASONS): Finding => ({
   ...OVERRIDING_REASONS[verdict],
   element: pathOf(transfer, index, transfer.type.paths.identifier),
 });
@@ -145,7 +145,7 @@ export async function reviewRefusals(attempt: SubmissionAttempt, file: JudgedFil
   const refusals = await runCooperatively(refusalsOf(attempt, file));
   // Earlier attempts of a late payment end with its deadline. A withdrawal is meant to race its own copy.
   const awaitsPending = !isWithdrawal && refusals.some(({ deadline }) => deadline === undefined);
-  const verdicts = await history.wasSettled(refusals, awaitsPending);
+  const verdicts = await history.wereRefusedSettled(transfer, refusals, awaitsPending);
   if (verdicts === undefined) return UNDECIDED;
   // A rejection would read as "unpaid". The hold of a late payment is about to end; a queue may take days.
   const pending = isWithdrawal ? undefined : refusals[verdicts.indexOf("pending")];
@@ -154,10 +154,15 @@ export async function reviewRefusals(attempt: SubmissionAttempt, file: JudgedFil
     const why = `transaction ${pending.index + 1} repeats a pending payment, and fails with ${pending.finding.code}`;
     return declinePending(options.now(), messageId, why);
   }
+  const unknown = isWithdrawal ? undefined : refusals[verdicts.indexOf("no-longer-known")];
+  if (unknown)
+    return forgotten(
+      `nothing was executed: transaction ${unknown.index + 1} fails with ${unknown.finding.code}, and whether it has settled before is no longer known`,
+    );
   const refused = await runCooperatively(applyVerdicts(transfer, refusals, verdicts));
   if (file.kind === "checked")
     return { kind: "checked", payments: refused.length === transfer.transactions.length ? [] : file.payments, refused };
-  const overridden = refused.filter((_, at) => verdicts[at] !== "not-settled").map(({ finding }) => finding);
+  const overridden = refused.filter((_, at) => isLive(verdicts[at]!)).map(({ finding }) => finding);
   if (overridden.length === 0) return file;
   if (await runCooperatively(isUncuttable(attempt)))
     return { kind: "refused", findings: [overridden[0]!, ...file.findings] };
@@ -195,7 +200,8 @@ function applyVerdicts(
 ): Work<readonly RefusedPayment[]> {
   function refusalAt(at: number): RefusedPayment {
     const { index, finding } = refusals[at]!;
-    return { index, finding: verdicts[at] === "not-settled" ? finding : overriding(transfer, index, verdicts[at]!) };
+    const verdict = verdicts[at]!;
+    return { index, finding: isLive(verdict) ? overriding(transfer, index, verdict) : finding };
   }
   return mapSliced(refusals.length, refusalAt, (all) => all);
 }

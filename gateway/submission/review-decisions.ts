@@ -13,7 +13,7 @@ import { privateLeaf } from "../../protocol/codec/private-payload.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { PendingPayment } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { decisionIdHash } from "../chain/decision-ids.ts";
-import { findMessages, type LookupScope, payloadSources } from "../chain/message-lookup.ts";
+import { findMessages, type LookupScope, payloadSources, readProgress } from "../chain/message-lookup.ts";
 import { isAllRejected } from "../chain/message-outcome.ts";
 import { fetchMessage } from "../chain/private-payload-fetcher.ts";
 import { reasonOf } from "../chain/receipt-reason-codes.ts";
@@ -34,7 +34,9 @@ const reviewIdHash = (id: string) => decisionIdHash(`review/${id}`);
 export async function readReviewDecision(view: View, id: string) {
   const found = await view.messages.find(view, reviewIdHash(id), 0);
   if (found === undefined) return "unknown";
-  if (typeof found === "string") return found === "pruned" ? "forgotten" : "none";
+  if (found === "pruned") return "forgotten";
+  // A decision that validators hold is about to be applied, so it must not read as none.
+  if (typeof found === "string") return (await readProgress(view, reviewIdHash(id))) === undefined ? "none" : "unknown";
   if (isAllRejected(found.outcome)) return "none";
   const item = (await fetchMessage(payloadSources(view), found.outcome, BigInt(found.height), view.timeoutMs))
     ?.items?.[0];

@@ -2,6 +2,7 @@
 
 import type { Unavailable } from "../chain/chains.ts";
 import { unavailable } from "../chain/chains.ts";
+import type { Busy } from "../chain/validator-client.ts";
 import type { Reported, Unknown } from "../history/answers.ts";
 import type { Earlier } from "../history/copies.ts";
 import type { MessageReject } from "../iso20022/writers/admi002-reject.ts";
@@ -9,12 +10,6 @@ import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
 import type { SentMessage } from "../outcomes/sent-messages.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import type { SubmissionAttempt } from "./attempt.ts";
-
-/** The validators' queues are full. */
-export interface Busy {
-  readonly kind: "busy";
-  readonly retryAfterMs: number;
-}
 
 export type FileResult =
   /** The file's outcome, or a dry run's prediction. `repeated`: an earlier request had it executed. */
@@ -30,7 +25,7 @@ export type FileResult =
 export const NO_KEY = unavailable("the institution's key cannot be used now");
 
 export const NOT_EXECUTED_YET = unavailable(
-  "no block has executed the file yet, and one still may: send it again, unchanged, or withdraw it",
+  "no block has executed it yet, and one still may: repeat the request, unchanged",
 );
 
 type DeclineReason = { readonly reason: string; readonly description: string };

@@ -5,7 +5,7 @@ import { create, type DescMessage, fromBinary, type MessageInitShape, toBinary }
 import { encodeEnvelope, transformSplitEnvelope } from "@connectrpc/connect/protocol";
 import { type DocumentResult, DocumentService, type Feed } from "../../protocol/proto/gateway/v1/gateway_pb.js";
 
-const { submitDocuments, watchFeed } = DocumentService.method;
+const { submitDocuments, withdrawDocuments, watchFeed } = DocumentService.method;
 
 interface TextDocument {
   readonly id?: string;
@@ -54,8 +54,12 @@ function openCall<Output extends DescMessage>(
   };
 }
 
-export function openSubmission(session: ClientHttp2Session, headers: OutgoingHttpHeaders = {}) {
-  const call = openCall(session, submitDocuments, headers);
+export function openSubmission(
+  session: ClientHttp2Session,
+  headers: OutgoingHttpHeaders = {},
+  name = submitDocuments.name,
+) {
+  const call = openCall(session, { name, output: submitDocuments.output }, headers);
   const send = (documents: readonly TextDocument[]) => call.stream.write(frameDocuments(documents));
   async function read(count: number): Promise<DocumentResult[]> {
     const results = [];
@@ -69,6 +73,9 @@ export function openSubmission(session: ClientHttp2Session, headers: OutgoingHtt
   }
   return { ...call, send, read, ask };
 }
+
+export const openWithdrawal = (session: ClientHttp2Session, headers: OutgoingHttpHeaders = {}) =>
+  openSubmission(session, headers, withdrawDocuments.name);
 
 export function openFeed(session: ClientHttp2Session, feed: Feed, cursor = "", headers: OutgoingHttpHeaders = {}) {
   const call = openCall(session, watchFeed, headers);

@@ -19,7 +19,7 @@ export async function startTlsGateway(folder: string, { validators }: SteppedSwa
   for (const [name, content] of Object.entries(files)) await writeFile(at(name), content);
   const listen = { port: 0, grpcPort: 0, tls: { cert: at("cert"), key: at("key"), ca: at("ca.pem") } };
   const institutions = await writeKeyFiles(folder);
-  const served = await serveGateway({ listen, validators, institutions, dataDir: at("data") }, undefined, renewMs);
+  const served = await serveGateway({ listen, validators, institutions }, undefined, renewMs);
   await until(() => served.gateway.notReady() === undefined);
   const url = `https://127.0.0.1:${served.port}`;
   const [document] = await once(get(`${url}/openapi.json`, { ca: root.cert, agent: false, ...own }), "response");

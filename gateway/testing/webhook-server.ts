@@ -1,8 +1,10 @@
 /** A bank's webhook. */
+import assert from "node:assert/strict";
 import { createServer, type IncomingHttpHeaders, type ServerResponse } from "node:http";
 import { text } from "node:stream/consumers";
 import { listenLocally } from "../../lib/testing/free-port.ts";
 import type { FeedEntry } from "../../testkit/bank/connection.ts";
+import { fetchChecked } from "./openapi-client.ts";
 
 /** A request, with the fields of its body. */
 export interface WebhookCall {
@@ -36,4 +38,14 @@ export async function startWebhookServer(answer: WebhookAnswer) {
       server.closeAllConnections();
     },
   };
+}
+
+/** Gives a bank's webhook its first cursors, without which it pushes nothing. */
+export async function startPushing(base: string, bic = "QSWDSESSXXX"): Promise<void> {
+  async function replay(feed: string): Promise<void> {
+    const url = `${base}/institutions/${bic}/webhook/replay?feed=${feed}&from=0`;
+    const response = await fetchChecked(url, { method: "POST", headers: { "x-institution": bic } });
+    assert.equal(response.status, 202, await response.text());
+  }
+  await Promise.all(["feed", "reports"].map(replay));
 }

@@ -2,11 +2,15 @@ import { create } from "@bufbuild/protobuf";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { recordSpans } from "../../lib/testing/recorded-spans.ts";
 import { parseTraceparent } from "../../lib/tracing/traceparent.ts";
-import { SettledBlockSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { messageIdHash } from "../../protocol/codec/payment-message.ts";
+import { pendingId } from "../../protocol/codec/pending-payment.ts";
+import { MessageOutcomeSchema, SettledBlockSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { HELD } from "../chain/message-outcome.ts";
 import { RecentBlocks } from "../chain/recent-blocks.ts";
 import { MAX_TRACED_PAYMENTS, readPrivateFields } from "../iso20022/private-fields.ts";
+import { parseCreditTransfer } from "../iso20022/reader/parser.ts";
 import { createMetrics } from "../runtime/metrics.ts";
-import { uetrAt } from "../testing/pacs008-fixtures.ts";
+import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
 import { newTrace } from "../testing/traces.ts";
 import { BookingSpans, MAX_FOLLOWED } from "./bookings.ts";
 import { withTrace } from "./deliveries.ts";
@@ -36,8 +40,10 @@ function entryOf(from: string, number: number, payments = 1, written: object = {
 
 test("a bank that samples everything uses up only its own limit, which refills", async () => {
   const { files, metrics } = startTracing();
+  const parsed = parseCreditTransfer(Buffer.from(writeFile()));
+  const transfer = parsed.kind === "parsed" ? parsed.transfer : expect.unreachable();
   const countTraced = (bic: string) =>
-    Array.from({ length: 1_000 }).filter(() => files.start({ bic, secondReference: "TxId" }, parent)).length;
+    Array.from({ length: 1_000 }).filter(() => files.start({ bic, secondReference: "TxId" }, parent, transfer)).length;
   expect([countTraced("A"), countTraced("A"), countTraced("B")]).toEqual([500, 0, 500]);
   vi.advanceTimersByTime(1_000);
   expect(countTraced("A")).toBe(50);
@@ -71,16 +77,19 @@ test("what another site writes into a private item reaches neither a span nor a 
   expect(entry).toMatchObject({ trace: { traceparent, payments: [{ uetr: uetrAt(1) }] } });
 });
 
-test("a bank's open payments displace only its own", () => {
+test("a bank's pending payments displace only its own", () => {
   const { spans, ended } = recordSpans();
   const recent = new RecentBlocks();
   const bookings = new BookingSpans(spans, recent);
-  const file = { parts: [{ kind: "expired" }] };
-  const follow = (institution: number, idHash: string) =>
-    bookings.follow({ institution, idHash, file, part: 0 } as FilePart, [uetrAt(institution)], parent);
-  follow(1, "only");
-  for (let at = 0; at < 2 * MAX_FOLLOWED; at++) follow(2, String(at));
-  recent.publish(create(SettledBlockSchema, { height: 1n }));
-  expect(ended()).toHaveLength(1 + MAX_FOLLOWED);
-  expect(ended()[0]?.attributes).toEqual({ "payment.uetr": uetrAt(1), "payment.outcome": "expired" });
+  function book(sender: number, number: number) {
+    const message = messageIdHash(`${sender}/${number}`);
+    const outcome = create(MessageOutcomeSchema, { institution: sender, message, reasons: Uint8Array.of(HELD) });
+    bookings.booked({ kind: "settled", height: 1, time: 0, outcome }, [{ uetr: uetrAt(sender), parent, since: 0 }]);
+    return { payment: { sender, id: pendingId(message, 0) } };
+  }
+  const resolutions = [book(1, 0), ...Array.from({ length: 2 * MAX_FOLLOWED }, (_, at) => book(2, at))];
+  recent.publish(create(SettledBlockSchema, { height: 2n, resolutions }));
+  const ends = ended().slice(resolutions.length);
+  expect(ends).toHaveLength(1 + MAX_FOLLOWED);
+  expect(ends[0]?.attributes).toMatchObject({ "payment.uetr": uetrAt(1), "payment.outcome": "settled" });
 });

@@ -1,5 +1,4 @@
 /** A trace changes nothing about a file's outcome. */
-import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
 import { beforeEach, describe, expect, test } from "vitest";
 import { recordSpans } from "../../lib/testing/recorded-spans.ts";
@@ -38,39 +37,32 @@ describe.each([
     const file = fileOf([{}, {}]);
     await post(file, first);
     await it.settle();
-    await it.restart({ dataDir: join(it.folder, "other") });
-    expect((await post(file, second)).status).toBe(202);
+    await it.restart();
+    expect((await post(file, second)).status).toBe(200);
     expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
     expect(await it.feedOf("QSWDSESSXXX")).toMatchObject([{ uetrs: [uetrAt(1), uetrAt(2)] }]);
   });
 
-  test("makes the recorded message again, after a restart too", async () => {
+  test("settles if the first attempt has failed", async () => {
     const file = fileOf();
     it.swarm.scriptAll({ submit: failWith("stopping", Code.Unavailable) });
     expect((await post(file, first)).status).toBe(503);
     it.swarm.scripts.clear();
     await it.restart();
-    expect((await post(file, second)).status).toBe(202);
-    await it.settle();
-    const [state] = (await it.gateway.store.find(0, "FILE-1"))!.parts;
-    expect(state?.kind).toBe("settled");
-    expect(state).not.toHaveProperty("adopted");
+    expect((await post(file, second)).status).toBe(200);
+    expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
   });
 });
 
 test("only a file's first payments are traced, and it is cut where an untraced copy is", async () => {
   const large = new Array(2).fill({ after: longestRemittance });
   const file = fileOf([...large, ...new Array(1_500).fill({})]);
-  const answer = post(file, sampled());
-  await expect.poll(() => it.swarm.submissions).toHaveLength(1);
-  await it.settle();
-  expect((await answer).status).toBe(202);
-  await it.settle();
+  expect((await post(file, sampled())).status).toBe(200);
   const marked = [0, 1].map((part) => submittedFields(part).filter(({ traceparent }) => traceparent).length);
   expect(marked).toEqual([MAX_TRACED_PAYMENTS, 0]);
   expect(recorded.ended()).toHaveLength(1 + 2 * MAX_TRACED_PAYMENTS);
-  await it.restart({ dataDir: join(it.folder, "other") });
-  expect((await post(file)).status).toBe(202);
+  await it.restart();
+  expect((await post(file)).status).toBe(200);
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
 });
 
@@ -78,7 +70,7 @@ test("payments beyond the traced ones get their own answers, and no span speaks 
   const traced = new Array(MAX_TRACED_PAYMENTS).fill({});
   const [refused, paid] = [uetrAt(MAX_TRACED_PAYMENTS + 1), uetrAt(MAX_TRACED_PAYMENTS + 2)];
   const answer = await post(fileOf([...traced, { currency: "SEK" }, {}]), sampled());
-  expect(await statusesIn(answer)).toMatch(/^(ACTC )+AM03 ACTC$/);
+  expect(await statusesIn(answer)).toMatch(/^(ACSC )+AM03 ACSC$/);
   expect((await it.statusOf()).payments.slice(-2)).toMatchObject([{ status: "RJCT" }, { status: "ACSC" }]);
   expect((await it.feedOf("QSWDSESSXXX")).flatMap(({ uetrs }) => uetrs).at(-1)).toBe(paid);
   const spans = JSON.stringify(recorded.ended().map(({ attributes }) => attributes));
@@ -93,7 +85,7 @@ test.each([
 ])("with %s, a payment settles and carries no trace", async (_, traceparent, isOn) => {
   hasCollector = isOn;
   await it.restart();
-  expect((await post(fileOf(), traceparent)).status).toBe(202);
+  expect((await post(fileOf(), traceparent)).status).toBe(200);
   await it.settle();
   expect(submittedFields(0)[0]).not.toHaveProperty("traceparent");
   expect((await it.feedOf("QSWDSESSXXX"))[0]).not.toHaveProperty("traceparent");

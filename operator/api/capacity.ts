@@ -17,7 +17,7 @@ export type Sizing = NonNullable<ValidatorSwarmStatus["capacity"]>;
 const mebibyte = 2 ** 20;
 const gibibyte = 2 ** 30;
 /** Bytes on disk, for single payments with names and accounts. */
-const bytesOf = { id: 40, payment: 1_124, block: 683, openPayment: 3_000 } as const;
+const bytesOf = { id: 40, payment: 1_124, block: 683 } as const;
 /** Bytes of a payment in the archive: measured for blocks and index, and its private payload before compression. */
 const archivedPaymentBytes = 135 + 48 + 876;
 /** The oldest run of ids stays until all are forgotten, and a merge keeps its inputs for two more checkpoints. */
@@ -25,10 +25,6 @@ const keyFileOverhead = 1.15;
 /** The log and the checkpoints of the state. */
 const logBytes = 4 * gibibyte;
 const archiverMemory = "512Mi";
-/** A gateway has room for the payments of a minute at ten times the mean rate. */
-const openSeconds = 600;
-/** A gateway uses no more; higher rates need more gateways. */
-const maxGatewayBytes = 2 * gibibyte;
 
 const inGi = (bytes: number) => `${Math.ceil(bytes / gibibyte)}Gi`;
 const inMi = (bytes: number) => `${64 * Math.ceil(bytes / mebibyte / 64)}Mi`;
@@ -48,7 +44,6 @@ export function computeSizing(spec: ValidatorSwarmSpec, duplicateWindowDays = si
   const idBytes = mostIds(paymentsPerDay, duplicateWindowDays) * bytesOf.id * keyFileOverhead;
   // An idle chain makes up to a block a second.
   const dayBytes = paymentsPerDay * bytesOf.payment + (busyBlocksPerDay(paymentsPerDay) + 86_400) * bytesOf.block;
-  const openBytes = (paymentsPerDay / 86_400) * openSeconds * bytesOf.openPayment;
   // A trail grows to twice its quota while the archive is away.
   const auditBytes = (spec.archive ? 2 : 1) * (spec.audit?.gigabytes ?? 2) * 1e9;
   return {
@@ -58,21 +53,15 @@ export function computeSizing(spec: ValidatorSwarmSpec, duplicateWindowDays = si
     // The history takes half of the space that is left, and has to bridge a day without the archive.
     validatorVolume: inGi(idBytes + 2 * dayBytes + auditBytes + logBytes),
     gatewayMemory: "512Mi",
-    gatewayVolume: inMi(Math.max(256 * mebibyte, Math.min(openBytes, maxGatewayBytes))),
     archiveGrowthPerDay: inMi(paymentsPerDay * archivedPaymentBytes),
   };
 }
 
 const larger = (a: string, b: string) => (compareQuantities(a, b) < 0 ? b : a);
 
-/** Returns the sizes of the volumes: the spec's, or else the computed ones. */
-export function volumeSizes(spec: ValidatorSwarmSpec) {
-  const { validatorVolume } = computeSizing(spec);
-  return {
-    validator: spec.storage.size ?? larger("20Gi", validatorVolume),
-    gateway: spec.gateway.storage.size ?? inGi(maxGatewayBytes),
-  };
-}
+/** Returns the size of a validator's volume: the spec's, or else the computed one. */
+export const validatorVolumeSize = (spec: ValidatorSwarmSpec): string =>
+  spec.storage.size ?? larger("20Gi", computeSizing(spec).validatorVolume);
 
 type Resources = PodTemplate["resources"];
 
@@ -109,14 +98,12 @@ export function podResources(spec: ValidatorSwarmSpec) {
 
 /** Returns a phrase with both numbers for each field that is too small. */
 export function findShortfalls(spec: ValidatorSwarmSpec, needed: Sizing): readonly string[] {
-  const volumes = volumeSizes(spec);
   const { validator, gateway } = podResources(spec);
   const peakMemory = inMi(memoryForIds(mostIds(needed.paymentsPerDay, needed.duplicateWindowDays)));
   const fields = [
-    ["storage.size", volumes.validator, needed.validatorVolume],
+    ["storage.size", validatorVolumeSize(spec), needed.validatorVolume],
     ["podTemplate.resources.requests.memory", validator.requests.memory, needed.validatorMemory],
     ["podTemplate.resources.limits.memory", validator.limits.memory, peakMemory],
-    ["gateway.storage.size", volumes.gateway, needed.gatewayVolume],
     ["gateway.podTemplate.resources.requests.memory", gateway.requests.memory, needed.gatewayMemory],
     ["gateway.podTemplate.resources.limits.memory", gateway.limits.memory, needed.gatewayMemory],
     ["archive.podTemplate.resources.limits.memory", spec.archive?.podTemplate.resources.limits.memory, archiverMemory],

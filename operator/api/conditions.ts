@@ -14,11 +14,12 @@ export const swarmConditions = {
   RolloutHealthy: "No rollout is halted or rolled back.",
   EvictionAllowed: "A seat's pod may be evicted now, for example by `kubectl drain`.",
   ZonesAvailable: "More than two thirds of each residency zone's power votes, so its payments can settle.",
-  GatewaysAvailable: "A gateway accepts payments. The message says why others do not.",
+  GatewaysAvailable: "A gateway accepts payments. The message says why others, or the netting writer, do not.",
   ArchiversRunning: "Every archiver's pod is ready.",
   Linked:
     "At a shard, packets of the last minute have arrived in both directions, and no money is withheld. At a hub, that holds for every shard.",
   AuditSealed: "Present, and false, when `audit.auditorKey` is missing or that of a sample.",
+  HistoryKept: "Present, and false, when the swarm has no `archive`. The message says what it will forget.",
   CheckpointFresh:
     "The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones.",
   WrappingKeyAvailable:

@@ -103,7 +103,7 @@ const rows: readonly Row[] = [
   ["exposure.annotations", "live", ownObject],
   ["exposure.port", "immutable", "Members connect to each other on this port."],
   ["exposure.announce", "live", "The operator publishes it on the chain; nothing restarts."],
-  ["gateway", "live", "Gateways are a StatefulSet of their own; no validator restarts."],
+  ["gateway", "live", "Gateways are a Deployment of their own; no validator restarts."],
   ["autoscaling", "live", operatorOnly],
   ["disruption", "live", operatorOnly],
   ["monitoring.logLevel", "rolling", atStart],

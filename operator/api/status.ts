@@ -425,7 +425,6 @@ const capacity = z.strictObject({
   validatorMemory: anyText(32).meta({ description: "Memory that each validator needs." }),
   validatorVolume: anyText(32).meta({ description: "Volume that each validator needs." }),
   gatewayMemory: anyText(32).meta({ description: "Memory that each gateway needs." }),
-  gatewayVolume: anyText(32).meta({ description: "Volume that each gateway needs." }),
   archiveGrowthPerDay: anyText(32).meta({
     description: "Daily growth of the archive before compression, without audit trails.",
   }),

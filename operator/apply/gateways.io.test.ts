@@ -1,47 +1,55 @@
-/** Gateways with volumes of their own over a real HTTP API. */
+/** Gateways and the netting writer over a real HTTP API. */
 import { afterAll, expect, test } from "vitest";
 import { gatewayProgram } from "../../gateway/runtime/config.ts";
 import { parseConfig } from "../../lib/service/config.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import { configMaps, persistentVolumeClaims, statefulSets } from "../kube/kinds.ts";
+import { configMaps, deployments, persistentVolumeClaims, services, statefulSets } from "../kube/kinds.ts";
 import { numberAt, textAt } from "../kube/object-types-and-accessors.ts";
 import { swarmLabels } from "../objects/names.ts";
 import { revisionOf } from "../plan/rollout/revision.ts";
 import { ensureGateways } from "./gateways.ts";
 import { createSwarmFixture } from "./testing/swarm-fixture.ts";
-import { applyGatewayRetainPolicy, resizeVolumes } from "./volume-lifecycle.ts";
+import { applyWriterRetainPolicy, resizeVolumes } from "./volume-lifecycle.ts";
 
 const [namespace, name] = ["bank", "production-gateway"];
-const labels = swarmLabels("production", "gateway");
+const writer = "production-writer";
 
-const { fixture, context, spec: given, objects } = await createSwarmFixture("production", statefulSets);
+const { fixture, context, spec: given, objects } = await createSwarmFixture("production", deployments);
 afterAll(() => fixture[Symbol.asyncDispose]());
 
-function ensure(storage: Partial<ValidatorSwarmSpec["gateway"]["storage"]> = {}, hibernate = false) {
-  const gateway = { ...given.gateway, storage: { ...given.gateway.storage, ...storage } };
-  const spec = { ...given, gateway, hibernate };
+type Storage = Partial<NonNullable<ValidatorSwarmSpec["gateway"]["netting"]>["storage"]>;
+
+const withWriter = (spec: ValidatorSwarmSpec, storage: Storage | undefined): ValidatorSwarmSpec => ({
+  ...spec,
+  gateway: { ...spec.gateway, netting: storage && { storage: { size: "2Gi", ...storage } } },
+});
+
+/** With `storage`, the swarm has a netting writer. */
+function ensure(storage?: Storage, hibernate = false) {
+  const spec = { ...withWriter(given, storage), hibernate };
   const revisions = { serving: revisionOf(spec), green: undefined };
   return ensureGateways({ ...context, spec, validators: [], revisions });
 }
 
-const find = (kind: typeof statefulSets) => objects.get(kind, `${namespace}/${name}`);
-const replicas = () => numberAt(find(statefulSets)?.["spec"], "replicas");
+const find = (kind: typeof statefulSets, named = name) => objects.get(kind, `${namespace}/${named}`);
+const replicas = () => numberAt(find(deployments)?.["spec"], "replicas");
+const volumes = () => objects.list(persistentVolumeClaims);
 
-/** Creates a gateway's claim as the cluster's own controller would. */
-function addVolume(gateway: number): void {
-  const claim = `data-${name}-${gateway}`;
+/** Creates the writer's claim as the cluster's own controller would. */
+function addVolume(): void {
+  const claim = `data-${writer}-0`;
   const path = { resource: "/v1/persistentvolumeclaims", namespace, name: claim };
   const spec = { resources: { requests: { storage: "2Gi" } } };
-  const metadata = { name: claim, namespace, labels };
+  const metadata = { name: claim, namespace, labels: swarmLabels("production", "netting-writer") };
   fixture.server.objects.create(path, { metadata, spec }, "controller");
 }
 
 test("no gateway runs while the swarm hibernates, even if an autoscaler owns the replicas", async () => {
   await ensure();
-  const path = { resource: "apps/v1/statefulsets", namespace, name };
+  const path = { resource: "apps/v1/deployments", namespace, name };
   fixture.server.objects.merge(path, { spec: { replicas: 7 } }, "autoscaler");
   const scaled = async (hibernate: boolean) => {
-    expect(await ensure({}, hibernate)).toEqual({ kind: "ensured" });
+    expect(await ensure(undefined, hibernate)).toEqual({ kind: "ensured" });
     return replicas();
   };
   expect([await scaled(false), await scaled(true), await scaled(false)]).toEqual([7, 0, given.gateway.replicas]);
@@ -65,31 +73,28 @@ test("webhooks for which shards leave no room are named and left out, so that ga
   expect(() => parseConfig(gatewayProgram, { ...config, validators })).not.toThrow();
 });
 
-test("each has a volume, which stays when its pod goes and when there are fewer gateways", () => {
-  expect(find(statefulSets)?.["spec"]).toMatchObject({
+test("the writer has a volume, which stays when its pod goes", async () => {
+  expect(await ensure({})).toEqual({ kind: "ensured" });
+  expect(find(statefulSets, writer)?.["spec"]).toMatchObject({
     persistentVolumeClaimRetentionPolicy: { whenDeleted: "Retain", whenScaled: "Retain" },
     volumeClaimTemplates: [{ metadata: { name: "data" }, spec: { resources: { requests: { storage: "2Gi" } } } }],
   });
 });
 
-test("volumes are expanded in place, because claim templates are immutable; a new class is rejected with a message", async () => {
-  const before = find(statefulSets);
-  expect(await ensure({ size: "50Gi" })).toEqual({ kind: "ensured" });
-  expect(await ensure({ storageClassName: "other" })).toEqual({ kind: "ensured" });
-  expect(Object(find(statefulSets)?.["spec"]).volumeClaimTemplates).toEqual(
-    Object(before?.["spec"]).volumeClaimTemplates,
-  );
+test("that volume is expanded in place, without a restart; a new class is rejected with a message", async () => {
+  const specs = () => [find(statefulSets, writer)?.["spec"], find(deployments)?.["spec"]];
+  const before = specs();
+  const storage = { size: "50Gi", storageClassName: "other" };
+  expect(await ensure(storage)).toEqual({ kind: "ensured" });
+  expect(specs()).toEqual(before);
 
-  addVolume(0);
-  const spec = { ...given, gateway: { ...given.gateway, storage: { size: "50Gi", storageClassName: "other" } } };
-  const claims = objects.list(persistentVolumeClaims).map((claim) => ({ ...claim, status: { phase: "Bound" } }));
-  expect(await resizeVolumes({ ...context, spec, claims })).toMatchObject({
+  addVolume();
+  const claims = volumes().map((claim) => ({ ...claim, status: { phase: "Bound" } }));
+  expect(await resizeVolumes({ ...context, spec: withWriter(given, storage), claims })).toMatchObject({
     kind: "refused",
-    message: expect.stringMatching(/keeps its StorageClass.*kubectl delete statefulset production-gateway/),
+    message: expect.stringMatching(/keeps its StorageClass.*kubectl delete statefulset production-writer/),
   });
-  expect(objects.list(persistentVolumeClaims)).toMatchObject([
-    { spec: { resources: { requests: { storage: "50Gi" } } } },
-  ]);
+  expect(volumes()).toMatchObject([{ spec: { resources: { requests: { storage: "50Gi" } } } }]);
 });
 
 test.each([{ storageClassName: "fast" }, {}])(
@@ -97,11 +102,8 @@ test.each([{ storageClassName: "fast" }, {}])(
   async (corrected) => {
     const { fixture, context, all } = await createSwarmFixture("quickstart", statefulSets);
     await using _ = fixture;
-    const specWith = (storage: typeof corrected) => ({
-      ...context.spec,
-      gateway: { ...context.spec.gateway, storage },
-    });
-    /** Applies the gateways, and returns the claim that their StatefulSet would make. */
+    const specWith = (storage: Storage) => withWriter(context.spec, storage);
+    /** Applies the gateways, and returns the claim that the writer's StatefulSet would make. */
     async function claimUnder(spec: ValidatorSwarmSpec) {
       await ensureGateways({
         ...context,
@@ -114,24 +116,24 @@ test.each([{ storageClassName: "fast" }, {}])(
     const stuck = await claimUnder(specWith({ storageClassName: "typo" }));
     const spec = specWith(corrected);
     expect(await resizeVolumes({ ...context, spec, claims: [stuck] })).toMatchObject({
-      message: expect.stringMatching(/has no volume yet.*kubectl delete statefulset quickstart-gateway/),
+      message: expect.stringMatching(/has no volume yet.*kubectl delete statefulset quickstart-writer/),
     });
-    fixture.server.objects.remove({ resource: "apps/v1/statefulsets", namespace, name: "quickstart-gateway" });
+    fixture.server.objects.remove({ resource: "apps/v1/statefulsets", namespace, name: "quickstart-writer" });
     const made = await claimUnder(spec);
     expect(made.spec.storageClassName).toBe(corrected.storageClassName);
     expect(await resizeVolumes({ ...context, spec, claims: [made] })).toEqual({ kind: "ensured" });
   },
 );
 
-test("deleting the swarm applies the current retain policy to all gateway volumes, including scaled-down ones", async () => {
-  addVolume(4);
-  const volumes = () => objects.list(persistentVolumeClaims);
+test("without netting the writer goes, and its volume stays until the swarm's retain policy applies", async () => {
+  expect(await ensure()).toEqual({ kind: "ensured" });
+  expect([find(statefulSets, writer), find(services, writer)]).toEqual([undefined, undefined]);
   const deleteSwarm = (retainPolicy: "Retain" | "Delete") => {
     const spec = { ...given, storage: { ...given.storage, retainPolicy } };
-    return applyGatewayRetainPolicy({ ...context, spec, claims: volumes() });
+    return applyWriterRetainPolicy({ ...context, spec, claims: volumes() });
   };
   expect(await deleteSwarm("Retain")).toEqual({ kind: "ensured" });
-  expect(volumes().map((each) => each.metadata.deletionTimestamp)).toEqual([undefined, undefined]);
+  expect(volumes().map((each) => each.metadata.deletionTimestamp)).toEqual([undefined]);
   expect(await deleteSwarm("Delete")).toEqual({ kind: "ensured" });
   expect(volumes().filter((each) => each.metadata.deletionTimestamp === undefined)).toEqual([]);
 });
@@ -142,7 +144,10 @@ test("an edited ConfigMap is restored, and a conflict on another object blocks n
   const written = objects.get(config).body["data"];
   objects.merge(config, { data: { "config.json": "{}" } }, "kubectl-edit");
   objects.merge({ resource: "/v1/services", namespace, name }, { spec: { type: "ExternalName" } }, "kubectl-edit");
-  expect(await ensure({}, true)).toMatchObject({ kind: "refused", message: expect.stringContaining("conflict") });
+  expect(await ensure(undefined, true)).toMatchObject({
+    kind: "refused",
+    message: expect.stringContaining("conflict"),
+  });
   expect(objects.get(config).body["data"]).toEqual(written);
   expect(replicas()).toBe(0);
 });

@@ -3,7 +3,7 @@
  * reconcile.
  */
 
-import { configMaps, deployments, pods, services, statefulSets } from "../kube/kinds.ts";
+import { configMaps, deployments, pods, statefulSets } from "../kube/kinds.ts";
 import {
   idOf,
   isRecord,
@@ -19,9 +19,8 @@ import {
   gatewayPods,
   ungranted,
   unpushed,
-  unwantedServices,
+  unwantedObjects,
 } from "../objects/gateway.ts";
-import { greenGatewayName } from "../objects/names.ts";
 import type { GatewayRevisions } from "../plan/blue-green/gateways.ts";
 import { readDirectory } from "../sites/records.ts";
 import { contains } from "./compare.ts";
@@ -59,16 +58,12 @@ export async function ensureGateways(context: GatewayContext): Promise<EnsureRes
     // A conflicting edit of one object does not block updates to the others.
     refused = combineResults([refused, result]);
   }
-  for (const name of unwantedServices(input)) {
-    const service = objects.get(services, objectId(swarm.metadata.namespace, name));
-    const isOwn = service?.metadata.ownerReferences?.some(({ uid }) => uid === swarm.metadata.uid);
-    if (!service || !isOwn || service.metadata.deletionTimestamp !== undefined) continue;
-    refused = combineResults([refused, await removeObject(context, services, service)]);
+  for (const { kind, name } of unwantedObjects(input)) {
+    const found = objects.get(kind, objectId(swarm.metadata.namespace, name));
+    const isOwn = found?.metadata.ownerReferences?.some(({ uid }) => uid === swarm.metadata.uid);
+    if (!found || !isOwn || found.metadata.deletionTimestamp !== undefined) continue;
+    refused = combineResults([refused, await removeObject(context, kind, found)]);
   }
-  // The green gateway goes when its rollout is over: the result is in the status.
-  const found = objects.get(deployments, objectId(swarm.metadata.namespace, greenGatewayName(swarm.metadata.name)));
-  if (!green && found && found.metadata.deletionTimestamp === undefined)
-    refused = combineResults([refused, await removeObject(context, deployments, found)]);
   for (const object of gatewayPods(input, platform, objects.childrenOf(pods, id))) {
     if (contains(objects.get(pods, idOf(object)), object)) continue;
     // The pod may be gone by now, and then needs nothing.
@@ -104,7 +99,8 @@ async function ensureObject(context: GatewayContext, kind: Kind, built: KubeObje
   const object = withRunningTemplate(known, built, { operator: platform.image, owner: swarm, nameOf });
   const possible = known ? withClaimsOf(known, object) : object;
   // The operator is the only writer of the ConfigMap, and hibernation overrides any external scaler.
-  const force = kind === configMaps ? known !== undefined : kind === statefulSets && spec.hibernate;
+  const isWorkload = kind === deployments || kind === statefulSets;
+  const force = kind === configMaps ? known !== undefined : isWorkload && spec.hibernate;
   const wanted = known && !force && scaledByOthers.has(known) ? withoutReplicas(possible) : possible;
   if (known && contains(known, wanted)) return ensured;
   let result = await writer.apply(kind, wanted, { force });
@@ -116,8 +112,8 @@ async function ensureObject(context: GatewayContext, kind: Kind, built: KubeObje
 }
 
 /**
- * A StatefulSet's templates of volume claims cannot change, so they are applied as they are. The volumes themselves
- * grow (`volume-lifecycle.ts`).
+ * A StatefulSet's templates of volume claims cannot change, so they are applied as they are. The volume itself
+ * grows (`volume-lifecycle.ts`).
  */
 function withClaimsOf(known: StoredObject, object: KubeObject): KubeObject {
   const was = known["spec"];

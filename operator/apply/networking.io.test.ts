@@ -99,6 +99,7 @@ test("only gateways and the operator may call validators, unless the seats are e
         "gateway",
         "true",
         "green-gateway",
+        "netting-writer",
         "relayer",
         "archiver",
         "exporter",

@@ -1,11 +1,11 @@
 /**
- * Fits volumes to the sizes in the spec (`plan/storage/resize.ts`), and applies the retain policy to gateway volumes
- * when the swarm is deleted.
+ * Fits volumes to the sizes in the spec (`plan/storage/resize.ts`), and applies the retain policy to the netting
+ * writer's volume when the swarm is deleted.
  */
-import { volumeSizes } from "../api/capacity.ts";
+import { validatorVolumeSize } from "../api/capacity.ts";
 import { persistentVolumeClaims } from "../kube/kinds.ts";
 import { idOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
-import { checkpointVolume, componentOf, gatewayName, requestedSizeAnnotation } from "../objects/names.ts";
+import { checkpointVolume, componentOf, requestedSizeAnnotation, writerName } from "../objects/names.ts";
 import { readClaim, readVolume } from "../objects/volume.ts";
 import { formatSize, howToWithdraw, parseSize, planResize, type WantedClaims } from "../plan/storage/resize.ts";
 import type { ApplyContext } from "./context.ts";
@@ -22,34 +22,36 @@ type ClaimWriter = Pick<ApplyContext, "swarm" | "writer" | "writes">;
 
 const bytesOf = (size: string) => parseSize(size) ?? 0;
 
-/** Fits the volumes of seats, gateways and checkpoints. */
+/** Fits the volumes of seats, the netting writer and checkpoints. */
 export async function resizeVolumes(context: VolumesContext): Promise<EnsureResult> {
   const { claims, swarm, spec } = context;
   const { name } = swarm.metadata;
   const { storage, gateway } = spec;
-  const sizes = volumeSizes(spec);
   // The planner replaces the others.
   const seats = claims.filter((claim) => {
     const volume = readVolume(claim);
     if (!volume || volume.unboundSize !== undefined) return false;
     return volume.storageClass === (storage.storageClassName ?? volume.storageClass);
   });
-  const gateways = claims.filter((claim) => componentOf(claim) === "gateway");
+  const writers = claims.filter((claim) => componentOf(claim) === "netting-writer");
+  const journals = gateway.netting?.storage;
   const checkpoints = claims.filter(({ metadata }) => metadata.name === checkpointVolume(name));
   const store = spec.checkpoints?.destination.pvc;
   return combineResults([
     await resizeClaims(context, seats, {
-      size: bytesOf(sizes.validator),
+      size: bytesOf(validatorVolumeSize(spec)),
       storageClass: undefined,
       defaults: { size: storage.size === undefined },
       howToReplace: "Run `kubectl swarm replace` for each seat.",
     }),
-    await resizeClaims(context, gateways, {
-      size: bytesOf(sizes.gateway),
-      storageClass: gateway.storage.storageClassName ?? storage.storageClassName,
-      defaults: { size: !gateway.storage.size, storageClass: !gateway.storage.storageClassName },
-      howToReplace: `Run \`kubectl delete statefulset ${gatewayName(name)} --cascade=orphan\`, then delete the claim and the pod of one gateway after the other. Banks resend the files that had no outcome.`,
-    }),
+    journals
+      ? await resizeClaims(context, writers, {
+          size: bytesOf(journals.size),
+          storageClass: journals.storageClassName ?? storage.storageClassName,
+          defaults: { storageClass: !journals.storageClassName },
+          howToReplace: `Run \`kubectl delete statefulset ${writerName(name)} --cascade=orphan\`, then delete its claim and its pod. The writer rebuilds its journals from the agent.`,
+        })
+      : ensured,
     store
       ? await resizeClaims(context, checkpoints, {
           size: bytesOf(store.size),
@@ -101,15 +103,15 @@ async function resizeClaims(
 }
 
 /**
- * Deletes the gateways' volumes with their swarm, or keeps them, as the spec says by now. A StatefulSet would do what
- * the spec said when a volume last had a pod: that of a gateway that was scaled away has none.
+ * Deletes the netting writer's volume with its swarm, or keeps it, as the spec says by now. The StatefulSet cannot do
+ * that: it also goes when netting is turned off.
  */
-export async function applyGatewayRetainPolicy(context: VolumesContext): Promise<EnsureResult> {
+export async function applyWriterRetainPolicy(context: VolumesContext): Promise<EnsureResult> {
   const { claims, spec } = context;
   if (spec.storage.retainPolicy !== "Delete") return ensured;
   const results: EnsureResult[] = [];
   for (const claim of claims)
-    if (componentOf(claim) === "gateway" && claim.metadata.deletionTimestamp === undefined)
+    if (componentOf(claim) === "netting-writer" && claim.metadata.deletionTimestamp === undefined)
       results.push(await removeObject(context, persistentVolumeClaims, claim));
   return combineResults(results);
 }

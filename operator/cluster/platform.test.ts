@@ -8,6 +8,7 @@ import { parseConfig } from "../../lib/service/config.ts";
 import { validatorProgram } from "../../validator/config.ts";
 import { readQuickstart, storedSwarm } from "../api/testing/quickstart.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import { contains } from "../apply/compare.ts";
 import { arrayAt, type KubeObject, textAt } from "../kube/object-types-and-accessors.ts";
 import { mainContainer } from "../objects/containers.ts";
 import { type GatewayInput, gatewayObjects } from "../objects/gateway.ts";
@@ -110,8 +111,8 @@ function gatewaysOf(desired: ValidatorSwarmSpec, overrides?: Pick<GatewayInput, 
   const input = { swarm, spec: desired, validators, ...overrides, serving, green: undefined };
   const objects = gatewayObjects(input, platform);
   const found = (plural: string) => objects.find(({ kind }) => kind.plural === plural)?.object;
-  const { template } = Object(found("statefulsets")?.["spec"]);
-  return { config: JSON.parse(configIn(found("configmaps")!)), template };
+  const { template } = Object(found("deployments")?.["spec"]);
+  return { config: JSON.parse(configIn(found("configmaps")!)), template, objects, found };
 }
 
 test("a gateway accepts its configuration, with certificates for clients and validators", () => {
@@ -140,6 +141,31 @@ test("the policies for a closed namespace open every port of a gateway", () => {
   const opened = arrayAt(policy?.toJS().spec.ingress[0], "ports").map((each) => textAt(each, "port"));
   const served = arrayAt(mainContainer(gatewaysOf(spec).template), "ports").map((each) => textAt(each, "name"));
   expect(opened.sort()).toEqual(served.sort());
+});
+
+test("gateways have no volume, and an update ends one only when its successor is ready", () => {
+  const { config, template, found } = gatewaysOf(spec);
+  expect(parseConfig(gatewayProgram, config).dataDir).toBeUndefined();
+  expect(JSON.stringify(template)).not.toMatch(/persistentVolumeClaim|emptyDir/);
+  expect(found("statefulsets")).toBeUndefined();
+  expect(found("deployments")).toHaveProperty("spec.strategy.rollingUpdate", { maxUnavailable: 0, maxSurge: 1 });
+});
+
+test("the netting writer has a volume and no webhooks, and only its own Service leads to it", () => {
+  const institutions = [{ bic: "QSWADEFFXXX", webhook: { url: "https://bank.example" } }];
+  const netting = { storage: { size: "2Gi" } };
+  const { config, objects, found } = gatewaysOf({ ...spec, gateway: { ...spec.gateway, institutions, netting } });
+  expect(parseConfig(gatewayProgram, config).netting).toEqual({ writerUrl: "https://quickstart-writer.bank.svc:7101" });
+
+  const writer = parseConfig(gatewayProgram, JSON.parse(textAt(found("configmaps")?.["data"], "writer.json")));
+  expect(writer).toMatchObject({ netting: { port: 7_101 }, dataDir: "var/lib/swarm/data" });
+  expect([writer.webhookLease, ...writer.institutions.map(({ webhook }) => webhook)].filter(Boolean)).toEqual([]);
+  const { replicas, template } = Object(found("statefulsets")?.["spec"]);
+  expect([replicas, template.spec.automountServiceAccountToken]).toEqual([1, false]);
+  const selecting = objects
+    .filter(({ kind }) => kind.plural === "services")
+    .filter(({ object }) => contains(template.metadata.labels, Object(object["spec"]).selector));
+  expect(selecting.map(({ object }) => object.metadata.name)).toEqual(["quickstart-writer"]);
 });
 
 test("a gateway is configured with the seats' powers where they differ", () => {

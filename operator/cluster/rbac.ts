@@ -66,7 +66,7 @@ export const swarmPermissions: readonly Permission[] = [
   {
     kind: persistentVolumeClaims,
     verbs: applied,
-    why: "To keep validators' volumes, on which their public keys are recorded, to let gateways' volumes grow, and to delete both with their swarm if the spec says so.",
+    why: "To keep validators' volumes, on which their public keys are recorded, to let the netting writer's volume grow, and to delete both with their swarm if the spec says so.",
   },
   {
     kind: podDisruptionBudgets,
@@ -82,9 +82,9 @@ export const swarmPermissions: readonly Permission[] = [
   {
     kind: deployments,
     verbs: applied,
-    why: "To run archivers, extensions, and a gateway of a release that is being proven.",
+    why: "To run gateways, archivers and extensions.",
   },
-  { kind: statefulSets, verbs: applied, why: "To run gateways, each with a volume of its own." },
+  { kind: statefulSets, verbs: applied, why: "To run the netting writer with its volume." },
   { kind: networkPolicies, verbs: applied, why: "To limit who can connect to validators." },
   {
     kind: secrets,

@@ -1,10 +1,19 @@
 /** Reads the gateways' workloads and pods: how many accept payments, and which revision they run. */
-import { inProgress, type Progress } from "../api/progress.ts";
+import { inProgress, type Progress, worstOf } from "../api/progress.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { numberAt, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import type { Gateways, GreenGateway } from "../plan/observed-state-types.ts";
 import { unservedZones } from "./gateway-placement.ts";
-import { type Component, gatewayName, greenGatewayName, revisionAnnotation, swarmLabels } from "./names.ts";
+import {
+  type Component,
+  componentOf,
+  gatewayName,
+  greenGatewayName,
+  revisionAnnotation,
+  swarmLabels,
+  webhooksName,
+  writerName,
+} from "./names.ts";
 import { historyOf, isOnLostNode, isReady } from "./pod.ts";
 import { loadBalancerHosts } from "./seat-endpoints.ts";
 import { isReplaced, type Surroundings, workloadProgress } from "./workload-progress.ts";
@@ -17,14 +26,21 @@ export function readGateways(
   around: Surroundings,
   services: readonly StoredObject[] = [],
 ): Gateways {
-  const { pods } = around;
+  // The cluster deletes a pod on a lost node after some minutes, but keeps it until its end is confirmed. Only the
+  // writer's successor waits for that.
+  const pods = around.pods.filter(
+    (pod) => !(componentOf(pod) === "gateway" && pod.metadata.deletionTimestamp !== undefined && isOnLostNode(pod)),
+  );
   const named = (name: string) => workloads.find(({ metadata }) => metadata.name === name);
   const serving = named(gatewayName(swarm));
   const green = named(greenGatewayName(swarm));
+  const writer = named(writerName(swarm));
   const scaled = numberAt(serving?.["spec"], "replicas");
-  // The cluster deletes a pod on a lost node after some minutes, but keeps it until its end is confirmed.
-  const unready = podsIncludingTerminating(swarm, "gateway", pods).filter((pod) => !isReady(pod));
-  const progress = serving && servingProgress(serving, scaled, around);
+  const unready = (["gateway", "netting-writer"] as const)
+    .flatMap((component) => podsIncludingTerminating(swarm, component, pods))
+    .filter((pod) => !isReady(pod));
+  const ofServing = serving && servingProgress(swarm, serving, { ...around, pods });
+  const progress = ofServing && (worstOf([ofServing, writer && workloadProgress(writer, around)]) ?? ofServing);
   const service = services.find(({ metadata }) => metadata.name === gatewayName(swarm));
   return {
     // An external scaler may own the replica count, but zero counts as a fault when the spec requests gateways.
@@ -32,7 +48,10 @@ export function readGateways(
     unservedZones: unservedZones(spec),
     ready: numberAt(serving?.["status"], "availableReplicas") ?? 0,
     revision: serving ? revisionOf(serving) : "",
-    replaced: serving !== undefined && isReplaced(serving),
+    replaced:
+      serving !== undefined &&
+      isReplaced(serving) &&
+      (!writer || (isReplaced(writer) && revisionOf(writer) === revisionOf(serving))),
     stopped: scaled === 0,
     nodeLost: unready.length > 0 && unready.every(isOnLostNode),
     awaitsAddress: textAt(service?.["spec"], "type") === "LoadBalancer" && loadBalancerHosts(service).length === 0,
@@ -65,10 +84,15 @@ function readGreen(deployment: StoredObject, pods: readonly StoredObject[], arou
 }
 
 /** An external scaler may own the number of replicas, but banks need one. */
-const servingProgress = (set: StoredObject, replicas: number | undefined, around: Surroundings): Progress =>
-  replicas === 0
-    ? inProgress("ScaledToZero", `${set.kind} ${set.metadata.name} is scaled to zero.`)
-    : workloadProgress(set, around);
+function servingProgress(swarm: string, deployment: StoredObject, around: Surroundings): Progress {
+  if (numberAt(deployment["spec"], "replicas") === 0)
+    return inProgress("ScaledToZero", `Deployment ${deployment.metadata.name} is scaled to zero.`);
+  const progress = workloadProgress(deployment, around);
+  // The cluster refuses pods whose account is missing, and the operator may not create one.
+  const lacksAccount = progress.message.includes(`serviceaccount "${webhooksName(swarm)}" not found`);
+  const advice = "Webhooks keep their cursors in a Lease: have an administrator apply manifests/webhooks.yaml.";
+  return lacksAccount ? { ...progress, message: `${progress.message} ${advice}` } : progress;
+}
 
 const obstacleIn = (progress: Progress | undefined) =>
   progress && progress.state !== "Current" ? progress.message : "";

@@ -1,11 +1,12 @@
 /**
- * Builds the gateways' objects: a StatefulSet with its configuration and Service, and a Deployment of one gateway while
- * a release is being proven. Gateways hold no voting power, so the planner decides only on their revision.
+ * Builds the objects of the gateway program: a Deployment without volumes behind the banks' Service, another of one
+ * gateway while a release is being proven, and the netting writer's StatefulSet. Gateways hold no voting power, so the
+ * planner decides only on their revision.
  */
 
 import { createHash } from "node:crypto";
 import { maxWebhooks } from "../../client/shard-room.ts";
-import { defaultRequests, volumeSizes } from "../api/capacity.ts";
+import { defaultRequests } from "../api/capacity.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps, deployments, podDisruptionBudgets, services, statefulSets } from "../kube/kinds.ts";
 import { type Kind, type KubeObject, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
@@ -17,7 +18,6 @@ import {
   configMount,
   mountPath,
   relativePath,
-  scratchMount,
   screeningMount,
   screeningMountOf,
   secretMount,
@@ -33,12 +33,13 @@ import {
   revisionAnnotation,
   swarmLabels,
   webhooksName,
+  writerName,
 } from "./names.ts";
-import { podNameEnv, writerConfig, writerService, writerServiceName } from "./netting/writer.ts";
+import { writerAddress, writerService, writerSet } from "./netting/writer.ts";
 import type { Platform } from "./platform-interface.ts";
 import { keyExchangeEnv, mallocEnv, tracingEnv } from "./pod.ts";
 import { type ClientInput, validatorsOf } from "./validator-list.ts";
-import { buildDeployment, buildStatefulSet, type Mounts, type Workload } from "./workload.ts";
+import { buildDeployment, type Mounts, type Workload } from "./workload.ts";
 
 /** The present spec decides which institutions the gateways serve, and how clients reach them. */
 export interface GatewayInput extends ClientInput {
@@ -55,45 +56,83 @@ export interface GatewayRelease {
   readonly spec: ValidatorSwarmSpec;
 }
 
-/** The differences between gateways that take payments and the one that is being proven. */
+const components = ["gateway", "green-gateway", "netting-writer"] as const;
+
+/** The differences between gateways that take payments, the one that is being proven, and the netting writer. */
 interface Role {
-  readonly component: "gateway" | "green-gateway";
+  readonly component: (typeof components)[number];
   /** Name of its StatefulSet or Deployment. */
   readonly name: string;
-  /** Name of its configuration file in the ConfigMap that both share. */
+  /** Name of its configuration file in the ConfigMap that all share. */
   readonly file: string;
-  readonly ports: ReturnType<Platform["gatewayPorts"]>;
+  /** By their names in the pod. */
+  readonly ports: {
+    readonly clients: number;
+    readonly metrics: number;
+    readonly grpc?: number;
+    readonly writer?: number;
+  };
+  /** `netting` of its configuration. */
+  readonly netting: object | undefined;
 }
 
-function servingRole({ swarm, spec }: GatewayInput, platform: Platform): Role {
-  const name = gatewayName(swarm.metadata.name);
-  return { component: "gateway", name, file: "config.json", ports: platform.gatewayPorts(name, spec.gateway) };
+const writerLink = ({ swarm, spec }: GatewayInput, platform: Platform) =>
+  spec.gateway.netting && { writerUrl: writerAddress(swarm, platform).url };
+
+function servingRole(input: GatewayInput, platform: Platform): Role {
+  const name = gatewayName(input.swarm.metadata.name);
+  const ports = platform.gatewayPorts(name, input.spec.gateway);
+  return { component: "gateway", name, file: "config.json", ports, netting: writerLink(input, platform) };
 }
 
 /** The green gateway gets a default port: no client calls it, and on the devnet the spec's port is in use. */
-function greenRole({ swarm }: GatewayInput, platform: Platform): Role {
-  const name = greenGatewayName(swarm.metadata.name);
-  return { component: "green-gateway", name, file: "green.json", ports: platform.gatewayPorts(name, {}) };
+function greenRole(input: GatewayInput, platform: Platform): Role {
+  const name = greenGatewayName(input.swarm.metadata.name);
+  const ports = platform.gatewayPorts(name, {});
+  return { component: "green-gateway", name, file: "green.json", ports, netting: writerLink(input, platform) };
+}
+
+/**
+ * No Service leads banks to the writer. It still listens for them, as every gateway does, so it keeps their settings:
+ * otherwise a bank that dials the pod could pay without screening.
+ */
+function writerRole({ swarm, spec }: GatewayInput, platform: Platform): Role {
+  const name = writerName(swarm.metadata.name);
+  const { clients, metrics } = platform.gatewayPorts(name, {});
+  const { port } = writerAddress(swarm, platform);
+  const netting = { port, reconciledUntil: spec.gateway.netting?.reconciledUntil };
+  return { component: "netting-writer", name, file: "writer.json", ports: { clients, metrics, writer: port }, netting };
 }
 
 /** Builds every object of the gateways, in the order of writing. */
 export function gatewayObjects(input: GatewayInput, platform: Platform): readonly { kind: Kind; object: KubeObject }[] {
-  const { green } = input;
+  const { swarm, spec, green } = input;
   return [
     { kind: configMaps, object: buildConfigMap(input, platform) },
     { kind: services, object: buildService(input, platform) },
-    ...(input.spec.gateway.netting
-      ? [{ kind: services, object: writerService(input.swarm, input.spec, platform) }]
-      : []),
     { kind: podDisruptionBudgets, object: buildDisruptionBudget(input) },
-    { kind: statefulSets, object: buildServingSet(input, platform) },
+    { kind: deployments, object: buildServingDeployment(input, platform) },
     ...(green ? [{ kind: deployments, object: buildGreenDeployment(input, green, platform) }] : []),
+    ...(spec.gateway.netting
+      ? [
+          { kind: services, object: writerService(swarm, platform) },
+          { kind: statefulSets, object: buildWriterSet(input, platform) },
+        ]
+      : []),
   ];
 }
 
-/** Returns the names of the Services that an earlier spec may have had, and that this one lacks. */
-export const unwantedServices = ({ swarm, spec }: GatewayInput): readonly string[] =>
-  spec.gateway.netting ? [] : [writerServiceName(swarm.metadata.name)];
+/**
+ * Returns the objects that an earlier spec or rollout may have had, and that are not wanted now. The writer's volume is
+ * not among them: it may have the only copy of netted payments.
+ */
+export function unwantedObjects({ swarm, spec, green }: GatewayInput): readonly { kind: Kind; name: string }[] {
+  const { name } = swarm.metadata;
+  return [
+    ...(green ? [] : [{ kind: deployments, name: greenGatewayName(name) }]),
+    ...(spec.gateway.netting ? [] : [services, statefulSets].map((kind) => ({ kind, name: writerName(name) }))),
+  ];
+}
 
 /**
  * Annotates the gateways' pods with the digest of their configuration. A kubelet updates a changed ConfigMap in a pod
@@ -106,9 +145,7 @@ export function gatewayPods(
 ): readonly KubeObject[] {
   const { data } = buildConfigMap(input, platform);
   const config = digestOf(data);
-  const own = (["gateway", "green-gateway"] as const).map((component) =>
-    Object.entries(swarmLabels(input.swarm.metadata.name, component)),
-  );
+  const own = components.map((component) => Object.entries(swarmLabels(input.swarm.metadata.name, component)));
   return found
     .filter(
       ({ metadata: { labels, deletionTimestamp } }) =>
@@ -128,7 +165,11 @@ const gatewayMetadata = (swarm: StoredObject) =>
 
 function buildConfigMap(input: GatewayInput, platform: Platform): KubeObject {
   const { swarm } = input;
-  const roles = [servingRole(input, platform), ...(input.green ? [greenRole(input, platform)] : [])];
+  const roles = [
+    servingRole(input, platform),
+    ...(input.green ? [greenRole(input, platform)] : []),
+    ...(input.spec.gateway.netting ? [writerRole(input, platform)] : []),
+  ];
   const text = (role: Role) => `${JSON.stringify(configOf(input, role, platform), undefined, 2)}\n`;
   return buildManifest("ConfigMap", {
     metadata: gatewayMetadata(swarm),
@@ -136,7 +177,7 @@ function buildConfigMap(input: GatewayInput, platform: Platform): KubeObject {
   });
 }
 
-function configOf(input: GatewayInput, { ports, component }: Role, platform: Platform) {
+function configOf(input: GatewayInput, { ports, component, netting }: Role, platform: Platform) {
   const { swarm, spec } = input;
   const { name, namespace = "" } = swarm.metadata;
   const secured = platform.tlsSecret(name) !== undefined;
@@ -177,8 +218,8 @@ function configOf(input: GatewayInput, { ports, component }: Role, platform: Pla
     ...(spec.gateway.schemeReleases && { schemeReleases: spec.gateway.schemeReleases }),
     // The file may appear later. Its key signs only for institutions that have named it on the chain.
     delegateKeyFile: `${relativePath("keys")}/${delegateKey}.hex`,
-    dataDir: relativePath("data"),
-    ...(spec.gateway.netting && { netting: writerConfig(swarm, spec, platform) }),
+    ...(component === "netting-writer" && { dataDir: relativePath("data") }),
+    netting,
     metrics: { host: platform.bindAddress, port: ports.metrics },
     allowInsecureInstitutionHeader: platform.trustsCallers,
     zones: gatewayZones(input.serving.spec),
@@ -207,7 +248,7 @@ export function unpushed({ spec, shards = [] }: Pick<GatewayInput, "spec" | "sha
   return pushed.slice(maxWebhooks(shards.map((entry) => textAt(entry, "name"))));
 }
 
-/** The gateway of a release that is being proven sends nothing to banks. */
+/** Only the gateways behind the Service call banks, so that only they need the Lease and a token for it. */
 const sendsWebhooks = ({ gateway }: ValidatorSwarmSpec, component: Role["component"]) =>
   component === "gateway" && gateway.institutions.some(({ webhook }) => webhook);
 
@@ -222,7 +263,7 @@ function clientTls({ gateway: { tls } }: ValidatorSwarmSpec) {
 function buildService(input: GatewayInput, platform: Platform): KubeObject {
   const { swarm, spec } = input;
   const { name } = swarm.metadata;
-  const { ports } = servingRole(input, platform);
+  const ports = platform.gatewayPorts(gatewayName(name), spec.gateway);
   return buildManifest("Service", {
     metadata: annotated(gatewayMetadata(swarm), withAnnotationNames(spec.gateway.service.annotations)),
     spec: {
@@ -247,40 +288,34 @@ function buildDisruptionBudget({ swarm }: GatewayInput): KubeObject {
 }
 
 /** Spreads gateways over zones and nodes, so that the loss of one does not take all of them. */
-function spreadOf({ gateway, placement }: ValidatorSwarmSpec) {
+function spreadOf({ gateway, placement }: ValidatorSwarmSpec, component: Role["component"]) {
   const evenly = { maxSkew: 1, whenUnsatisfiable: "ScheduleAnyway" } as const;
   const keys = new Set([placement.topologyKey, "kubernetes.io/hostname"]);
-  return gateway.podTemplate.topologySpreadConstraints ?? [...keys].map((topologyKey) => ({ topologyKey, ...evenly }));
+  const constraints =
+    gateway.podTemplate.topologySpreadConstraints ?? [...keys].map((topologyKey) => ({ topologyKey, ...evenly }));
+  // A new pod starts beside those that it replaces. If they counted, the new ones could end up in one zone.
+  return constraints.map((each) =>
+    component === "gateway" && !("labelSelector" in each) ? { ...each, matchLabelKeys: ["pod-template-hash"] } : each,
+  );
 }
 
-/**
- * The gateways that take payments. Each keeps its records on a volume of its own, which the next pod of its name gets
- * again.
- */
-function buildServingSet(input: GatewayInput, platform: Platform): KubeObject {
+/** The gateways that take payments. An update ends a pod only once its successor is ready, and so keeps the capacity. */
+function buildServingDeployment(input: GatewayInput, platform: Platform): KubeObject {
   const { serving } = input;
-  const role = servingRole(input, platform);
-  const { gateway, storage } = serving.spec;
-  const { storageClassName = storage.storageClassName } = gateway.storage;
-  const data = {
-    accessModes: ["ReadWriteOncePod"],
-    resources: { requests: { storage: volumeSizes(serving.spec).gateway } },
-    ...(storageClassName === undefined ? {} : { storageClassName }),
-  };
-  return buildStatefulSet(
-    workloadOf(input, serving, role, platform),
+  return buildDeployment(
+    workloadOf(input, serving, servingRole(input, platform), platform),
     {
-      replicas: input.spec.hibernate ? 0 : gateway.replicas,
-      serviceName: role.name,
-      // Otherwise a gateway that cannot start would keep the others from starting, and itself from a better template.
-      podManagementPolicy: "Parallel",
-      updateStrategy: { type: "RollingUpdate" },
-      // The operator decides on the volumes when the swarm is deleted.
-      persistentVolumeClaimRetentionPolicy: { whenDeleted: "Retain", whenScaled: "Retain" },
+      replicas: input.spec.hibernate ? 0 : serving.spec.gateway.replicas,
+      strategy: { type: "RollingUpdate", rollingUpdate: { maxUnavailable: 0, maxSurge: 1 } },
     },
-    { data },
     { [revisionAnnotation]: serving.revision },
   );
+}
+
+function buildWriterSet(input: GatewayInput, platform: Platform): KubeObject {
+  const { serving, spec } = input;
+  const workload = workloadOf(input, serving, writerRole(input, platform), platform);
+  return writerSet(workload, spec, { [revisionAnnotation]: serving.revision });
 }
 
 function buildGreenDeployment(input: GatewayInput, green: GatewayRelease, platform: Platform): KubeObject {
@@ -305,10 +340,12 @@ function certificateMounts({ gateway }: ValidatorSwarmSpec, secret: string | und
   ];
 }
 
+const podNameEnv = { name: "POD_NAME", valueFrom: { fieldRef: { fieldPath: "metadata.name" } } };
+
 function workloadOf(
   { swarm, directory }: GatewayInput,
   { spec }: GatewayRelease,
-  { component, name, file, ports }: Role,
+  { component, name, file, ports, netting }: Role,
   platform: Platform,
 ): Workload {
   const swarmName = swarm.metadata.name;
@@ -321,37 +358,22 @@ function workloadOf(
     swarm,
     component,
     name,
-    annotations: restartAnnotations(spec, ungranted({ swarm, spec, directory })),
-    template: { ...spec.gateway.podTemplate, topologySpreadConstraints: spreadOf(spec) },
+    annotations: restartAnnotations(spec, ungranted({ swarm, spec, directory }), netting),
+    template: { ...spec.gateway.podTemplate, topologySpreadConstraints: spreadOf(spec, component) },
     access: spec,
     container: {
       image: spec.image ?? platform.image,
       args: ["--config", `${mountPath("config")}/${file}`],
       // Gateways decide which traces are sampled; validators follow.
-      env: [
-        ...mallocEnv,
-        ...(spec.gateway.netting || traced.length > 0 ? [podNameEnv] : []),
-        ...keyExchangeEnv(spec),
-        ...traced,
-      ],
-      ports: [
-        { name: "clients", containerPort: ports.clients },
-        { name: "metrics", containerPort: ports.metrics },
-        { name: "grpc", containerPort: ports.grpc },
-      ],
+      env: [...mallocEnv, ...(traced.length > 0 ? [podNameEnv] : []), ...keyExchangeEnv(spec), ...traced],
+      ports: Object.entries(ports).map(([name, containerPort]) => ({ name, containerPort })),
       // With the default timeout of 1 s, overload would take all gateways out of the Service at once.
       readinessProbe: { httpGet: { path: "/readyz", port: "metrics" }, periodSeconds: 1, timeoutSeconds: 5 },
       // Gives load balancers time to stop sending clients here before the process ends.
-      lifecycle: { preStop: { sleep: { seconds: 5 } } },
+      ...(component === "gateway" && { lifecycle: { preStop: { sleep: { seconds: 5 } } } }),
     },
     requests: defaultRequests(spec).gateway,
-    mounts: [
-      // The StatefulSet adds the volume. The green gateway takes no payments, so it has nothing to keep.
-      component === "gateway" ? { ...scratchMount, volumes: [] } : scratchMount,
-      configMount(gatewayName(swarmName)),
-      keys,
-      ...certificateMounts(spec, platform.tlsSecret(swarmName)),
-    ],
+    mounts: [configMount(gatewayName(swarmName)), keys, ...certificateMounts(spec, platform.tlsSecret(swarmName))],
     placements: [zonePlacement(spec)],
     // The name is fixed: an editor of the spec must not get the token of an account of their choice.
     tokenAccount: sendsWebhooks(spec, component) ? webhooksName(swarmName) : undefined,
@@ -359,9 +381,9 @@ function workloadOf(
 }
 
 /** Gateways read these settings only at their start, so a change has to change the pod template. */
-function restartAnnotations(spec: ValidatorSwarmSpec, leftOut: readonly string[]) {
+function restartAnnotations(spec: ValidatorSwarmSpec, leftOut: readonly string[], netting: Role["netting"]) {
   const settings = spec.gateway.institutions.map((each) => JSON.stringify(each));
   settings.push(...leftOut);
-  if (spec.gateway.netting) settings.push(JSON.stringify(spec.gateway.netting));
+  if (netting) settings.push(JSON.stringify(netting));
   return settings.length === 0 ? {} : { [institutionsAnnotation]: digestOf(settings.sort()) };
 }

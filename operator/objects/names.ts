@@ -142,6 +142,7 @@ export const containerOfComponent = {
   validator: "validator",
   gateway: "gateway",
   "green-gateway": "gateway",
+  "netting-writer": "gateway",
   checkpoint: "checkpoint",
   archiver: "archiver",
   exporter: "exporter",
@@ -190,7 +191,7 @@ export function identityOf({ metadata }: StoredObject): IdentityLabels | undefin
 }
 
 /** Suffixes that turn a swarm's name into that of one of its Services or certificates. */
-const suffixes = ["-peers", "-gateway", "-checkpoint", "-archive", "-export", "-operator"];
+const suffixes = ["-peers", "-gateway", "-writer", "-checkpoint", "-archive", "-export", "-operator"];
 /** Names of other swarms whose objects would have the same names as those of this one. */
 export const collidingNames = (swarm: string): readonly string[] =>
   suffixes.flatMap((end) => [`${swarm}${end}`, ...(swarm.endsWith(end) ? [swarm.slice(0, -end.length)] : [])]);
@@ -205,6 +206,8 @@ export const lockName = (swarm: string) => `${swarm}-disruption-lock`;
 export const revisionName = (swarm: string, revision: string) => `${swarm}-revision-${revision}`;
 export const gatewayName = (swarm: string) => `${swarm}-gateway`;
 export const greenGatewayName = (swarm: string) => `${swarm}-gateway-green`;
+/** The netting writer's StatefulSet and Service. */
+export const writerName = (swarm: string) => `${swarm}-writer`;
 export const peersService = (swarm: string) => `${swarm}-peers`;
 /** Secret with the operator's ed25519 seed under `key`, hexadecimal. */
 export const operatorKeySecret = (swarm: string) => `${swarm}-governance`;

@@ -62,11 +62,13 @@ export function networkPolicyObject(
 
 /** Includes the gateways that banks run themselves. */
 function gatewaysOf(swarm: string, { links }: ValidatorSwarmSpec) {
+  const hub = links?.[0]?.hub.swarm ?? swarm;
   const gateways = podsOf({ "app.kubernetes.io/name": "validator-swarm", "app.kubernetes.io/component": "gateway" });
   return [
     gateways,
     { ...namespaceWith({ [gatewaysLabel]: "true" }), ...gateways },
-    podsOf(swarmLabels(links?.[0]?.hub.swarm ?? swarm, "green-gateway")),
+    podsOf(swarmLabels(hub, "green-gateway")),
+    podsOf(swarmLabels(hub, "netting-writer")),
   ];
 }
 

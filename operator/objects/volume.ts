@@ -1,7 +1,7 @@
 /** The volume of an identity. Its keys are created on it, and their public halves recorded in its annotations. */
 
 import { memberSchema } from "../../protocol/ledger/state/genesis.ts";
-import { volumeSizes } from "../api/capacity.ts";
+import { validatorVolumeSize } from "../api/capacity.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
 import { arrayAt, isRecord, textAt } from "../kube/object-types-and-accessors.ts";
@@ -12,7 +12,6 @@ import type { IdentityLabels, Volume } from "../plan/observed-state-types.ts";
 import { type ObservedClaim, parseSize } from "../plan/storage/resize.ts";
 import { annotated, askedClassRecord, unownedMetadata } from "./metadata.ts";
 import {
-  componentOf,
   identityLabels,
   identityOf,
   keyAnnotations,
@@ -28,7 +27,7 @@ export function volumeObject(swarm: StoredObject, spec: ValidatorSwarmSpec, iden
   const { name } = swarm.metadata;
   const { storage } = spec;
   const metadata = unownedMetadata(swarm, identity.name, identityLabels(name, identity));
-  const size = volumeSizes(spec).validator;
+  const size = validatorVolumeSize(spec);
   return buildManifest("PersistentVolumeClaim", {
     metadata: annotated(metadata, { [requestedSizeAnnotation]: size, ...askedClassRecord(storage.storageClassName) }),
     spec: {
@@ -86,14 +85,12 @@ export function readClaim({ metadata, spec, status }: KubeObject): ObservedClaim
   };
 }
 
-/** The volumes of seats and gateways that are in use. That of a gateway that was scaled away may grow only once mounted. */
-export function volumesInUse(claims: readonly StoredObject[], { gateway }: ValidatorSwarmSpec): readonly BoundVolume[] {
-  return claims.flatMap((claim): readonly BoundVolume[] => {
+/** The volumes of seats that are in use. */
+export function volumesInUse(claims: readonly StoredObject[]): readonly BoundVolume[] {
+  return claims.flatMap((claim) => {
     const { name, capacity } = readClaim(claim);
-    if (capacity === undefined || claim.metadata.deletionTimestamp !== undefined) return [];
-    if (identityOf(claim)) return [{ name, capacity, sizedAs: "validatorVolume" }];
-    const serves = componentOf(claim) === "gateway" && Number(name.split("-").at(-1)) < gateway.replicas;
-    return serves ? [{ name, capacity, sizedAs: "gatewayVolume" }] : [];
+    const isInUse = capacity !== undefined && claim.metadata.deletionTimestamp === undefined;
+    return isInUse && identityOf(claim) ? [{ name, capacity }] : [];
   });
 }
 

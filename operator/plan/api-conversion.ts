@@ -2,7 +2,7 @@
 
 import { defaultParameters, parameterTable } from "../../protocol/consensus/parameters.ts";
 import type { Finding } from "../analysis/promote-or-abort-verdict.ts";
-import { volumeSizes } from "../api/capacity.ts";
+import { validatorVolumeSize } from "../api/capacity.ts";
 import { seatPrefix } from "../api/rules/seat-name-format.ts";
 import { parametersOf } from "../api/spec/consensus.ts";
 import { regionsByRole } from "../api/spec/regions.ts";
@@ -69,7 +69,7 @@ export function desiredOf(name: string, spec: ValidatorSwarmSpec, known: SpecCon
     canary: canaryOf(spec),
     allowSettlementPause: spec.disruption.allowSettlementPause,
     retainPolicy: spec.storage.retainPolicy,
-    storage: { size: parseSize(volumeSizes(spec).validator) ?? 0, storageClass: spec.storage.storageClassName },
+    storage: { size: parseSize(validatorVolumeSize(spec)) ?? 0, storageClass: spec.storage.storageClassName },
     takesTurns: true,
     paused: spec.paused,
     hibernate: spec.hibernate,

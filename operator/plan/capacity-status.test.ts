@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { computeSizing, podResources, volumeSizes } from "../api/capacity.ts";
+import { computeSizing, podResources, validatorVolumeSize } from "../api/capacity.ts";
 import { status as statusSchema, type ValidatorSwarmStatus } from "../api/status.ts";
 import { readSample } from "../api/testing/samples.ts";
 import { parseValidatorSwarm, type ValidatorSwarmSpec } from "../api/validator-swarm.ts";
@@ -30,14 +30,14 @@ test("the samples carry their rates, and the defaults carry any", () => {
   for (const spec of [sample("trial"), quickstart, production, declared, largest])
     expect(conditionOf(spec)?.status).toBe("True");
   expect(podResources(declared).validator.requests.memory).toBe("3840Mi");
-  expect([volumeSizes(quickstart).validator, volumeSizes(declared).validator]).toEqual(["20Gi", "251Gi"]);
+  expect([validatorVolumeSize(quickstart), validatorVolumeSize(declared)]).toEqual(["20Gi", "251Gi"]);
 });
 
 test("a spec that is too small keeps its values, and its condition gives the numbers", () => {
   const resources = { requests: { cpu: 1 }, limits: { memory: "2Gi" } };
   const podTemplate = { ...declared.podTemplate, resources };
   const spec = { ...declared, podTemplate, storage: { ...declared.storage, size: "200Gi" } };
-  expect([podResources(spec).validator, volumeSizes(spec).validator]).toEqual([resources, "200Gi"]);
+  expect([podResources(spec).validator, validatorVolumeSize(spec)]).toEqual([resources, "200Gi"]);
   expect(conditionOf(spec)).toMatchObject({
     status: "False",
     message:
@@ -64,7 +64,7 @@ test("the condition says when the chain's capacity and the spec's disagree", () 
 
 test("a volume counts with the size that it has reached", () => {
   const conditionWith = (gibibytes: number) => {
-    const volumes = [{ name: "data", capacity: gibibytes * 2 ** 30, sizedAs: "validatorVolume" }] as const;
+    const volumes = [{ name: "data", capacity: gibibytes * 2 ** 30 }] as const;
     const input = { spec: declared, volumes, reports: [], before: undefined, now: 0 };
     return withCapacity(statusSchema.parse({}), input).conditions[0];
   };

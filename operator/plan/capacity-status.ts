@@ -12,7 +12,6 @@ export interface BoundVolume {
   readonly name: string;
   /** Bytes that it has, whatever its claim asks for. */
   readonly capacity: number;
-  readonly sizedAs: "validatorVolume" | "gatewayVolume";
 }
 
 interface CapacityInput {
@@ -43,9 +42,9 @@ function judge(spec: ValidatorSwarmSpec, volumes: readonly BoundVolume[], capaci
       sentences.push(`Raise capacity.paymentsPerDay to the chain's ${onChain}.`);
     return { status: "False", reason: "TooSmall", message: sentences.join(" ") } as const;
   }
-  const small = volumes.find((volume) => volume.capacity < (parseSize(capacity[volume.sizedAs]) ?? 0));
+  const small = volumes.find((volume) => volume.capacity < (parseSize(capacity.validatorVolume) ?? 0));
   if (small) {
-    const message = `For ${load}, volume ${small.name} has ${formatSize(small.capacity)} and needs ${capacity[small.sizedAs]}.`;
+    const message = `For ${load}, volume ${small.name} has ${formatSize(small.capacity)} and needs ${capacity.validatorVolume}.`;
     return { status: "False", reason: "VolumeTooSmall", message } as const;
   }
   if (sharedCapacity(onChain, days).ids < sharedCapacity(paymentsPerDay, days).ids) {

@@ -8,7 +8,7 @@ import type { Action } from "./actions.ts";
 export type Preparation =
   | { readonly kind: "record-revision"; readonly revision: string }
   | { readonly kind: "create-network-policy" }
-  | { readonly kind: "delete-gateway-volumes" };
+  | { readonly kind: "delete-writer-volume" };
 
 export type Write = Action | Preparation;
 
@@ -41,7 +41,7 @@ function dependsOn(action: Action, earlier: Write): boolean {
     // A later swarm would start another chain on a volume that has outlived its genesis.
     case "delete-volume":
       return action.kind === "delete-genesis";
-    case "delete-gateway-volumes":
+    case "delete-writer-volume":
       return action.kind === "remove-finalizer";
     // Whatever follows from these is planned only once a snapshot shows them.
     case "acquire-lock":

@@ -421,11 +421,11 @@ export interface Snapshot {
 export interface Gateways {
   /** Number of gateways that the spec asks for. */
   readonly wanted: number;
-  /** Number of gateways that take payments. */
+  /** Number of gateways that take payments. The netting writer is not one of them. */
   readonly ready: number;
   /** Revision that they are made from; "" when there are none yet. */
   readonly revision: string;
-  /** Whether no gateway of another revision is left. */
+  /** Whether no gateway or netting writer of another revision is left. */
   readonly replaced: boolean;
   /** Residency zones that they run outside of, and whose institutions they refuse. */
   readonly unservedZones?: readonly string[];
@@ -435,7 +435,7 @@ export interface Gateways {
   readonly nodeLost?: boolean;
   /** Whether their Service is a load balancer without an address. */
   readonly awaitsAddress?: boolean;
-  /** Undefined before their StatefulSet exists. */
+  /** Of their Deployment and the netting writer; undefined before the Deployment exists. */
   readonly progress?: Progress | undefined;
   /** The cluster's words on why a gateway is not ready; "" when all are. */
   readonly message: string;

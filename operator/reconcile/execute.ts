@@ -3,7 +3,7 @@ import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { ensured } from "../apply/ensure-result.ts";
 import { ensureNetworkPolicy } from "../apply/networking.ts";
 import type { PerformContext } from "../apply/perform-action.ts";
-import { applyGatewayRetainPolicy } from "../apply/volume-lifecycle.ts";
+import { applyWriterRetainPolicy } from "../apply/volume-lifecycle.ts";
 import type { RunResult } from "../kube/work-queue.ts";
 import { dateAnnotation, delegateKey } from "../objects/names.ts";
 import { resubmitIntervalMs } from "../observe/governance-relay.ts";
@@ -40,7 +40,7 @@ export async function executePlan(
   const canAudit = !deleting || observed.snapshot.pods.some((pod) => !pod.deleting);
   if (observed.genesis && canAudit) await auditUserCommands(context);
   await relayDate(context, observed, updated);
-  const retained = deleting ? await applyGatewayRetainPolicy({ ...shared, claims: observed.claims }) : ensured;
+  const retained = deleting ? await applyWriterRetainPolicy({ ...shared, claims: observed.claims }) : ensured;
   refused.addResult(retained, "VolumesRefused", "ApplyRetainPolicy");
   const unrecorded = prepared.recorded.kind === "ensured" ? undefined : observed.desired.podRevision;
   const rest = isIdle ? ensured : await ensureResources(context, observed, updated, refused, unrecorded);
@@ -65,7 +65,7 @@ export async function executePlan(
   if (unrecorded !== undefined) unprepared.push({ kind: "record-revision", revision: unrecorded });
   // Where policies are refused, the swarm runs without one, and its status says so.
   if (guarded.kind === "failed" && !observed.genesis) unprepared.push({ kind: "create-network-policy" });
-  if (retained.kind !== "ensured") unprepared.push({ kind: "delete-gateway-volumes" });
+  if (retained.kind !== "ensured") unprepared.push({ kind: "delete-writer-volume" });
   const { planned } = observed;
   const round = await performActions(context, { planned, unprepared, perform: performContext, refused });
   if (round.kind === "interrupted") return { kind: "again", afterMs: 0 };

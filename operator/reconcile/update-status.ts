@@ -23,6 +23,7 @@ import { summarizeArchive } from "../plan/archive.ts";
 import { withAuditWarning } from "../plan/audit-status.ts";
 import { withCapacity } from "../plan/capacity-status.ts";
 import { explanationOf } from "../plan/explain.ts";
+import { withHistoryWarning } from "../plan/history-status.ts";
 import { summarizeDialErrors } from "../plan/unreachable-peers.ts";
 import { publishedAnchor, supersedes } from "../sites/anchor.ts";
 import { trackWaking } from "./confirm-date.ts";
@@ -57,10 +58,11 @@ export async function updateStatus(
   const last = before?.governance;
   const governance = deleting ? last : await reconcileGovernance(object, last, options.validators);
   const lastRefused = refusals.of(run.id);
-  const volumes = volumesInUse(observed.claims, observed.swarm.spec);
+  const volumes = volumesInUse(observed.claims);
   const sized = withCapacity(next, { spec: observed.swarm.spec, volumes, reports: snapshot.reports, before, now });
   const platformKey = options.platform.auditorKey;
-  const warned = withAuditWarning(sized, { spec: observed.swarm.spec, platformKey, before, now });
+  const audited = withAuditWarning(sized, { spec: observed.swarm.spec, platformKey, before, now });
+  const warned = withHistoryWarning(audited, { spec: observed.swarm.spec, before, now });
   const linked = withLinks(warned, { objects: run.objects, swarm: object, spec: observed.swarm.spec, before, now });
   const archive = observed.swarm.spec.archive && { archive: summarizeArchive(snapshot.reports) };
   const saved = withCheckpoints(

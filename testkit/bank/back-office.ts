@@ -5,7 +5,7 @@ import type { Bank } from "./bank.ts";
 import type { FeedEntry } from "./connection.ts";
 import { type Entry, OwnBooks, textIn } from "./own-books.ts";
 
-const openStatuses = ["RCVD", "ACTC", "ACSP", "PDNG"];
+const openStatuses = ["ACSP", "PDNG"];
 
 /** Returns the first reason in a pacs.002, or else its status. */
 const outcomeIn = (xml: string) =>
@@ -25,24 +25,20 @@ export class BackOffice {
     this.#bank = bank;
   }
 
-  /** Sends a document once, as far as the gateway takes it. Rejects unless it is accepted. */
+  /** Hands a document to a validator, without waiting for a block. Rejects if the gateway refuses it. */
   async send(document: string, gateway: number): Promise<void> {
-    const { status, body } = await this.#post(document, gateway);
-    assert(status === 202, `${this.bic} at gateway ${gateway}: ${status} ${body}`);
+    const { status, body } = await this.#sending(document, gateway).submit(document);
+    assert(status === 202 || status === 200, `${this.bic} at gateway ${gateway}: ${status} ${body}`);
   }
 
   /** Repeats a document of one transaction until it has a final answer. Returns `ACSC`, or the rejection's code. */
   conclude(document: string, gateway: number): Promise<string> {
     return eventually(async () => {
-      const posted = await this.#post(document, gateway);
-      if (posted.status !== 202) return outcomeIn(posted.body);
-      const path = `/messages/${textIn(document, "MsgId")}`;
-      const { status, body } = await this.#bank()
-        .at(gateway)
-        .request(path, { headers: { accept: "application/xml" } });
-      const state = textIn(body, "TxSts") ?? textIn(body, "GrpSts") ?? "";
-      assert(status === 200 && !openStatuses.includes(state), `${path} at gateway ${gateway}: ${status} ${body}`);
-      return state === "RJCT" ? outcomeIn(body) : state;
+      const { status, body } = await this.#sending(document, gateway).post(document);
+      if (status !== 200) return outcomeIn(body);
+      const state = textIn(body, "TxSts") ?? textIn(body, "GrpSts") ?? textIn(body, "StsCd") ?? body;
+      assert(!openStatuses.includes(state), `${this.bic} at gateway ${gateway}: ${body}`);
+      return state;
     });
   }
 
@@ -67,8 +63,8 @@ export class BackOffice {
     return this.#books.entries(this.#feeds.flatMap(({ entries }) => entries));
   }
 
-  #post(document: string, gateway: number) {
+  #sending(document: string, gateway: number): Bank {
     this.#books.sending(document);
-    return this.#bank().at(gateway).post(document);
+    return this.#bank().at(gateway);
   }
 }

@@ -86,9 +86,28 @@ export class Bank {
     }
   }
 
-  /** Sends an ISO 20022 document. `query` begins with `?`. */
+  /** Sends an ISO 20022 document until it has an outcome. `query` begins with `?`. */
   post(document: string, query = ""): Promise<BankResponse> {
     return this.send(`/iso20022${query}`, { body: document });
+  }
+
+  /** Like `post`, but gets an empty 202 once a validator has the document, which promises nothing. */
+  submit(document: string, query = ""): Promise<BankResponse> {
+    return this.send(`/iso20022${query}`, { body: document, headers: { prefer: "respond-async" } });
+  }
+
+  /** Returns the document's outcome: 422 if the withdrawal has won. */
+  withdraw(document: string): Promise<BankResponse> {
+    return this.send("/iso20022/withdrawals", { body: document });
+  }
+
+  /** Gives the bank's webhook a cursor in each of these feeds, without which it pushes nothing. */
+  async startWebhook(feeds: readonly string[] = ["feed", "reports"]): Promise<void> {
+    for (const feed of feeds) {
+      const path = `/institutions/${this.bic}/webhook/replay?feed=${feed}&from=0`;
+      const { status, body } = await this.send(path, { method: "POST" });
+      assert(status === 202, `${path}: ${status} ${body}`);
+    }
   }
 
   /** Returns the parsed JSON. Rejects unless the status is 200. */

@@ -24,7 +24,7 @@ export interface PayOptions {
   readonly perFile?: number;
   /** Least time between two files, by the wall clock: a swarm that saturates its host gets no less load. Default 0. */
   readonly intervalMs?: number;
-  /** Most files that await their acceptance. Default 16. */
+  /** Most files that await their outcome, which takes a block. Default 128. */
   readonly concurrency?: number;
   /** Of each payment. Default 100. */
   readonly cents?: number;
@@ -40,7 +40,7 @@ export interface PaymentFile {
   readonly xml: string;
 }
 
-const defaults = { count: 1, perFile: 1, intervalMs: 0, concurrency: 16, cents: 100, currency: "EUR" };
+const defaults = { count: 1, perFile: 1, intervalMs: 0, concurrency: 128, cents: 100, currency: "EUR" };
 
 /** Writes a pacs.008 of today with new identifiers. The banks are BICs. */
 export function paymentFile(
@@ -59,7 +59,7 @@ export function paymentFile(
 
 /** Once a gateway has refused a file, the run ends and its methods reject. */
 export class Payments {
-  /** Those sent so far, accepted or not yet. */
+  /** Those sent so far, with an outcome or not yet. */
   readonly files: PaymentFile[] = [];
   readonly #debtor: Party;
   readonly #creditor: Party;
@@ -89,7 +89,7 @@ export class Payments {
     return this.files.flatMap(({ uetrs }) => uetrs);
   }
 
-  /** Resolves when gateways have accepted this many payments; by default, all. */
+  /** Resolves when blocks have accepted this many payments; by default, all. */
   async accepted(count = this.#options.count): Promise<void> {
     const reach = async () => {
       while (this.#accepted < count) await once(this.#events, "accepted");
@@ -166,7 +166,7 @@ export class Payments {
     async function sender(): Promise<void> {
       for await (const file of files) {
         for (const { status, body } of await Promise.all(banks.map((bank) => bank.post(file.xml))))
-          assert(status === 202, `${file.messageId} was refused: ${status} ${body}`);
+          assert(status === 200, `${file.messageId} was refused: ${status} ${body}`);
         onAccepted(file);
       }
     }

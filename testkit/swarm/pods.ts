@@ -1,11 +1,10 @@
 /** Handles for the pods of a test's swarm. Each stays valid when its process, or its pod, is replaced. */
 import assert from "node:assert/strict";
-import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { ValidatorLink } from "../../cli/live/validator-status-stream.ts";
 import { kubeletLayout } from "../../devnet/kubelet/directory-layout.ts";
 import { referencesOf } from "../../devnet/kubelet/pod/spec.ts";
-import { markerFile } from "../../devnet/kubelet/volume-claims.ts";
 import type { SwarmObserver } from "../../devnet/live-swarm-state.ts";
 import { pidFilePath, readLivePid } from "../../devnet/pid-files.ts";
 import type { DevnetSite } from "../../devnet/sites/site.ts";
@@ -129,6 +128,13 @@ export class Pod {
   }
 }
 
+/** Gateways have no claim. This folder stands in for one, where a test makes a gateway a netting writer. */
+export function dataFolderOf(directory: string, pod: string): string {
+  const folder = join(directory, "data", pod);
+  mkdirSync(folder, { recursive: true });
+  return folder;
+}
+
 export class Gateway extends Pod {
   constructor(host: PodHost, ordinal: number) {
     super(host, () => `${gatewayName(host.site.name)}-${ordinal}`);
@@ -139,11 +145,16 @@ export class Gateway extends Pod {
     return `https://localhost:${this.port("clients")}`;
   }
 
-  /** Kills it unless it is held, and resolves when it is ready again: without its records, or with a `copy` of them. */
+  /** Is empty unless `configure` has made it the gateway's `dataDir`. */
+  override volume(): string {
+    return dataFolderOf(this.host.site.directory, this.name);
+  }
+
+  /** Kills it unless it is held, and resolves when it is ready again: without its journals, or with a `copy` of them. */
   async replaceVolume(copy?: string): Promise<void> {
     if (!this.host.held.has(this.name)) await this.hold();
+    rmSync(this.volume(), { recursive: true });
     const volume = this.volume();
-    for (const file of readdirSync(volume)) if (file !== markerFile) rmSync(join(volume, file), { recursive: true });
     if (copy) cpSync(copy, volume, { recursive: true });
     await this.release();
   }

@@ -28,7 +28,7 @@ test("a held gateway stays away while a killed validator returns", async () => {
   await swarm.gateway(1).hold();
   await (await swarm.leader()).restart();
   await expect(bank.request("/accounts")).rejects.toThrow(NoResponse);
-  await swarm.gateway(1).replaceVolume();
+  await swarm.gateway(1).release();
   await bank.pay(stockholm, { count: 5, perFile: 2 }).expectSettledOnce();
 });
 

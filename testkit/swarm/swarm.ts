@@ -23,7 +23,7 @@ import { waitForCondition } from "../wait.ts";
 import { afterCurrentTest, createSwarmDirectory } from "./directory.ts";
 import { deriveManifest } from "./manifests.ts";
 import { type Objects, objectsOf } from "./objects.ts";
-import { Gateway, Pod, type PodHost, Validator } from "./pods.ts";
+import { dataFolderOf, Gateway, Pod, type PodHost, Validator } from "./pods.ts";
 import { reservePorts } from "./ports.ts";
 
 /** A program's `config.json`, parsed and unchecked. */
@@ -36,7 +36,10 @@ export interface SwarmOptions extends Partial<Omit<SiteOptions, "manifest" | "di
   /** Registers `CN=BIC` for each bank. Otherwise banks without a subject share the swarm's certificate, as the CLI does. */
   readonly ownCertificates?: boolean;
   /** Sets what a manifest cannot: returns a pod's configuration, given the operator's. Called often. */
-  readonly configure?: (pod: { readonly name: string; readonly program: string }, config: Config) => object;
+  readonly configure?: (
+    pod: { readonly name: string; readonly program: string; readonly dataFolder: () => string },
+    config: Config,
+  ) => object;
   /** Options of Node for the pods of one program, such as `gateway`. */
   readonly nodeOptions?: Readonly<Record<string, readonly string[]>>;
   /** Runs in that swarm's cluster, under its operator and options, and ends with it. */
@@ -179,7 +182,7 @@ async function hostSwarm(
     portBase: options.portBase ?? resources.adopt(await reservePorts(), ({ release }) => release()).base,
     direct: !options.linked,
     programs: { ...programs, ...options.programs },
-    overrides: overridePods(held, options),
+    overrides: overridePods(held, directory, options),
   });
   resources.defer(site.close);
   hosts.set(site.cluster, { held, resources });
@@ -239,14 +242,20 @@ async function openSwarm(
   };
 }
 
-function overridePods(held: ReadonlySet<string>, { configure, nodeOptions }: SwarmOptions): PodOverrides {
+function overridePods(
+  held: ReadonlySet<string>,
+  directory: string,
+  { configure, nodeOptions }: SwarmOptions,
+): PodOverrides {
   return {
     isHeld: (pod) => held.has(pod),
     nodeOptions: (pod) => nodeOptions?.[mainContainerName(pod)] ?? [],
     configMap(pod, map) {
       const text = textAt(map["data"], "config.json");
       if (!configure || text === "") return map;
-      const config = configure({ name: pod.metadata.name, program: mainContainerName(pod) }, JSON.parse(text));
+      const { name } = pod.metadata;
+      const dataFolder = () => dataFolderOf(directory, name);
+      const config = configure({ name, program: mainContainerName(pod), dataFolder }, JSON.parse(text));
       return { ...map, data: { ...(map["data"] as JsonRecord), "config.json": JSON.stringify(config) } };
     },
   };

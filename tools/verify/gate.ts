@@ -15,7 +15,8 @@ export const gateFiles: readonly string[] = [
   "protocol/ledger/proofs/settlement-proof.slow.test.ts",
   "gateway/outcomes/idempotency.slow.test.ts",
   "gateway/submission/final-answers.slow.test.ts",
-  "gateway/submission/resubmission.slow.test.ts",
+  "gateway/submission/courier.slow.test.ts",
+  "gateway/one-authority.slow.test.ts",
   "validator/driver/driver.slow.test.ts",
 
   // Only the right keys sign, a quorum never signs two histories, and a member that signs twice is convicted.
@@ -36,7 +37,6 @@ export const gateFiles: readonly string[] = [
   "validator/driver/rejoin.slow.test.ts",
   "validator/driver/catch-up/handover-transfer.slow.test.ts",
   "archive/checkpoint/write.slow.test.ts",
-  "gateway/store/idempotency-store.slow.test.ts",
   "gateway/chain-restore.slow.test.ts",
 ];
 

@@ -256,6 +256,8 @@ describe("checkpoints", () => {
     ]);
     const [message, payment] = await awaitResult(swarm, queries, 1_000);
     expect(message).toMatchObject({ kind: "settled", outcome: undefined, rejected: 0 });
+    const many = await awaitResult(swarm, services.messages(0, [messageIdHash("b0")]), 1_000);
+    expect(many).toMatchObject([{ kind: "settled", outcome: undefined }]);
     expect(payment).toMatchObject({ kind: "settled", code: 0, record: new Uint8Array(0) });
     expect(await submitAndAwait(swarm, 3, "b0")).toMatchObject({ kind: "refused", code: "DU03" });
     // Its receiver finds it too, by either id, and no other bank does.

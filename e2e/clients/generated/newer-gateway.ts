@@ -24,7 +24,7 @@ export async function startNewerGateway(bank: Bank) {
     const sent = await text(request);
     const answer = await bank.send(url, {
       method,
-      headers: { accept: headers.accept ?? "*/*" },
+      headers: { accept: headers.accept ?? "*/*", ...(headers["prefer"] && { prefer: String(headers["prefer"]) }) },
       ...(sent && { body: sent }),
     });
     const type = answer.headers["content-type"];

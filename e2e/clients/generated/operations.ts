@@ -31,7 +31,8 @@ export async function prepareCalls(swarm: Swarm): Promise<readonly Row[]> {
   const { body, uetr, messageId } = order();
   return [
     [frankfurt, "submitFile", { body, wait: 30 }, 200],
-    [frankfurt, "submitFile", { body: order({ creditorAgent: newYork }).body }, 202],
+    [frankfurt, "submitFile", { body: order({ creditorAgent: newYork }).body, prefer: "respond-async" }, 202],
+    [frankfurt, "withdrawFile", { body }, 200],
     [frankfurt, "getFileStatus", { messageId }, 200],
     [frankfurt, "getPaymentStatus", { uetr }, 200],
     [stockholm, "getPaymentStatus", { uetr }, 200],
@@ -65,6 +66,7 @@ export async function prepareCalls(swarm: Swarm): Promise<readonly Row[]> {
     [stockholm, "getOpenApi", {}, 200],
 
     [frankfurt, "submitFile", { body: order({ creditorIban: "SE0050000000058398257466" }).body }, 422],
+    [frankfurt, "withdrawFile", { body: order().body }, 422],
     [frankfurt, "submitFile", { body: "<Letter/>" }, 400],
     [frankfurt, "getPaymentStatus", { uetr: randomUUID() }, 404],
     [stockholm, "readFeed", { bic: stockholm, from: "no cursor" }, 400],

@@ -1,6 +1,6 @@
 /** The sample banks against responses that a real gateway does not give on demand. */
 import { randomUUID } from "node:crypto";
-import { mkdtempSync, readFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync } from "node:fs";
 import { createServer, type RequestListener, type ServerResponse } from "node:http";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
@@ -38,11 +38,11 @@ const page = (xml: string, kind?: string): Answer => json(200, { entries: [entry
 
 /** Starts a gateway that gives these answers in turn, and then reports a gap. Its feed `requests` stays silent. */
 async function script(command: Command, ...answers: Answer[]) {
-  const requests: { from: string | null; body: string }[] = [];
+  const requests: { path: string; from: string | null; body: string }[] = [];
   const bank = await serveWith(command, async (request, response) => {
     const { pathname, searchParams } = new URL(request.url ?? "", "http://gateway");
     if (pathname.endsWith("/requests")) return;
-    requests.push({ from: searchParams.get("from"), body: await text(request) });
+    requests.push({ path: pathname, from: searchParams.get("from"), body: await text(request) });
     (answers.shift() ?? gap)(response);
   });
   return { requests, ...bank };
@@ -73,6 +73,19 @@ describe.each(samples)("the bank in %s", (_language, command) => {
     expect(await run(...pay)).toMatchObject({ code: 0, stdout: expect.stringMatching(/^\S{36} ACSC\n$/) });
     expect(requests).toEqual(Array(unknowns.length + 1).fill(requests[0]));
     expect(requests[0]?.body.match(/<\/Nm>| & /g)).toEqual(["</Nm>", "</Nm>"]);
+  });
+
+  test("keeps a file without an outcome, until it is resent or withdrawn", async () => {
+    const noVerdict = json(403, { status: 403, detail: "the certificate is revoked" });
+    const reasons = [{ code: "DS02", message: "withdrawn" }];
+    const withdrawn = json(422, { status: "RJCT", time, reasons, payments: [] });
+    const { books, requests, run } = await script(command, noVerdict, noVerdict, withdrawn);
+    const sent = (await run(...pay)).stdout.trim();
+    expect(await run("resend", sent)).toMatchObject({ code: 1 });
+    expect(await run("withdraw", sent)).toMatchObject({ code: 0, stdout: `${sent} RJCT DS02 withdrawn\n` });
+    const [first] = requests;
+    expect(requests).toEqual([first, first, { ...first, path: "/iso20022/withdrawals" }]);
+    expect(readdirSync(books)).toEqual([]);
   });
 
   test("prints why its file was refused", async () => {

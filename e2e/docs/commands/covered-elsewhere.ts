@@ -39,6 +39,7 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "swarm bank statement": "e2e/payments/schemes/statements.e2e.ts",
   "swarm bank webhook replay": "e2e/payments/webhooks.e2e.ts",
   "swarm bank webhook status": "e2e/payments/webhooks.e2e.ts",
+  "swarm bank withdraw": "cli/payments/submit.slow.test.ts",
   "swarm chain confirm-date": "e2e/retention/age/long-gap.e2e.ts",
   "swarm console": "e2e/kubernetes/plugin/commands.ts",
   "swarm governance approve-keys": "e2e/faults/rollouts/key-approval.e2e.ts",

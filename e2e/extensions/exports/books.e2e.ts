@@ -11,6 +11,7 @@ import { type ExporterProcess, startExporterProcess } from "../../../exporter/te
 import { forgeries } from "../../../exporter/testing/forgeries.ts";
 import { allocatorEnv } from "../../../operator/objects/pod.ts";
 import { newReference } from "../../../protocol/ledger/testing/chain.ts";
+import { holdAndDecide, payments, settle, submit } from "../../../testkit/bank/signed-payments.ts";
 import { peakResidentBytes } from "../../../testkit/process-stats.ts";
 import { scenario, step, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { type PostgresServer, startPostgres } from "../../../testkit/servers/postgres.ts";
@@ -26,7 +27,6 @@ import { eventually } from "../../../testkit/wait.ts";
 import { bundleInto } from "../../../tools/image/bundle.ts";
 import { type Fabric, startFabric } from "./fabric-harness.ts";
 import { type Kafka, startKafka } from "./kafka-harness.ts";
-import { holdAndDecide, payments, settle, submit } from "./traffic.ts";
 
 /** The long run goes beyond the first era of 4,096 blocks. */
 const { total, blocks, kills } = sized({

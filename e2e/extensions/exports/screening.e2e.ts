@@ -113,16 +113,15 @@ const file = order([unlisted, similar, "Ilsabet Tundrakova", listed]);
 const inOutage = order([unlisted]);
 
 const screened = step(
-  "a file's payments are cleared, held and refused, and the gateway keeps each verdict",
+  "a file's payments are cleared, held and refused, and every gateway has a refusal's verdict",
   async () => {
     expect(await send(0, file.xml)).toBe("ACSC PDNG PDNG RR04");
-    const { verdicts } = await officer.at(0).get(`/desk/verdicts?messageId=${file.messageId}`);
-    expect(verdicts).toMatchObject(
-      ["refuse", "hold", "hold", "clear"].map((verdict) => ({ verdict, listVersion: expect.any(String) })),
-    );
+    const { verdicts } = await officer.at(1).get(`/desk/verdicts?messageId=${file.messageId}`);
+    const references = { listVersion: expect.any(String), caseReference: expect.any(String) };
+    expect(verdicts).toMatchObject([{ uetr: file.uetrs[3], verdict: "refuse", ...references }]);
     const { details, screening } = await holdOf(file.uetrs[1]);
     expect(details).toContain(similar);
-    expect(screening.caseReference).toBe(verdicts[2].caseReference);
+    expect(screening).toMatchObject({ verdict: "hold", ...references });
     const alone = order([`${unlisted} und Zorvath Quillonek`]);
     expect(await send(1, alone.xml)).toBe("RR04");
     expect((await officer.at(1).get(`/desk/verdicts?messageId=${alone.messageId}`)).verdicts).toMatchObject([
@@ -145,7 +144,7 @@ scenario("only the debtor's desk decides, and the creditor is not notified", asy
 });
 
 const interrupted = step(
-  "with the service and a gateway's volume gone, nothing clears, and retries meet their holds",
+  "with the service gone and a gateway restarted, nothing clears, and retries meet their holds",
   async () => {
     await screened();
     await killService();
@@ -154,10 +153,10 @@ const interrupted = step(
       body: expect.stringContaining("screening service"),
     });
     expect(await send(0, inOutage.xml)).toBe("PDNG");
-    await swarm.gateway(0).replaceVolume();
+    await swarm.gateway(0).restart();
     for (const gateway of [0, 1] as const) {
-      expect(outcomesIn((await payer.at(gateway).post(file.xml)).body)).toBe("ACTC ACTC ACTC RR04");
-      expect(await send(gateway, inOutage.xml)).toMatch(/^(PDNG|ACTC)$/);
+      expect(outcomesIn((await payer.at(gateway).post(file.xml)).body)).toBe("ACSC PDNG PDNG RR04");
+      expect(await send(gateway, inOutage.xml)).toBe("PDNG");
     }
     expect(await swarmHolds(0, "list")).toMatch(/(outage.*){3}OVERDUE/s);
     expect(await payer.balance()).toBe(900_00);
@@ -172,7 +171,7 @@ const decided = step(
     const [first, second] = [await holdOf(file.uetrs[1]), await holdOf(file.uetrs[2])];
     const released = await swarmHolds(0, "release", first.pendingId);
     expect(released).toMatch(/^Released by CN=officer-7 .* settled/);
-    await swarm.gateway(0).replaceVolume();
+    await swarm.gateway(0).restart();
     expect(await swarmHolds(0, "decision", first.pendingId)).toBe(released);
     expect(await swarmHolds(1, "release", first.pendingId)).toBe(released);
     expect(await swarmHolds(1, "reject", second.pendingId)).toContain("review-rejected");
@@ -217,7 +216,7 @@ const retried = step("after the list has changed, a retry neither reads as refus
   await advised();
   setList([{ schema: "Person", name: [unlisted] }]);
   expect(await send(1, order([unlisted]).xml)).toBe("RR04");
-  expect(outcomesIn((await payer.at(1).post(file.xml)).body)).toBe("ACTC ACTC ACTC RR04");
+  expect(outcomesIn((await payer.at(1).post(file.xml)).body)).toBe("ACSC ACSC MS03 RR04");
   expect(await send(1, writeFile({ messageId: "COPY", payments: file.payments.slice(0, 2) }))).toBe("DU03 DU03");
   expect(await payer.balance()).toBe(600_00);
 });

@@ -66,7 +66,7 @@ scenario(
     await swarm.gateway(A).replaceVolume();
     for (const [file, answer] of [
       [mixed, "ACSC AB03"],
-      [whole, "400"],
+      [whole, "410"],
       [misrouted, "AG01"],
     ] as const)
       for (const copy of [file, ordinaryCopy(file)]) expect(await clients[A].pay(copy)).toBe(answer);

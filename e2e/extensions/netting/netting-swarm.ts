@@ -86,11 +86,11 @@ function agentOf(pod: Pod, settings: Partial<AgentSettings>) {
 }
 
 /** Gives each bank a writer of its own, as at its site. The fourth gateway is the first bank's, and the delegate. */
-const separateWriters: NonNullable<SwarmOptions["configure"]> = ({ name }, config) => {
+const separateWriters: NonNullable<SwarmOptions["configure"]> = ({ name, dataFolder }, config) => {
   const ordinal = Number(name.at(-1));
   const own = { ...config, institutions: [config.institutions[ordinal % 3]], webhookLease: undefined };
   if (ordinal === 3) return { ...own, netting: { writerUrl: `https://127.0.0.1:${writerPort(0)}` } };
-  return { ...own, netting: { port: writerPort(ordinal) }, delegateKeyFile: undefined };
+  return { ...own, netting: { port: writerPort(ordinal) }, dataDir: dataFolder(), delegateKeyFile: undefined };
 };
 
 /** Shares a swarm with a prefunded group. `institutions`: of `spec.gateway`. `accounts`: as for `threeBanks`. */

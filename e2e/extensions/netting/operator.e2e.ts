@@ -105,17 +105,23 @@ const settled = step("one cycle is co-signed, two are proven, and the auditor op
   await expect(audit("other.key")).rejects.toThrow("not the key of the auditor");
 });
 
-scenario("with `spec.gateway.netting`, the second gateway pays by both routes through the first", async () => {
+scenario("with `spec.gateway.netting`, a gateway pays by both routes through the writer", async () => {
   await settled();
   const swarm = await shared();
   await swarm.patchSpec({ gateway: { replicas: 2, netting: {} } });
   await swarm.gateway(1).ready();
+  await eventually(async () =>
+    expect(await swarm.objects.list(persistentVolumeClaims, "netting-writer")).toHaveLength(1),
+  );
+  await eventually(async () =>
+    expect(await swarm.gateway(1).metric("gateway_netting_writer_ready", `bic="${banks[1]}"`)).toBe(1),
+  );
   const replica = clientOf(swarm.bank(banks[1]!).at(1));
   // The bank's prefunding is what it has received.
   const netted = payment(2, "1.00");
   for (const [route, one, outcome] of [
     ["netted", netted, "ACSP"],
-    ["ordinary", payment(2, "2.00"), "ACTC"],
+    ["ordinary", payment(2, "2.00"), "ACSC"],
     ["ordinary", netted, "DU03"],
   ] as const) {
     expect(await replica.pay(fileOf(1, [one], route))).toBe(outcome);

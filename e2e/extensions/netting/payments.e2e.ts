@@ -113,13 +113,14 @@ const expectExactlyOnce = () =>
   });
 
 const firstCycle = step("a co-signed cycle settles HTTP and gRPC payments, with feeds and webhooks", async () => {
+  await clients[B].bank.startWebhook(["netting"]);
   const file = await pay(A, first, replica);
   await pay(B, [payment(C, "11.00")]);
   const session = connect(`https://localhost:${swarm.gateway(A).port("grpc")}`, clients[A].bank.tls);
   const streamed = payment(B, "3.00");
   expect((await openSubmission(session).ask({ id: "1", xml: fileOf(A, [streamed]) })).xml).toContain("<TxSts>ACSP");
   paid[A]!.push(streamed);
-  expect(await replica.pay(fileOf(A, [ordinary], "ordinary"))).toBe("ACTC");
+  expect(await replica.pay(fileOf(A, [ordinary], "ordinary"))).toBe("ACSC");
   expect(await clients[A].pay(file)).toBe("ACSP ACSP");
   expect(await replica.pay(fileOf(A, first))).toBe("DUPL DUPL");
   expect(await replica.pay(fileOf(A, first, "ordinary"))).toBe("400");
@@ -265,8 +266,7 @@ scenario("nor does it if the agent is down, and holds a payment that the copy la
   await agent.pod.hold("SIGTERM");
   await restore();
   // This gateway signs as the delegate.
-  expect(await replica.pay(fileOf(A, [forgotten], "ordinary"))).toBe("ACTC");
-  await replica.reaches(forgotten, "ACSC");
+  expect(await replica.pay(fileOf(A, [forgotten], "ordinary"))).toBe("ACSC");
   paidOpenly.push(forgotten);
   await agent.start();
   await pay(A, [reserved]);
@@ -318,8 +318,8 @@ scenario("prefunded money returns if the agent never does", async () => {
       xml: expect.stringContaining("AB03"),
     }),
   );
-  expect(await clients[B].pay(fileOf(B, [stranded], "ordinary"))).toBe("ACTC");
-  await clients[B].reaches(stranded, "ACSC");
+  expect(await clients[B].pay(fileOf(B, [stranded], "ordinary"))).toBe("ACSC");
+  expect(await clients[B].status(stranded)).toBe("ACSC");
 });
 
 scenario("no single amount or UETR is on a validator's disk, and no customer on the agent's", async () => {

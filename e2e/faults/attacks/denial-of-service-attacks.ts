@@ -81,7 +81,7 @@ export const attacks: Readonly<Record<string, Attack>> = {
     const file = buildAttackerFile(settlingFiles[0]!, maxFileBytes / 3, "UNREAD");
     const [answer] = (await once(startUpload(target).end(file), "response")) as [IncomingMessage];
     answer.resume();
-    if (answer.statusCode !== 202) throw new Error(`the file whose report is to stay unread got ${answer.statusCode}`);
+    if (answer.statusCode !== 200) throw new Error(`the file whose report is to stay unread got ${answer.statusCode}`);
     const dial = () => {
       const socket = connectTls({ host, port: gateway.clients, ca, ...certificates.attacker });
       return pipelineRequests(socket, "/messages/UNREAD", 8);
@@ -96,7 +96,7 @@ export const attacks: Readonly<Record<string, Attack>> = {
   },
   ...grpcAttacks,
   // Runs last, because its payments keep settling after the uploads stop.
-  [LARGEST_FILES]: async (target) => void uploadForever(target, settlingFiles, [202]),
+  [LARGEST_FILES]: async (target) => void uploadForever(target, settlingFiles, [202], { prefer: "respond-async" }),
 };
 
 /** Pipelines `count` requests and never reads the responses. */
@@ -113,12 +113,12 @@ const clientOf = ({ gateway, ca, certificates }: Target) => ({
   ...certificates.attacker,
 });
 
-const startUpload = (target: Target) =>
+const startUpload = (target: Target, headers = {}) =>
   request({
     ...clientOf(target),
     method: "POST",
     path: "/iso20022",
-    headers: { "content-type": "application/xml" },
+    headers: { "content-type": "application/xml", ...headers },
   }).on("error", () => {});
 
 /** Just below the largest file that gateways accept, bytes. */
@@ -132,11 +132,12 @@ async function uploadForever(
   target: Target,
   kinds: readonly (typeof LARGE_FILES)[string][],
   statuses = refusals,
+  headers = {},
 ): Promise<never> {
   const processed = expectStep("large files answered");
   for (let at = 0; ; at++) {
     const file = buildAttackerFile(kinds[at % kinds.length]!, maxFileBytes, `ILL-${process.pid}-${at}`);
-    const sent = startUpload(target);
+    const sent = startUpload(target, headers);
     const closed = new Promise((resolve) => sent.once("close", resolve));
     sent.on("response", (response) => statuses.includes(response.resume().statusCode ?? 0) && processed());
     sent.end(file);

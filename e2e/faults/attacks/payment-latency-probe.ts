@@ -60,7 +60,7 @@ const openHttp: OpenTransport = async ({ gateway, ca, certificates }, onReport, 
     const post = request({ ...at, method: "POST", path: "/iso20022", headers: { "content-type": "application/xml" } });
     const [answer] = (await once(post.end(body), "response")) as [IncomingMessage];
     answer.resume();
-    if (answer.statusCode !== 202) throw new Error(`a payment was refused: ${answer.statusCode}`);
+    if (answer.statusCode !== 200) throw new Error(`a payment was refused: ${answer.statusCode}`);
   }
   return { submit, close: () => void follow.destroy() };
 };

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { expect, onTestFinished } from "vitest";
 import { sourcesImage } from "../../../devnet/kubelet/images.ts";
 import type { ValidatorSwarmStatus } from "../../../operator/api/status.ts";
-import { deployments, statefulSets } from "../../../operator/kube/kinds.ts";
+import { deployments } from "../../../operator/kube/kinds.ts";
 import { gatewayName, greenGatewayName } from "../../../operator/objects/names.ts";
 import { brokenReleases, buildReleaseImage, nextRelease } from "../../../testkit/releases/builds.ts";
 import { scenario, useSwarm } from "../../../testkit/scenario.ts";
@@ -21,7 +21,7 @@ const shared = useSwarm("quickstart", { rollout: { strategy: "BlueGreen", shadow
 /** Waits until the templates have these images: first the gateways that take payments, then the green one. */
 function expectGatewayImages({ objects, name }: Swarm, images: readonly string[]): Promise<void> {
   return eventually(async () => {
-    const serving = await objects.get(statefulSets, gatewayName(name));
+    const serving = await objects.get(deployments, gatewayName(name));
     const green = (await objects.list(deployments)).find(({ metadata }) => metadata.name === greenGatewayName(name));
     expect(JSON.stringify([serving["spec"], green?.["spec"]]).match(/(?<="image":")[^"]+/g)).toEqual(images);
   });

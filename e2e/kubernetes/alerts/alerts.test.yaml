@@ -302,16 +302,16 @@ tests:
         eval_time: 13m
         exp_alerts: [{ exp_labels: { swarm: b/q, seat: ann, severity: critical }, exp_annotations: { summary: The volume of ann of b/q fills up, description: "It has room for 400B more, and then stops voting. The other volumes hold the same blocks.", runbook_url: "/d/swarm-runbooks?viewPanel=194716&section=volumefillingup" } }]
 
-  - name: a gateway's volume fills up
+  - name: the netting writer's volume fills up
     interval: 30s
     input_series:
-      - { series: 'gateway_volume_free_ratio{swarm="b/q",pod="q-gateway-0"}', values: 0.17x9 0.05x20 }
-      - { series: 'gateway_volume_free_ratio{swarm="b/q",pod="q-gateway-1"}', values: 0.17x29 }
+      - { series: 'gateway_volume_free_ratio{swarm="b/q",pod="q-writer-0"}', values: 0.17x9 0.05x20 }
+      - { series: 'gateway_volume_free_ratio{swarm="b/r",pod="r-writer-0"}', values: 0.17x29 }
     alert_rule_test:
-      - { alertname: GatewayVolumeFillingUp, eval_time: 9m30s }
-      - alertname: GatewayVolumeFillingUp
+      - { alertname: NettingVolumeFillingUp, eval_time: 9m30s }
+      - alertname: NettingVolumeFillingUp
         eval_time: 10m
-        exp_alerts: [{ exp_labels: { swarm: b/q, pod: q-gateway-0, severity: critical }, exp_annotations: { summary: The volume of q-gateway-0 of b/q fills up, description: "5% of its capacity is free. A gateway with a full volume takes no payments.", runbook_url: "/d/swarm-runbooks?viewPanel=340270&section=gatewayvolumefillingup" } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, pod: q-writer-0, severity: critical }, exp_annotations: { summary: The volume of q-writer-0 of b/q fills up, description: "5% of its capacity is free. With a full volume, the netting writer takes no payments.", runbook_url: "/d/swarm-runbooks?viewPanel=330166&section=nettingvolumefillingup" } }]
 
   - name: screening fails, finds a participant, and a hold grows old
     interval: 30s
@@ -358,18 +358,19 @@ tests:
         eval_time: 11m
         exp_alerts: [{ exp_labels: { swarm: b/q, bic: B, severity: warning }, exp_annotations: { summary: The netting store of B at b/q fills up, description: "Above 60 %, the writer takes no netted payments.", runbook_url: "/d/swarm-runbooks?viewPanel=389207&section=nettingstorefillingup" } }]
 
-  - name: a gateway cannot record files, and webhooks stall
+  - name: webhooks stop, stall and lose their sender
     interval: 30s
     input_series:
-      - { series: 'gateway_store_writable{swarm="b/q",pod="q-gateway-0"}', values: 1x9 0x30 }
+      - { series: 'gateway_webhook_stopped{swarm="b/q",bic="QSWADEFFXXX",feed="reports"}', values: 0x9 1x30 }
+      - { series: 'gateway_webhook_stopped{swarm="b/q",bic="QSWADEFFXXX",feed="feed"}', values: 0x40 }
       - { series: 'gateway_webhook_lag_blocks{swarm="b/q",bic="QSWADEFFXXX"}', values: 0x9 900x30 }
       - { series: 'gateway_webhook_sender{swarm="b/q",pod="q-gateway-0"}', values: 1x9 0x30 }
       - { series: 'gateway_webhook_sender{swarm="b/q",pod="q-gateway-1"}', values: 0x40 }
     alert_rule_test:
-      - { alertname: GatewayStoreUnwritable, eval_time: 6m }
-      - alertname: GatewayStoreUnwritable
-        eval_time: 8m
-        exp_alerts: [{ exp_labels: { swarm: b/q, pod: q-gateway-0, severity: critical }, exp_annotations: { summary: q-gateway-0 of b/q cannot record files, description: "It answers new files with 503. Its volume is full or failing.", runbook_url: "/d/swarm-runbooks?viewPanel=690375&section=gatewaystoreunwritable" } }]
+      - { alertname: WebhookStopped, eval_time: 9m }
+      - alertname: WebhookStopped
+        eval_time: 11m
+        exp_alerts: [{ exp_labels: { swarm: b/q, bic: QSWADEFFXXX, feed: reports, severity: warning }, exp_annotations: { summary: 'The webhook of QSWADEFFXXX at b/q needs a cursor for "reports"', description: "Nothing of that feed is pushed until the bank says where to continue.", runbook_url: "/d/swarm-runbooks?viewPanel=251991&section=webhookstopped" } }]
       - { alertname: WebhookStalled, eval_time: 14m }
       - alertname: WebhookStalled
         eval_time: 16m

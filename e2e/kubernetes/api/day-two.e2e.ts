@@ -64,7 +64,7 @@ beforeAll(async () => {
     trialKeys: true,
     archive: null,
     storage: { size: "1Gi", storageClassName: "fixed" },
-    gateway: { storage: { size: "1Gi" } },
+    gateway: { netting: { storage: { size: "1Gi" } } },
     disruption: { allowSettlementPause: true },
   });
   manifest = JSON.stringify(swarm);
@@ -99,26 +99,33 @@ describe("volumes", () => {
     ...new Set((await claimsOf(component)).map(({ requested }) => formatSize(requested))),
   ];
 
-  scenario("a size that the class cannot give is quoted and withdrawn: seats, gateways, checkpoints", async () => {
-    const sizes = (size: string) => ({
-      storage: { size },
-      gateway: { storage: { size } },
-      checkpoints: { everyBlocks: 1_000_000, destination: { pvc: { size, storageClassName: "fixed" } } },
-    });
-    await patchSpec(sizes("1Gi"));
-    const checkpoint = { apiVersion: "validatorswarm.io/v1alpha1", kind: "SwarmCheckpoint", metadata: { name: "one" } };
-    await suite.kubectl(
-      ["-n", namespace, "create", "-f", "-"],
-      JSON.stringify({ ...checkpoint, spec: { swarm: name } }),
-    );
-    await eventually(async () => expect((await claimsOf()).filter(({ capacity }) => capacity)).toHaveLength(6));
-    await kubectl("delete", "swarmcheckpoint", "one");
-    const refused = ["-0-g1", "-gateway-0", "-checkpoints"].map((claim) => `${claim} cannot be resized to 2Gi`);
-    await changeAndRead(sizes("2Gi"), ...refused, "must support resize", "set it back to 1Gi");
-    const quoted = messagesOf(watcher.status()!);
-    await changeAndRest(sizes("1Gi"));
-    return quoted;
-  });
+  scenario(
+    "a size that the class cannot give is quoted and withdrawn: seats, the netting writer, checkpoints",
+    async () => {
+      const sizes = (size: string) => ({
+        storage: { size },
+        gateway: { netting: { storage: { size } } },
+        checkpoints: { everyBlocks: 1_000_000, destination: { pvc: { size, storageClassName: "fixed" } } },
+      });
+      await patchSpec(sizes("1Gi"));
+      const checkpoint = {
+        apiVersion: "validatorswarm.io/v1alpha1",
+        kind: "SwarmCheckpoint",
+        metadata: { name: "one" },
+      };
+      await suite.kubectl(
+        ["-n", namespace, "create", "-f", "-"],
+        JSON.stringify({ ...checkpoint, spec: { swarm: name } }),
+      );
+      await eventually(async () => expect((await claimsOf()).filter(({ capacity }) => capacity)).toHaveLength(6));
+      await kubectl("delete", "swarmcheckpoint", "one");
+      const refused = ["-0-g1", "-writer-0", "-checkpoints"].map((claim) => `${claim} cannot be resized to 2Gi`);
+      await changeAndRead(sizes("2Gi"), ...refused, "must support resize", "set it back to 1Gi");
+      const quoted = messagesOf(watcher.status()!);
+      await changeAndRest(sizes("1Gi"));
+      return quoted;
+    },
+  );
 
   scenario("seats move to another class one at a time, and the status counts them", async () => {
     const counts = new Set<number>();
@@ -135,11 +142,11 @@ describe("volumes", () => {
     expect(mostSuccessors).toBeLessThanOrEqual(2);
     const classes = async (component: Component) => (await claimsOf(component)).map(({ storageClass }) => storageClass);
     await eventually(async () => expect(await classes("validator")).toEqual(Array(4).fill("expandable")));
-    expect(await classes("gateway")).toEqual(["fixed"]);
+    expect(await classes("netting-writer")).toEqual(["fixed"]);
 
-    const gatewaysOn = (storageClassName: string | null) => ({ gateway: { storage: { storageClassName } } });
-    await changeAndRead(gatewaysOn("expandable"), 'keeps its StorageClass "fixed"', "--cascade=orphan");
-    await changeAndRest(gatewaysOn(null));
+    const writerOn = (storageClassName: string | null) => ({ gateway: { netting: { storage: { storageClassName } } } });
+    await changeAndRead(writerOn("expandable"), 'keeps its StorageClass "fixed"', "--cascade=orphan");
+    await changeAndRest(writerOn(null));
   });
 
   scenario("an accepted request that the storage cannot meet is withdrawn, and a real shrink is answered", async () => {

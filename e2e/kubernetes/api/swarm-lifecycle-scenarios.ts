@@ -10,7 +10,6 @@ import {
   pods,
   secrets,
   services,
-  statefulSets,
   swarmCheckpoints,
 } from "../../../operator/kube/kinds.ts";
 import { arrayAt, type Kind, numberAt, textAt } from "../../../operator/kube/object-types-and-accessors.ts";
@@ -85,7 +84,7 @@ export function defineLifecycleScenarios(suite: Suite<PlaneForDevnet>, directory
   scenario("kubectl scale to 7 while the operator is killed, and back while two operators lead", testScaling);
   scenario("a disk is lost, another identity takes the seat and its port on the nodes", testDiskLoss);
   scenario("validators get more memory while they run", testResize);
-  scenario("gateways move to another port, and have volumes of their own", () => testGateways(defer));
+  scenario("gateways move to another port, and have no volumes", () => testGateways(defer));
   scenario("an idle operator writes only its lease, even with a non-canonical spec", () => testIdleOperator(suite));
   scenario("scheduled checkpoints: read over mutual TLS, restored, the oldest deleted", testCheckpoints);
   scenario("inherited labels reach every object and go again, and no validator restarts", testInheritedMetadata);
@@ -174,13 +173,12 @@ async function testGateways(defer: (cleanup: () => unknown) => void): Promise<vo
   defer(release);
   await patchSpec({ gateway: { port, replicas: 2 } });
   await eventually(async () => {
-    const set = await swarm.objects.get(statefulSets, gatewayName(name));
+    const set = await swarm.objects.get(deployments, gatewayName(name));
     expect(mainContainer(Object(set["spec"]).template)).toHaveProperty("ports.0.containerPort", port);
     const observedGeneration = set.metadata.generation;
     expect(set["status"]).toMatchObject({ observedGeneration, updatedReplicas: 2, availableReplicas: 2 });
   }, 115_000);
-  const claims = await swarm.objects.list(persistentVolumeClaims, "gateway");
-  expect(claims.map(({ status }) => textAt(status, "phase"))).toEqual(["Bound", "Bound"]);
+  expect(await swarm.objects.list(persistentVolumeClaims, "gateway")).toEqual([]);
 }
 
 /** A spec that the server normalizes: it drops empty fields and canonicalizes quantities. */

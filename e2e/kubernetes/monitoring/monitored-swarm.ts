@@ -59,7 +59,7 @@ async function sendFiles(swarm: Swarm, signal: AbortSignal): Promise<void> {
     const payments = [{ uetr: randomUUID() }, { uetr: randomUUID(), currency: "XTS" }];
     const body = writeFile({ messageId: `MONITORED-${n}`, payments });
     // Requests fail during faults, and while the gateway is replaced. If all did, the panels would have no data.
-    await Promise.try(() => bank.request("/iso20022", { body })).catch(() => {});
+    await Promise.try(() => bank.request("/iso20022", { body, headers: { prefer: "respond-async" } })).catch(() => {});
     await delay(500);
   }
 }

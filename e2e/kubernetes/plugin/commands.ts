@@ -91,8 +91,7 @@ export function defineCommandScenarios(suite: Suite<PlaneForDevnet>, directory: 
     symlinkSync(join(root, "cli/main.ts"), join(directory, "bin/kubectl-swarm"));
     await applyQuickstart(suite, directory, defer);
     await suite.kubectl(["wait", "--for=condition=Ready", "vsw/quickstart", "--timeout=10m"]);
-    await suite.kubectl(["wait", "--for=create", "pod/quickstart-gateway-0", "--timeout=10m"]);
-    await suite.kubectl(["wait", "--for=condition=Ready", "pod/quickstart-gateway-0", "--timeout=10m"]);
+    await suite.kubectl(["wait", "--for=condition=Available", "deployment/quickstart-gateway", "--timeout=10m"]);
     await serveKubeletApi(suite, defer);
   });
   const pay = lazy(async () => {

@@ -124,7 +124,7 @@ scenario("kubectl shows release and stage, a short description without faults, a
     ROLLOUT: "Idle",
   });
   const unmet = watcher.status()?.conditions.filter(({ status }) => status !== "True");
-  expect(unmet?.map(({ type }) => type)).toEqual(["Reconciling"]);
+  expect(unmet?.map(({ type }) => type)).toEqual(["Reconciling", "HistoryKept"]);
   expect(await kubectl(["explain", "vsw.spec.rollout.strategy"])).toMatch(/Default:\s+`Rolling`/);
   // A validator that started first has been refused by the others, and says so until it dials again.
   await watcher.waitFor("all validators are connected", patienceMs, ({ unreachablePeers }) => !unreachablePeers);

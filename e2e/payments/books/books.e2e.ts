@@ -58,7 +58,7 @@ const traded = step("2,000 operations through kills, a suspension, a weekend and
   await moveTo(114, 7, 8);
   expect(swarm.bank(newYork).failovers, "the kills were felt").toBeGreaterThan(0);
 
-  const reports = [...operations.responses];
+  const reports = operations.answers.map(({ body }) => body);
   for (const bic of banks) {
     const feeds = await Promise.all(["feed", "reports", "netting"].map((name) => swarm.bank(bic).feed(name)));
     own.set(bic, operations.books.get(bic)!.entries(feeds.flat()));

@@ -8,6 +8,7 @@ import { lazy, useLogDirectory, useSwarm } from "../../../testkit/scenario.ts";
 import { createAgent } from "../../../testkit/swarm/extensions.ts";
 import { oneGovernor } from "../../../testkit/swarm/governance.ts";
 import { agentPort, groupOf } from "../../../testkit/swarm/netting-group.ts";
+import type { SwarmOptions } from "../../../testkit/swarm/swarm.ts";
 import { banks, threeBanks } from "../../../testkit/swarm/three-banks.ts";
 import { eventually } from "../../../testkit/wait.ts";
 
@@ -21,7 +22,11 @@ export async function repeat(times: number, work: (at: number) => Promise<unknow
 }
 
 /** `accounts`: as for `threeBanks`. Each bank also has an empty account `reserve`. `spec`: further fields. */
-export function useDeskSwarm(accounts: Readonly<Record<string, object>>, spec: object = {}) {
+export function useDeskSwarm(
+  accounts: Readonly<Record<string, object>>,
+  spec: object = {},
+  options: SwarmOptions = {},
+) {
   const directory = useLogDirectory("books-");
   const shiftFile = join(directory, "clock-shift");
   writeFileSync(shiftFile, "0");
@@ -34,7 +39,7 @@ export function useDeskSwarm(accounts: Readonly<Record<string, object>>, spec: o
   const shared = useSwarm(
     "quickstart",
     { genesis: chain, gateway: { replicas: 2, netting: {} }, archive: { intervalSeconds: 1 }, ...spec },
-    { env },
+    { ...options, env },
   );
   let shiftMs = 0;
   return lazy(async () => {
@@ -50,13 +55,13 @@ export function useDeskSwarm(accounts: Readonly<Record<string, object>>, spec: o
     return {
       swarm,
       now: () => Date.now() + shiftMs,
-      /** Resolves when both gateways have a block of that time, ms since the Unix epoch. */
+      /** Resolves when all gateways have a block of that time, ms since the Unix epoch. */
       async moveClocksTo(time: number): Promise<void> {
         shiftMs = time - Date.now();
         writeFileSync(shiftFile, String(shiftMs));
         const timeAt = async (gateway: number) =>
           Date.parse((await swarm.bank(banks[0]!).at(gateway).get("/accounts")).time);
-        for (const gateway of [0, 1])
+        for (const gateway of swarm.gateways().keys())
           await eventually(async () => expect(await timeAt(gateway)).toBeGreaterThanOrEqual(time));
       },
     };

@@ -1,5 +1,6 @@
 /** What three banks do in a day, at random. */
 import { randomUUID } from "node:crypto";
+import { setTimeout as delay } from "node:timers/promises";
 import {
   newId,
   type Original,
@@ -11,6 +12,7 @@ import {
 } from "../../../gateway/testing/follow-up-documents.ts";
 import { writeDecision, writeStatusRequest } from "../../../gateway/testing/instant-fixtures.ts";
 import { writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
+import type { BankResponse } from "../../../testkit/bank/connection.ts";
 import { euros, OwnBooks } from "../../../testkit/bank/own-books.ts";
 import { stockholm } from "../../../testkit/swarm/manifests.ts";
 import { banks } from "../../../testkit/swarm/three-banks.ts";
@@ -52,10 +54,16 @@ export function quoteOf({ uetr, transactionId, version }: Transfer): Original {
   return { ...(version && { messageId: "NOTPROVIDED", version }), ...(random(3) > 0 ? { uetr } : { transactionId }) };
 }
 
+/** A document's answer that asks for no retry. */
+export interface Answered extends BankResponse {
+  readonly from: string;
+  readonly document: string;
+}
+
 export class Operations {
   readonly books = new Map(banks.map((bic) => [bic, new OwnBooks()]));
   readonly transfers: Transfer[] = [];
-  readonly responses: string[] = [];
+  readonly answers: Answered[] = [];
   /** The open business day, and the next, YYYY-MM-DD. */
   days: readonly [string, string] = ["", ""];
   /** It only recalls. */
@@ -68,16 +76,17 @@ export class Operations {
   }
 
   /** Begins at a random gateway, and ends with an answer. */
-  async #send(from: string, document: string): Promise<void> {
+  async #send(from: string, document: string, path = "/iso20022"): Promise<void> {
     this.books.get(from)!.sending(document);
     this.#documents.push({ from, document });
     const bank = this.#desk.swarm.bank(from);
     const first = await bank
-      .at(random(2))
-      .request("/iso20022", { body: document })
+      .at(random(this.#desk.swarm.gateways().length))
+      .request(path, { body: document })
       .catch(() => undefined);
-    const { status, body } = first && ![429, 503].includes(first.status) ? first : await bank.post(document);
-    this.responses.push(body);
+    const answer = first && ![429, 503].includes(first.status) ? first : await bank.send(path, { body: document });
+    const { status, body } = answer;
+    this.answers.push({ ...answer, from, document });
     if (status >= 500 || /FF01|CH1[67]|CH21/.test(body)) throw new Error(`${status} ${body} for ${document}`);
   }
 
@@ -123,6 +132,9 @@ export class Operations {
     };
     const instant = "$&<PmtTpInf><LclInstrm><Cd>INST</Cd></LclInstrm></PmtTpInf>";
     const resent = pick(this.#documents);
+    const withdraw = (sender: string, document: string) => this.#send(sender, document, "/iso20022/withdrawals");
+    const race = (document: string, ...transfers: Transfer[]) =>
+      Promise.all([delay(random(40)).then(() => pay(document, ...transfers)), withdraw(from, document)]);
     await pick([
       single,
       single,
@@ -140,6 +152,8 @@ export class Operations {
       () => giveBack(1).then(recall),
       () => unlessSuspended(earlier.to, writeRecallAnswer(quoteOf(earlier), back)),
       () => this.#send(earlier.from, writeStatusRequest({ uetr: earlier.uetr })),
+      () => race(writeTransfers(file, time, date, random(3) === 0), ...file),
+      () => (resent ? withdraw(resent.from, resent.document) : single()),
       () => (resent ? unlessSuspended(resent.from, resent.document) : single()),
     ])();
   }

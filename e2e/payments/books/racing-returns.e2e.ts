@@ -120,6 +120,6 @@ step("500 more race after validators have forgotten the payments and those retur
     expect((await swarm.validator(0).settlement.findPayments(request)).heights).toEqual([0n]),
   );
   // It has not seen the first returns, so only the archive can tell it of them.
-  await swarm.gateway(1).replaceVolume();
+  await swarm.gateway(1).restart();
   return race();
 });

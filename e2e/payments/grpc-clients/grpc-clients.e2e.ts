@@ -47,8 +47,8 @@ async function expectToSettle(program: string, ...args: readonly string[]): Prom
   };
   await expect(pay("<")).rejects.toThrow("OUTCOME_DECLINED");
   const output = await pay(xml);
-  const repeated = await pay(xml.replace(`<MsgId>${messageId}`, `<MsgId>2-${messageId.slice(2)}`));
-  expect(repeated, "the report on this attempt, not on the earlier one").toContain("<Cd>DU03<");
+  const copy = xml.replace(`<MsgId>${messageId}`, `<MsgId>2-${messageId.slice(2)}`);
+  await expect(pay(copy)).rejects.toThrow(/OUTCOME_REJECTED.*<Cd>DU03</s);
   for (const expected of [/^OUTCOME_ACCEPTED\n/, ...uetrs, settled]) expect(output).toMatch(expected);
 }
 

@@ -169,11 +169,11 @@ const firstDay = lazy(async () => {
 
 for (const [at, hours] of [27, 72, 110].entries())
   phase(
-    `resends after ${hours} hours, with an empty volume`,
+    `resends after ${hours} hours, at a gateway that has just started`,
     ["ACSC", "DU03", hours === 27 ? "AM04" : "DT05"],
     async () => {
       await moveClocksTo(hours);
-      await swarm.gateway(at % 2).replaceVolume();
+      await swarm.gateway(at % 2).restart();
       await resendOriginals(sized({ usual: 120, long: 230 }));
       await sendRacingPairs(20, generateFile);
       expect(await remembersFirstDay()).toEqual([true, true, true, true]);
@@ -188,7 +188,7 @@ if (isLong)
     async () => {
       await moveClocksTo(140);
       await expect.poll(remembersFirstDay, { timeout: 30_000 }).toEqual([false, false, false, false]);
-      await swarm.gateway(1).replaceVolume();
+      await swarm.gateway(1).restart();
       await resendOriginals(180);
       await sendRacingPairs(20, generateFile);
     },

@@ -1,17 +1,14 @@
 /** The banks of the suite: they send files, ask for statuses, read their feeds, and record all that they are told. */
-import { sleepScaled } from "../../../lib/testing/cpu-speed-clock.ts";
 import type { BankResponse, FeedEntry } from "../../../testkit/bank/connection.ts";
 import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 import { banks, openingBalance } from "../../../testkit/swarm/three-banks.ts";
 import type { Answer, Delivery, Observations } from "./oracle.ts";
 import { createFile, type Payment, type PaymentFile, statusRequestXml, toXml } from "./payment-files.ts";
 
-const retryMs = 100;
-
 /** Gateways are named by their index in the swarm. */
 export class RecordingBanks {
   readonly answers: Answer[] = [];
-  /** Requests that have no final answer yet, with their last response. */
+  /** Requests that have no answer yet. */
   readonly waiting = new Map<object, string>();
   private readonly deliveries: Delivery[] = [];
   private readonly lastEntries = new Map<string, FeedEntry>();
@@ -32,16 +29,13 @@ export class RecordingBanks {
     const xml = toXml(file);
     if (!this.firstContents.has(id)) this.firstContents.set(id, xml);
     if (this.firstContents.get(id) !== xml) this.reusedIds.add(id);
-    const first = await this.request(gateway, from, "/iso20022", xml);
-    const final = first.status === 202 ? await this.request(gateway, from, `/messages/${messageId}`) : first;
-    for (const response of new Set([first, final]))
-      for (const { payment } of entries) {
-        const verdict = verdictOf(response, payment);
-        const request = `${messageId} (${how}) at gateway ${gateway}: ${response.body}`;
-        if (response === final || verdict !== "ACTC")
-          this.answers.push({ payment, verdict, messageId, isSubmission: true, time: this.now(), request });
-      }
-    return entries.every(({ payment }) => verdictOf(final, payment) === "ACSC");
+    const response = await this.request(gateway, from, "/iso20022", xml);
+    const request = `${messageId} (${how}) at gateway ${gateway}: ${response.body}`;
+    for (const { payment } of entries) {
+      const verdict = verdictOf(response, payment);
+      this.answers.push({ payment, verdict, messageId, isSubmission: true, time: this.now(), request });
+    }
+    return entries.every(({ payment }) => verdictOf(response, payment) === "ACSC");
   }
 
   /** Asks about a file's last payment in every way, as its sender and as its receiver. */
@@ -87,17 +81,12 @@ export class RecordingBanks {
     }
   }
 
-  /** Repeats a request while its status is not final. */
   private async request(gateway: number, bank: string, path: string, xml?: string): Promise<BankResponse> {
     const request = { headers: { accept: "application/json, */*" }, ...(xml && { body: xml }) };
-    for (let last = "no response"; ; await sleepScaled(retryMs)) {
-      this.waiting.set(request, `${bank} ${path} at gateway ${gateway}: ${last}`);
-      const response = await this.swarm.bank(bank).at(gateway).send(path, request);
-      last = response.body;
-      if (response.status === 200 && /"status":"AC(TC|SP)"/.test(last)) continue;
-      this.waiting.delete(request);
-      return response;
-    }
+    this.waiting.set(request, `${bank} ${path} at gateway ${gateway}`);
+    const response = await this.swarm.bank(bank).at(gateway).send(path, request);
+    this.waiting.delete(request);
+    return response;
   }
 }
 
@@ -111,6 +100,5 @@ function verdictOf({ status, body }: BankResponse, { id }: Payment): string {
   const payments: { endToEndId?: string }[] = report.payments ?? [];
   const own = payments.find(({ endToEndId = id }) => endToEndId === id) ?? (payments.length === 0 ? report : {});
   if (own.status !== "RJCT") return String(own.status);
-  const reason = own.reason ?? report.reasons?.[0];
-  return reason?.message.includes("no longer known") ? "no longer known" : String(reason?.code);
+  return String((own.reason ?? report.reasons?.[0])?.code);
 }

@@ -27,7 +27,6 @@ export async function collectGatewayOutputs(
       listen: { port: 0 },
       validators: swarm.validators,
       institutions,
-      dataDir: join(folder, "data"),
       allowInsecureInstitutionHeader: true,
     },
     () => NOW,
@@ -42,17 +41,21 @@ export async function collectGatewayOutputs(
     written.set(name, [...(written.get(name) ?? []), xml]);
   };
   for (const [at, file] of buildInputFiles(random, mutated).entries()) {
-    const headers = { "x-institution": BANKS[0], "content-type": "application/xml", accept: "application/xml" };
-    const post = () => fetchChecked(`${base}/iso20022`, { method: "POST", headers, body: file });
-    const first = await post();
-    // An earlier file with its id may still wait for a block.
-    const answer = first.status === 503 ? await swarm.settle(NOW).then(post) : first;
-    collect(await answer.text());
-    if (at % 100 === 50) await swarm.settle(NOW);
+    // Some files wait for a block in which their bank has no funds, and are reported only in the feed.
+    const isUnfunded = at % 100 > 50 && at % 100 <= 60;
+    swarm.settlesAtOnce = isUnfunded ? "awaited" : "all";
+    const headers = {
+      "x-institution": BANKS[0],
+      "content-type": "application/xml",
+      accept: "application/xml",
+      ...(isUnfunded && { prefer: "respond-async" }),
+    };
+    const answer = await fetchChecked(`${base}/iso20022`, { method: "POST", headers, body: file });
+    if (answer.status !== 202) collect(await answer.text());
     if (at % 100 === 60) await swarm.settleUnfunded(NOW);
   }
   const last = await swarm.settle(NOW);
-  await until(() => last.messages.length === 0 || gateway.store.height >= last.height);
+  await until(() => last.messages.length === 0 || gateway.recent.height >= last.height);
   for (const bic of BANKS)
     for (const feed of ["feed", "reports"]) for (const { xml } of await readWholeFeed(base, bic, feed)) collect(xml);
 

@@ -54,7 +54,7 @@ export async function startBanks(directory: string, banks: readonly Bank[]) {
     close: swarm.close,
     /** Sends a document, and returns its final outcome. */
     async send(bic: string, xml: string, at = 0): Promise<string> {
-      const open = /^(ACTC|ACSP|PDNG)$/;
+      const open = /^(ACSP|PDNG)$/;
       let outcome = outcomeIn(await post(bic, xml, at));
       const id = /<(?:\w+:)?(?:MsgId|Id)>(?!NONREF)([^<]+)/.exec(xml.replace(/<BizMsgIdr>(?=.*NONREF)/s, "<Id>"))?.[1];
       const ask = async () => (outcome = outcomeIn(await call(bic, `/messages/${id}`, at)));

@@ -111,15 +111,17 @@ const returned = step("a return is refused above its original, and says when it 
   expect(await banks.send(stockholm, returning("ABOVE", "1000000.01"))).toBe("AM09");
   expect(await banks.send(stockholm, returning("DOLLARS", "1.00", { EUR: "USD" }))).toBe("AM09");
   const ofCover = { [stockholm]: newYork, [SAMPLE_UETR]: COVER_UETR, "pacs.008": "pacs.009", EUR: "USD" };
-  expect(await banks.send(newYork, returning("COVER", "48000.01", ofCover))).toBe("AM09");
+  expect(await banks.send(newYork, returning("MIXED", "1.00", ofCover))).toBe("AG09");
+  const quoted = { ...ofCover, "EndToEndId>FIRST-PAYMENT": "EndToEndId>COVER-1" };
+  expect(await banks.send(newYork, returning("COVER", "48000.01", quoted))).toBe("AM09");
   const twice = returning("TWO", "600000.00", { ">1<": ">2<" }).replace(
     /<TxInf>.*<\/TxInf>/,
     (one) => one + one.replace("TWO", "2"),
   );
   for (const xml of [twice, `${twice}\n`])
-    expect(await banks.post(stockholm, xml)).toMatch(/PART.*ACTC<\/TxSts><\/Tx.*AM09/);
+    expect(await banks.post(stockholm, xml)).toMatch(/PART.*ACSC<\/TxSts>.*AM09/);
   expect(await banks.post(stockholm, returning("OLD", "7.00", { [SAMPLE_UETR]: randomUUID() }))).toMatch(
-    /ACTC.*no original payment is known/,
+    /ACSC.*no original payment is known/,
   );
   await expectBalances(stockholm, [100_149_993, 0, 100e6]);
 });
@@ -197,9 +199,9 @@ const profiles = step("banks with the profiles SCT Inst, FedNow and T2 get their
     [fedNow, "ACSC", "ACSC", /head\.001\.001\.02.*<To>.*071000013.*<MsgId>\d{8}021150706.*<Cd>FDN</],
     [target, "ACSC", "ACSC", /head\.001\.001\.04.*<BizMsgIdr>D.*<MsgId>NONREF<.*<Cd>TGT</],
   ] as const) {
-    const own = { [stockholm]: bic, [SAMPLE_UETR]: randomUUID() };
+    const own = { [stockholm]: bic, [SAMPLE_UETR]: randomUUID(), FIRST: bic };
     for (const name of ["first-payment", "camt.056"])
-      expect(await banks.send(frankfurt, sample(name, { ...own, FIRST: bic }).replace("RECALL-1", bic))).toBe("ACSC");
+      expect(await banks.send(frankfurt, sample(name, own).replace("RECALL-1", bic))).toBe("ACSC");
     expect(await banks.send(bic, returning("ONE", "1.00", own))).toBe(settled);
     expect(await banks.send(bic, returning("TWO", "1.00", own), 1)).toBe(second);
     const liquidity = sample("camt.050", { "FIRST-LIQUIDITY": "NONREF" });
@@ -217,9 +219,9 @@ scenario("a decision that is sent twice settles once, and its payment is a known
     [sepa, "ACCP", "AM02"],
     [fedNow, "ACSC", "AM09"],
   ] as const) {
-    const own = { [stockholm]: bic, [SAMPLE_UETR]: randomUUID() };
+    const own = { [stockholm]: bic, [SAMPLE_UETR]: randomUUID(), FIRST: `NOW-${bic}` };
     const [before = 0, ...others] = await banks.balances(bic);
-    const outcome = banks.send(frankfurt, instantSample({ ...own, FIRST: `NOW-${bic}` }));
+    const outcome = banks.send(frankfurt, instantSample(own));
     await expect.poll(() => banks.feed(bic, "requests"), patience).toHaveLength(1);
     const REQUEST = /<MsgId>(\w+)/.exec((await banks.feed(bic, "requests"))[0]!.xml)![1]!;
     for (const at of [1, 0])
@@ -268,9 +270,12 @@ const fedwire = step("two banks with the Fedwire profile exchange each of its me
 
   const scheduled = fresh();
   await banks.post(payer, fedwireSample("first-payment", 15, { ...scheduled, "Dt>2026-11-23": `Dt>${day(10)}` }));
-  expect(await banks.send(payer, fedwireSample("camt.056", 16, { ...scheduled, "FIRST-PAYMENT": imad(15) }))).toBe(
-    "CNCL",
-  );
+  expect(
+    await banks.send(
+      payer,
+      fedwireSample("camt.056", 16, { ...scheduled, "MsgId>FIRST-PAYMENT": `MsgId>${imad(15)}` }),
+    ),
+  ).toBe("CNCL");
   await expectFeed(payee, "pacs.008 pacs.009 camt.056 pacs.008 pacs.008");
   await expectFeed(payer, "camt.029 pacs.004 pacs.004");
 });

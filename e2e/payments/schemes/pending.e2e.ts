@@ -58,7 +58,7 @@ async function hold({ uetr = randomUUID() as string, attempt = 0, ageMs = 0 } = 
   const messageId = newId();
   const transactionId = uetr.slice(4);
   const document = writeInstant({ messageId, payments: [{ uetr, transactionId }] }, Date.now() - ageMs);
-  expect(await answerTo(payer, document)).toBe("ACTC");
+  expect(await answerTo(payer, document)).toBe("PDNG");
   return { uetr, messageId, transactionId, document, request: await payee.entry("requests", uetr, attempt) };
 }
 
@@ -93,11 +93,9 @@ test("a held payment is pending everywhere, and settles on the bank's yes at any
   expect((await payee.entry("reports", uetr)).xml).toContain(`<OrgnlMsgId>${request.messageId}<`);
   const { xml, height } = await payee.entry("feed", uetr);
   expect(xml).toContain("Erika Mustermann");
-  expect(await Promise.all([payer, payerElsewhere, payee].map((bank) => eventsAt(bank, uetr)))).toEqual([
-    "received held settled",
-    "held settled",
-    "held settled",
-  ]);
+  expect(await Promise.all([payer, payerElsewhere, payee].map((bank) => eventsAt(bank, uetr)))).toEqual(
+    Array(3).fill("held settled"),
+  );
   const { header, records } = await eventually(async () => {
     const { range } = await swarm.validator(0).settlement.getBlockRange({ fromHeight: BigInt(height) });
     return Object(decodeRange(range)).value.blocks[0].messages[0].signed;
@@ -245,7 +243,7 @@ test("a report names the business date, and a recall of a settled payment is del
   const { businessDate } = (await payer.get("/accounts")).accounts[0];
   expect(businessDate).not.toBe(date);
   expect((await payer.entry("reports", settled.uetr)).xml).toContain(`<FctvIntrBkSttlmDt><Dt>${businessDate}<`);
-  expect((await payer.post(writeRecall(settled))).status).toBe(202);
+  expect((await payer.post(writeRecall(settled))).status).toBe(200);
   await eventually(async () =>
     expect((await payee.feed("feed")).filter(({ xml }) => xml.includes("FIToFIPmtCxlReq"))).toMatchObject([
       { xml: expect.stringContaining(settled.uetr) },
@@ -253,13 +251,13 @@ test("a report names the business date, and a recall of a settled payment is del
   );
 });
 
-test("a gateway with an empty volume has the open requests, the outcomes and the same feeds", async () => {
+test("a gateway that has just started has the open requests, the outcomes and the same feeds", async () => {
   const refused = await hold();
   await payee.post(writeDecision({ ...refused.request, reason: "AC04" }));
   const uetr = randomUUID();
   await payerElsewhere.post(writeInstant({ messageId: newId(), payments: [{ uetr }] }).replace(SEPA, ""));
   const request = await payee.entry("requests", uetr);
-  await swarm.gateway(0).replaceVolume();
+  await swarm.gateway(0).restart();
   expect(await payeeElsewhere.entry("requests", uetr)).toEqual({ ...request, cursor: expect.any(String) });
   expect(await payeeElsewhere.feed("requests")).toHaveLength(1);
   expect(await answerTo(payeeElsewhere, writeDecision(request, refused.request))).toBe("ACSC AC04");

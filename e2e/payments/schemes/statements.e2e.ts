@@ -49,10 +49,7 @@ async function pay(from: string, given: readonly TestPayment[], edit = (xml: str
   const group = { messageId: randomUUID().slice(4), creationTime: new Date().toISOString(), instructingAgent: from };
   const answer = await swarm.bank(from).post(edit(writeFile({ ...group, payments })), "?wait=30");
   expect(answer.status, answer.body).toBe(200);
-  // A large file's response does not wait.
-  const status = async () => (await call(from, `/messages/${group.messageId}`)).body;
-  await expect.poll(status, patience).not.toMatch(/ACTC|ACSP/);
-  return status();
+  return (await call(from, `/messages/${group.messageId}`)).body;
 }
 
 const closedDay = step(

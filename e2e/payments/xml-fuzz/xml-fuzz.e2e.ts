@@ -22,7 +22,7 @@ import { generatePaymentDocument, payee, payer } from "./payment-generator.ts";
 import { findChangedElements } from "./xml-diff.ts";
 
 /** Documents that are sent at the same time. */
-const senders = 8;
+const senders = 16;
 /** Messages for violations of a schema: no valid document may be refused with one. */
 const schemaErrorPattern =
   /not well-formed|out of order|not admitted (here|between)|too often|its alternative|empty or longer|none of|have the form|no such (date|time)/;
@@ -55,7 +55,7 @@ beforeAll(async () => {
   writeFileSync(turns, "");
   const left = documents.values();
   await Promise.all(Array.from({ length: senders }, () => sendDocuments(bank, left)));
-  const accepted = documents.filter(({ response }) => /<GrpSts>(ACTC|PART)</.test(response)).length;
+  const accepted = documents.filter(({ response }) => /<GrpSts>(ACSC|PDNG|PART)</.test(response)).length;
   await eventually(async () => {
     reports = (await bank.feed("reports")).map(({ xml }) => xml);
     expect(reports.length).toBeGreaterThanOrEqual(accepted);

@@ -19,7 +19,7 @@ import { saveCredentials } from "../../../devnet/sites/site.ts";
 import { deriveSalts } from "../../../gateway/chain/institution-keys.ts";
 import { sleepScaled, startStopwatch } from "../../../lib/testing/cpu-speed-clock.ts";
 import { utcDayOf } from "../../../lib/utc-day.ts";
-import { configMaps, persistentVolumeClaims, secrets } from "../../../operator/kube/kinds.ts";
+import { configMaps, secrets } from "../../../operator/kube/kinds.ts";
 import { replaceAnnotation } from "../../../operator/objects/names.ts";
 import { decodeSignedDay } from "../../../protocol/audit/daily/signed-day.ts";
 import { creditBundle } from "../../../protocol/codec/payment-message.ts";
@@ -87,7 +87,7 @@ const firstDelivery = ({ to }: Payment, gateway: number) =>
   ask(to, gateway, `/institutions/${to}/feed?from=0&wait=30&limit=1`).then(({ entries }) => entries[0]);
 
 async function submit({ from, xml }: Payment, gateway: number): Promise<void> {
-  expect(await swarm.bank(from).at(gateway).post(xml)).toMatchObject({ status: 202 });
+  expect(await swarm.bank(from).at(gateway).post(xml)).toMatchObject({ status: 200 });
 }
 
 async function settle(payment: Payment, gateway: number): Promise<void> {
@@ -196,8 +196,7 @@ const firstDay = step("day 0: three payments, whose IBANs the search finds only 
   for (const [gateway, payment] of [first, ...erased].entries()) await settle(payment, gateway);
   for (const [name, question] of Object.entries(questions)) answers[name] = await question(0);
   const holderOf = (path: string) => /(?:eu|us|ap)-[a-z]+|archive(?:-eu)?/.exec(path)?.[0] ?? path;
-  // A gateway may have overwritten its copy already.
-  const holders = (paths: string[]) => new Set(paths.filter((path) => !path.includes("-gateway-")).map(holderOf));
+  const holders = (paths: string[]) => new Set(paths.map(holderOf));
   await eventually(async () =>
     expect((await findIbans(erased)).map(holders)).toEqual([
       new Set(["archive-eu", "eu-north", "eu-west"]),
@@ -246,15 +245,9 @@ const oldAge = step(`to day ${lastDay}, on certificates that the operator has re
   }
 });
 
-const aged = step("every gateway gets an empty volume", async () => {
+const aged = step("every gateway is restarted", async () => {
   await oldAge();
-  const claims = () => readdirSync(swarm.view.layout.volumes).filter((name) => name.includes("-gateway-"));
-  expect(claims()).toHaveLength(3);
-  await swarm.patchSpec({ gateway: { replicas: 0 } });
-  for (const claim of claims()) await swarm.objects.delete(persistentVolumeClaims, claim);
-  await eventually(() => expect(claims()).toEqual([]));
-  await swarm.patchSpec({ gateway: { replicas: 3 } });
-  for (const gateway of gateways) await swarm.gateway(gateway).ready();
+  for (const gateway of gateways) await swarm.gateway(gateway).restart();
   await swarm.waitForStatus("the new gateways are steady", isSteady);
 });
 

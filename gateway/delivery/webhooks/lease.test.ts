@@ -35,7 +35,7 @@ function createCluster() {
       return cluster.lease;
     }
     async function send(until: AbortSignal) {
-      cluster.events.push(`${name} starts at ${records.get("feed")?.revision ?? "the head"}`);
+      cluster.events.push(`${name} starts at ${records.get("feed")?.revision ?? "no cursor"}`);
       await once(until, "abort");
       cluster.events.push(`${name} stops`);
     }
@@ -61,7 +61,7 @@ async function startTwo() {
   await pass(1);
   a.records.set("feed", recordAt(7));
   await pass(2);
-  expect(cluster.events.splice(0)).toEqual(["a starts at the head"]);
+  expect(cluster.events.splice(0)).toEqual(["a starts at no cursor"]);
   return { cluster, a, b };
 }
 
@@ -104,7 +104,7 @@ test("a sender that reaches no validator hands over to a gateway that does", asy
   expect(cluster.events).toEqual(["a stops", "b starts at 7"]);
 });
 
-test("a sender that has started without a cursor takes the one that another gateway kept", async () => {
+test("a sender that took a chain for a new one takes the cursor that another gateway kept", async () => {
   const cluster = createCluster();
   const sender = cluster.start("new", new Map([["feed", recordAt(90, -2_000)]]));
   await pass(5);
@@ -135,7 +135,7 @@ test("constant replays at another gateway neither unseat the sender nor keep a d
 test("the records of 500 banks fit a Lease, and those with many lanes keep the oldest", () => {
   const lanes = Array.from({ length: 30 }, (_, at) => `.${at}-${10 ** 15 + at}`).join("");
   const record = { cursor: `0123abcd-${10 ** 16}${lanes}`, epoch: -Date.now(), revision: 10 ** 10 };
-  const records = new Map(Array.from({ length: 1_500 }, (_, at) => [`QSWADEF${at}/chain-reports`, record]));
+  const records = new Map(Array.from({ length: 1_500 }, (_, at) => [`QSWADEF${at}/reports`, record]));
   const text = encodeRecords(records, 240_000);
   expect(text.length).toBeLessThanOrEqual(240_000);
   const cursors = Array.from(decodeRecords(text).values(), ({ cursor }) => cursor);

@@ -10,6 +10,7 @@ import { listenLocally } from "../../../lib/testing/free-port.ts";
 import { failWith } from "../../../testkit/virtual-time/lying-proxy.ts";
 import { harness, WEBHOOK_SECRET } from "../../testing/harness.ts";
 import { writeFile } from "../../testing/pacs008-fixtures.ts";
+import { startPushing, startWebhookServer } from "../../testing/webhook-server.ts";
 import { postWebhook, signWebhook } from "./post.ts";
 import { RecordFile } from "./records.ts";
 
@@ -47,7 +48,7 @@ test("a delivery is signed, has the credentials of its URL, and gets more time a
   });
   await it.post(writeFile());
   await it.restart({ submitTimeoutMs: 500 }, url.replace("//", "//bank:s%40fe@"));
-  await it.settle();
+  await startPushing(it.base);
   await expect
     .poll(async () => (await it.get("/metrics")).text(), { timeout: 20_000 })
     .toContain('{result="delivered"} 1');
@@ -71,14 +72,18 @@ test("nothing is sent after a redirect or without a secret, and a failure has it
   expect(paths).toEqual(["/307", "/404"]);
 });
 
-test("an entry that is erased before its delivery is counted as skipped", async () => {
-  await it.restart({}, await listen((_, response) => response.end()));
-  it.swarm.forgePrivate = failWith("erased", Code.FailedPrecondition);
+test("an entry that is erased before its delivery is pushed as such, so that the bank hears of it", async () => {
+  const pushed = Promise.withResolvers<object>();
+  const { url, close } = await startWebhookServer(({ data }) => {
+    pushed.resolve(data);
+    return 204;
+  });
+  onTestFinished(close);
   await it.post(writeFile());
-  await it.settle();
-  await expect
-    .poll(async () => (await it.get("/metrics")).text(), { timeout: 20_000 })
-    .toContain('{result="skipped"} 1');
+  it.swarm.forgePrivate = failWith("erased", Code.FailedPrecondition);
+  await it.restart({}, url);
+  await startPushing(it.base);
+  expect(await pushed.promise).toMatchObject({ kind: "erased", height: 1, from: "QSWADEFFXXX" });
 });
 
 test("cursors that cannot be read are not replaced by new ones", async () => {

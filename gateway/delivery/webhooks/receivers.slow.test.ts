@@ -7,7 +7,12 @@ import { harness, until } from "../../testing/harness.ts";
 import { writeHeld } from "../../testing/instant-fixtures.ts";
 import { fetchChecked, readWholeFeed } from "../../testing/openapi-client.ts";
 import { longestRemittance, uetrAt, writeFile } from "../../testing/pacs008-fixtures.ts";
-import { startWebhookServer, type WebhookAnswer, type WebhookCall } from "../../testing/webhook-server.ts";
+import {
+  startPushing,
+  startWebhookServer,
+  type WebhookAnswer,
+  type WebhookCall,
+} from "../../testing/webhook-server.ts";
 
 const it = harness({ euro: { confirmInstant: true } });
 const [honest, hostile, , payee] = BANKS;
@@ -19,13 +24,13 @@ async function pay(bic: string, count = 1, { after = "", write = writeFile as ty
   const uetrs = Array.from({ length: count }, () => uetrAt(++paid));
   const payments = uetrs.map((uetr) => ({ uetr, amount: "0.01", debtorAgent: bic, after }));
   const file = write({ messageId: `F-${paid}`, instructingAgent: bic, payments });
-  expect((await it.post(file, { "x-institution": bic })).status).toBe(202);
-  await it.settle();
+  expect((await it.post(file, { "x-institution": bic })).status).toBe(200);
+  await it.caughtUp();
   return uetrs;
 }
 
-/** Gives the payee a webhook. `taken` has the requests that it has answered with 204. */
-async function receive(answer: WebhookAnswer, settings = {}) {
+/** Gives the payee a webhook without a cursor. `taken` has the requests that it has answered with 204. */
+async function configure(answer: WebhookAnswer, settings = {}) {
   const taken: WebhookCall[] = [];
   const server = await startWebhookServer(async (call, response) => {
     const status = await answer(call, response);
@@ -40,9 +45,19 @@ async function receive(answer: WebhookAnswer, settings = {}) {
   return { taken, restart, close: server.close, uetrs: () => taken.flatMap(({ data }) => data.uetrs) };
 }
 
+async function receive(answer: WebhookAnswer, settings = {}) {
+  const bank = await configure(answer, settings);
+  await startPushing(it.base);
+  return bank;
+}
+
 const read = async (path: string) => (await it.get(path, payee)).json();
 const status = () => read(`/institutions/${payee}/webhook`);
 const feedStatus = async () => (await status()).feeds[0];
+const stoppedMetric = async (feed = "feed") =>
+  (await (await it.get("/metrics")).text()).match(
+    `\ngateway_webhook_stopped{bic="${payee}",feed="${feed}",shard=""} (.)`,
+  )?.[1];
 async function replay(query: string, headers = {}): Promise<number> {
   const request = { method: "POST", headers: { "x-institution": payee, ...headers } };
   return (await fetchChecked(`${it.base}/institutions/${payee}/webhook/replay?${query}`, request)).status;
@@ -137,7 +152,7 @@ test("a refused entry whose block is pruned delays only its sender, also after a
   await expect.poll(async () => (await feedStatus()).lastError.reason, patiently).toContain("no longer kept");
   passed.push(...(await pay(honest)));
   await expect.poll(bank.uetrs, patiently).toEqual(passed);
-  await expect.poll(feedStatus, patiently).toMatchObject({ state: "behind", backlog: { entries: 1 } });
+  await expect.poll(feedStatus, patiently).toMatchObject({ state: "stopped", backlog: { entries: 1 } });
   expect((await feedStatus()).cursor).toContain(".");
 });
 
@@ -214,9 +229,7 @@ test("the status of a webhook that is down has the reason, and nothing of its UR
   await pay(honest);
   await pay(honest, 1, { write: writeHeld });
   const error = { reason: "ECONNREFUSED", from: honest };
-  await expect
-    .poll(status, patiently)
-    .toMatchObject({ feeds: [{ lastError: error }, {}, {}], lastRequestError: error });
+  await expect.poll(status, patiently).toMatchObject({ feeds: [{ lastError: error }, {}], lastRequestError: error });
   expect(JSON.stringify(await status())).not.toMatch(/hunter2|127\.0/);
 });
 
@@ -227,4 +240,50 @@ test("a sender that reaches no validator does not call its webhook current", asy
   await expect.poll(feedStatus, patiently).toMatchObject({ state: "unknown" });
   it.swarm.scripts.clear();
   await expect.poll(feedStatus, patiently).toMatchObject({ state: "current" });
+});
+
+test("a webhook without a cursor stops and raises its metric, until a replay starts that feed", async () => {
+  const before = await pay(honest);
+  const bank = await configure(() => 204);
+  const after = await pay(honest);
+  await expect.poll(() => stoppedMetric(), patiently).toBe("1");
+  expect((await status()).feeds).toEqual(["feed", "reports"].map((feed) => ({ feed, state: "stopped" })));
+  expect(bank.taken).toEqual([]);
+  expect(await replay("from=0")).toBe(202);
+  await expect.poll(bank.uetrs, patiently).toEqual([...before, ...after]);
+  await expect.poll(status, patiently).toMatchObject({ feeds: [{ state: "current" }, { state: "stopped" }] });
+  expect([await stoppedMetric(), await stoppedMetric("reports")]).toEqual(["0", "1"]);
+});
+
+test("a webhook whose cursor is lost neither skips nor repeats, and goes on from the bank's own", async () => {
+  const bank = await receive(() => 204);
+  const paid = await pay(honest);
+  await expect.poll(bank.uetrs, patiently).toEqual(paid);
+  const dataDir = join(it.folder, "empty");
+  await it.restart({ institutions: it.gateway.config.institutions, dataDir });
+  paid.push(...(await pay(honest)));
+  await expect.poll(() => stoppedMetric(), patiently).toBe("1");
+  expect(bank.taken).toHaveLength(1);
+  expect(await replay(`from=${bank.taken[0]!.data.cursor}`)).toBe(202);
+  await expect.poll(bank.uetrs, patiently).toEqual(paid);
+});
+
+test("a webhook stops at a gap, and only the bank's replay skips it", async () => {
+  const bank = await receive(() => 204);
+  const first = await pay(honest);
+  await expect.poll(bank.uetrs, patiently).toEqual(first);
+  await it.restart();
+  await pay(honest);
+  const last = await pay(honest);
+  it.swarm.validator.keptFrom = it.swarm.height;
+  await bank.restart();
+  const lastError = { reason: expect.stringContaining("no longer kept") };
+  await expect.poll(feedStatus, patiently).toMatchObject({ state: "stopped", lastError });
+  last.push(...(await pay(honest)));
+  await bank.restart();
+  await expect.poll(feedStatus, patiently).toMatchObject({ state: "stopped", lastError });
+  expect([await stoppedMetric(), bank.uetrs()]).toEqual(["1", first]);
+  expect(await replay(`from=${(await feedStatus()).lastError.reason.split(" ").at(-1)}`)).toBe(202);
+  await expect.poll(bank.uetrs, patiently).toEqual([...first, ...last]);
+  await expect.poll(() => stoppedMetric(), patiently).toBe("0");
 });

@@ -41,16 +41,16 @@ const [payer, , third, payee] = BANKS;
 const first = { uetr: uetrAt(1) };
 
 let now = morning;
-/** Starts a gateway with an empty volume. `bank`: settings of each institution. */
+/** Starts a new gateway. `bank`: settings of each institution. */
 function startGateway(more = {}, bank = {}) {
   const institutions = BANKS.map((bic) => ({ bic, keyFile: join(it.folder, bic), ...bank }));
-  return it.restart({ institutions, dataDir: join(it.folder, newId()), ...more }, undefined, () => now);
+  return it.restart({ institutions, ...more }, undefined, () => now);
 }
 
 /** Sends a file, by default with one payment of 1,000.00, and gives it a block. */
 async function pay(payments: readonly TestPayment[] = [{ endToEndId: "E-1" }], messageId = "FILE-1") {
   const dated = payments.map((one) => ({ amount: "1000.00", date: utcDayOf(now), ...one }));
-  await it.post(writeFile({ messageId, creationTime: new Date(now).toISOString(), payments: dated }));
+  await it.submit(writeFile({ messageId, creationTime: new Date(now).toISOString(), payments: dated }));
   await it.settle(now);
 }
 
@@ -68,10 +68,8 @@ interface Report {
 
 /** Returns each transaction's resolution, reason or status; without any, the HTTP status. */
 async function send(bic: string, document: string): Promise<string> {
-  const first = await it.post(document, { "x-institution": bic, accept: "application/json" });
+  const response = await it.post(document, { "x-institution": bic, accept: "application/json" });
   await it.caughtUp();
-  const [, id] = /<(?:MsgId|Id)>([^<]+)/.exec(document)!;
-  const response = first.status === 202 ? await it.get(`/messages/${id}`, bic) : first;
   const { payments = [] }: Report = await response.json();
   return payments.map((one) => one.resolution ?? one.reason?.code ?? one.status).join(" ") || `${response.status}`;
 }
@@ -104,15 +102,18 @@ async function ageSixDays(inBetween?: () => Promise<unknown>) {
 }
 
 describe("a return", () => {
-  test("is answered with ACTC, and only after its block if its original is found", async () => {
+  test("is answered with its outcome, whether or not its original is found", async () => {
     await begin({ allowUnknownOriginals: true });
-    const answerTo = async (original: Original) =>
-      statusesIn(
-        await it.post(writeReturn({ ...original, amount: "1.00" }, { time: now }), { "x-institution": payee }),
-      );
-    expect([await answerTo(first), it.gateway.store.hasOpen()]).toEqual(["ACTC", false]);
-    it.swarm.settlesAtOnce = "none";
-    expect([await answerTo({ uetr: uetrAt(9) }), it.gateway.store.hasOpen()]).toEqual(["ACTC", true]);
+    for (const original of [first, { uetr: uetrAt(9) }]) {
+      const document = writeReturn({ ...original, amount: "1.00" }, { time: now });
+      expect(await statusesIn(await it.post(document, { "x-institution": payee }))).toBe("ACSC");
+    }
+  });
+
+  test("is refused if its UETR names a payment with other references", async () => {
+    await begin();
+    expect(await sendBack({ ...first, transactionId: "OTHER", amount: "1.00" })).toBe("AG09");
+    expect(await recall({ ...first, endToEndId: "OTHER" })).toBe("AG09");
   });
 
   test("adds up with the others, in one file too, and at a gateway that saw none of them", async () => {
@@ -145,7 +146,7 @@ describe("a return", () => {
 
   test("is judged and reported anew when another gateway takes its number", async () => {
     await begin();
-    const other = await serveGateway({ ...it.gateway.config, dataDir: join(it.folder, "other") }, () => now);
+    const other = await serveGateway(it.gateway.config, () => now);
     onTestFinished(other.close);
     await until(() => other.gateway.notReady() === undefined);
     it.swarm.scriptAll({
@@ -189,10 +190,10 @@ describe("a return", () => {
     expect(returns.filter(({ xml }) => xml.includes(`<OrgnlUETR>${first.uetr}<`))).toHaveLength(6);
   });
 
-  test("is called paid only if its twin in the same file has settled", async () => {
+  test("is not called paid because of a twin in its file, which the ledger may reject", async () => {
     await begin();
     const twice = (returnId: string) => [1, 2].map(() => ({ ...first, returnId, amount: "100.00" }));
-    expect(await sendBack(twice("R-1"))).toBe("ACSC DU03");
+    expect(await sendBack(twice("R-1"))).toBe("ACSC AM05");
     await govern({ kind: "suspend-institution", bic: payer });
     expect(await sendBack(twice("R-2"))).toBe("AG10 AM05");
   });
@@ -399,7 +400,9 @@ describe("a recall", () => {
     await it.swarm.forget(morning);
     await it.settle(now);
     await pay([{ ...queued, uetr: uetrAt(2) }], "FILE-2");
-    expect([await recall({ uetr: uetrAt(2) }), await recall({ uetr: uetrAt(2) })]).toEqual(["cancelled", "cancelled"]);
+    const quote = { uetr: uetrAt(2) };
+    expect([await recall(quote), await recall({ ...quote, messageId: "FILE-2" })]).toEqual(["cancelled", "cancelled"]);
+    expect(await recall(quote)).toBe("404");
   });
 
   test("cancels the payment of the named file, where two agents use one TxId", async () => {
@@ -416,12 +419,11 @@ describe("a recall", () => {
     await ageSixDays();
     await pay([{ ...queued, uetr: uetrAt(2), transactionId: "TX-1", endToEndId: "E-1" }], "FILE-2");
     const byUetr = { uetr: uetrAt(2) };
-    const others = [
-      { endToEndId: "E-1", messageId: "FILE-2" },
-      { transactionId: "TX-1", date: utcDayOf(now) },
-    ];
-    for (const quote of [byUetr, byUetr, ...others])
-      expect(await recall(quote), JSON.stringify(quote)).toBe("cancelled");
+    const byDate = { transactionId: "TX-1", date: utcDayOf(now) };
+    expect(await recall(byUetr)).toBe("cancelled");
+    for (const quote of [byUetr, byDate, { endToEndId: "E-1" }])
+      expect(await recall({ ...quote, messageId: "FILE-2" }), JSON.stringify(quote)).toBe("cancelled");
+    for (const quote of [byUetr, byDate]) expect(await recall(quote), JSON.stringify(quote)).toBe("404");
   });
 
   test("does not call a forgotten payment cancelled because its late copy was refused", async () => {
@@ -435,14 +437,21 @@ describe("a recall", () => {
     );
   });
 
-  test("does not call a payment unknown that the gateway has accepted and a validator has lost", async () => {
+  test("stops nothing while its payment is lost or on its way, and cancels it if resent after that", async () => {
     await begin();
-    it.swarm.scriptAll({
-      submit: (request, ...rest) =>
-        Buffer.from(request.private).includes("camt.056") ? undefined : acceptAndDrop.submit!(request, ...rest),
-    });
-    await pay([{ ...queued, uetr: uetrAt(2) }], "FILE-2");
-    expect(await Promise.all([{ uetr: uetrAt(2) }, { transactionId: "TX-2" }].map(recall))).toEqual(["503", "503"]);
+    const payments = [{ ...queued, uetr: uetrAt(2), date: utcDayOf(now) }];
+    const file = writeFile({ messageId: "FILE-2", creationTime: new Date(now).toISOString(), payments });
+    const document = writeRecall({ uetr: uetrAt(2), messageId: "FILE-2" }, { time: now });
+    it.swarm.scriptAll(acceptAndDrop);
+    await it.submit(file);
+    it.swarm.scripts.clear();
+    const early = await it.post(document);
+    expect([early.status, await statusesIn(early)]).toEqual([404, "NOOR"]);
+    await startGateway();
+    await it.submit(file);
+    expect(await send(payer, document)).toBe("503");
+    await it.settle(now);
+    expect([await send(payer, document), it.swarm.pending()]).toEqual(["cancelled", []]);
   });
 
   test("whose id or CxlId is used up cancels nothing, and does not say so either", async () => {
@@ -459,7 +468,10 @@ describe("a recall", () => {
   test("works while its bank is suspended", async () => {
     await begin({}, [{}, { date: new Date(morning + 3 * DAY).toISOString().slice(0, 10) }]);
     await govern({ kind: "suspend-institution", bic: payer });
-    expect([await recall([first, { uetr: uetrAt(2) }]), it.swarm.pending()]).toEqual(["forwarded cancelled", []]);
+    expect([await recall([first, { uetr: uetrAt(2), messageId: "FILE-1" }]), it.swarm.pending()]).toEqual([
+      "forwarded cancelled",
+      [],
+    ]);
   });
 
   test("may name its message in the group's block, and be answered in version 13", async () => {
@@ -515,16 +527,12 @@ test("a statement books a return in the family of its original, with its UETR an
 async function acceptWithoutPosting() {
   now = morning;
   await startGateway();
-  await it.post(writeHeld({}).replace(/(?<=<(AccptncDtTm|CreDtTm)>)[^<]+/g, new Date(now).toISOString()));
+  await it.submit(writeHeld({}).replace(/(?<=<(AccptncDtTm|CreDtTm)>)[^<]+/g, new Date(now).toISOString()));
   await it.settle(now);
   const [hold] = it.swarm.pending();
   const answer = (status: string) =>
     writeDecision({ messageId: requestIdOf(idOf(hold!), hold!.record.valueDate) }).replace("ACCP", status);
-  const submitted = it.swarm.submissions.length;
-  const accepted = it.post(answer("ACWP"), { "x-institution": payee });
-  await until(() => it.swarm.submissions.length > submitted);
-  await it.settle(now);
-  expect((await accepted).status).toBe(200);
+  expect((await it.post(answer("ACWP"), { "x-institution": payee })).status).toBe(200);
   return { hold: hold!, answer };
 }
 
@@ -597,7 +605,7 @@ describe("a copy of a settled payment is not paid", () => {
     await begin();
     await ageSixDays();
     for (const mark of marks) expect(await send(payer, marked(mark, first.uetr))).toBe("DU03");
-    expect(await send(payer, marked(marks[0], uetrAt(2)))).toBe("ACTC");
+    expect(await send(payer, marked(marks[0], uetrAt(2)))).toBe("ACSC");
   });
 
   test("while the archive lacks blocks that validators have forgotten", async () => {

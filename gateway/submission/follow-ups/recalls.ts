@@ -4,7 +4,6 @@
  * `CNCL` is said only of an attempt that the chain has ended. `NOOR` stops nothing.
  */
 
-import { messageIdHash } from "../../../protocol/codec/payment-message.ts";
 import { isPending, isRejection, receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { decisionIdHash } from "../../chain/decision-ids.ts";
 import { HELD, isAllRejected, UNDER_REVIEW } from "../../chain/message-outcome.ts";
@@ -18,6 +17,8 @@ import type { Payment } from "../../iso20022/file-validation.ts";
 import { hasReferences } from "../../iso20022/payment-ids.ts";
 import type { Finding } from "../../iso20022/reason-codes.ts";
 import type { ReportedPayment } from "../../outcomes/message-content.ts";
+import { toReportedPayment } from "../../outcomes/message-content.ts";
+import { PENDING_COPY } from "../../outcomes/status-report-builder.ts";
 import { runCooperatively } from "../../runtime/fair-cpu-scheduler.ts";
 import type { KnownPayment } from "../../search/known-payment.ts";
 import { contradicts, idsOfQuote, nameOfPayment, type Original, type Quote } from "../../search/originals.ts";
@@ -36,7 +37,6 @@ import {
 } from "./traced-file.ts";
 
 const CANCELLED = receiptCode("cancelled");
-const DUPLICATE_PENDING = receiptCode("duplicate-pending");
 
 const resolved = (code: Finding["code"], message: string): Finding => ({ code, element: "", message });
 
@@ -68,10 +68,32 @@ const mayBeCancelled = (found: Original): found is KnownPayment =>
  * Returns whether the recall names another attempt than the waiting one. That may yet be executed, and would then pay
  * in place of the cancelled one. An executed copy of the waiting one stands for that. Undefined: not known.
  */
-async function namesOtherAttempt({ history }: SubmissionAttempt, { messageId }: Quote, waiting: KnownPayment) {
+async function namesOtherAttempt(
+  attempt: SubmissionAttempt,
+  { messageId }: Quote,
+  waiting: KnownPayment,
+  files: NamedFiles,
+) {
   if (messageId === undefined || (await runCooperatively(isOfFile(waiting.messageIdHash!, messageId)))) return false;
-  const named = await history.findMessage(messageIdHash(messageId));
-  return named && !(typeof named === "object" && named.outcome.reasons.includes(DUPLICATE_PENDING));
+  const file = await statusOfNamed(attempt, messageId, files);
+  if (file.kind !== "reported") return file.kind === "unavailable" ? undefined : true;
+  const { uetr, reference } = toReportedPayment(waiting.record, undefined);
+  const isCopy = (one: ReportedPayment, at: number) =>
+    (one.uetr === uetr || (reference !== undefined && one.reference === reference)) &&
+    file.report.transactions[at]!.reason === PENDING_COPY.reason;
+  return !file.payments?.some(isCopy);
+}
+
+/** The status of each file that a document's recalls name. */
+type NamedFiles = Map<string, Promise<Answer>>;
+
+function statusOfNamed({ history }: SubmissionAttempt, messageId: string, files: NamedFiles): Promise<Answer> {
+  if (!files.has(messageId))
+    files.set(
+      messageId,
+      history.fileStatus(messageId, () => true),
+    );
+  return files.get(messageId)!;
 }
 
 /** Cancels the payment if it waits. Returns the recall's resolution, or else the payment as it is now; undefined: not known. */
@@ -79,6 +101,7 @@ async function cancel(
   attempt: SubmissionAttempt,
   quote: Quote,
   found: Original,
+  files: NamedFiles,
 ): Promise<Finding | Original | undefined> {
   // The ledger executes this id once, so a recall that is resent after a crash never cancels a replacement.
   const { sender: _, ...quoted } = quote;
@@ -89,7 +112,7 @@ async function cancel(
   if (!mayBeCancelled(found)) return found;
   // A bank leaves a home only when nothing of it waits there, so this answer is stale.
   if (found.shard !== undefined && found.shard !== attempt.directory.name) return undefined;
-  const isReplaced = earlier !== "none" || (await namesOtherAttempt(attempt, quote, found));
+  const isReplaced = earlier !== "none" || (await namesOtherAttempt(attempt, quote, found, files));
   if (isReplaced !== false) return isReplaced && RESOLVED.replaced;
   if (attempt.file.isDryRun) return RESOLVED.cancelled;
   const decision = { pendingId: found.pending!.id, record: found.record, verdict: "cancel" } as const;
@@ -104,15 +127,12 @@ const looksUnpaid = (state: Finding | Original): boolean =>
 
 type Unpaid = KnownPayment | "none" | "forgotten";
 
-/** The status of each file that a document's recalls name. */
-type NamedFiles = Map<string, Promise<Answer>>;
-
 /**
  * A lookup that finds no live payment proves nothing, since an attempt may be on its way. So `CNCL` needs the named
  * attempt's rejection, and then a read that finds its payment unpaid. Undefined: not known.
  */
 async function confirmUnpaid(
-  { history }: SubmissionAttempt,
+  attempt: SubmissionAttempt,
   quote: Quote,
   found: Unpaid,
   files: NamedFiles,
@@ -120,12 +140,8 @@ async function confirmUnpaid(
   const unconfirmed = typeof found === "string" ? found : RESOLVED.unnamed;
   const { messageId } = quote;
   if (messageId === undefined) return unconfirmed;
-  if (!files.has(messageId))
-    files.set(
-      messageId,
-      history.fileStatus(messageId, () => true),
-    );
-  const file = await files.get(messageId)!;
+  const { history } = attempt;
+  const file = await statusOfNamed(attempt, messageId, files);
   if (file.kind === "unavailable") return undefined;
   if (file.kind !== "reported") return file.kind === "absent" && found !== "forgotten" ? "none" : "forgotten";
 
@@ -170,7 +186,7 @@ export async function judgeRecalls(
   const files: NamedFiles = new Map();
   const states = await Promise.all(
     named.map(async ({ quote, found }, at) => {
-      const state = isCopy[at] ? COPY : await cancel(attempt, quote, found);
+      const state = isCopy[at] ? COPY : await cancel(attempt, quote, found, files);
       return state && looksUnpaid(state) ? confirmUnpaid(attempt, quote, state as Unpaid, files) : state;
     }),
   );

@@ -43,7 +43,7 @@ export async function withTracer(
   kind: FollowUpKind,
   submit: (attempt: SubmissionAttempt, trace: Trace) => Task<FileResult>,
 ): Promise<FileResult> {
-  const endsAt = performance.now() + PATIENCE_MS;
+  let endsAt = 0;
   const done = Promise.withResolvers<void>();
   let originals: Originals | undefined;
 
@@ -52,6 +52,8 @@ export async function withTracer(
     // A return's original has settled for good. That of a recall may have moved on.
     originals = (kind === "return" && originals) || (await findAll(attempt, kind, valid));
     if (originals === undefined) return NO_ORIGINAL_YET;
+    // Finding the originals of a large file may take longer than that by itself.
+    if (isFirst) endsAt = performance.now() + PATIENCE_MS;
     if (isFirst && !attempt.file.isDryRun) await takeTurn(attempt, originals, done.promise);
     return performance.now() > endsAt ? NUMBER_TAKEN : JUDGES[kind](attempt, valid, originals);
   }

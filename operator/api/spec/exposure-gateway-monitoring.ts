@@ -145,18 +145,32 @@ const nettingWriter = z
         description:
           "For recovery: the writer skips cycles up to this UTC time that it cannot rebuild, and then detects no duplicates of their payments.",
       }),
+    storage: z
+      .strictObject({
+        size: volumeSize().default("2Gi").meta({
+          description: "Size of the volume. An existing one grows, but does not shrink.",
+        }),
+        storageClassName: objectName().optional().meta({
+          description:
+            "StorageClass of the volume. Only a class whose volumes can move to another node lets the writer survive the loss of its node. Default: `storage.storageClassName`.",
+        }),
+      })
+      .prefault({})
+      .meta({
+        description: "The writer's volume, with the banks' journals. `storage.retainPolicy` applies to it too.",
+      }),
   })
   .optional()
   .meta({
     description:
-      "Makes the first gateway the netting writer of the institutions that are in a netting group. Their payments then depend on that pod.",
+      "Runs the netting writer of the institutions that are in a netting group, as the StatefulSet `<swarm>-writer`. Their payments then depend on that pod.",
   });
 
 /** `spec.gateway`. */
 export const gateway = z
   .strictObject({
     replicas: integer(0, 50).default(2).meta({
-      description: "Number of gateways. With a single one banks cannot submit while it is upgraded or moved.",
+      description: "Number of gateways. With a single one banks cannot submit while it is evicted or its node fails.",
     }),
     port: integer(1_024, 65_535).optional().meta({
       description:
@@ -174,22 +188,6 @@ export const gateway = z
       })
       .prefault({})
       .meta({ description: "How clients reach the gateways." }),
-    storage: z
-      .strictObject({
-        size: volumeSize().optional().meta({
-          description:
-            "Size of each gateway's volume. Existing ones grow, but do not shrink. A gateway uses about half of it at most, and no more than 1 GiB. Default: 2Gi.",
-        }),
-        storageClassName: objectName().optional().meta({
-          description:
-            "StorageClass of the volumes. Only a class whose volumes can move to another node lets a gateway survive the loss of its node. Default: `storage.storageClassName`.",
-        }),
-      })
-      .prefault({})
-      .meta({
-        description:
-          "Volumes of the gateways: one for each, with its open and recent files. `storage.retainPolicy` applies to them too.",
-      }),
     institutions: listMap(gatewayInstitution, ["bic"], 500).default([]).meta({
       description:
         "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm governance propose`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone, screening or a webhook.",
@@ -199,7 +197,7 @@ export const gateway = z
     }),
     podTemplate: podTemplate("gateway", false).meta({
       description:
-        "Pods of the gateways. By default they are spread over zones and nodes, where possible. With webhooks their account is `<swarm>-webhooks`, and they take no sidecars.",
+        "Pods of the gateways and the netting writer. By default gateways are spread over zones and nodes, where possible. With webhooks their account is `<swarm>-webhooks`, and they take no sidecars.",
     }),
     tls: z
       .strictObject({

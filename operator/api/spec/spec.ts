@@ -122,7 +122,7 @@ export const spec = z.strictObject({
   }),
   imagePullSecrets: imagePullSecrets.meta({ description: "Secrets with which the image is pulled." }),
   exposure: exposure.meta({ description: "How other members reach the seats." }),
-  gateway: gateway.meta({ description: "ISO 20022 gateways, which run as a StatefulSet." }),
+  gateway: gateway.meta({ description: "ISO 20022 gateways, which run as a Deployment without volumes." }),
   autoscaling: autoscaling.optional().meta({
     description: "Limits within which an autoscaler may change `replicas`. Default: no limits.",
   }),

@@ -34,7 +34,9 @@ export const storage = z
     retainPolicy: z
       .enum(["Retain", "Delete"])
       .default("Retain")
-      .meta({ description: "What happens to the volumes of validators and gateways when the swarm is deleted." }),
+      .meta({
+        description: "What happens to the volumes of validators and the netting writer when the swarm is deleted.",
+      }),
     wrappingKeySecretName: objectName().optional().meta({
       description:
         "Secret of your own with the key that wraps the keys on validators' and archivers' volumes. `wrapping.key`: 64 hexadecimal digits, or the ARN of an ed25519 key in AWS KMS. `wrapping.key.previous`: the former key, during a rotation. Default: `<swarm>-wrapping-key`, which the operator generates for a new swarm and never deletes.",

@@ -71,7 +71,6 @@ const written = withEdits(quickstart, {
   "spec.restoreFrom": { objectStore: "locked", manifest: "m.json" },
   "spec.capacity": { paymentsPerDay: 1_000_000, duplicateWindowDays: 7 },
   "spec.storage.size": "30Gi",
-  "spec.gateway.storage.size": "30Gi",
   "spec.storage.storageClassName": "fast",
   "spec.podTemplate": { ...podTemplate, env: [{ name: "A", value: "x" }] },
   "spec.inheritedMetadata": { labels: { owner: "bank" }, annotations: { "example.org/owner": "bank" } },
@@ -85,7 +84,7 @@ const written = withEdits(quickstart, {
   "spec.gateway": {
     port: 8_443,
     podTemplate,
-    netting: { reconciledUntil: "2026-01-01T00:00:00Z" },
+    netting: { reconciledUntil: "2026-01-01T00:00:00Z", storage: { size: "30Gi" } },
     tls: { secretName: "tls", clientCaSecretName: "ca" },
   },
   "spec.autoscaling": { minSeats: 4, maxSeats: 8 },

@@ -17,7 +17,7 @@ export interface GatewayRevisions {
 
 /**
  * How long a promotion may wait for so many gateways without a break before it fails, ms. They are replaced one after
- * the other, and the volume of each may have to move to another node.
+ * the other, and each may have to pull the image and catch up with the chain.
  */
 const replaceTimeoutMs = (gateways: number) => Math.max(600_000, 120_000 * gateways);
 /** Matches no seat: gateways have no canaries. */
@@ -63,7 +63,7 @@ export function describeGatewayWait(
 ): string | undefined {
   if (!gateways || gateways.wanted === 0) return undefined;
   const { green, revision, replaced, ready, stopped, message } = gateways;
-  // A StatefulSet ends its last gateway of the former release before the next one has shown that it works.
+  // An unready gateway of the former release is ended before one of the new release has shown that it works.
   if (stage === "Promoting")
     return revision === to && replaced && (ready > 0 || stopped)
       ? undefined

@@ -23,7 +23,6 @@ export const gateway: Dashboard = {
           "Whether banks can send payments. Refusing most: more than half of the messages found validators busy or unavailable.",
         ...verdict(
           { when: available("False"), text: "None ready", tone: "bad" },
-          { when: `${of("gateway_store_writable")} == 0`, text: "{{pod}} cannot write", tone: "bad" },
           { when: `${of("gateway_key_usable")} == 0`, text: "{{bic}} cannot sign", tone: "bad" },
           {
             when: whileReported(mostSubmissionsRefused(swarmSelectors, present), gateways),
@@ -78,7 +77,7 @@ export const gateway: Dashboard = {
     [
       {
         title: "Files",
-        description: "Files by result. repeated: an idempotent replay, which got the original response.",
+        description: "Files by result. repeated: a resend, which got the outcome from the chain.",
         view: "lines",
         unit: "ops",
         queries: [ratesOrNone(gateways, "result")],
@@ -104,11 +103,19 @@ export const gateway: Dashboard = {
           { expr: quantile(0.99, buckets("gateway_settlement_seconds")), legend: "settled" },
         ],
       },
+      {
+        title: "Waiting files",
+        description:
+          "Files that wait for their block, at each gateway. When its 20,000 places are taken, banks get 429.",
+        view: "lines",
+        unit: "count",
+        queries: [{ expr: `sum by (pod) (${of("gateway_files_waiting")})`, legend: "{{pod}}" }],
+      },
     ],
     [
       {
         title: "Refusals",
-        description: "Refused files and payments by ISO 20022 reason code.",
+        description: "Files and payments that gateways refused or the ledger rejected, by ISO 20022 reason code.",
         view: "lines",
         unit: "ops",
         queries: [orNone(rate(of("gateway_refusals_total"), "code"), "code", gateways)],

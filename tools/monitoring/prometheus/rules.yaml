@@ -128,24 +128,15 @@ groups:
           summary: The volume of {{ $labels.seat }} of {{ $labels.swarm }} fills up
           description: It has room for {{ $value | humanize1024 }}B more, and then stops voting. The other volumes hold the same blocks.
           runbook_url: /d/swarm-runbooks?viewPanel=194716&section=volumefillingup
-      - alert: GatewayVolumeFillingUp
+      - alert: NettingVolumeFillingUp
         expr: min by (swarm, pod) (gateway_volume_free_ratio) < 0.1
         for: 5m
         labels:
           severity: critical
         annotations:
           summary: The volume of {{ $labels.pod }} of {{ $labels.swarm }} fills up
-          description: "{{ $value | humanizePercentage }} of its capacity is free. A gateway with a full volume takes no payments."
-          runbook_url: /d/swarm-runbooks?viewPanel=340270&section=gatewayvolumefillingup
-      - alert: GatewayStoreUnwritable
-        expr: min by (swarm, pod) (gateway_store_writable) == 0
-        for: 2m
-        labels:
-          severity: critical
-        annotations:
-          summary: "{{ $labels.pod }} of {{ $labels.swarm }} cannot record files"
-          description: It answers new files with 503. Its volume is full or failing.
-          runbook_url: /d/swarm-runbooks?viewPanel=690375&section=gatewaystoreunwritable
+          description: "{{ $value | humanizePercentage }} of its capacity is free. With a full volume, the netting writer takes no payments."
+          runbook_url: /d/swarm-runbooks?viewPanel=330166&section=nettingvolumefillingup
       - alert: NettingWriterNotReady
         expr: min by (swarm, bic) (gateway_netting_writer_ready) == 0
         for: 2m
@@ -182,6 +173,15 @@ groups:
           summary: The webhook of {{ $labels.bic }} at {{ $labels.swarm }} is behind
           description: The bank learns of settled payments late, unless it reads its feeds.
           runbook_url: /d/swarm-runbooks?viewPanel=816517&section=webhookstalled
+      - alert: WebhookStopped
+        expr: max by (swarm, bic, feed) (gateway_webhook_stopped) == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The webhook of {{ $labels.bic }} at {{ $labels.swarm }} needs a cursor for "{{ $labels.feed }}"
+          description: Nothing of that feed is pushed until the bank says where to continue.
+          runbook_url: /d/swarm-runbooks?viewPanel=251991&section=webhookstopped
       - alert: WebhookSenderMissing
         expr: max by (swarm) (gateway_webhook_sender) == 0
         for: 5m

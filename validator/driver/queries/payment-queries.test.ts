@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { buildBatch } from "../../../protocol/codec/batch.ts";
-import { readRecord } from "../../../protocol/codec/payment-message.ts";
+import { messageIdHash, readRecord } from "../../../protocol/codec/payment-message.ts";
 import { samplePayments } from "../../../protocol/codec/testing/samples.ts";
 import { height } from "../../../protocol/consensus/types.ts";
 import { startSwarm } from "../testing/swarm.ts";
@@ -9,7 +9,7 @@ import { createQueries, type QueriesOptions } from "./payment-queries.ts";
 
 test("concurrent payment lookups scan cached batches for at most a millisecond per event loop iteration", async () => {
   const batch = buildBatch(samplePayments.header.zone, [samplePayments]);
-  const { institution, messageIdHash } = samplePayments.header;
+  const { institution, messageIdHash: idHash } = samplePayments.header;
   let time = 0;
   let turn = 0;
   let longest = 0;
@@ -41,7 +41,7 @@ test("concurrent payment lookups scan cached batches for at most a millisecond p
   const found = await Promise.all(sought.map((each) => queries.payment(institution, { uetr: each })));
   const record = samplePayments.records.slice(0, 80);
   expect(found).toEqual([
-    { kind: "pending", messageIdHash, record },
+    { kind: "pending", messageIdHash: idHash, record },
     ...sought.slice(1).map(() => ({ kind: "unknown" })),
   ]);
   expect(longest).toBeLessThan(1.1);
@@ -110,6 +110,21 @@ test("a rejected payment keeps its outcome, and no other message takes its id", 
   const other = services.submit(swarm.message({ id: "a" }), undefined, "");
   expect(await awaitResult(swarm, other)).toMatchObject({ kind: "refused", code: "DU01" });
   expect([await ask("unfunded"), await ask("a")]).toMatchObject([{ kind: "settled", code: 9 }, { kind: "unknown" }]);
+});
+
+test("many messages are found in the order of their ids, each with its block's time, and only for their sender", async () => {
+  const swarm = await startSwarm({ seed: 2 });
+  const stream = swarm.stream(0, 1);
+  const executed = () => stream.blocks.filter(({ messages }) => messages.length > 0);
+  for (const [at, id] of ["a", "b"].entries()) {
+    swarm.submit(0, swarm.message({ id }));
+    await swarm.until(() => executed().length > at, 10_000);
+  }
+  const ids = ["b", "never", "a", "b"].map((id) => messageIdHash(id));
+  const ask = (institution: number) => awaitResult(swarm, swarm.driver(0).services.messages(institution, ids));
+  const [a, b] = executed().map(({ height, time }) => ({ kind: "settled", height, time, outcome: { settled: 1 } }));
+  expect(await ask(0)).toMatchObject([b, { kind: "unknown" }, a, b]);
+  expect(await ask(1)).toMatchObject(ids.map(() => ({ kind: "unknown" })));
 });
 
 test("a payment is pending by either id, for its own institution, until it is executed", async () => {

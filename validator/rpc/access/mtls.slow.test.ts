@@ -293,6 +293,10 @@ describe("what a certificate may read", () => {
     await expectDenied(as(bankA).settlement.getReceivedPayment({ institution: 1, uetr }));
     await expectDenied(as(outsider).settlement.getProof({ institution: 0, uetr }));
     await expectDenied(as(outsider).settlement.getMessage({ institution: 0, messageIdHash: new Uint8Array(32) }));
+    const messages = { institution: 0, messageIdHashes: [new Uint8Array(32)] };
+    for (const caller of [bankA, operator])
+      expect(await codeOf(as(caller).settlement.findMessages(messages))).toBe("ok");
+    for (const caller of [bankB, outsider]) await expectDenied(as(caller).settlement.findMessages(messages));
   });
 
   test("all settlements are an operator's to watch, an institution's its own", async () => {

@@ -64,6 +64,7 @@ const limited: Readonly<Record<string, object>> = {
   submit: { message: paymentMessage(0) },
   watchSettlements: {},
   getMessage: { messageIdHash: new Uint8Array(32) },
+  findMessages: { messageIdHashes: [new Uint8Array(32)] },
   getPayment: { uetr },
   getReceivedPayment: { uetr },
   findPayments: {},

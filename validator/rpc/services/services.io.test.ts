@@ -173,6 +173,19 @@ test("lookups take either id, state their horizon, and refuse malformed ids", as
     );
 });
 
+test("many messages are looked up in one call, which has one horizon and is bounded", async () => {
+  const { settlement } = await start();
+  const ids = (count: number, length = 32) =>
+    Array.from({ length: count }, (_, at) => Buffer.from(String(at).padStart(length)));
+  for (const institution of [1, 0xffff_fffe])
+    expect(await settlement.findMessages({ institution, messageIdHashes: ids(1_000) })).toMatchObject({
+      messages: Array(1_000).fill({ state: State.UNKNOWN }),
+      horizon: { time: 9_000n },
+    });
+  for (const messageIdHashes of [ids(1_001), ids(1, 31), [...ids(1), ...ids(1)]])
+    expect((await errorOf(settlement.findMessages({ messageIdHashes }))).code).toBe(Code.InvalidArgument);
+});
+
 test("queries answer what the validator knows", async () => {
   const { settlement } = await start();
   expect(await settlement.getMessage({ institution: 0, messageIdHash: new Uint8Array(32) })).toMatchObject({

@@ -3,7 +3,7 @@
 import { setImmediate } from "node:timers/promises";
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { Code, ConnectError, type ConnectRouter, type HandlerContext } from "@connectrpc/connect";
-import { isZero } from "../../../protocol/codec/binary-reader-writer.ts";
+import { isZero, toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { referenceOfNumber } from "../../../protocol/codec/follow-up.ts";
 import { isPacket } from "../../../protocol/codec/link-packet.ts";
 import { institutionsOf } from "../../../protocol/codec/payment-bundle.ts";
@@ -377,6 +377,8 @@ function routeLookups(router: ConnectRouter, options: ReadOptions): void {
       withHorizon(services, async () => {
         if (ids.length > maxPrivateQueries) throw invalid("message_id_hashes", `must be at most ${maxPrivateQueries}`);
         for (const id of ids) requireLength("message_id_hashes", id, 32);
+        // Each id may cost a reply of thousands of receipts.
+        if (new Set(ids.map((id) => toHex(id))).size < ids.length) throw invalid("message_id_hashes", "must differ");
         if (!isOperator(context) && !actsFor(context, [institution])) throw forbidden("read these messages");
         const unknown = () => ids.map(() => ({ kind: "unknown" }) as const);
         const states = exists(institution) ? await services().messages(institution, ids) : unknown();

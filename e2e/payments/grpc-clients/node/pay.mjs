@@ -1,4 +1,4 @@
-// node pay.mjs HOST:PORT FILE UETR: sends a pacs.008, and prints its outcome and its final report.
+// node pay.mjs HOST:PORT FILE UETR: sends a pacs.008, and prints its outcome and its report from the feed.
 // Reads gateway.proto, ca.crt, bank.crt and bank.key from the working directory.
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -15,7 +15,7 @@ await once(submission, "metadata");
 submission.end({ documents: [{ id: file, xml: readFileSync(file) }] });
 const [{ outcome, xml, detail }] = (await submission.toArray()).flatMap(({ results }) => results);
 console.log(outcome);
-// Only REJECTED is a verdict. After BUSY or UNAVAILABLE, send the same file again.
+// ACCEPTED and REJECTED come from a block. After BUSY or UNAVAILABLE, send the same file again.
 if (outcome !== "OUTCOME_ACCEPTED") {
   console.log(detail || xml.toString());
   process.exit(1);

@@ -366,7 +366,7 @@ export enum Outcome {
   REPORTED = 3,
 
   /**
-   * The id is invalid.
+   * The id, or a field besides `xml`, is invalid.
    *
    * @generated from enum value: OUTCOME_INVALID = 4;
    */
@@ -518,7 +518,7 @@ export declare const DocumentService: GenService<{
   },
   /**
    * Like SubmitDocuments, but whatever of a document the ledger has not executed is rejected with DS02, so that no copy
-   * can pay it later. Each result is the document's outcome. `dry_run` and `atomic` are ignored.
+   * can pay it later. Each result is the document's outcome. `atomic` is ignored, and `dry_run` is INVALID.
    *
    * @generated from rpc gateway.v1.DocumentService.WithdrawDocuments
    */

@@ -3892,7 +3892,7 @@ export declare const SettlementService: GenService<{
     output: typeof GetMessageResponseSchema;
   },
   /**
-   * Like GetMessage, for up to 1,000 messages of one sender, and with the time of their blocks.
+   * Like GetMessage, for up to 1,000 different messages of one sender, and with the time of their blocks.
    *
    * @generated from rpc validator.v1.SettlementService.FindMessages
    */

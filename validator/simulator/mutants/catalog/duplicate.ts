@@ -53,9 +53,9 @@ export const duplicateMutants: readonly Mutant[] = [
     breaks: "only the ledger rejects",
     edits: [
       {
-        file: "gateway/submission/refusals.ts",
-        search: "if (hasClosed(directory, file.lastDate, options.recent.time || options.now()))",
-        replace: "if (true)",
+        file: "gateway/submission/pipeline.ts",
+        search: "if (file.isDryRun) return yield* wait(predictFile(attempt, judged));",
+        replace: "if (file.isDryRun || hasRefusals(judged)) return yield* wait(predictFile(attempt, judged));",
       },
     ],
     test: { file: "gateway/submission/final-answers.slow.test.ts", title: "that one gateway has refused" },
@@ -63,7 +63,26 @@ export const duplicateMutants: readonly Mutant[] = [
   {
     name: "parts sent together",
     breaks: "later parts wait for the first",
-    edits: [{ file: "gateway/submission/routes/own-signature.ts", search: "if (!isCutFixed)", replace: "if (false)" }],
+    edits: [
+      {
+        file: "gateway/submission/ledger-route.ts",
+        search: "const first = before",
+        replace:
+          "for (const later of messages.slice(1)) yield* wait(dispatchAlone(attempt, later));\nconst first = before",
+      },
+    ],
+    test: { file: "gateway/submission/final-answers.slow.test.ts", title: "split at the same places" },
+  },
+  {
+    name: "another cut accepted",
+    breaks: "the first part fixes where a file is split",
+    edits: [
+      {
+        file: "gateway/submission/ledger-route.ts",
+        search: "before.first.content.file?.fingerprint !== messages[0]!.fingerprint",
+        replace: "false",
+      },
+    ],
     test: { file: "gateway/submission/final-answers.slow.test.ts", title: "split at the same places" },
   },
   {

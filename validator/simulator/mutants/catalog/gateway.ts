@@ -30,9 +30,9 @@ export const gatewayMutants: readonly Mutant[] = [
   },
   {
     name: "gateway hears a lagging validator",
-    breaks: "a verdict covers all blocks that the gateway has applied",
+    breaks: "a verdict covers all blocks that the gateway has followed",
     edits: [
-      { file: "gateway/outcomes/idempotency.ts", search: "ledger.settledHeight < appliedHeight", replace: "false" },
+      { file: "gateway/outcomes/idempotency.ts", search: "ledger.settledHeight < knownHeight", replace: "false" },
     ],
     test: { file, title: "validators that lie, lag or fail" },
   },
@@ -79,16 +79,16 @@ export const gatewayMutants: readonly Mutant[] = [
     test: { file, title: "a payment is neither refused nor denied" },
   },
   {
-    name: "gateway adopts the outcome of a file that it cannot compare",
+    name: "gateway adopts the outcome of another file",
     breaks: "an earlier file's outcome is reported only for the same payments",
     edits: [
       {
-        file: "gateway/outcomes/reconciliation.ts",
-        search: "height <= (part.file.receivedAfter ?? 0)",
+        file: "gateway/history/copies.ts",
+        search: '!isOfSameFile(first.content.file?.fingerprint ?? "", fileFingerprint(transfer))',
         replace: "false",
       },
     ],
-    test: { file, title: "another amount under a settled file" },
+    test: { file, title: "the header names a message whose MsgId is NONREF" },
   },
   {
     name: "gateway takes a part for the whole file",
@@ -96,8 +96,8 @@ export const gatewayMutants: readonly Mutant[] = [
     edits: [
       {
         file: "gateway/chain/signed-message-builder.ts",
-        search: "cut ? transfer.transactions.length",
-        replace: "cut ? parts[0]!.length",
+        search: "fileParts: parts.length",
+        replace: "fileParts: 1",
       },
     ],
     test: { file, title: "another gateway also lists" },
@@ -110,14 +110,20 @@ export const gatewayMutants: readonly Mutant[] = [
   },
   {
     name: "gateway denies a received payment on stale answers",
-    breaks: "a denial covers all blocks that the gateway has applied",
+    breaks: "a denial covers all blocks that the gateway has followed",
     edits: [{ file: "gateway/chain/payment-lookup.ts", search: "horizon.height >= minHeight", replace: "true" }],
     test: { file, title: "validators that lie or lag cannot deny" },
   },
   {
     name: "gateway reports an incoming payment as the outgoing one",
     breaks: "a received payment does not answer for a sent one",
-    edits: [{ file: "gateway/api/status-query-handlers.ts", search: "isOwn || sent !== undefined", replace: "false" }],
+    edits: [
+      {
+        file: "gateway/history/payments.ts",
+        search: 'isOwn ? { kind: "ambiguous", detail }',
+        replace: 'false ? { kind: "ambiguous", detail }',
+      },
+    ],
     test: { file: "gateway/api/pacs028-handler.io.test.ts", title: "a received payment does not answer" },
   },
   {
@@ -129,47 +135,28 @@ export const gatewayMutants: readonly Mutant[] = [
     test: { file: "gateway/delivery/outcome-delivery.slow.test.ts", title: "an outcome counts only" },
   },
   {
-    name: "one acceptance outweighs refusals",
-    breaks: "an acceptance that others contradict is checked",
-    edits: [
-      {
-        file: "gateway/chain/validator-client.ts",
-        search: "isDisputed = executed !== undefined",
-        replace: "isDisputed = false",
-      },
-    ],
+    name: "used id not looked up",
+    breaks: "a request that no block answers looks its id up",
+    edits: [{ file: "gateway/submission/pipeline.ts", search: "asksFirst = round > 0 || ", replace: "asksFirst = " }],
     test: { file: "gateway/replicas.slow.test.ts", title: "accepts a settled file as new" },
   },
   {
-    name: "second answer ignored",
-    breaks: "the answer to a resubmission may reveal an outcome",
-    edits: [{ file: "gateway/submission/resubmission.ts", search: "await pending.adopt(answer);", replace: "{}" }],
-    test: { file: "gateway/replicas.slow.test.ts", title: "the first one asked" },
-    failsWith: "expected 'ACSP' to be 'ACSC'",
-  },
-  {
-    name: "dropped bundle not replaced",
+    name: "refused bundle not replaced",
     breaks: "a refused bundle's payments are signed by their banks",
-    edits: [
-      {
-        file: "gateway/submission/resubmission.ts",
-        search: 'answer.kind === "refused" || acceptedBy.length > 2',
-        replace: "false",
-      },
-    ],
-    test: { file: "gateway/submission/payment-bundler.slow.test.ts", title: "that one validator drops" },
-    failsWith: "expected 2 to be 1",
+    edits: [{ file: "gateway/submission/payment-bundler.ts", search: 'result.kind === "refused" || ', replace: "" }],
+    test: { file: "gateway/submission/payment-bundler.slow.test.ts", title: "a bundle that no validator accepts" },
   },
   {
-    name: "resubmitted to the same validator",
-    breaks: "a dropped message goes to another validator",
-    edits: [
-      {
-        file: "gateway/submission/resubmission.ts",
-        search: "!acceptedBy.includes(seat)",
-        replace: "acceptedBy.includes(seat)",
-      },
-    ],
-    test: { file: "gateway/submission/resubmission.slow.test.ts", title: "accepts and drops" },
+    name: "dropped message not signed again",
+    breaks: "a message that later blocks lack goes to another validator",
+    edits: [{ file: "gateway/submission/courier.ts", search: "flight.dueAt <= includedUpTo", replace: "false" }],
+    test: { file: "gateway/submission/courier.slow.test.ts", title: "every payment of a lost bundle" },
+    failsWith: "to deeply equal",
+  },
+  {
+    name: "dropping validator not avoided",
+    breaks: "a validator that has dropped a message gets no more",
+    edits: [{ file: "gateway/submission/courier.ts", search: "each.seat === seat", replace: "false" }],
+    test: { file: "gateway/submission/courier.slow.test.ts", title: "accepts and drops" },
   },
 ];

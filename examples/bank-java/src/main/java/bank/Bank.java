@@ -17,10 +17,11 @@ public record Bank(Gateway gateway) {
         serve                      decide requests and book deliveries
         credits                    list what was booked
         return UETR REASON         return a booked payment
+        resend|withdraw UETR       get the outcome of a payment or return that was interrupted
         statement|report CURRENCY  print the last closed business day, or the open one
-      Environment: GATEWAY (URL), TLS (folder with tls.crt, tls.key and ca.crt), BOOKS (folder for BIC.sqlite)""";
+      Environment: GATEWAY (URL), TLS (folder with tls.crt, tls.key and ca.crt), BOOKS (folder for its files)""";
   private static final Map<String, Integer> ARGUMENT_COUNTS =
-      Map.of("pay", 4, "serve", 0, "credits", 0, "return", 2, "statement", 1, "report", 1);
+      Map.of("pay", 4, "serve", 0, "credits", 0, "return", 2, "resend", 1, "withdraw", 1, "statement", 1, "report", 1);
   private static final String BOOKS = System.getenv().getOrDefault("BOOKS", ".");
   private static final String CLOSED_ACCOUNT = "SE3550000000054910000003";
   private static final Gson JSON = new Gson();
@@ -101,11 +102,23 @@ public record Bank(Gateway gateway) {
     return credits;
   }
 
+  private Path fileOf(String uetr) {
+    return Path.of(BOOKS, gateway.bic() + "-" + uetr + ".xml");
+  }
+
+  /** Keeps the document until it has an outcome: a gateway keeps none, and only these bytes are safe to send again. */
   private void send(String uetr, String xml) throws Exception {
-    System.out.print(uetr + " "); // First, so that the status of an interrupted payment can be queried.
-    var outcome = gateway.send(xml);
+    Files.writeString(fileOf(uetr), xml, StandardOpenOption.CREATE_NEW, StandardOpenOption.SYNC);
+    conclude(uetr, false);
+  }
+
+  private void conclude(String uetr, boolean isWithdrawal) throws Exception {
+    System.out.print(uetr + " "); // First, so that an interrupted payment can be resent or withdrawn.
+    var xml = Files.readString(fileOf(uetr));
+    var outcome = isWithdrawal ? gateway.withdraw(xml) : gateway.send(xml);
     var reason = outcome.getReason();
     System.out.println(outcome.getStatus() + (reason == null ? "" : " " + reason.getCode() + " " + reason.getMessage()));
+    Files.delete(fileOf(uetr));
   }
 
   private void run(String command, String[] args) throws Exception {
@@ -128,6 +141,7 @@ public record Bank(Gateway gateway) {
         if (found.size() != 1) exit(1, found.size() + " booked payments have this UETR.");
         send(args[0], Messages.paymentReturn(gateway.bic(), found.get(0), args[1]));
       }
+      case "resend", "withdraw" -> conclude(args[0], command.equals("withdraw"));
       default -> System.out.write(gateway.statement(command, args[0]));
     }
   }

@@ -32,20 +32,29 @@ record Gateway(String bic, PaymentsApi payments, FeedsApi feeds, AccountsApi acc
   /** Posts a document, and returns its outcome: ACSC, RJCT, or PDNG if it waits for funds or for its date. */
   PaymentStatus send(String xml) throws Exception {
     for (; ; Thread.sleep(100)) {
-      StatusReport report;
-      try {
-        report = withRetries(() -> payments.submitFile(xml, null, WAIT_SECONDS, null, null));
-      } catch (ApiException error) {
-        if (error.getCode() != 422) throw error;
-        report = StatusReport.fromJson(error.getResponseBody());
-      }
-      if (!report.getReasons().isEmpty())
-        return new PaymentStatus().status(PaymentStatus.StatusEnum.RJCT).reason(report.getReasons().get(0));
-      for (var payment : report.getPayments()) {
-        var isHeld = payment.getPending() != null && payment.getPending().getWaitsFor().getValue().equals("decision");
-        if (!Set.of("ACTC", "ACSP").contains(payment.getStatus().getValue()) && !isHeld) return payment;
-      }
+      var payment = outcomeOf(() -> payments.submitFile(xml, null, WAIT_SECONDS, null, null, null));
+      // A netted payment waits for its cycle, and a held one for its creditor's decision.
+      var isHeld = payment.getPending() != null && payment.getPending().getWaitsFor().getValue().equals("decision");
+      if (payment.getStatus() != PaymentStatus.StatusEnum.ACSP && !isHeld) return payment;
     }
+  }
+
+  /** Returns the outcome of a document that was sent: RJCT DS02, unless the ledger has executed it before. */
+  PaymentStatus withdraw(String xml) throws Exception {
+    return outcomeOf(() -> payments.withdrawFile(xml, null));
+  }
+
+  /** Only 422 is a rejection. Any other error says nothing about the payment. */
+  private static PaymentStatus outcomeOf(Callable<StatusReport> operation) throws Exception {
+    StatusReport report;
+    try {
+      report = withRetries(operation);
+    } catch (ApiException error) {
+      if (error.getCode() != 422) throw error;
+      report = StatusReport.fromJson(error.getResponseBody());
+    }
+    if (report.getReasons().isEmpty()) return report.getPayments().get(0);
+    return new PaymentStatus().status(PaymentStatus.StatusEnum.RJCT).reason(report.getReasons().get(0));
   }
 
   /** Handles the entries of `feed` or `requests` after a cursor. Throws at a gap, which needs a reconciliation. */

@@ -12,8 +12,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Pay HOST:PORT FILE UETR: sends a pacs.008, and prints its outcome and its final report. Reads ca.crt, bank.crt and
- * bank.key from the working directory.
+ * Pay HOST:PORT FILE UETR: sends a pacs.008, and prints its outcome and its report from the feed. Reads ca.crt,
+ * bank.crt and bank.key from the working directory.
  */
 public class Pay {
   public static void main(String[] args) throws Exception {
@@ -31,7 +31,7 @@ public class Pay {
     var result = submission.read().getResults(0);
     var answer = result.getXml().toStringUtf8();
     System.out.println(result.getOutcome());
-    // Only REJECTED is a verdict. After BUSY or UNAVAILABLE, send the same file again.
+    // ACCEPTED and REJECTED come from a block. After BUSY or UNAVAILABLE, send the same file again.
     if (result.getOutcome() != Outcome.OUTCOME_ACCEPTED) {
       System.out.println(result.getDetail() + answer);
       System.exit(1);

@@ -2,16 +2,16 @@
 import { randomInt, randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { expect } from "vitest";
-import { keyFileSigner } from "../../../lib/keys/hybrid.ts";
-import { messageSignedBytes, withSignature } from "../../../protocol/codec/payment-message.ts";
-import { followedChainOf } from "../../../protocol/crypto/followed-chain.ts";
-import { dateAt } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
-import { message, type PaymentFields } from "../../../protocol/ledger/testing/chain.ts";
-import { decisionOn } from "../../../protocol/ledger/testing/pending-samples.ts";
-import { GetMessageResponse_State as State } from "../../../protocol/proto/validator/v1/validator_pb.js";
-import type { Swarm } from "../../../testkit/swarm/swarm.ts";
-import { banks } from "../../../testkit/swarm/three-banks.ts";
-import { eventually } from "../../../testkit/wait.ts";
+import { keyFileSigner } from "../../lib/keys/hybrid.ts";
+import { messageSignedBytes, withSignature } from "../../protocol/codec/payment-message.ts";
+import { followedChainOf } from "../../protocol/crypto/followed-chain.ts";
+import { dateAt } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
+import { message, type PaymentFields } from "../../protocol/ledger/testing/chain.ts";
+import { decisionOn } from "../../protocol/ledger/testing/pending-samples.ts";
+import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
+import type { Swarm } from "../swarm/swarm.ts";
+import { banks } from "../swarm/three-banks.ts";
+import { eventually } from "../wait.ts";
 
 let serial = 0;
 

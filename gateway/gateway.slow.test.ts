@@ -370,8 +370,8 @@ test("a receiver must retry while too few validators can look up its payment", a
 
 test("a validator that takes over a seat at run time is followed", async () => {
   const { validators } = it.swarm;
-  it.gateway.useValidators({ validators: validators.slice(0, 1) });
   await it.submit(writeFile());
+  it.gateway.useValidators({ validators: validators.slice(0, 1) });
   await it.swarm.settle();
   it.gateway.useValidators({ validators: [...validators] });
   await until(() => it.settledHeight() === 1);

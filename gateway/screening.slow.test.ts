@@ -4,6 +4,7 @@ import { json } from "node:stream/consumers";
 import fc from "fast-check";
 import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { listenLocally } from "../lib/testing/free-port.ts";
+import { utcDayOf } from "../lib/utc-day.ts";
 import { parseMessage, readRecord } from "../protocol/codec/payment-message.ts";
 import { unwrap } from "../protocol/codec/testing/unwrap.ts";
 import { failLookups } from "../testkit/virtual-time/lying-proxy.ts";
@@ -240,7 +241,8 @@ test("a return that cannot be added up is screened with what is known of its ori
   await send(writeFile({ payments: [{ debtorName: "Listed Ltd" }] }));
   await it.settle();
   const returns = [{ transactionId: "TX-1" }, { uetr: uetrAt(9) }].map((quote) => ({ ...quote, amount: "1.00" }));
-  await send(writeReturn(returns), { "x-institution": "QSWDSESSXXX" });
+  const date = utcDayOf(Date.now() + 2 * 86_400_000);
+  await send(writeReturn(returns, { date }), { "x-institution": "QSWDSESSXXX" });
   expect(requests.at(-1)?.subjects).toMatchObject([
     { uetr: uetrAt(1), originalDetails: expect.stringContaining("Listed Ltd") },
     { uetr: uetrAt(9) },

@@ -152,9 +152,10 @@ test("beyond the duplicate window the answer is that it is no longer known", asy
 
 test("a message id that the ledger has forgotten is free, although the gateway saw it settle", async () => {
   await pay("FILE-1");
-  await travel(Date.now());
   await it.swarm.forget();
-  expect(await pay("FILE-1", [{ uetr: uetrAt(2) }])).toBe("ACSC");
+  const later = Date.now() + 150 * HOUR;
+  await travel(later);
+  expect(await pay("FILE-1", [{ uetr: uetrAt(2), date: utcDayOf(later) }], () => it.settle(later))).toBe("ACSC");
 });
 
 test("no refusal before the ledger hides that a payment has settled", async () => {

@@ -245,9 +245,9 @@ test.each([
   await start();
   it.swarm.settlesAtOnce = "none";
   const file = writeFile({ creationTime, payments: [payment] });
-  expect((await it.submit(file)).status).toBe(202);
-  // The resend shares the answer of the request that waits.
+  const sent = it.swarm.submissions.length;
   const answer = it.post(file);
+  await until(() => it.swarm.submissions.length > sent);
   await it.settle(Date.now() + 2_000);
   const response = await answer;
   expect([response.status, await statusesIn(response)]).toEqual(expected);

@@ -332,9 +332,9 @@ describe("days later, a return", () => {
 
   test("is limited by a known original whose earlier returns may be forgotten", async () => {
     await begin();
-    await it.swarm.forget(now);
     await pay([{ uetr: uetrAt(2), amount: "100.00" }], "FILE-2");
-    now += DAY;
+    it.swarm.validator.forgetUpTo({ height: 0, time: now });
+    now += 2 * DAY;
     await it.settle(now);
     expect(await sendBack({ uetr: uetrAt(2), amount: "1.00" })).toBe("AG09");
     await startGateway({}, { allowUnknownOriginals: true });

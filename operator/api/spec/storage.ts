@@ -31,12 +31,9 @@ export const storage = z
       description:
         "StorageClass of the volumes. After a change, seats on another class are replaced one at a time. Default: the cluster's default class.",
     }),
-    retainPolicy: z
-      .enum(["Retain", "Delete"])
-      .default("Retain")
-      .meta({
-        description: "What happens to the volumes of validators and the netting writer when the swarm is deleted.",
-      }),
+    retainPolicy: z.enum(["Retain", "Delete"]).default("Retain").meta({
+      description: "What happens to the volumes of validators and the netting writer when the swarm is deleted.",
+    }),
     wrappingKeySecretName: objectName().optional().meta({
       description:
         "Secret of your own with the key that wraps the keys on validators' and archivers' volumes. `wrapping.key`: 64 hexadecimal digits, or the ARN of an ed25519 key in AWS KMS. `wrapping.key.previous`: the former key, during a rotation. Default: `<swarm>-wrapping-key`, which the operator generates for a new swarm and never deletes.",

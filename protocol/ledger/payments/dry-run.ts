@@ -9,8 +9,6 @@ import { createMemoryIds } from "../state/remembered-ids/in-memory.ts";
 import { dayOf, openDaysAt } from "./open-days.ts";
 import { recordWords, transferAll, transferEach } from "./transfers.ts";
 
-export { dayOf };
-
 export interface DryRun {
   /**
    * Returns a receipt code for each payment of the next message, which runs on the accounts as earlier messages left

@@ -133,7 +133,10 @@ export function createQueries(options: QueriesOptions): Queries {
         const state = await message(institution, ids[at]!, height === undefined ? readOutcome : async () => block);
         // A message that was executed since the grouping has no time yet, and must not read like a pruned one.
         const isNew = state.kind === "settled" && state.height !== height;
-        states[at] = isNew ? { kind: "ordered", height: state.height } : ({ ...state, time } as MessageState);
+        if (!isNew) states[at] = { ...state, time } as MessageState;
+        // On a quiet chain, the newest outcomes are older than the ids that the ledger remembers.
+        else if (executedAt(institution, ids[at]!) === undefined) states[at] = { kind: "unknown" };
+        else states[at] = { kind: "ordered", height: state.height };
       }
     }
     return states;

@@ -519,6 +519,7 @@ export declare const DocumentService: GenService<{
   /**
    * Like SubmitDocuments, but whatever of a document the ledger has not executed is rejected with DS02, so that no copy
    * can pay it later. Each result is the document's outcome. `atomic` is ignored, and `dry_run` is INVALID.
+   * buf:lint:ignore RPC_REQUEST_STANDARD_NAME
    *
    * @generated from rpc gateway.v1.DocumentService.WithdrawDocuments
    */

@@ -11,7 +11,7 @@ import type { InstitutionKey, Keys } from "../chain/institution-keys.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import { type Directory, isAway } from "../chain/participant-directory.ts";
 import type { Resolved } from "../chain/recent-blocks.ts";
-import type { DocumentIdentity } from "../history/copies.ts";
+import type { DocumentIdentity, Earlier } from "../history/copies.ts";
 import { BankHistory } from "../history/history.ts";
 import type { Books, HistoryChain } from "../history/views.ts";
 import type { ValidationResult } from "../iso20022/file-validation.ts";
@@ -30,6 +30,7 @@ import type { Courier } from "./courier.ts";
 import type { Bundles } from "./payment-bundler.ts";
 import type { CheckedFile } from "./refuse-payments.ts";
 import type { FileResult } from "./submission-results.ts";
+import { declineUsedId } from "./submission-results.ts";
 
 /** A file as received. */
 export interface ReceivedFile {
@@ -188,3 +189,14 @@ export const validatorsFor = (
   { zone }: ClientInstitution,
 ): readonly Validator[] =>
   zone === undefined ? validators : validators.filter(({ seat }) => directory.zonesOf.get(seat)?.includes(zone));
+
+/** Returns the answer to a document whose id is used up, or may be. */
+export function resultOfEarlier(
+  earlier: Exclude<Earlier, { kind: "free" | "executed" }>,
+  { options, messageId, name, span }: SubmissionAttempt,
+): FileResult {
+  if (earlier.kind === "taken") return declineUsedId(options.now(), messageId);
+  if (earlier.kind === "reported" && earlier.messages && name !== "") span?.booked(earlier.messages);
+  // A gateway that has missed a block finds its own message by its id.
+  return earlier.kind === "reported" && earlier.messages?.[0]?.name !== name ? { ...earlier, repeated: true } : earlier;
+}

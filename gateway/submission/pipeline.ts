@@ -13,7 +13,7 @@ import { FREE } from "../history/copies.ts";
 import type { Task } from "../runtime/tasks.ts";
 import { wait } from "../runtime/tasks.ts";
 import type { ClientInstitution, JudgedFile, ReceivedFile, SubmissionAttempt, SubmissionOptions } from "./attempt.ts";
-import { type AGAIN, senderOf } from "./attempt.ts";
+import { type AGAIN, resultOfEarlier, senderOf } from "./attempt.ts";
 import { predictFile } from "./dry-run.ts";
 import type { Trace } from "./follow-ups/tracer.ts";
 import { withTracer } from "./follow-ups/tracer.ts";
@@ -29,7 +29,7 @@ import {
 import type { CheckedFile } from "./refuse-payments.ts";
 import { screenFile } from "./screen-file.ts";
 import type { FileResult } from "./submission-results.ts";
-import { countFile, declineFile, NOT_EXECUTED_YET, resultOfEarlier } from "./submission-results.ts";
+import { countFile, declineFile, NOT_EXECUTED_YET } from "./submission-results.ts";
 
 /** Repeats the path until a block has the file's id, or there has been no progress for a while. */
 function* submitFile(attempt: SubmissionAttempt, trace?: Trace): Task<FileResult> {

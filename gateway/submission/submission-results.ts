@@ -4,12 +4,10 @@ import type { Unavailable } from "../chain/chains.ts";
 import { unavailable } from "../chain/chains.ts";
 import type { Busy } from "../chain/validator-client.ts";
 import type { Reported, Unknown } from "../history/answers.ts";
-import type { Earlier } from "../history/copies.ts";
 import type { MessageReject } from "../iso20022/writers/admi002-reject.ts";
 import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
 import type { SentMessage } from "../outcomes/sent-messages.ts";
 import type { Metrics } from "../runtime/metrics.ts";
-import type { SubmissionAttempt } from "./attempt.ts";
 
 export type FileResult =
   /** The file's outcome, or a dry run's prediction. `repeated`: an earlier request had it executed. */
@@ -48,17 +46,6 @@ export function declineUsedId(time: number, messageId: string): FileResult {
 /** Neither a rejection nor a payment would be true of the copy of something that waits. */
 export const declinePending = (time: number, messageId: string, why: string): FileResult =>
   declineFile(time, messageId, { reason: "PENDING", description: `nothing was executed: ${why}` });
-
-/** Returns the answer to a document whose id is used up, or may be. */
-export function resultOfEarlier(
-  earlier: Exclude<Earlier, { kind: "free" | "executed" }>,
-  { options, messageId, name, span }: SubmissionAttempt,
-): FileResult {
-  if (earlier.kind === "taken") return declineUsedId(options.now(), messageId);
-  if (earlier.kind === "reported" && earlier.messages && name !== "") span?.booked(earlier.messages);
-  // A gateway that has missed a block finds its own message by its id.
-  return earlier.kind === "reported" && earlier.messages?.[0]?.name !== name ? { ...earlier, repeated: true } : earlier;
-}
 
 /** Counts a file once, when it has an answer that asks for no retry. `startedAt`: `performance.now()`. */
 export function countFile(metrics: Metrics, answer: FileResult, startedAt: number): void {

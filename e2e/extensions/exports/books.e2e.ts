@@ -11,7 +11,6 @@ import { type ExporterProcess, startExporterProcess } from "../../../exporter/te
 import { forgeries } from "../../../exporter/testing/forgeries.ts";
 import { allocatorEnv } from "../../../operator/objects/pod.ts";
 import { newReference } from "../../../protocol/ledger/testing/chain.ts";
-import { holdAndDecide, payments, settle, submit } from "../../../testkit/bank/signed-payments.ts";
 import { peakResidentBytes } from "../../../testkit/process-stats.ts";
 import { scenario, step, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { type PostgresServer, startPostgres } from "../../../testkit/servers/postgres.ts";
@@ -21,6 +20,7 @@ import { bucketOf, restoreSwarm, storeCredentials, takeCheckpoint } from "../../
 import { govern, oneGovernor } from "../../../testkit/swarm/governance.ts";
 import { frankfurt, newYork } from "../../../testkit/swarm/manifests.ts";
 import { reservePorts } from "../../../testkit/swarm/ports.ts";
+import { holdAndDecide, payments, settle, submit } from "../../../testkit/swarm/signed-payments.ts";
 import { type Swarm, type SwarmOptions, startSwarm } from "../../../testkit/swarm/swarm.ts";
 import { banks, threeBanks } from "../../../testkit/swarm/three-banks.ts";
 import { eventually } from "../../../testkit/wait.ts";

@@ -6,7 +6,7 @@ import type { ChainState } from "../state/chain-state.ts";
 import { PendingTable } from "../state/pending/table.ts";
 import { dayMs, duplicateWindowDays, openDates } from "../state/remembered-ids/duplicate-window.ts";
 import { createMemoryIds } from "../state/remembered-ids/in-memory.ts";
-import { dayOf, openDaysAt } from "./open-days.ts";
+import { openDaysAt } from "./open-days.ts";
 import { recordWords, transferAll, transferEach } from "./transfers.ts";
 
 export interface DryRun {

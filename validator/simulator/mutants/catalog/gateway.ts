@@ -105,7 +105,7 @@ export const gatewayMutants: readonly Mutant[] = [
   {
     name: "gateway believes one validator's duplicate",
     breaks: "one validator cannot claim that a payment has settled",
-    edits: [{ file: "gateway/chain/validator-client.ts", search: 'code !== "DU03"', replace: "true" }],
+    edits: [{ file: "gateway/chain/validator-client.ts", search: "agreed?.[0] ?? {}", replace: "refusals[0]!" }],
     test: { file, title: "one validator cannot turn" },
   },
   {
@@ -137,7 +137,7 @@ export const gatewayMutants: readonly Mutant[] = [
   {
     name: "used id not looked up",
     breaks: "a request that no block answers looks its id up",
-    edits: [{ file: "gateway/submission/pipeline.ts", search: "asksFirst = round > 0 || ", replace: "asksFirst = " }],
+    edits: [{ file: "gateway/submission/pipeline.ts", search: "round > 0 || trace", replace: "trace" }],
     test: { file: "gateway/replicas.slow.test.ts", title: "accepts a settled file as new" },
   },
   {

@@ -9,9 +9,9 @@ import { dateAt } from "../../protocol/ledger/state/remembered-ids/duplicate-win
 import { message, type PaymentFields } from "../../protocol/ledger/testing/chain.ts";
 import { decisionOn } from "../../protocol/ledger/testing/pending-samples.ts";
 import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
-import type { Swarm } from "../swarm/swarm.ts";
-import { banks } from "../swarm/three-banks.ts";
 import { eventually } from "../wait.ts";
+import type { Swarm } from "./swarm.ts";
+import { banks } from "./three-banks.ts";
 
 let serial = 0;
 

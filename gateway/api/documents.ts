@@ -35,6 +35,8 @@ export interface DocumentOptions {
   readonly waitMs?: number;
   /** Is called with an answer as soon as validators have the file. Its outcome then comes only in the feed. */
   readonly respondEarly?: ((answer: HttpResponse) => void) | undefined;
+  /** Its sender cannot be slowed down as a stream can, so it leaves its slot before it waits for a bundle. */
+  readonly isSmallPost?: boolean;
   /** From the bank's `traceparent`, if this gateway traces. */
   readonly traceContext?: SpanContext | undefined;
 }
@@ -131,6 +133,7 @@ export function* answerDocument(
     isWithdrawal,
     isAsync: respondEarly !== undefined,
     traceContext,
+    onJudged: options.isSmallPost ? () => exchange.releaseSlot() : undefined,
     onSubmitted,
   });
   const isRejected = first.kind === "reported" ? first.report.status === "RJCT" : first.kind === "declined";

@@ -54,13 +54,13 @@ export function createUploadHandler(log: Logger) {
     const { bic } = exchange.caller.institution;
     // A withdrawal is sent for its answer.
     const isAsync = !options.isWithdrawal && PREFERS_ASYNC.test(String(headers["prefer"]));
-    const upload = new Upload(exchange, response, options, isAsync);
+    const size = Number(headers["content-length"] ?? Number.POSITIVE_INFINITY);
+    const isSmall = size <= SMALL_BYTES;
+    const upload = new Upload(exchange, response, { isSmallPost: isSmall, ...options }, isAsync);
     if (!/xml|octet-stream/i.test(headers["content-type"] ?? "application/xml"))
       return upload.end(withConnectionClose(problem(415, "the body must be XML")));
     if (headers["content-encoding"] !== undefined)
       return upload.end(withConnectionClose(problem(415, "the body must not be compressed")));
-    const size = Number(headers["content-length"] ?? Number.POSITIVE_INFINITY);
-    const isSmall = size <= SMALL_BYTES;
     // The whole of a small file is here soon, and another connection with TLS would cost more than its payment.
     if (!exchange.takeFile(size)) return upload.end(isSmall ? TOO_MANY_FILES : withConnectionClose(TOO_MANY_FILES));
     if (!isSmall) return runAsInstitution(bic, () => runTasks([settle(upload, answerLarge(upload, request), log)]));

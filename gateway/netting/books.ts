@@ -26,9 +26,9 @@ import type {
 } from "../submission/attempt.ts";
 import { signingKeysOf } from "../submission/attempt.ts";
 import { dispatchAlone, dispatchInBundle, isBundled } from "../submission/dispatch.ts";
-import { refusalExpiryOf } from "../submission/ledger-route.ts";
 import { refuseSettled, reviewRefusals } from "../submission/pre-signing-checks.ts";
 import { declineUsedId, type FileResult, NO_KEY, NOT_EXECUTED_YET } from "../submission/submission-results.ts";
+import { refusalExpiryOf } from "../submission/unsigned-messages.ts";
 import type { ClosingResult } from "./closing.ts";
 import type { Netting } from "./netting.ts";
 import { toOutcomes } from "./report.ts";

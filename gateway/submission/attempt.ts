@@ -47,6 +47,8 @@ export interface ReceivedFile {
   readonly isAsync?: boolean | undefined;
   /** From the bank's `traceparent`. */
   readonly traceContext?: SpanContext | undefined;
+  /** Is called when only its signature and its block remain, perhaps more than once. */
+  readonly onJudged?: (() => void) | undefined;
   /** Is called when the file begins to wait for a block, perhaps more than once. */
   readonly onSubmitted?: (() => void) | undefined;
 }

@@ -15,11 +15,11 @@ import type { Verdict } from "../outcomes/idempotency.ts";
 import { runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 import type { JudgedFile, SubmissionAttempt } from "./attempt.ts";
 import { signingKeysOf } from "./attempt.ts";
-import { buildUnsignedMessages, expiryOf, NOT_ATOMIC } from "./ledger-route.ts";
 import { predictReport } from "./predicted-report.ts";
 import { listPayments } from "./refuse-payments.ts";
 import type { FileResult } from "./submission-results.ts";
 import { NO_KEY } from "./submission-results.ts";
+import { buildUnsignedMessages, expiryOf, NOT_ATOMIC } from "./unsigned-messages.ts";
 
 export async function predictFile(attempt: SubmissionAttempt, file: JudgedFile): Promise<FileResult> {
   const { options, client, transfer, history } = attempt;

@@ -1,17 +1,12 @@
 /** The route into the ledger: a judged file becomes messages, and the first message under each of their ids decides. */
 
-import { randomInt } from "node:crypto";
 import type { Work } from "../../lib/async/slices.ts";
 import { andThen, finished } from "../../lib/async/slices.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { dateAt } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { unavailable } from "../chain/chains.ts";
-import type { InstitutionKey } from "../chain/institution-keys.ts";
 import { shardOf } from "../chain/participant-directory.ts";
 import type { UnsignedMessage } from "../chain/signed-message-builder.ts";
-import { buildFileRefusal, buildMessages } from "../chain/signed-message-builder.ts";
 import type { ExecutedFile } from "../history/files.ts";
-import { parseDateTime } from "../iso20022/field-validation.ts";
 import { isReasonCode } from "../iso20022/reason-codes.ts";
 import type { TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
 import type { ExecutedMessage } from "../outcomes/message-content.ts";
@@ -20,7 +15,7 @@ import { buildFirstReport } from "../outcomes/status-report-builder.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { Task } from "../runtime/tasks.ts";
 import { wait } from "../runtime/tasks.ts";
-import type { JudgedFile, Sender, SubmissionAttempt } from "./attempt.ts";
+import type { JudgedFile, SubmissionAttempt } from "./attempt.ts";
 import { AGAIN, signingKeysOf, validatorsFor } from "./attempt.ts";
 import type { AwaitedId } from "./courier.ts";
 import type { Posted } from "./dispatch.ts";
@@ -29,58 +24,10 @@ import { awaitLostNumber, withNumbers } from "./follow-ups/tracer.ts";
 import type { CheckedFile } from "./refuse-payments.ts";
 import type { FileResult } from "./submission-results.ts";
 import { declineUsedId, NO_KEY } from "./submission-results.ts";
-
-/** How long a message without any payment may wait for its block, ms. */
-const REFUSAL_LIFETIME_MS = 60_000;
-
-/** Each round shortens the expiry by up to this, ms. Validators do not order the same bytes twice. */
-const MAX_JITTER_MS = 16;
+import { buildUnsignedMessages, expiryOf, NOT_ATOMIC } from "./unsigned-messages.ts";
 
 /** Messages of one file that are submitted at once. */
 const SUBMIT_CONCURRENCY = 4;
-
-export const NOT_ATOMIC: JudgedFile = {
-  kind: "refused",
-  findings: [
-    {
-      code: "AM18",
-      element: "GrpHdr/NbOfTxs",
-      message: "settling all payments or none is only possible if the file fits into one message",
-    },
-  ],
-};
-
-/** Returns the expiry of a refusal, ms since the Unix epoch. */
-export const refusalExpiryOf = ({ options, directory }: Sender): number =>
-  Math.max(options.now(), options.recent.time) + Math.min(REFUSAL_LIFETIME_MS, directory.maxLifetime);
-
-/** Returns the latest expiry of a file's messages, ms since the Unix epoch. */
-export function expiryOf(attempt: SubmissionAttempt, file: JudgedFile): number {
-  const { options, directory, transfer } = attempt;
-  if (file.kind === "refused" || file.payments.length === 0) return refusalExpiryOf(attempt);
-  const deadline = transfer.group.expiry === undefined ? undefined : parseDateTime(transfer.group.expiry);
-  const end = options.now() + Math.min(options.messageLifetimeMs, directory.maxLifetime);
-  return Math.min(end, deadline ?? end);
-}
-
-type Terms = { readonly expiry: number; readonly fencingToken?: number | undefined };
-
-export function buildUnsignedMessages(
-  attempt: SubmissionAttempt,
-  file: JudgedFile,
-  { salts }: InstitutionKey,
-  { expiry, fencingToken }: Terms,
-): Work<readonly UnsignedMessage[]> {
-  const { options, client: bank, directory, institution, transfer, lastDate, screened, span, round } = attempt;
-  const today = dateAt(Math.max(options.now(), options.recent.time));
-  const earlierByMs = round === 0 ? 0 : 1 + randomInt(MAX_JITTER_MS * round);
-  const { atomic } = attempt.file;
-  // biome-ignore format: the header, then what goes into private items.
-  const terms = { institution, directory, zone: bank.zone, atomic, expiry, earlierByMs, today, fencingToken,
-    bank, salts, screened, traceparent: span?.traceparent };
-  if (file.kind === "checked") return buildMessages(transfer, file, terms);
-  return andThen(buildFileRefusal(transfer, file.findings, lastDate, terms), (message) => [message]);
-}
 
 /** Has the ledger execute a file, except for the parts that it has executed `before`, and reports what it chose. */
 export function* executeFile(

@@ -58,6 +58,7 @@ function* runRound(attempt: SubmissionAttempt, trace: Trace | undefined): Task<F
   if (!isJudged) return judged;
 
   if (file.isDryRun) return yield* wait(predictFile(attempt, judged));
+  file.onJudged?.();
   return yield* executeFile(attempt, judged, earlier.kind === "executed" ? earlier : undefined);
 }
 

@@ -11,8 +11,8 @@ import { readFollowUps, sequenceOf } from "../../search/follow-ups.ts";
 import type { KnownPayment } from "../../search/known-payment.ts";
 import { nameOfPayment, type Original, type Quote } from "../../search/originals.ts";
 import { type SubmissionAttempt, signingKeysOf } from "../attempt.ts";
-import { buildUnsignedMessages } from "../ledger-route.ts";
 import type { CheckedFile } from "../refuse-payments.ts";
+import { buildUnsignedMessages } from "../unsigned-messages.ts";
 
 /** By the position of a valid transaction in its file. */
 export type Originals = ReadonlyMap<number, { readonly quote: Quote; readonly found: Original }>;

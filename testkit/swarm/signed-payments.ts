@@ -19,11 +19,11 @@ let serial = 0;
 export const payments = (length: number, fields: Partial<PaymentFields> = {}): PaymentFields[] =>
   Array.from({ length }, () => ({ id: ++serial, creditor: randomInt(1, 3), amount: randomInt(1, 10_000), ...fields }));
 
-/** Returns the message once a validator has accepted it. */
-export async function submit(swarm: Swarm, records: readonly PaymentFields[], institution = 0) {
+/** Returns the message once a validator has accepted it. `now`: the swarm's time, ms since the Unix epoch. */
+export async function submit(swarm: Swarm, records: readonly PaymentFields[], institution = 0, now = Date.now()) {
   const chain = followedChainOf({ genesis: readFileSync(swarm.view.layout.genesis, "utf8") });
-  const dated = records.map((record) => ({ valueDate: dateAt(Date.now()), ...record }));
-  const signed = message(chain, randomUUID(), dated, { institution, expiry: Date.now() + 240_000 });
+  const dated = records.map((record) => ({ valueDate: dateAt(now), ...record }));
+  const signed = message(chain, randomUUID(), dated, { institution, expiry: now + 240_000 });
   const { sign } = keyFileSigner((await swarm.seeds()).get(banks[institution]!)!);
   withSignature(signed.bytes, sign(messageSignedBytes(signed.bytes)));
   const { reason } = await eventually(() => swarm.validator(randomInt(4)).settlement.submit({ message: signed.bytes }));
@@ -32,8 +32,8 @@ export async function submit(swarm: Swarm, records: readonly PaymentFields[], in
 }
 
 /** Returns the message once its block has settled. */
-export async function settle(swarm: Swarm, records: readonly PaymentFields[], institution = 0) {
-  const signed = await submit(swarm, records, institution);
+export async function settle(swarm: Swarm, records: readonly PaymentFields[], institution = 0, now = Date.now()) {
+  const signed = await submit(swarm, records, institution, now);
   const { settlement } = swarm.validator(0);
   await eventually(async () => expect((await settlement.getMessage(signed.header)).state).toBe(State.SETTLED));
   return signed;

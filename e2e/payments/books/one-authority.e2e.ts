@@ -63,7 +63,7 @@ const shared = useDeskSwarm(
 );
 
 /** It takes a million payments to fill the smallest history. These have no amount, so they move nothing. */
-async function pruneFirstBlocks(swarm: Swarm): Promise<void> {
+async function pruneFirstBlocks(swarm: Swarm, now: () => number): Promise<void> {
   const traded = (await swarm.validator(1).admin.getStatus({})).settledHeight;
   const isPruned = async () => {
     const asked = swarm.validators().map(({ settlement }) => settlement.getBlockRange({ fromHeight: traded }));
@@ -73,7 +73,7 @@ async function pruneFirstBlocks(swarm: Swarm): Promise<void> {
   };
   for (let sent = 0; !(await isPruned()); sent += 8_000) {
     expect(sent, "the payments by which validators prune").toBeLessThan(4_000_000);
-    await settle(swarm, payments(8_000, { amount: 0 }));
+    await settle(swarm, payments(8_000, { amount: 0 }), 0, now());
     if (sent > 1_000_000) await waitForBlocks(swarm, 20);
   }
 }
@@ -114,7 +114,7 @@ const traded = lazy(async () => {
   await run(300, () => swarm.gateway(0).kill());
   await run(300, cutLinks);
   await run(300, () => Promise.all([swarm.gateway(1).kill(), swarm.gateway(2).kill()]));
-  await pruneFirstBlocks(swarm);
+  await pruneFirstBlocks(swarm, desk.now);
   await run(400, stallArchive);
   await run(300, () => Promise.all(swarm.gateways().map((gateway) => gateway.kill())));
   await run(400, () => Promise.all([cutLinks(), swarm.gateway(0).kill("SIGTERM")]));

@@ -22,7 +22,8 @@ scenario("gateways scale from one to three and back under load, and nothing is l
   // Like a load balancer, each request goes to the next gateway.
   const gateways = () => {
     const urls = swarm.gateways().flatMap((gateway) => (gateway.pid() ? [gateway.url] : []));
-    return urls.map((_, at) => urls[(at + ++turn) % urls.length]!);
+    turn += 1;
+    return urls.map((_, at) => urls[(at + turn) % urls.length]!);
   };
   using payer = openBank({ bic: frankfurt, tls: swarm.bank(frankfurt).tls, gateways });
   const payments = payer.pay(swarm.bank(stockholm), { count: Number.POSITIVE_INFINITY, concurrency: 64 });
@@ -43,7 +44,7 @@ scenario("gateways scale from one to three and back under load, and nothing is l
 
 /** Sends files over gRPC until each has an outcome. Returns how many of those were replays. */
 async function sendAll(swarm: Swarm, files: readonly PaymentFile[]): Promise<number> {
-  const session = connect(`https://127.0.0.1:${swarm.gateway(0).port("grpc")}`, swarm.bank(frankfurt).tls);
+  const session = connect(`https://localhost:${swarm.gateway(0).port("grpc")}`, swarm.bank(frankfurt).tls);
   onTestFinished(() => session.destroy());
   const call = openSubmission(
     session.on("error", () => {}),

@@ -400,3 +400,45 @@ test("a recall or a return with the references of two payments is refused", asyn
   expect(it.swarm.pending()).toHaveLength(2);
   expect(await said(it.post(writeRecall({ ...mixed(1), uetr: uetrAt(1) })))).toBe("200 CNCL");
 });
+
+test("a recall takes no comfort from the rejection of a file whose id the ledger has forgotten", async () => {
+  let time = Date.now();
+  await it.restart({}, undefined, () => time);
+  expect(await said(it.withdraw(fresh()))).toBe("422 DS02");
+  await it.swarm.pass(time + dayMs);
+  const forgotten = it.swarm.validator.services.horizon();
+  time += 7 * dayMs;
+  await it.swarm.pass(time);
+  const archive = await it.swarm.startArchive();
+  it.swarm.validator.forgetUpTo(forgotten);
+  await it.swarm.prune(time);
+  await it.restart(archive.settings, undefined, () => time);
+
+  // A validator may hold this second file under the same id.
+  it.swarm.scriptAll(acceptAndDrop);
+  const again = fresh({ creationTime: new Date(time).toISOString(), payments: [{ date: dateIn(7) }] });
+  expect((await it.post(again)).status).toBe(503);
+  it.swarm.scriptAll({});
+  const recall = await said(it.post(writeRecall({ uetr: uetrAt(1), messageId: "FILE-1" }, { time })));
+  expect(recall).toMatch(/^4\d\d RJCR/);
+});
+
+test("the copy of a pending payment stays pending when a third payment takes its UETR", async () => {
+  const send = (messageId: string, at: number, transactionId: string) =>
+    said(it.post(fresh({ messageId, payments: [{ uetr: uetrAt(at), transactionId, date: dateIn(3) }] })));
+  await send("FIRST", 1, "TX-1");
+  const copy = await send("COPY", 2, "TX-1");
+  await send("THIRD", 2, "TX-2");
+  expect([copy, await send("COPY", 2, "TX-1")]).toEqual(["200 DUPL", "200 DUPL"]);
+});
+
+test("a recall reads the file that it names within its bank's quota", async () => {
+  await it.withdraw(fresh({ payments: [{}, {}] }));
+  const recall = writeRecall({ uetr: uetrAt(1), messageId: "FILE-1" });
+  const { responsePayments } = it.served.quotas;
+  const allButOne = it.gateway.config.limits.maxTransactions - 1;
+  await until(() => responsePayments.tryAcquire(frankfurt, allButOne));
+  expect((await it.post(recall)).status).toBe(503);
+  responsePayments.release(frankfurt, allButOne);
+  expect(await said(it.post(recall))).toMatch(/^200 CNCL/);
+});

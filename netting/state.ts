@@ -87,7 +87,7 @@ export function createState(parts: AgentParts) {
       const deadline = performance.now() + timeoutMs;
       while (!holds() && !parts.signal.aborted && performance.now() < deadline) {
         const { promise, resolve } = Promise.withResolvers<void>();
-        const timer = setTimeout(resolve, Math.min(recheckMs, deadline - performance.now()));
+        const timer = setTimeout(resolve, Math.max(0, Math.min(recheckMs, deadline - performance.now())));
         changes.on("change", resolve);
         await promise;
         changes.off("change", resolve);

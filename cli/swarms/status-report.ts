@@ -131,7 +131,7 @@ export function buildSwarmReport(
       })),
     },
     regions,
-    gateways: podsOf(name, pods, "gateway")
+    gateways: [...podsOf(name, pods, "gateway"), ...podsOf(name, pods, "netting-writer")]
       .map(podReport)
       .toSorted((a, b) => (a.name < b.name ? -1 : 1)),
   };

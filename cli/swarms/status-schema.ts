@@ -159,7 +159,7 @@ const swarm = z.object({
     .nullable()
     .meta({ description: "Newest checkpoint kept outside the validators' volumes." }),
   regions: z.array(region).readonly().meta({ description: "Regions in the spec's order." }),
-  gateways: z.array(pod).readonly().meta({ description: "Pods of the gateways." }),
+  gateways: z.array(pod).readonly().meta({ description: "Pods of the gateways and of the netting writer." }),
 });
 /** A swarm in `swarm status`. */
 export type SwarmReport = Readonly<z.infer<typeof swarm>>;

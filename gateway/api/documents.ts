@@ -119,10 +119,10 @@ export function* answerDocument(
   const startedAt = performance.now();
   let early: HttpResponse | undefined;
   function onSubmitted(): void {
+    exchange.releaseSlot();
     if (early) return;
     early = { status: 202, type: "", body: "", messageId, headers: PREFERENCE_APPLIED };
     gateway.metrics.gateway_acceptance_seconds.observe((performance.now() - startedAt) / 1000);
-    exchange.releaseSlot();
     respondEarly?.(early);
   }
   const first = yield* home.files.receive(institution, {
@@ -133,7 +133,8 @@ export function* answerDocument(
     isWithdrawal,
     isAsync: respondEarly !== undefined,
     traceContext,
-    onJudged: options.isSmallPost ? () => exchange.releaseSlot() : undefined,
+    reserve: exchange.reserveCapacity,
+    slot: options.isSmallPost ? exchange : undefined,
     onSubmitted,
   });
   const isRejected = first.kind === "reported" ? first.report.status === "RJCT" : first.kind === "declined";

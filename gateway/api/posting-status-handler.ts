@@ -50,6 +50,7 @@ export async function forwardPostingStatus(
     digest: transfer.content,
     atomic: false,
     isDryRun: false,
+    reserve: () => false,
   } as const;
   const home = gateway.chains.homeOf(caller.index);
   if (isUnavailable(home)) return undefined;

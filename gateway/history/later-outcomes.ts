@@ -107,10 +107,13 @@ export async function followCopies(view: View, rows: readonly Row[]) {
 
 /** True if the pending payment is a newer attempt than the copy, which has then been rejected and must stay so. */
 async function waitsSinceLater(view: View, { payment: { uetr, reference }, time }: Row): Promise<boolean | undefined> {
+  let isLater = false;
   for (const id of [{ uetr }, ...(reference ? [{ reference }] : [])]) {
     const found = await readPayment({ ...view, archives: [] }, "sent", id, view.recent.height);
     if (found === "no-quorum") return undefined;
-    if (found?.pending && isPending(found.reason)) return found.pending.time > time;
+    if (!found?.pending || !isPending(found.reason)) continue;
+    if (found.pending.time <= time) return false;
+    isLater = true;
   }
-  return false;
+  return isLater;
 }

@@ -1,7 +1,13 @@
 /** The client port over HTTP/2, which only TLS offers. */
 import { once } from "node:events";
 import { writeFile as writeToDisk } from "node:fs/promises";
-import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:http2";
+import {
+  type ClientHttp2Session,
+  type ClientHttp2Stream,
+  connect,
+  type ServerHttp2Session,
+  type ServerHttp2Stream,
+} from "node:http2";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
@@ -222,4 +228,19 @@ test("a stream that outlasts the grace period is cut off", async () => {
   await until(() => served.quotas.files.used > 0);
   await Promise.all([closing(stalled), served.drain(AbortSignal.timeout(10))]);
   await expect.poll(usedQuotas).toBe(0);
+});
+
+test("a body that no handler reads is dropped, even if its client reads no response", async () => {
+  const streams: ServerHttp2Stream[] = [];
+  served.server.on("session", (each: ServerHttp2Session) => each.on("stream", (stream) => streams.push(stream)));
+  const stalled = connect(served.url, { ca: root.cert, ...issued, settings: { initialWindowSize: 0 } });
+  onTestFinished(() => stalled.destroy());
+  // This is more than a stream's window, so it can only be written if the gateway takes it.
+  const request = begin(
+    { ":path": "/nothing" },
+    stalled.on("error", () => {}),
+  );
+  await new Promise((written) => request.write(Buffer.alloc(2 ** 20), written));
+  await until(() => streams[0]!.readableLength === 0);
+  expect(streams[0]!.destroyed).toBe(false);
 });

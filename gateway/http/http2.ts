@@ -35,6 +35,12 @@ class StreamResponse extends Http2ServerResponse {
     return this.stream.writableNeedDrain;
   }
 
+  /** Node's limit on a session's memory does not count a body that nobody reads, so that is dropped. */
+  override writeHead(...head: [number, ...unknown[]]): this {
+    this.req.resume();
+    return super.writeHead(...(head as [number]));
+  }
+
   /** HTTP/2 forbids `connection: close`. GOAWAY makes the client connect again, and lets its other streams end. */
   override setHeader(name: string, value: number | string | readonly string[]): void {
     if (name === "connection") this.stream.session?.close();
@@ -69,6 +75,7 @@ export function acceptHttp2(server: Server, handle: RequestListener, { requestMs
     // Node gives each stream a socket of its own, for which the client's certificate would be read again.
     Object.defineProperty(request, "socket", { value: stream.session!.socket });
     request.headers.host ??= request.headers[":authority"];
+    if (request.method !== "POST") request.resume();
     handle(request as never, response as never);
   });
 

@@ -1,5 +1,5 @@
 /** Files that wait for their outcome, with and without their client. */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { unfunded } from "../../testkit/virtual-time/stepped-swarm.ts";
 import { BANKS } from "../testing/directory-fixture.ts";
 import { asSender, harness, statusesIn, until } from "../testing/harness.ts";
@@ -93,4 +93,21 @@ test("a bank decides on an instant payment while its waiting places are full", a
   expect(await submitAs(payee, 40)).toBe(429);
   const decided = await it.post(writeDecision({ messageId: request!.messageId }), { "x-institution": payee });
   expect([await statusesIn(decided), await submitAs(payee, 40)]).toEqual(["ACSC", 429]);
+});
+
+test("only as many files wait for a bank's key as it has slots, and their resends take none", async () => {
+  await it.restart({ limits: { maxConcurrentFiles: 1 }, submitTimeoutMs: 30_000 });
+  const { signer } = it.gateway.institutions.get(payer)!.keys.all()[0]!;
+  const { sign } = signer;
+  const gate = Promise.withResolvers<void>();
+  vi.spyOn(signer, "sign").mockImplementation((bytes) => gate.promise.then(() => sign(bytes)));
+  const { files, outcomes } = it.served.quotas;
+  const answers: Promise<Response>[] = [];
+  for (const n of [...Array(30).fill(1), ...Array.from({ length: 23 }, (_, at) => at + 2)]) {
+    answers.push(it.post(payment(n)));
+    await until(() => outcomes.used === answers.length && files.used === n);
+  }
+  expect((await it.post(payment(25))).status).toBe(429);
+  gate.resolve();
+  expect(new Set((await Promise.all(answers)).map(({ status }) => status))).toEqual(new Set([200]));
 });

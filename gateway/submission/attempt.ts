@@ -21,6 +21,7 @@ import type { ParseResult } from "../iso20022/reader/message-from-xml-events.ts"
 import type { Finding } from "../iso20022/reason-codes.ts";
 import type { ScreeningResult } from "../iso20022/screening-result.ts";
 import type { VerifySignature } from "../iso20022/signature/forms.ts";
+import type { ReserveCapacity } from "../runtime/http-responses.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import type { ScreeningService } from "../screening/service.ts";
 import type { DeepScanner } from "../search/scan-types.ts";
@@ -47,10 +48,19 @@ export interface ReceivedFile {
   readonly isAsync?: boolean | undefined;
   /** From the bank's `traceparent`. */
   readonly traceContext?: SpanContext | undefined;
-  /** Is called when only its signature and its block remain, perhaps more than once. */
-  readonly onJudged?: (() => void) | undefined;
+  /** Takes memory for the reports on other files that a recall reads. */
+  readonly reserve: ReserveCapacity;
+  /** Present if the file may leave its slot while it waits for a bundle, or for its first copy. */
+  readonly slot?: Slot | undefined;
   /** Is called when the file begins to wait for a block, perhaps more than once. */
   readonly onSubmitted?: (() => void) | undefined;
+}
+
+/** A file's part of what its bank may have judged and signed at once. */
+export interface Slot {
+  releaseSlot(): void;
+  /** `size` in bytes. False if none is free. */
+  takeFile(size: number): boolean;
 }
 
 /** An institution that this gateway signs for. */
@@ -105,6 +115,7 @@ export interface Tries {
   /** Present if it is traced. */
   readonly span?: FileSpan | undefined;
   readonly onSubmitted?: (() => void) | undefined;
+  readonly slot?: Slot | undefined;
 }
 
 /** One request of such an institution to submit a payment order. */

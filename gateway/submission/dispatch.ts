@@ -66,6 +66,7 @@ export function* dispatchInBundle(sender: Sender & Tries, message: UnsignedMessa
   const validators = validatorsFor(options.scopeOf(institution), client);
   const traces = span && [span.context];
   const pending = { zone: message.fields.zone, entry, awaited, validators, traces, first: turn + round, round };
+  sender.slot?.releaseSlot();
   const result = (yield* wait(options.bundles.join(pending)))[0]!;
   if (result === "unbundled") return yield* wait(dispatchAlone(sender, message));
   return result.kind === "dispatched" ? { kind: "posted", awaited, ended: result.ended, isBundled: true } : result;
@@ -79,6 +80,8 @@ export async function dispatchAlone(
 ): Promise<DispatchResult> {
   const { options, client, institution, turn, round, span } = sender;
   const { courier, bundles, metrics, withLargeMessageLock } = options;
+  // The bank's key also signs its decisions, so only as many files may wait for it as there are slots.
+  if (sender.slot?.takeFile(0) === false) return { kind: "busy", retryAfterMs: 1_000 };
   const [key] = signingKeysOf(sender);
   const signed = key && (await signMessage(message, key.signer));
   if (signed === undefined) return NO_KEY;

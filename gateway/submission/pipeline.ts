@@ -58,7 +58,6 @@ function* runRound(attempt: SubmissionAttempt, trace: Trace | undefined): Task<F
   if (!isJudged) return judged;
 
   if (file.isDryRun) return yield* wait(predictFile(attempt, judged));
-  file.onJudged?.();
   return yield* executeFile(attempt, judged, earlier.kind === "executed" ? earlier : undefined);
 }
 
@@ -123,6 +122,7 @@ export function createPipeline(options: SubmissionOptions): Pipeline {
     const first = inFlight.get(key);
     if (first && isResend(attempt, first.attempt)) {
       first.shared ??= Promise.withResolvers();
+      attempt.slot?.releaseSlot();
       if (first.attempt.name !== "") attempt.onSubmitted?.();
       const result = yield* wait(first.shared.promise);
       return result.kind === "reported" ? { ...result, repeated: true } : result;
@@ -162,7 +162,7 @@ export function createPipeline(options: SubmissionOptions): Pipeline {
       // biome-ignore format: the sender, its document, and how far its tries have come.
       const attempt: SubmissionAttempt = {
         options, client, directory, institution, history,
-        messageId, transfer, lastDate, file, nettingRoute, span, onSubmitted: file.onSubmitted,
+        messageId, transfer, lastDate, file, nettingRoute, span, onSubmitted: file.onSubmitted, slot: file.slot,
         turn: turns++, round: 0, endsAt: 0, name: "", signsItself: false, screened: undefined, turnedAway: undefined,
       };
       if (file.isDryRun) return answer(attempt);

@@ -81,6 +81,16 @@ test("the writer has a volume, which stays when its pod goes", async () => {
   });
 });
 
+test.each([0, 2])("the writer cannot be scaled to %i by hand", async (replicas) => {
+  fixture.server.objects.merge(
+    { resource: "apps/v1/statefulsets", namespace, name: writer },
+    { spec: { replicas } },
+    "kubectl",
+  );
+  expect(await ensure({})).toEqual({ kind: "ensured" });
+  expect(find(statefulSets, writer)?.["spec"]).toMatchObject({ replicas: 1 });
+});
+
 test("that volume is expanded in place, without a restart; a new class is rejected with a message", async () => {
   const specs = () => [find(statefulSets, writer)?.["spec"], find(deployments)?.["spec"]];
   const before = specs();

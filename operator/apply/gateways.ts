@@ -98,9 +98,10 @@ async function ensureObject(context: GatewayContext, kind: Kind, built: KubeObje
   const nameOf = (revision: string) => presentNameOf(context, revision);
   const object = withRunningTemplate(known, built, { operator: platform.image, owner: swarm, nameOf });
   const possible = known ? withClaimsOf(known, object) : object;
-  // The operator is the only writer of the ConfigMap, and hibernation overrides any external scaler.
-  const isWorkload = kind === deployments || kind === statefulSets;
-  const force = kind === configMaps ? known !== undefined : isWorkload && spec.hibernate;
+  // The ConfigMap and the netting writer are the operator's alone: two writers would keep two journals. Hibernation
+  // overrides any external scaler.
+  const isOwn = kind === configMaps || kind === statefulSets;
+  const force = isOwn ? known !== undefined : kind === deployments && spec.hibernate;
   const wanted = known && !force && scaledByOthers.has(known) ? withoutReplicas(possible) : possible;
   if (known && contains(known, wanted)) return ensured;
   let result = await writer.apply(kind, wanted, { force });

@@ -75,7 +75,11 @@ test("the netting writer counts as no gateway, but its faults are reported, and 
   };
   const running = { replicas: 1, updatedReplicas: 1, availableReplicas: 1 };
   expect(withWriter(running)).toMatchObject({ wanted: 2, ready: 2, replaced: true, message: "" });
-  expect(withWriter({})).toMatchObject({ ready: 2, message: "StatefulSet q-writer has 0 of 1 pods." });
+  expect(withWriter({})).toMatchObject({
+    ready: 2,
+    message: "StatefulSet q-writer has 0 of 1 pods. Until it runs, banks in a netting group cannot pay.",
+  });
+  expect(withWriter({ ...running, availableReplicas: 0 }).replaced).toBe(false);
   expect(withWriter({ ...running, updatedReplicas: 0 }).replaced).toBe(false);
 });
 

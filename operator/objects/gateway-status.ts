@@ -40,7 +40,7 @@ export function readGateways(
     .flatMap((component) => podsIncludingTerminating(swarm, component, pods))
     .filter((pod) => !isReady(pod));
   const ofServing = serving && servingProgress(swarm, serving, { ...around, pods });
-  const progress = ofServing && (worstOf([ofServing, writer && workloadProgress(writer, around)]) ?? ofServing);
+  const progress = ofServing && (worstOf([ofServing, writer && writerProgress(writer, around)]) ?? ofServing);
   const service = services.find(({ metadata }) => metadata.name === gatewayName(swarm));
   return {
     // An external scaler may own the replica count, but zero counts as a fault when the spec requests gateways.
@@ -51,7 +51,7 @@ export function readGateways(
     replaced:
       serving !== undefined &&
       isReplaced(serving) &&
-      (!writer || (isReplaced(writer) && revisionOf(writer) === revisionOf(serving))),
+      (!writer || (isReplaced(writer) && isAvailable(writer) && revisionOf(writer) === revisionOf(serving))),
     stopped: scaled === 0,
     nodeLost: unready.length > 0 && unready.every(isOnLostNode),
     awaitsAddress: textAt(service?.["spec"], "type") === "LoadBalancer" && loadBalancerHosts(service).length === 0,
@@ -60,6 +60,10 @@ export function readGateways(
     ...(green ? { green: readGreen(green, podsOf(swarm, "green-gateway", pods), around) } : {}),
   };
 }
+
+/** The green gateway runs no writer, so a release may fail only here. */
+const isAvailable = ({ spec, status }: StoredObject) =>
+  (numberAt(status, "availableReplicas") ?? 0) >= (numberAt(spec, "replicas") ?? 1);
 
 const revisionOf = ({ metadata }: StoredObject) => metadata.annotations?.[revisionAnnotation] ?? "";
 
@@ -92,6 +96,12 @@ function servingProgress(swarm: string, deployment: StoredObject, around: Surrou
   const lacksAccount = progress.message.includes(`serviceaccount "${webhooksName(swarm)}" not found`);
   const advice = "Webhooks keep their cursors in a Lease: have an administrator apply manifests/webhooks.yaml.";
   return lacksAccount ? { ...progress, message: `${progress.message} ${advice}` } : progress;
+}
+
+function writerProgress(writer: StoredObject, around: Surroundings): Progress {
+  const progress = workloadProgress(writer, around);
+  if (isAvailable(writer)) return progress;
+  return { ...progress, message: `${progress.message} Until it runs, banks in a netting group cannot pay.` };
 }
 
 const obstacleIn = (progress: Progress | undefined) =>

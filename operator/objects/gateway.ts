@@ -358,7 +358,7 @@ function workloadOf(
     swarm,
     component,
     name,
-    annotations: restartAnnotations(spec, ungranted({ swarm, spec, directory }), netting),
+    annotations: restartAnnotations(spec, ungranted({ swarm, spec, directory }), { component, netting }),
     template: { ...spec.gateway.podTemplate, topologySpreadConstraints: spreadOf(spec, component) },
     access: spec,
     container: {
@@ -381,8 +381,15 @@ function workloadOf(
 }
 
 /** Gateways read these settings only at their start, so a change has to change the pod template. */
-function restartAnnotations(spec: ValidatorSwarmSpec, leftOut: readonly string[], netting: Role["netting"]) {
-  const settings = spec.gateway.institutions.map((each) => JSON.stringify(each));
+function restartAnnotations(
+  spec: ValidatorSwarmSpec,
+  leftOut: readonly string[],
+  { component, netting }: Pick<Role, "component" | "netting">,
+) {
+  const isWriter = component === "netting-writer";
+  const settings = spec.gateway.institutions.map((each) =>
+    JSON.stringify(isWriter ? { ...each, webhook: undefined } : each),
+  );
   settings.push(...leftOut);
   if (netting) settings.push(JSON.stringify(netting));
   return settings.length === 0 ? {} : { [institutionsAnnotation]: digestOf(settings.sort()) };

@@ -11,7 +11,6 @@ import { decisionOn } from "../../protocol/ledger/testing/pending-samples.ts";
 import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { eventually } from "../wait.ts";
 import type { Swarm } from "./swarm.ts";
-import { banks } from "./three-banks.ts";
 
 let serial = 0;
 
@@ -24,7 +23,8 @@ export async function submit(swarm: Swarm, records: readonly PaymentFields[], in
   const chain = followedChainOf({ genesis: readFileSync(swarm.view.layout.genesis, "utf8") });
   const dated = records.map((record) => ({ valueDate: dateAt(now), ...record }));
   const signed = message(chain, randomUUID(), dated, { institution, expiry: now + 240_000 });
-  const { sign } = keyFileSigner((await swarm.seeds()).get(banks[institution]!)!);
+  const { bic } = swarm.view.swarm.spec.genesis.institutions[institution]!;
+  const { sign } = keyFileSigner((await swarm.seeds()).get(bic)!);
   withSignature(signed.bytes, sign(messageSignedBytes(signed.bytes)));
   const { reason } = await eventually(() => swarm.validator(randomInt(4)).settlement.submit({ message: signed.bytes }));
   expect(reason).toBe("");

@@ -21,6 +21,9 @@ export async function repeat(times: number, work: (at: number) => Promise<unknow
   await Promise.all(Array.from({ length: 12 }, worker));
 }
 
+/** A fourth bank, which is in no netting group and so needs no gateway. With the indexes of itself and its account. */
+export const outsider = { bic: "QSWZCHZZXXX", institution: 3, account: 6 };
+
 /** `accounts`: as for `threeBanks`. Each bank also has an empty account `reserve`. `spec`: further fields. */
 export function useDeskSwarm(
   accounts: Readonly<Record<string, object>>,
@@ -35,7 +38,12 @@ export function useDeskSwarm(
   const reserves = banks.map((institution) => ({ institution, currency: "EUR", name: "reserve", balance: "0.00" }));
   const { genesis } = threeBanks(accounts);
   const delegate = { ...genesis.delegate, decides: true };
-  const chain = { ...genesis, delegate, governance: oneGovernor, accounts: [...genesis.accounts, ...reserves] };
+  const chain = {
+    delegate,
+    governance: oneGovernor,
+    institutions: [...genesis.institutions, { bic: outsider.bic, name: outsider.bic }],
+    accounts: [...genesis.accounts, ...reserves, { institution: outsider.bic, currency: "EUR", balance: "0.00" }],
+  };
   const shared = useSwarm(
     "quickstart",
     { genesis: chain, gateway: { replicas: 2, netting: {} }, archive: { intervalSeconds: 1 }, ...spec },

@@ -19,7 +19,7 @@ import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 import { banks, openingBalance } from "../../../testkit/swarm/three-banks.ts";
 import { acceptAndDrop, forwardTo, type Script, startProxy } from "../../../testkit/virtual-time/lying-proxy.ts";
 import { eventually } from "../../../testkit/wait.ts";
-import { repeat, useDeskSwarm } from "./desk-swarm.ts";
+import { outsider, repeat, useDeskSwarm } from "./desk-swarm.ts";
 import { type Answered, newTransfer, Operations, pick, random, type Transfer, writeTransfers } from "./operations.ts";
 
 const FEEDS = ["feed", "reports", "netting"];
@@ -73,7 +73,7 @@ async function pruneFirstBlocks(swarm: Swarm, now: () => number): Promise<void> 
   };
   for (let sent = 0; !(await isPruned()); sent += 8_000) {
     expect(sent, "the payments by which validators prune").toBeLessThan(4_000_000);
-    await settle(swarm, payments(8_000, { amount: 0 }), 0, now());
+    await settle(swarm, payments(8_000, { amount: 0, debtor: outsider.account }), outsider.institution, now());
     if (sent > 1_000_000) await waitForBlocks(swarm, 20);
   }
 }

@@ -80,7 +80,9 @@ export async function pushFeed(options: PushOptions): Promise<void> {
       });
     const record = records.get(key);
     const institution = directory.institution(bic);
-    if (record === undefined) metrics.gateway_webhook_stopped.set(labels, 1);
+    // A bank outside all netting groups misses nothing.
+    const isNeeded = name !== "netting" || directory.nettingMembers.includes(bic);
+    if (record === undefined) metrics.gateway_webhook_stopped.set(labels, Number(isNeeded));
     else if (institution !== undefined) await new Pusher(options, institution, record).run();
   }
   metrics.gateway_webhook_lag_blocks.remove(labels);

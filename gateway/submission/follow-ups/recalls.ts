@@ -11,6 +11,7 @@ import { readExecutedHeights } from "../../chain/payment-lookup.ts";
 import { isOfFile } from "../../chain/signed-message-builder.ts";
 import type { Answer } from "../../history/answers.ts";
 import { UNDECIDED } from "../../history/answers.ts";
+import { MAY_BE_GONE } from "../../history/files.ts";
 import { NO_ASSIGNEE, UNROUTED } from "../../iso20022/case-messages.ts";
 import { DATE_SPAN_MS, endOfDate } from "../../iso20022/field-validation.ts";
 import type { Payment } from "../../iso20022/file-validation.ts";
@@ -87,13 +88,15 @@ async function namesOtherAttempt(
 /** The status of each file that a document's recalls name. */
 type NamedFiles = Map<string, Promise<Answer>>;
 
-function statusOfNamed({ history }: SubmissionAttempt, messageId: string, files: NamedFiles): Promise<Answer> {
-  if (!files.has(messageId))
-    files.set(
-      messageId,
-      history.fileStatus(messageId, () => true),
-    );
+function statusOfNamed({ history, file }: SubmissionAttempt, messageId: string, files: NamedFiles): Promise<Answer> {
+  if (!files.has(messageId)) files.set(messageId, history.fileStatus(messageId, file.reserve).then(asEvidence));
   return files.get(messageId)!;
+}
+
+/** The outcome of a file whose id the ledger has forgotten does not stop another file under that id. */
+function asEvidence(answer: Answer): Answer {
+  if (answer.kind === "too-large") return UNDECIDED;
+  return answer.kind === "reported" && answer.messages?.[0]?.isForgotten ? MAY_BE_GONE : answer;
 }
 
 /** Cancels the payment if it waits. Returns the recall's resolution, or else the payment as it is now; undefined: not known. */

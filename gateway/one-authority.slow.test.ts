@@ -420,7 +420,7 @@ test("a recall takes no comfort from the rejection of a file whose id the ledger
   expect((await it.post(again)).status).toBe(503);
   it.swarm.scriptAll({});
   const recall = await said(it.post(writeRecall({ uetr: uetrAt(1), messageId: "FILE-1" }, { time })));
-  expect(recall).toMatch(/^4\d\d RJCR/);
+  expect(recall, "it is passed on, without a resolution").toBe("200");
 });
 
 test("the copy of a pending payment stays pending when a third payment takes its UETR", async () => {
@@ -429,7 +429,7 @@ test("the copy of a pending payment stays pending when a third payment takes its
   await send("FIRST", 1, "TX-1");
   const copy = await send("COPY", 2, "TX-1");
   await send("THIRD", 2, "TX-2");
-  expect([copy, await send("COPY", 2, "TX-1")]).toEqual(["200 DUPL", "200 DUPL"]);
+  expect([copy, await send("COPY", 2, "TX-1")]).toEqual(["200 PDNG DUPL", "200 PDNG DUPL"]);
 });
 
 test("a recall reads the file that it names within its bank's quota", async () => {

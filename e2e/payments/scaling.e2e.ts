@@ -44,7 +44,9 @@ scenario("gateways scale from one to three and back under load, and nothing is l
 
 /** Sends files over gRPC until each has an outcome. Returns how many of those were replays. */
 async function sendAll(swarm: Swarm, files: readonly PaymentFile[]): Promise<number> {
-  const session = connect(`https://localhost:${swarm.gateway(0).port("grpc")}`, swarm.bank(frankfurt).tls);
+  // Node counts what waits to be sent, and would reset the stream above 10 MB.
+  const options = { ...swarm.bank(frankfurt).tls, maxSessionMemory: 100 };
+  const session = connect(`https://localhost:${swarm.gateway(0).port("grpc")}`, options);
   onTestFinished(() => session.destroy());
   const call = openSubmission(
     session.on("error", () => {}),

@@ -10,7 +10,6 @@ import { writeRecall } from "../../../gateway/testing/follow-up-documents.ts";
 import { GetMessageResponse_State as State } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import type { FeedEntry } from "../../../testkit/bank/connection.ts";
 import { centsOf, sumOf, textIn } from "../../../testkit/bank/own-books.ts";
-import { waitForBlocks } from "../../../testkit/faults/blocks.ts";
 import { setLinks } from "../../../testkit/faults/links.ts";
 import { lazy, scenario } from "../../../testkit/scenario.ts";
 import { frankfurt, newYork, stockholm } from "../../../testkit/swarm/manifests.ts";
@@ -50,7 +49,7 @@ afterAll(liar.close);
 
 const shared = useDeskSwarm(
   { [newYork]: scarce, [stockholm]: { confirmInstant: true } },
-  { gateway: { replicas: 3, netting: {} } },
+  { gateway: { replicas: 3, netting: {} }, consensus: { checkpointInterval: 50 } },
   {
     linked: true,
     configure({ program }, config) {
@@ -71,10 +70,12 @@ async function pruneFirstBlocks(swarm: Swarm, now: () => number): Promise<void> 
       (one) => one.status === "rejected" && one.reason.code === Code.OutOfRange,
     );
   };
-  for (let sent = 0; !(await isPruned()); sent += 8_000) {
-    expect(sent, "the payments by which validators prune").toBeLessThan(4_000_000);
-    await settle(swarm, payments(8_000, { amount: 0, debtor: outsider.account }), outsider.institution, now());
-    if (sent > 1_000_000) await waitForBlocks(swarm, 20);
+  const fill = (count: number) =>
+    settle(swarm, payments(count, { amount: 0, debtor: outsider.account }), outsider.institution, now());
+  for (let sent = 0; sent < 1_050_000; sent += 8_000) await fill(8_000);
+  for (let blocks = 0; !(await isPruned()); blocks += 1) {
+    expect(blocks, "the blocks by which validators prune").toBeLessThan(500);
+    await fill(1);
   }
 }
 

@@ -200,7 +200,7 @@ function buildPart(
     if (!("finding" in payment)) return recordOf(payment, keep && at === 0, commitment);
     return {
       ...refusedRecord(
-        idsAt(options.bank, transfer, payment.index),
+        mayRepeatNetted(payment, options) ? {} : idsAt(options.bank, transfer, payment.index),
         transfer.type.recordType,
         Math.max(lastDate, options.today),
       ),
@@ -237,6 +237,10 @@ function* cutFile(transfer: CreditTransfer, { payments, refused }: Checked, opti
   return parts;
 }
 
+/** The ids of a netted payment stay off the chain, also when its bank sends it again. Only members have a token. */
+const mayRepeatNetted = ({ finding }: RefusedPayment, { fencingToken }: BuildOptions): boolean =>
+  fencingToken !== undefined && finding.code === "DU03";
+
 const traceparentAt = ({ traceparent }: BuildOptions, index: number) =>
   index < MAX_TRACED_PAYMENTS ? traceparent : undefined;
 
@@ -262,6 +266,7 @@ function contentOf(
     messageId: group.messageId ?? "",
     creationTime: withCreationTime ? group.creationTime : undefined,
     reason: reasonOfFinding(payment.finding),
+    hiddenUetr: mayRepeatNetted(payment, options) ? idsAt(options.bank, transfer, payment.index).uetr : undefined,
     screening: verdict === "clear" ? undefined : { verdict, listVersion, caseReference },
     recalled: type.kind === "camt.056" ? recalledIn(group, transactions[payment.index]!) : undefined,
     ...more,

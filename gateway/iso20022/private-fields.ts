@@ -31,6 +31,8 @@ const schema = z.object({
   parties: z.string(),
   /** The UETR in a document other than pacs.008, whose record has a derived id instead. */
   statedUetr: z.string().max(36).optional(),
+  /** The UETR of a refused payment whose record has none, so that validators do not keep it. */
+  hiddenUetr: z.guid().optional(),
   /** XML of the elements outside the transaction that are delivered with it. */
   groupDetails: z.string().optional(),
   /** The file's `CreDtTm`, if its sender has a profile: some demand it in every report. */

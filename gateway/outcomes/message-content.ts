@@ -67,7 +67,7 @@ export function toReportedPayment(record: PaymentRecord, fields: PrivateFields |
     endToEndId: fields?.endToEndId,
     transactionId: fields?.transactionId,
     debtorAgent: fields && (fields.debtorAgent ?? debtorAgentIn(fields)),
-    uetr: hasIds ? uuidFromBytes(record.uetr) : undefined,
+    uetr: hasIds ? uuidFromBytes(record.uetr) : fields?.hiddenUetr,
     reference: !record.number && record.reference?.some(Boolean) ? uuidFromBytes(record.reference) : undefined,
     kind: record.type && fields?.version.slice(0, 8),
     statedUetr: fields?.statedUetr,

@@ -245,6 +245,8 @@ export async function awaitSettlement(
   timeoutMs: number,
 ): Promise<SettlementResult> {
   const deadline = performance.now() + timeoutMs;
+  // The first report is built from receipts, which do not say until when a payment waits.
+  if (isDeferred(status)) status = (await fetchStatus(gateway, institution, messageId, responseTimeoutMs)) ?? status;
   for (let wait = pollDelayMs.first; ; wait = Math.min(pollDelayMs.max, wait * 1.5)) {
     if (isFinal(status)) return { kind: "final", status };
     if (isDeferred(status)) return { kind: "pending", status };

@@ -205,7 +205,9 @@ test("CNCL is said only of the file that a recall names, and an outdated recall 
   const first = await order({ amount: "9000.00" });
   const recall = writeRecall(first);
   expect((await payer.post(recall.replace(/<CreDtTm>\d+-\d+-\d+/, "<CreDtTm>2020-01-01"))).body).toContain("DT05");
-  expect((await payer.post(recall)).body).toContain("CNCL");
+  expect(await answerTo(payer, writeStatusRequest({ uetr: first.uetr }))).toBe("PDNG");
+  // That rejection has used up the recall's id.
+  expect((await payer.post(writeRecall(first))).body).toContain("CNCL");
   const second = await order({ amount: "9000.00", uetr: first.uetr });
   expect((await payer.post(writeRecall(second))).body).toContain("CNCL");
   expect(await answerTo(payer, writeStatusRequest({ messageId: second.messageId }))).toBe("DS02");

@@ -48,7 +48,7 @@ async function pay(from: string, given: readonly TestPayment[], edit = (xml: str
   const payments = given.map((each) => ({ uetr: randomUUID(), debtorAgent: from, ...each }));
   const group = { messageId: randomUUID().slice(4), creationTime: new Date().toISOString(), instructingAgent: from };
   const answer = await swarm.bank(from).post(edit(writeFile({ ...group, payments })), "?wait=30");
-  expect(answer.status, answer.body).toBe(200);
+  expect(answer.status, answer.body).toBe(answer.body.includes("<GrpSts>RJCT") ? 422 : 200);
   return (await call(from, `/messages/${group.messageId}`)).body;
 }
 

@@ -67,9 +67,9 @@ test.each<[number, Record<string, string>, string, object]>([
     '{"status":403,"detail":"no such institution"}',
     { kind: "failed", reason: "The gateway refuses: no such institution." },
   ],
-  [410, {}, '{"detail":"pruned"}', { kind: "unknown", reason: "The gateway gives no verdict: pruned." }],
-  [200, {}, "<html>", { kind: "failed", reason: "The gateway's answer cannot be read." }],
-  [500, {}, "", { kind: "failed", reason: "The gateway refuses: HTTP 500." }],
+  [410, {}, '{"detail":"pruned"}', { kind: "forgotten", reason: "The gateway gives no verdict: pruned." }],
+  [200, {}, "<html>", { kind: "unreachable", reason: "The gateway's answer cannot be read." }],
+  [504, { "retry-after": "3" }, "", { kind: "busy", reason: "HTTP 504" }],
 ])("an answer of %i with %j", async (status, headers, body, expected) => {
   const server = createServer((request, response) => {
     request.resume().once("end", () => response.writeHead(status, headers).end(body));
@@ -85,7 +85,7 @@ test.each([
   [false, "/iso20022"],
   [true, "/iso20022/withdrawals"],
 ])("a file is sent again, unchanged, until it has an outcome (withdrawal: %s)", async (isWithdrawal, path) => {
-  const statuses = [503, 429, 422];
+  const statuses = [503, 429, 500, 422];
   const requests: string[] = [];
   await using server = createServer(async (request, response) => {
     requests.push(`${request.url} ${await text(request)}`);
@@ -94,7 +94,7 @@ test.each([
   const url = `http://127.0.0.1:${await listenLocally(server)}`;
   const result = await submitDocument(url, "QSWADEFFXXX", Buffer.from("<x/>"), { isWithdrawal });
   expect(result).toMatchObject({ kind: "rejected" });
-  expect(requests).toEqual(Array(3).fill(`${path} <x/>`));
+  expect(requests).toEqual(Array(4).fill(`${path} <x/>`));
 });
 
 test("an unreachable gateway", async () => {

@@ -113,8 +113,8 @@ export type Submission =
   /** No verdict: the file may still settle. Send it again. */
   | { readonly kind: "busy"; readonly retryAfterSeconds: number; readonly reason: string }
   /** No verdict: the gateway finds nothing that the document refers to, or no longer knows what became of it. */
-  | { readonly kind: "unknown"; readonly reason: string }
-  /** There was no answer. The file may settle nevertheless, and sending it again is safe. */
+  | { readonly kind: "not-found" | "forgotten"; readonly reason: string }
+  /** There was no answer that can be read. The file may settle nevertheless, and sending it again is safe. */
   | { readonly kind: "unreachable"; readonly reason: string }
   | { readonly kind: "failed"; readonly reason: string };
 
@@ -170,7 +170,9 @@ export async function dryRunFile(
 const isRepeated = (headers: GatewayResponse["headers"]) => headers["x-repeated"] !== undefined;
 
 function toBusyResult({ status, headers, body }: GatewayResponse): Submission & { readonly kind: "busy" } {
-  const retryAfterSeconds = Number(headers["retry-after"] ?? "1");
+  const seconds = Number(headers["retry-after"]);
+  // A proxy may name a date instead.
+  const retryAfterSeconds = Number.isNaN(seconds) ? 1 : seconds;
   return { kind: "busy", retryAfterSeconds, reason: problemOf(body) ?? `HTTP ${status}` };
 }
 
@@ -214,11 +216,13 @@ export async function submitDocument(
 function readSubmission(answer: GatewayResponse): Submission | Answered {
   const { status: code, headers, body } = answer;
   const reason = problemOf(body) ?? `HTTP ${code}`;
-  if (code === 429 || code === 503) return toBusyResult(answer);
-  if (code === 404 || code === 410) return { kind: "unknown", reason: `The gateway gives no verdict: ${reason}.` };
+  // A proxy answers 502 or 504 also for a file that has settled.
+  if (code === 429 || code >= 500) return toBusyResult(answer);
+  if (code === 404 || code === 410)
+    return { kind: code === 404 ? "not-found" : "forgotten", reason: `The gateway gives no verdict: ${reason}.` };
   if (code !== 200 && code !== 422) return { kind: "failed", reason: `The gateway refuses: ${reason}.` };
   const status = statusSchema.safeParse(body).data;
-  if (status === undefined) return { kind: "failed", reason: "The gateway's answer cannot be read." };
+  if (status === undefined) return { kind: "unreachable", reason: "The gateway's answer cannot be read." };
   if (code === 422) return { kind: "rejected", status };
   const messageId = textOf(headers["x-message-id"]);
   if (messageId === undefined) return { kind: "answered", status };

@@ -31,5 +31,8 @@ export const exitMeanings: readonly (readonly [ExitCode, string])[] = [
     exitCodes.unreachable,
     "the API server, the gateway or the validators do not answer, or too few do for a comparison",
   ],
-  [exitCodes.inconclusive, "inconclusive: a chaos experiment did not show its symptom, or could not read a log"],
+  [
+    exitCodes.inconclusive,
+    "inconclusive: a file's outcome is no longer known, or a chaos experiment did not show its symptom or could not read a log",
+  ],
 ];

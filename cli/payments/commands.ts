@@ -51,7 +51,7 @@ export function addBankCommands({ command, onGateway, withLazyCluster }: Command
         (await import("./validate-payment-files.ts")).checkFiles(open, files, options, output),
       ),
     );
-  onGateway(command("withdraw", "Withdraw a file that has no outcome. Succeeds if none of its payments can settle."))
+  onGateway(command("withdraw", "Withdraw a file that has no outcome. Succeeds if it is rejected, and unpaid."))
     .argument("<file>", "the document that was sent, unchanged, or - for standard input")
     .option("--as <bic>", "institution that sent the file; default: its instructing agent")
     .option("--today", "replace the file's settlement date by today's, as `swarm submit --today` did", false)

@@ -61,30 +61,32 @@ async function sendFile(
   const timeoutMs = timeout * 1_000;
   const submission = await submitDocument(gateway, institution, content, { isWithdrawal, timeoutMs });
   const show = (status: FileStatus, settledMs: number | undefined) => printStatus(read, status, settledMs, output);
+  if (isWithdrawal && "status" in submission) {
+    show(submission.status, undefined);
+    const warning = whyNotWithdrawn(submission.status);
+    return warning === undefined ? exitCodes.ok : output.fail(exitCodes.failed, warning);
+  }
+  const again = isWithdrawal ? "Withdraw it again." : "Submit it again, or run `swarm bank withdraw`.";
+  const advice = `The file may still settle. ${again}`;
   switch (submission.kind) {
-    case "busy": {
-      const advice = isWithdrawal ? "Withdraw it again." : "Submit it again, or run `swarm bank withdraw`.";
-      const message = `No outcome within ${timeout} s: ${submission.reason}. The file may still settle. ${advice}`;
-      return output.fail(exitCodes.timeout, message);
-    }
+    case "busy":
+      return output.fail(exitCodes.timeout, `No outcome within ${timeout} s: ${submission.reason}. ${advice}`);
     case "unreachable":
-      return output.fail(exitCodes.unreachable, submission.reason);
-    case "unknown":
+      return output.fail(exitCodes.unreachable, `${submission.reason} ${advice}`);
+    case "not-found":
       return output.fail(exitCodes.notFound, submission.reason);
+    case "forgotten":
+      return output.fail(exitCodes.inconclusive, submission.reason);
     case "failed":
       return output.fail(exitCodes.refused, submission.reason);
     case "rejected":
       show(submission.status, undefined);
-      return isWithdrawal ? exitCodes.ok : exitCodes.failed;
+      return exitCodes.failed;
     case "answered":
       printStatus(undefined, submission.status, undefined, output);
       return exitCodes.ok;
     case "accepted": {
       for (const { uetr, note } of submission.status.payments) if (note) output.error(`${uetr}: ${note}`);
-      if (isWithdrawal) {
-        show(submission.status, undefined);
-        return output.fail(exitCodes.failed, "It is too late to withdraw the file. Recall its payments instead.");
-      }
       const leftMs = options.wait ? started + timeoutMs - performance.now() : 0;
       const { kind, status } = await awaitSettlement(gateway, institution, submission, leftMs);
       show(status, kind === "final" && !submission.repeated ? performance.now() - started : undefined);
@@ -96,6 +98,21 @@ async function sendFile(
       return output.fail(exitCodes.timeout, `${state} Submit the same file again for their status.`);
     }
   }
+}
+
+/** Says why a bank must not refund all of a withdrawn file; undefined if none of its payments has paid or may pay. */
+export function whyNotWithdrawn({ status, reasons, payments }: FileStatus): string | undefined {
+  const codes = [...reasons, ...payments.map(({ reason }) => reason)].map((reason) => reason?.code);
+  const executed = payments.filter((one) => one.status !== "RJCT" && one.reason?.code !== "DUPL");
+  const warnings = [
+    executed.length > 0 &&
+      `It is too late to withdraw ${executed.length} of ${payments.length} payments. You can still recall what was executed.`,
+    codes.includes("DU03") && "A payment with the reason DU03 has settled in another file. Do not refund it.",
+    payments.some((one) => one.status === "PDNG" && one.reason?.code === "DUPL") &&
+      "A payment with the reason DUPL is pending in another file. Recall that one.",
+  ].filter(Boolean);
+  if (warnings.length > 0) return warnings.join(" ");
+  return status === "RJCT" ? undefined : "It is too late to withdraw the file.";
 }
 
 function printStatus(

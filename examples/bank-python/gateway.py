@@ -66,7 +66,9 @@ class Gateway:
 
     def withdraw(self, xml: str) -> api.PaymentStatus:
         """Returns the outcome of a document that was sent: RJCT DS02, unless the ledger has executed it before."""
-        return outcome_of(self.payments.withdraw_file, xml)
+        payment = outcome_of(self.payments.withdraw_file, xml)
+        # A payment that came first may still be open. Resending it pays nothing more, and waits for its end.
+        return payment if payment.status == "RJCT" else self.send(xml)
 
     def follow(self, read_page, cursor: str):
         """Yields the entries after a cursor, and waits for new ones. Raises at a gap, which needs a reconciliation."""

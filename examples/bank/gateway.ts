@@ -58,7 +58,11 @@ export function connect({ url, bic, tls, log, signal }: Connection) {
   }
 
   /** Returns the outcome of a document that was sent: RJCT DS02, unless the ledger has executed it before. */
-  const withdraw = async (body: string) => outcomeOf(await api.POST("/iso20022/withdrawals", asXml(body)));
+  async function withdraw(body: string): Promise<Schemas["PaymentStatus"]> {
+    const payment = outcomeOf(await api.POST("/iso20022/withdrawals", asXml(body)));
+    // A payment that came first may still be open. Resending it pays nothing more, and waits for its end.
+    return payment.status === "RJCT" ? payment : send(body);
+  }
 
   /** Yields the entries after a cursor, and waits for new ones. Throws at a gap, which needs a reconciliation. */
   async function* follow(feed: "feed" | "requests", from: string): AsyncGenerator<Schemas["FeedEntry"]> {

@@ -41,7 +41,9 @@ record Gateway(String bic, PaymentsApi payments, FeedsApi feeds, AccountsApi acc
 
   /** Returns the outcome of a document that was sent: RJCT DS02, unless the ledger has executed it before. */
   PaymentStatus withdraw(String xml) throws Exception {
-    return outcomeOf(() -> payments.withdrawFile(xml, null));
+    var payment = outcomeOf(() -> payments.withdrawFile(xml, null));
+    // A payment that came first may still be open. Resending it pays nothing more, and waits for its end.
+    return payment.getStatus() == PaymentStatus.StatusEnum.RJCT ? payment : send(xml);
   }
 
   /** Only 422 is a rejection. Any other error says nothing about the payment. */

@@ -277,6 +277,7 @@ function assembleChain(name: string, reach: Reach, common: Common, hub: Running 
     webhooks,
     proveNetted: (bic, uetr, fromEpoch) => writers.of(bic).prove({ uetr, fromEpoch }),
     lagging: () => head.lagging(),
+    writerNotReady: () => writers.whyNotReady(),
     replaced: watch.outdated,
     withoutKey: () => [...institutions.values()].flatMap((each) => (each.keys.usable() ? [] : [each.bic])),
     tasks,

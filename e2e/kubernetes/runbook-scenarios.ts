@@ -52,6 +52,20 @@ export async function testGovernance({ suite, bank, gateways }: ScenarioContext)
     (await suite.kubectl(served)).includes("institutions"),
   );
   await suite.kubectl(["rollout", "status", ...set, "--timeout=5m"]);
+  // That does not wait for the last old gateway, which would refuse the new bank.
+  const ending = [
+    "get",
+    "pods",
+    "-n",
+    namespace,
+    "-o",
+    "jsonpath={.items[?(@.metadata.deletionTimestamp)].metadata.name}",
+  ];
+  await pollUntil(
+    "the old gateways have ended",
+    recoveryTimeoutMs,
+    async () => !(await suite.kubectl(ending)).includes(gateway),
+  );
   bank.clients.set(newBank.bic, await bank.issueClient(newBank.subject));
   using payments = startPayments({ bank, gateways }, newBank.bic);
   await payments.accepted(1);

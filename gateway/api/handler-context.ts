@@ -57,6 +57,8 @@ export interface GatewayContext extends FeedSources {
   readonly notReady: () => string | undefined;
   /** Returns why this gateway's feeds and answers on this chain may be late; undefined near the chain's head. */
   readonly lagging: () => string | undefined;
+  /** Returns why the netting writer cannot use its journals; undefined if it can, or this gateway is no writer. */
+  readonly writerNotReady: () => string | undefined;
   /** BICs of institutions whose key cannot be used now: they get feeds and answers, but cannot send files. */
   readonly withoutKey: () => readonly string[];
 }

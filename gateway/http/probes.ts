@@ -8,7 +8,7 @@ import { outsideZoneError } from "../runtime/config.ts";
 
 export const gatewayProbes = (gateway: GatewayContext): Probes => ({
   scrape: () => gateway.metrics.scrape(),
-  ready: () => whyNotReady(gateway),
+  ready: () => whyNotReady(gateway) || (gateway.writerNotReady() ?? ""),
   warnings: () => listWhoCannotSend(gateway),
 });
 

@@ -57,6 +57,8 @@ export class Netting {
   private remote: ((bic: string) => WriterApi) | undefined;
   /** Undefined until the writer has read them. */
   private groups: readonly NettingGroup[] | undefined;
+  /** BICs of the members whose journals the writer could not open; undefined until it has tried. */
+  private unopened: readonly string[] | undefined;
 
   constructor(options: NettingOptions) {
     this.options = options;
@@ -103,6 +105,12 @@ export class Netting {
     return key;
   }
 
+  /** Says why a writer is unfit. A bank's own fault, such as its suspension, does not count: it would stop rollouts. */
+  whyNotReady(): string | undefined {
+    if (!isNettingWriter(this.options.config) || this.unopened?.length === 0) return undefined;
+    return `the netting journals ${this.unopened ? `of ${this.unopened.join(", ")} cannot be opened` : "are not open yet"}`;
+  }
+
   /** Runs until the signal aborts. The directory must be known. */
   async run(): Promise<void> {
     const { config, institutions, scopeOf, metrics, log, signal } = this.options;
@@ -127,6 +135,7 @@ export class Netting {
         failures.set(bic, reason);
         metrics.gateway_netting_writer_ready.set({ bic }, reason ? 0 : 1);
       }
+      if (groups) this.unopened = members.filter((bic) => !this.banks.has(bic));
     }
     await Promise.all(this.banks.values().map((bank) => bank.close()));
   }

@@ -243,6 +243,8 @@ export type Metrics = Instruments<typeof metricTable> & { readonly scrape: Scrap
 export function createMetrics(): Metrics {
   const registry = new Registry();
   const { counters, gauges, histograms } = registerMetrics(registry, metricTable);
+  // Only the netting writer has a volume. Elsewhere, the initial 0 would say that one is full.
+  gauges.get("gateway_volume_free_ratio")!.remove();
   const instruments = Object.fromEntries([...counters, ...gauges, ...histograms]) as Instruments<typeof metricTable>;
   const scrape = async () => ({ contentType: registry.contentType, text: await registry.metrics() });
   return { ...instruments, scrape };

@@ -49,7 +49,7 @@ export async function resizeVolumes(context: VolumesContext): Promise<EnsureResu
           size: bytesOf(journals.size),
           storageClass: journals.storageClassName ?? storage.storageClassName,
           defaults: { storageClass: !journals.storageClassName },
-          howToReplace: `Run \`kubectl delete statefulset ${writerName(name)} --cascade=orphan\`, then delete its claim and its pod. The writer rebuilds its journals from the agent.`,
+          howToReplace: `Wait until no netted payment is open, because one that the agent lacks would never settle. Then run \`kubectl delete statefulset ${writerName(name)} --cascade=orphan\`, and delete its claim and its pod. Netting banks get 503 until the writer has rebuilt its journals from the agent.`,
         })
       : ensured,
     store

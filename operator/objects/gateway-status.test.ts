@@ -51,6 +51,8 @@ test("a gateway on a lost node is distinguished from a failing one", () => {
   const message =
     "The node of q-gateway-0 does not answer. Bring it back or, if its machine is certainly off, taint it with node.kubernetes.io/out-of-service.";
   expect(read(two, away)).toMatchObject({ nodeLost: true, message });
+  const evicted = stored("Pod", "q-gateway-2", "gateway", { status: { phase: "Failed", reason: "Evicted" } });
+  expect(read(two, away, evicted).nodeLost).toBe(true);
   expect([read(two, away, failing).nodeLost, read(two).nodeLost]).toEqual([false, false]);
 });
 

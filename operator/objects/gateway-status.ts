@@ -16,7 +16,7 @@ import {
 } from "./names.ts";
 import { historyOf, isOnLostNode, isReady } from "./pod.ts";
 import { loadBalancerHosts } from "./seat-endpoints.ts";
-import { isReplaced, type Surroundings, workloadProgress } from "./workload-progress.ts";
+import { hasEnded, isReplaced, type Surroundings, workloadProgress } from "./workload-progress.ts";
 
 /** `workloads`: the swarm's StatefulSets and Deployments. `services`: its Services. */
 export function readGateways(
@@ -38,7 +38,8 @@ export function readGateways(
   const scaled = numberAt(serving?.["spec"], "replicas");
   const unready = (["gateway", "netting-writer"] as const)
     .flatMap((component) => podsIncludingTerminating(swarm, component, pods))
-    .filter((pod) => !isReady(pod));
+    // A Deployment keeps the pods that a node has evicted.
+    .filter((pod) => !isReady(pod) && !hasEnded(pod));
   const ofServing = serving && servingProgress(swarm, serving, { ...around, pods });
   const progress = ofServing && (worstOf([ofServing, writer && writerProgress(writer, around)]) ?? ofServing);
   const service = services.find(({ metadata }) => metadata.name === gatewayName(swarm));

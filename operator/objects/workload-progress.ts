@@ -193,7 +193,7 @@ const ageOf = (source: unknown, field: string, now: number) => now - Date.parse(
 const newestFirst = (a: StoredObject, b: StoredObject) =>
   textAt(b.metadata, "creationTimestamp").localeCompare(textAt(a.metadata, "creationTimestamp"));
 
-const hasEnded = ({ status }: StoredObject) => ["Failed", "Succeeded"].includes(textAt(status, "phase"));
+export const hasEnded = ({ status }: StoredObject) => ["Failed", "Succeeded"].includes(textAt(status, "phase"));
 
 function isSelected({ spec }: StoredObject, { metadata }: StoredObject): boolean {
   const labels = fieldOf(fieldOf(spec, "selector"), "matchLabels");

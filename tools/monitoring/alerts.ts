@@ -130,7 +130,7 @@ max by (swarm, seat) (${of("signing_record_outdated")}) > 0`,
     expr: `${condition("GatewaysAvailable")} unless on (swarm) (${noQuorum} unless on (swarm) swarm:settled_height:changes2m > 0)`,
     forMinutes: 2,
     summary: `No gateway of ${swarm} takes payments`,
-    description: "Accepted payments still settle, but banks cannot send new ones.",
+    description: "Banks can neither send payments nor learn their outcomes.",
   },
   {
     alert: "InstitutionKeyUnusable",

@@ -252,7 +252,7 @@ tests:
       - { alertname: GatewaysUnavailable, eval_time: 1m30s }
       - alertname: GatewaysUnavailable
         eval_time: 2m
-        exp_alerts: [&noGateway { exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: No gateway of b/q takes payments, description: "Accepted payments still settle, but banks cannot send new ones.", runbook_url: "/d/swarm-runbooks?viewPanel=624672&section=gatewaysunavailable" } }]
+        exp_alerts: [&noGateway { exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: No gateway of b/q takes payments, description: "Banks can neither send payments nor learn their outcomes.", runbook_url: "/d/swarm-runbooks?viewPanel=624672&section=gatewaysunavailable" } }]
 
   - name: a wrong certificate keeps the gateways and the operator from the validators, and blocks settle
     interval: 30s

@@ -1,5 +1,5 @@
 /**
- * The production sample outlives its certificates, its seats and its gateways' volumes, and must still answer for its
+ * The production sample outlives its certificates, its seats and its gateways, and must still answer for its
  * first payment. Steps age the swarm; the checks after them are independent of each other.
  */
 import assert from "node:assert/strict";

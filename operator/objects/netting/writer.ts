@@ -40,7 +40,8 @@ export function writerSet(
   return buildStatefulSet(
     { ...workload, mounts: [mount, ...workload.mounts] },
     {
-      replicas: hibernate || gateway.replicas === 0 ? 0 : 1,
+      // An autoscaler may run gateways although the spec asks for none.
+      replicas: hibernate ? 0 : 1,
       serviceName: workload.name,
       // Otherwise a writer that cannot start would never get a better template.
       podManagementPolicy: "Parallel",

@@ -79,7 +79,7 @@ test("the chain picks the height", () => {
 
 test("it waits for the last gateway of another release, which would refuse its new configuration", () => {
   const gateways = { wanted: 2, ready: 2, revision: base.podRevision, replaced: true, message: "" };
-  const waits = "RolloutInProgress: Protocol version 2 waits: gateways of another release still run.";
+  const waits = "RolloutInProgress: Protocol version 2 waits: not all gateways run this release yet.";
   expect(decisionOf({ ...snapshot, gateways: { ...gateways, replaced: false } })).toBe(waits);
   expect(decisionOf({ ...snapshot, gateways: { ...gateways, revision: "former" } })).toBe(waits);
   expect(decisionOf({ ...snapshot, gateways })).toMatch(/^claims/);

@@ -86,7 +86,7 @@ function findUnsettledRelease({ memory: { rollout }, desired, snapshot: { gatewa
   if (rollout || seats.some(({ holder }) => holder?.pod && holder.pod.revision !== desired.podRevision))
     return { reason, message: "a rollout is under way." };
   if (gateways && gateways.wanted > 0 && !(gateways.replaced && gateways.revision === desired.podRevision))
-    return { reason, message: `gateways of another release still run. ${gateways.message}`.trimEnd() };
+    return { reason, message: `not all gateways run this release yet. ${gateways.message}`.trimEnd() };
   return undefined;
 }
 

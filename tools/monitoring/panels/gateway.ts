@@ -24,6 +24,7 @@ export const gateway: Dashboard = {
         ...verdict(
           { when: available("False"), text: "None ready", tone: "bad" },
           { when: `${of("gateway_key_usable")} == 0`, text: "{{bic}} cannot sign", tone: "bad" },
+          { when: `${of("gateway_netting_writer_ready")} == 0`, text: "{{bic}} has no writer", tone: "bad" },
           {
             when: whileReported(mostSubmissionsRefused(swarmSelectors, present), gateways),
             text: "Refusing most",

@@ -88,7 +88,7 @@ groups:
           severity: critical
         annotations:
           summary: No gateway of {{ $labels.swarm }} takes payments
-          description: Accepted payments still settle, but banks cannot send new ones.
+          description: Banks can neither send payments nor learn their outcomes.
           runbook_url: /d/swarm-runbooks?viewPanel=624672&section=gatewaysunavailable
       - alert: InstitutionKeyUnusable
         expr: min by (swarm, bic) (gateway_key_usable) == 0

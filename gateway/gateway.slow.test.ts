@@ -395,11 +395,13 @@ test("a validator that does not answer holds up no payment's status", async () =
   expect(waiting.some(({ aborted }) => aborted)).toBe(false);
 });
 
+const asLarge = { "content-length": 2 ** 20 };
+
 test("one bank's slow uploads and idle readers leave capacity for the others", async () => {
   await it.restart({ limits: { maxConcurrentFiles: 4, maxWaiting: 4 } });
   const { port } = new URL(it.base);
   const startUpload = () => {
-    const file = request({ port, path: "/iso20022", method: "POST", headers: asSender });
+    const file = request({ port, path: "/iso20022", method: "POST", headers: { ...asSender, ...asLarge } });
     file.on("error", () => {});
     file.write("<");
     return file;
@@ -433,7 +435,7 @@ test("the banks of one residency zone cannot take the last eighth of the open fi
   const { port } = new URL(it.base);
   /** Opens one upload more than the bank may, and waits for its refusal. */
   async function fillQuota(bic: string, allowed: number) {
-    const headers = { ...asSender, "x-institution": bic };
+    const headers = { ...asLarge, "x-institution": bic };
     const files = Array.from({ length: allowed + 1 }, () =>
       request({ port, path: "/iso20022", method: "POST", headers }),
     );

@@ -1,61 +1,24 @@
 /** What a bank was told stays true, whichever gateway it asks and whenever that one started. */
+import { once } from "node:events";
 import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { messageIdHash } from "../protocol/codec/payment-message.ts";
 import { acceptAndDrop, failWith } from "../testkit/virtual-time/lying-proxy.ts";
 import { unfunded } from "../testkit/virtual-time/stepped-swarm.ts";
-import { REFERENCE_DELAY_MS } from "./chain/participant-directory.ts";
+import { Netting } from "./netting/netting.ts";
 import { writeRecall, writeReturn } from "./testing/follow-up-documents.ts";
-import { asSender, harness, serveGateway, statusesIn, until, writeKeyFiles } from "./testing/harness.ts";
-import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
+import { asSender, harness, serveGateway, until, writeKeyFiles } from "./testing/harness.ts";
+import { dateIn, dayMs, fresh, said, useOthers } from "./testing/other-gateways.ts";
+import { uetrAt } from "./testing/pacs008-fixtures.ts";
 
 const it = harness();
 const frankfurt = "QSWADEFFXXX";
 const stockholm = "QSWDSESSXXX";
 const hourMs = 3_600_000;
-const dayMs = 24 * hourMs;
 const away = failWith("away", Code.Unavailable);
 
-const dateIn = (days: number) => new Date(Date.now() + days * dayMs).toISOString().slice(0, 10);
-const balance = () => Number(it.swarm.validator.services.accounts(0).accounts[0]!.balance);
-const fresh = (file: Parameters<typeof writeFile>[0] = {}) =>
-  writeFile({ creationTime: new Date().toISOString(), ...file });
-
-/** The HTTP status, and each payment's reason or status, or a recall's resolution. */
-async function said(asked: Promise<Response> | Response): Promise<string> {
-  const response = await asked;
-  const conclusion = /<Conf>(\w+)/.exec(await response.clone().text())?.[1];
-  return [response.status, conclusion, await statusesIn(response)].filter(Boolean).join(" ");
-}
-
-/** Starts another gateway beside the harness's, which has never seen a file. */
-async function startOther(more: object = {}, now?: () => number) {
-  const institutions = await writeKeyFiles(it.folder);
-  const settings = { listen: { port: 0 }, validators: it.swarm.validators, institutions, submitTimeoutMs: 2_000 };
-  const { gateway, port, close } = await serveGateway(
-    { ...settings, allowInsecureInstitutionHeader: true, ...more },
-    now,
-  );
-  onTestFinished(close);
-  await until(() => !gateway.notReady() && gateway.recent.height === it.swarm.height);
-  const call = (path: string, body?: string) =>
-    fetch(`http://127.0.0.1:${port}${path}`, {
-      method: body ? "POST" : "GET",
-      headers: { ...asSender, accept: "application/xml", "content-type": "application/xml" },
-      ...(body && { body }),
-    });
-  return {
-    gateway,
-    get: (path: string) => call(path),
-    post: (body: string) => call("/iso20022", body),
-    withdraw: (body: string) => call("/iso20022/withdrawals", body),
-    reports: async () => {
-      await until(() => gateway.recent.height === it.swarm.height);
-      const page = await fetch(`http://127.0.0.1:${port}/institutions/${frankfurt}/reports`, { headers: asSender });
-      return ((await page.json()).entries as { xml: string }[]).map(({ xml }) => xml);
-    },
-  };
-}
+const { balance, startOther } = useOthers(it);
 
 test.each([
   ["a payment", () => fresh(), "200 ACSC"],
@@ -172,15 +135,26 @@ test("a gateway that gets no blocks is not ready, although validators answer it"
   await it.stop();
   it.swarm.scriptAll({ report: () => undefined });
   const institutions = await writeKeyFiles(it.folder);
-  const blind = await serveGateway({ listen: { port: 0 }, validators: it.swarm.validators, institutions });
+  const settings = { listen: { port: 0 }, validators: it.swarm.validators, institutions, submitTimeoutMs: 200 };
+  const blind = await serveGateway({ ...settings, allowInsecureInstitutionHeader: true });
   onTestFinished(blind.close);
   await until(() => !blind.gateway.notReady());
   const probe = await fetch(`http://127.0.0.1:${blind.port}/readyz`);
   expect([probe.status, await probe.text()]).toEqual([503, expect.stringContaining("this gateway is at block")]);
+  const posted = await fetch(`http://127.0.0.1:${blind.port}/iso20022`, {
+    method: "POST",
+    headers: { ...asSender, "content-type": "application/xml" },
+    body: fresh(),
+  });
+  expect([posted.status, posted.headers.get("connection")]).toEqual([503, "close"]);
   it.swarm.scriptAll({});
   it.swarm.disconnect();
   await until(() => !blind.gateway.lagging());
   expect((await fetch(`http://127.0.0.1:${blind.port}/readyz`)).status).toBe(200);
+});
+
+test("a gateway without a volume reports none that is full", async () => {
+  expect((await it.gateway.metrics.scrape()).text).not.toMatch(/^gateway_volume_free_ratio/m);
 });
 
 test("a file that misses its expiry has no report anywhere, until its withdrawal has one everywhere", async () => {
@@ -367,25 +341,6 @@ test("a recall that found nothing at a full share cancels the payment when it is
   expect(await said(it.get("/messages/FILE-2/document"))).toBe("200 DS02");
 }, 20_000);
 
-test.each([
-  ["at once", 0],
-  ["once it is in force", 2 * REFERENCE_DELAY_MS],
-  ["a day later", dayMs],
-])("a copy without its UETR is not paid after a change of the second reference: %s", async (_, afterMs) => {
-  const payment = { endToEndId: "E2E-1", transactionId: "TX-1" };
-  expect(await said(it.post(fresh({ payments: [payment] })))).toBe("200 ACSC");
-  await it.swarm.govern({ kind: "set-second-reference", bic: frankfurt, secondReference: "EndToEndId" });
-  const later = () => Date.now() + afterMs;
-  await it.swarm.pass(later());
-  const [other, opening] = [await startOther({}, later), balance()];
-  expect(await said(other.post(fresh({ messageId: "COPY", payments: [{ ...payment, uetr: undefined }] })))).toBe(
-    "422 DU03",
-  );
-  expect(balance()).toBe(opening);
-  const next = { uetr: uetrAt(2), endToEndId: "E2E-2", date: dateIn(afterMs / dayMs) };
-  expect(await said(other.post(fresh({ messageId: "NEXT", payments: [next] })))).toBe("200 ACSC");
-});
-
 test("a recall or a return with the references of two payments is refused", async () => {
   const payments = [1, 2, 3, 4].map((at) => ({ endToEndId: `E2E-${at}`, date: dateIn(at < 3 ? 3 : 0) }));
   expect(await said(it.post(fresh({ payments })))).toBe("200 PDNG PDNG ACSC ACSC");
@@ -442,3 +397,124 @@ test("a recall reads the file that it names within its bank's quota", async () =
   responsePayments.release(frankfurt, allButOne);
   expect(await said(it.post(recall))).toMatch(/^200 CNCL/);
 });
+
+test("one validator cannot make a paid payment read as its cancelled attempt", async () => {
+  await it.post(fresh({ payments: [{ date: dateIn(3) }] }));
+  expect(await said(it.post(writeRecall({ uetr: uetrAt(1), messageId: "FILE-1" })))).toBe("200 CNCL");
+  expect(await said(it.post(fresh({ messageId: "FILE-2" })))).toBe("200 ACSC");
+  const path = `/payments/${uetrAt(1)}/document`;
+  const honest = await (await it.get(path)).text();
+  // The liar answers second, and so would complete the quorum.
+  const replied = [0, 1].map(() => Promise.withResolvers<void>());
+  for (const [at, seat] of ["b", "a", "c", "d"].entries())
+    it.swarm.scripts.set(seat, {
+      async getPayment(_, truth) {
+        await replied[Math.min(at, 2) - 1]?.promise;
+        const reply = await truth();
+        setTimeout(() => replied[at]?.resolve(), 20);
+        return seat === "a" ? { ...reply, messageIdHash: messageIdHash("FILE-1") } : reply;
+      },
+    });
+  expect(await (await it.get(path)).text()).toBe(honest);
+});
+
+test("a silent validator does not hold a lookup up while others are a block behind", async () => {
+  await it.post(fresh());
+  const giveUp = vi.fn();
+  it.swarm.scripts.set("a", {
+    findMessages: (_, __, signal) => once(signal, "abort").then(giveUp),
+  });
+  for (const seat of ["b", "c"])
+    it.swarm.scripts.set(seat, {
+      async findMessages(_, truth) {
+        it.swarm.scripts.delete(seat);
+        const { messages, horizon } = await truth();
+        return { messages, horizon: { ...horizon!, height: horizon!.height - 1n } };
+      },
+    });
+  expect([(await it.get("/messages/OTHER")).status, giveUp.mock.calls]).toEqual([404, []]);
+});
+
+test("a file that was refused as a whole confirms a recall only of the payment that it names", async () => {
+  const wrongSum = "<CtrlSum>1</CtrlSum>";
+  expect(await said(it.post(fresh({ sums: wrongSum })))).toBe("422 AM10");
+  const two = [{ uetr: uetrAt(2) }, { uetr: uetrAt(3) }];
+  expect(await said(it.post(fresh({ messageId: "TWO", sums: wrongSum, payments: two })))).toBe("422 AM10");
+  const recall = (at: number, messageId: string) => said(it.post(writeRecall({ uetr: uetrAt(at), messageId })));
+  expect(await recall(1, "FILE-1")).toBe("200 CNCL");
+  // That payment may be on its way in another file.
+  expect([await recall(4, "FILE-1"), await recall(4, "TWO")]).toEqual(["404 RJCR NOOR", "404 RJCR NOOR"]);
+});
+
+test.each([{}, { endToEndId: "E2E" }])("a split file with a part on its way confirms no recall: %j", async (quote) => {
+  const payments = [{ creditorIban: "SE00", endToEndId: "E2E" }, { endToEndId: "E2E" }];
+  const deadline = "<SttlmTmReq><RjctTm>23:59:59-12:00</RjctTm></SttlmTmReq>";
+  const file = fresh({ payments }).replace(/(TX-2.*?<\/IntrBkSttlmDt>)/s, `$1${deadline}`);
+  it.swarm.scriptAll({ submit: () => (it.swarm.submissions.length > 1 ? away() : undefined) });
+  expect((await it.post(file)).status).toBe(503);
+  it.swarm.scriptAll({});
+  expect(await it.statusOf()).toMatchObject({ status: "PDNG", payments: [{ status: "RJCT" }] });
+  expect(await said(it.post(writeRecall({ messageId: "FILE-1", ...quote })))).toBe("404 RJCR NOOR");
+});
+
+test("a recall that quotes a reference which its payment lacks cancels nothing", async () => {
+  await it.post(fresh({ payments: [{ date: dateIn(3), endToEndId: "E2E-1" }, { date: dateIn(3) }] }));
+  expect(await said(it.post(writeRecall({ uetr: uetrAt(2), endToEndId: "E2E-1" })))).toMatch(/^422/);
+  expect(it.swarm.pending()).toHaveLength(2);
+});
+
+/** Moves the chain so many days on, where it has forgotten all up to `horizon`. Returns a clock for that time. */
+async function age(days: number, { horizon = it.swarm.validator.services.horizon(), isArchived = false } = {}) {
+  const later = () => Date.now() + days * dayMs;
+  await it.swarm.pass(later());
+  const archive = isArchived ? await it.swarm.startArchive() : undefined;
+  it.swarm.validator.forgetUpTo(horizon);
+  await it.swarm.pass(later());
+  return { later, settings: archive?.settings };
+}
+
+test("a recall that names the copy of a paid and forgotten payment is passed on", async () => {
+  await it.post(fresh());
+  await it.swarm.pass();
+  const horizon = it.swarm.validator.services.horizon();
+  const onDayFour = () => Date.now() + 4 * dayMs;
+  await it.swarm.prune(onDayFour());
+  const copy = fresh({ messageId: "COPY", payments: [{ date: dateIn(4) }] });
+  expect(await said((await startOther({}, onDayFour)).post(copy))).toBe("422 DU03");
+  const { later } = await age(6, { horizon });
+  const recall = writeRecall({ uetr: uetrAt(1), messageId: "COPY" }, { time: later() });
+  expect(await said((await startOther({}, later)).post(recall))).toBe("200");
+});
+
+test("a withdrawal does not reject a payment that may have been paid and forgotten", async () => {
+  await it.post(fresh());
+  const { later } = await age(7);
+  await it.swarm.prune(later());
+  const copy = fresh({ messageId: "FILE-2", payments: [{}, { date: dateIn(7) }] });
+  expect((await (await startOther({}, later)).withdraw(copy)).status).toBe(410);
+});
+
+test.each([true, false])("an old netted file is no longer known, and never rejected (member: %s)", async (isMember) => {
+  const file = fresh().replace("</SttlmMtd>", "$&<ClrSys><Prtry>NG/euro</Prtry></ClrSys>");
+  await it.swarm.pass();
+  const { later, settings } = await age(8, { isArchived: true });
+  const other = await startOther(settings, later);
+  // A netted file leaves nothing on the chain, and this writer has pruned all that it had.
+  const writers = vi.spyOn(Netting.prototype, "ofMember").mockImplementation(function (this: Netting) {
+    const readFeed = async () => ({ entries: [], prunedUntil: String(2n ** 40n) });
+    return isMember ? { ...this.of(frankfurt), readFeed } : undefined;
+  });
+  onTestFinished(() => writers.mockRestore());
+  expect([(await other.post(file)).status, (await other.withdraw(file)).status]).toEqual([410, 410]);
+  if (isMember) expect((await other.get("/messages/FILE-1")).status).toBe(410);
+});
+
+test("the rejected copy of a pending payment stays rejected when a new attempt waits at the bank's next home", async () => {
+  await it.startOver({ shards: { north: [stockholm] } });
+  const attempt = (messageId: string) => said(it.post(fresh({ messageId, payments: [{ date: dateIn(3) }] })));
+  expect([await attempt("FILE-1"), await attempt("COPY")]).toEqual(["200 PDNG", "200 PDNG DUPL"]);
+  expect(await said(it.post(writeRecall({ uetr: uetrAt(1) })))).toBe("200 CNCL");
+  for (const step of ["begin", "finish"] as const) await it.swarm.move(step, frankfurt, "north");
+  await it.allCaughtUp();
+  expect([await attempt("FILE-3"), await attempt("COPY")]).toEqual(["200 PDNG", "422 DUPL"]);
+}, 30_000);

@@ -99,12 +99,8 @@ function createReadServices({ chain, serving }: ServedArchive): ReadServices {
     horizon: () => current().head,
     status: () => ({ settledHeight: current().head.height }),
     message: (...query) => read((snapshot) => findArchivedMessage(snapshot, ...query)),
-    messages: (institution, ids) =>
-      read(async (snapshot) => {
-        const states = [];
-        for (const id of ids) states.push(await findArchivedMessage(snapshot, institution, id));
-        return states;
-      }),
+    messages: (institution, ids, signal) =>
+      read((snapshot) => lookUpAll(ids, signal, (id) => findArchivedMessage(snapshot, institution, id))),
     payment: async (sender, ids) => (await find({ ...ids, sender }))?.state ?? { kind: "unknown" },
     followUp: (sender, reference) => read((snapshot) => findArchivedFollowUp(snapshot, sender, reference)),
     received: (receiver, query) =>

@@ -16,6 +16,7 @@ import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type HttpResponse, problem, rejectResponse, retryLater } from "../runtime/http-responses.ts";
 import { StorageError } from "../runtime/storage-error.ts";
 import { type Task, wait } from "../runtime/tasks.ts";
+import type { Slot } from "../submission/attempt.ts";
 import { createParserFor, parseSlices } from "../submission/parse-from.ts";
 import type { FileResult } from "../submission/submission-results.ts";
 import { answerDecisions } from "./decision-handler.ts";
@@ -35,8 +36,6 @@ export interface DocumentOptions {
   readonly waitMs?: number;
   /** Is called with an answer as soon as validators have the file. Its outcome then comes only in the feed. */
   readonly respondEarly?: ((answer: HttpResponse) => void) | undefined;
-  /** Its sender cannot be slowed down as a stream can, so it leaves its slot before it waits for a bundle. */
-  readonly isSmallPost?: boolean;
   /** From the bank's `traceparent`, if this gateway traces. */
   readonly traceContext?: SpanContext | undefined;
 }
@@ -87,6 +86,18 @@ export function createLargeDocumentReader({ gateway, quotas, caller }: Exchange)
   };
 }
 
+const DECISION_ROOT = Buffer.from("FIToFIPmtStsRpt");
+
+/** A guess before parsing, which is false for no small pacs.002 in UTF-8. */
+export const mayBeDecision = (bytes: Uint8Array): boolean =>
+  bytes.length <= SMALL_BYTES && Buffer.prototype.includes.call(bytes, DECISION_ROOT);
+
+/** Frees the spare slot at once, since the client may be slow to read this answer. */
+export function refuseForSlot(exchange: Exchange): HttpResponse {
+  exchange.releaseSlot();
+  return TOO_MANY_FILES;
+}
+
 /** Parses a document of at most `SMALL_BYTES`. */
 export function* parseSmallDocument({ gateway, caller }: Exchange, bytes: Uint8Array): Generator<void, ParsedDocument> {
   const parser = createParserFor(caller.institution, gateway.config);
@@ -94,13 +105,18 @@ export function* parseSmallDocument({ gateway, caller }: Exchange, bytes: Uint8A
   return { parsed: parser.end(), digest: hash("sha256", bytes), size: bytes.length };
 }
 
-/** Submits an order or a decision, or answers a status request. The exchange must hold the document's slot. */
+/**
+ * Submits an order or a decision, or answers a status request. The exchange must hold a slot, or a spare one. `slot`: to
+ * be left before the document waits for a bundle, because its sender cannot be slowed down as a stream can.
+ */
 export function* answerDocument(
   exchange: Exchange,
   { parsed, digest, size }: ParsedDocument,
   options: DocumentOptions,
+  slot?: Slot,
 ): Task<HttpResponse> {
   const { isDryRun, isWithdrawal, atomic, waitMs, traceContext, respondEarly } = options;
+  if (parsed.kind !== "decisions" && !exchange.takeFile(size)) return refuseForSlot(exchange);
   if (parsed.kind === "decisions" || parsed.kind === "status-request")
     return isWithdrawal ? NO_ORDER : yield* wait(answerInquiry(exchange, parsed, options));
   const { gateway, quotas, caller } = exchange;
@@ -134,7 +150,7 @@ export function* answerDocument(
     isAsync: respondEarly !== undefined,
     traceContext,
     reserve: exchange.reserveCapacity,
-    slot: options.isSmallPost ? exchange : undefined,
+    slot,
     onSubmitted,
   });
   const isRejected = first.kind === "reported" ? first.report.status === "RJCT" : first.kind === "declined";
@@ -181,17 +197,19 @@ function respond(
 
 /** Returns the file's report once none of its payments is held, or after the time. Queues are not awaited. */
 async function awaitDecisions(
-  { caller }: Exchange,
+  exchange: Exchange,
   home: GatewayContext,
   first: FileResult & Reported,
   timeoutMs: number,
 ): Promise<FileResult> {
   const held = first.report.transactions.filter(({ pending }) => pending?.waitsFor === "decision");
   if (held.length === 0 || first.messages === undefined) return first;
+  // The other bank decides how long this takes.
+  exchange.releaseSlot();
   const end = performance.now() + timeoutMs;
   for (const { pendingId } of held)
     if (performance.now() < end) await home.recent.awaitResolution(pendingId!, end - performance.now());
-  const current = await historyOf({ gateway: home, caller }).reportAgain(first.messages);
+  const current = await historyOf({ gateway: home, caller: exchange.caller }).reportAgain(first.messages);
   return current.kind === "reported" ? { ...current, repeated: first.repeated } : first;
 }
 

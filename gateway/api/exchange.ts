@@ -11,6 +11,7 @@ export class Exchange {
   readonly quotas: Quotas;
   readonly caller: Caller;
   private units = 0;
+  private hasSpareSlot = false;
   private places = 0;
   private bytes = 0;
   private messageBytes = 0;
@@ -30,8 +31,15 @@ export class Exchange {
     const { bic, zone } = this.caller.institution;
     const parts = size <= SMALL_BYTES ? 1 : UNITS_PER_FILE;
     if (!this.quotas.files.tryAcquire(bic, parts, zone)) return false;
+    if (this.hasSpareSlot) this.releaseSlot();
     this.units = parts;
     return true;
+  }
+
+  /** Takes a slot that only a decision may keep once it is parsed. The document must be small. */
+  takeSpareSlot(): boolean {
+    this.hasSpareSlot ||= this.quotas.decisions.tryAcquire(this.caller.institution.bic, 1);
+    return this.hasSpareSlot;
   }
 
   /** Takes the places in which a file will wait for its outcome. `size` in bytes. */
@@ -50,10 +58,12 @@ export class Exchange {
 
   /** Gives up the slot of a file that now waits in its places. */
   releaseSlot(): void {
-    if (this.units === 0) return;
+    if (this.units === 0 && !this.hasSpareSlot) return;
     const { bic, zone } = this.caller.institution;
-    this.quotas.files.release(bic, this.units, zone);
+    if (this.units > 0) this.quotas.files.release(bic, this.units, zone);
+    if (this.hasSpareSlot) this.quotas.decisions.release(bic, 1);
     this.units = 0;
+    this.hasSpareSlot = false;
     this.quotas.released.notify();
   }
 

@@ -18,6 +18,11 @@ export const TRANSACTION_BYTES = 1024;
 /** Queries that are answered at once, besides the readers of feeds. One HTTP/2 connection can ask thousands. */
 const MAX_QUERIES = 512;
 
+const SPARE_SLOTS = 512;
+
+/** Streams besides those of waiting files. It exceeds what the other quotas admit, so that a bank gets their 429. */
+const SPARE_STREAMS = 4_096;
+
 /** Size of the largest gRPC request: the default of gRPC servers. */
 export const MAX_MESSAGE_BYTES = 4 * 2 ** 20;
 
@@ -28,6 +33,8 @@ export const MAX_MESSAGE_BYTES = 4 * 2 ** 20;
 export interface Quotas {
   /** Files that are being received and judged, in quota units. One that is not submitted counts until its response is read. */
   readonly files: GroupedQuota;
+  /** Small documents that found no slot and may be decisions on instant payments, which must not wait for orders. */
+  readonly decisions: Quota;
   /** Files that wait for their outcome, in places. They have left their slots to others, such as a bank's decisions. */
   readonly outcomes: GroupedQuota;
   /** Bytes of files in memory, being read or awaiting their response. Small files are exempt: they all fit. */
@@ -36,6 +43,8 @@ export interface Quotas {
   readonly messages: GroupedQuota;
   /** Requests without a document, until their handler has ended and their response has been read. */
   readonly requests: Quota;
+  /** Open streams of HTTP/2 on the client port, by the subject of their certificate, which need not be a bank's. */
+  readonly streams: Quota;
   /** Readers of feeds, and streams of documents. */
   readonly waiting: Quota;
   /** Payments in other responses, from before these are built until they have been read. */
@@ -59,6 +68,8 @@ export function createQuotas(limits: GatewayConfig["limits"]): Quotas {
   return {
     outcomes: shared(limits.maxWaitingFiles),
     files: shared(UNITS_PER_FILE * maxConcurrentFiles),
+    decisions: shared(SPARE_SLOTS),
+    streams: shared(limits.maxWaitingFiles + SPARE_STREAMS),
     bytes: createGroupedQuota(MAX_BUFFERED * maxFileBytes, MAX_BUFFERED_PER_INSTITUTION * maxFileBytes),
     messages: createGroupedQuota(12 * MAX_MESSAGE_BYTES, 2 * MAX_MESSAGE_BYTES),
     statements: createQuota(4, 1),

@@ -1,7 +1,7 @@
 /** Quorum reads of messages by their ids. */
 
 import { identityOfReply, oncePerValidator, quorumRead } from "../../client/quorum-read.ts";
-import { isBelieved } from "../../client/trust.ts";
+import { isBelieved, powerOf } from "../../client/trust.ts";
 import type { Validator } from "../../client/validator-pool.ts";
 import type { Horizon } from "../../protocol/proto/validator/v1/validator_pb.js";
 import {
@@ -99,12 +99,15 @@ export async function findMessages(
   const agreed = new Array<Sighting | undefined>(messageIdHashes.length).fill(undefined);
   const complete = Promise.withResolvers<void>();
   let grace: NodeJS.Timeout | undefined;
+  // Once so much power has replied, all that is left may be faulty.
+  const correctPower = powerOf(directory, directory.powers.keys()) - directory.faultPower;
+  const replied: string[] = [];
   const request = { institution, messageIdHashes: [...messageIdHashes] };
   const replies = validators.map(async ({ seat, client }) => {
     const { messages, horizon } = await client.findMessages(request, { timeoutMs });
-    if (horizon === undefined || messages.length !== agreed.length) return;
-    for (const [at, reply] of messages.entries()) {
-      const sighting = agreed[at] ? undefined : sightingIn(reply, horizon, minHeight);
+    replied.push(seat);
+    for (const [at, reply] of messages.length === agreed.length ? messages.entries() : []) {
+      const sighting = agreed[at] ? undefined : horizon && sightingIn(reply, horizon, minHeight);
       if (sighting === undefined) continue;
       const identity = identityOfReply(sighting);
       votes[at]!.push({ seat, sighting, identity });
@@ -113,7 +116,10 @@ export async function findMessages(
         agreed[at] = sighting;
     }
     if (!agreed.includes(undefined)) complete.resolve();
-    else if (agreed.every((one, at) => one ?? weakestAgreement(directory, votes[at]!)))
+    else if (
+      powerOf(directory, replied) >= correctPower ||
+      agreed.every((one, at) => one ?? weakestAgreement(directory, votes[at]!))
+    )
       grace ??= setTimeout(complete.resolve, GRACE_MS);
   });
   await Promise.race([complete.promise, Promise.allSettled(replies)]);

@@ -9,9 +9,14 @@ import { type Digest, digest, epoch, seatIndex, power as toPower } from "../../p
 import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { type FlagName, mapFlags } from "../../protocol/ledger/state/accounts/settings.ts";
 import { type Calendar, plannedDateAt } from "../../protocol/ledger/state/business-days.ts";
-import { type SecondReference, secondReferences } from "../../protocol/ledger/state/institutions/second-reference.ts";
+import {
+  type FormerReference,
+  type SecondReference,
+  secondReferences,
+} from "../../protocol/ledger/state/institutions/second-reference.ts";
 import { type Home, paysOn } from "../../protocol/ledger/state/links/homes.ts";
 import { hasLinks, hubName } from "../../protocol/ledger/state/links/peer.ts";
+import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import {
   type GetDirectoryResponse,
   GetDirectoryResponseSchema,
@@ -21,6 +26,7 @@ import type { Recipient } from "../iso20022/bank-profiles.ts";
 import { normalizeBic } from "../iso20022/field-validation.ts";
 import type { IdProfile } from "../iso20022/payment-ids.ts";
 import { profileOf } from "../iso20022/rulebook.ts";
+import { MAX_DAYS_AHEAD } from "../iso20022/settlement-times.ts";
 
 interface DirectoryInstitution extends Home {
   readonly index: number;
@@ -31,7 +37,7 @@ interface DirectoryInstitution extends Home {
   readonly lei?: string | undefined;
   readonly secondReference: SecondReference;
   /** The value before its last change, and that block's time, ms since the Unix epoch. */
-  readonly formerReference?: { readonly name: SecondReference; readonly changedAt: number } | undefined;
+  readonly formerReference?: FormerReference | undefined;
   readonly suspended: boolean;
   /** The key that signs bundles for the institution, and the largest payment it may sign, in minor units by currency. */
   readonly delegate:
@@ -105,14 +111,16 @@ const NO_DAYS: Calendar = [];
 export const calendarIn = ({ calendars }: Pick<Directory, "calendars">, currency: number): Calendar =>
   calendars.get(currency) ?? NO_DAYS;
 
-/** Gateways poll the directory. A new second reference waits this long, so that all know of it before one uses it, ms. */
-export const REFERENCE_DELAY_MS = 15_000;
-
 /** Returns what the ids of an institution's payments derive from at this time, ms since the Unix epoch. */
 export function idProfileOf({ institutions }: Directory, institution: number, time = Date.now()): IdProfile {
   const { bic = "", secondReference = "TxId", formerReference: former } = institutions.get(institution) ?? {};
-  const isDue = former === undefined || time >= former.changedAt + REFERENCE_DELAY_MS;
-  return { bic, secondReference: isDue ? secondReference : former.name };
+  return { bic, secondReference: former && time < former.until ? former.name : secondReference };
+}
+
+/** Returns the former second reference while the ledger may still remember payments by it at this time, ms. */
+export function formerReferenceOf({ institutions, duplicateWindow }: Directory, institution: number, time: number) {
+  const former = institutions.get(institution)?.formerReference;
+  return former && time < former.until + duplicateWindow + (MAX_DAYS_AHEAD + 2) * dayMs ? former : undefined;
 }
 
 /** Returns how a bank is addressed; undefined without a profile. Its own number is the first that is routed to it. */
@@ -175,7 +183,7 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
       key,
       lei,
       secondReference: readSecondReference(institution.secondReference),
-      formerReference: former && { name: readSecondReference(former.name), changedAt: Number(former.changedAt) },
+      formerReference: former && { name: readSecondReference(former.name), until: Number(former.until) },
       certificateSubject,
       suspended,
       reachableParties,

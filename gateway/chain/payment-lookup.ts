@@ -1,6 +1,6 @@
 /** Quorum reads of payments by their ids. */
 
-import { identityOfReply, oncePerValidator, quorumRead } from "../../client/quorum-read.ts";
+import { oncePerValidator, quorumRead } from "../../client/quorum-read.ts";
 import type { Validator } from "../../client/validator-pool.ts";
 import { maxMessagePayments } from "../../protocol/codec/payment-message.ts";
 import { isRejection } from "../../protocol/ledger/state/receipt-codes.ts";
@@ -81,7 +81,7 @@ export interface AgreedPayment {
   /** Present while it is pending, and while validators keep the block that ended it. */
   readonly pending?: PendingPayment | undefined;
   readonly reasonCode?: string;
-  /** One validator's hint, outside the quorum: those that no longer keep the block return zeros. */
+  /** The id of its message; zeros unless a quorum still keeps the block. */
   readonly messageIdHash: Uint8Array;
 }
 
@@ -126,8 +126,10 @@ export async function readPayment(
       state === State.ORDERED || (state === State.SETTLED ? !isRejection(reason) : pending !== undefined);
     return !mayBePaid && horizon !== undefined && horizon.height >= minHeight ? true : undefined;
   };
-  const identityOf = ({ messageIdHash, ...agreed }: AgreedPayment) => identityOfReply(agreed);
-  const agreed = (await agreeOn(scope, ask, waited, identityOf)) ?? (await agreeOn(scope, ask, executed, identityOf));
+  // Validators that have pruned the block know less. What only one of them adds could name another attempt.
+  const pruned = (answer: GetPaymentResponse) => executed({ ...answer, messageIdHash: new Uint8Array(32) });
+  const agreed =
+    (await agreeOn(scope, ask, waited)) ?? (await agreeOn(scope, ask, executed)) ?? (await agreeOn(scope, ask, pruned));
   if (agreed === undefined && !(await agreeOn(scope, ask, denies))) return "no-quorum";
   // A second reference may be used again after the duplicate window, so only a UETR identifies an older payment.
   const archive = uetr === undefined ? undefined : archiveScope(scope);

@@ -18,6 +18,7 @@ import {
   answerFailure,
   createLargeDocumentReader,
   type DocumentOptions,
+  mayBeDecision,
   type ParsedDocument,
   parseSmallDocument,
   TOO_MANY_FILES,
@@ -122,7 +123,12 @@ export class DocumentStream {
     const take = async ({ documents }: SubmitDocumentsRequest) => {
       if (documents.length === 0) return pacer.charge(WASTE_COST);
       const deadline = performance.now() + MAX_WAIT_MS;
-      await this.turns(exchange.caller.index, () => this.admit(documents, deadline));
+      // The bank's turn may be held by orders that wait for quota.
+      const { decisions, others } = Object.groupBy(documents, ({ xml }) =>
+        mayBeDecision(xml) ? "decisions" : "others",
+      );
+      if (decisions) await this.admit(decisions, deadline, true);
+      if (others) await this.turns(exchange.caller.index, () => this.admit(others, deadline));
       while (this.unsent.length >= MAX_UNSENT && !intake.signal.aborted) await this.changed.wait();
     };
     const readPause = () => {
@@ -139,7 +145,7 @@ export class DocumentStream {
   }
 
   /** Documents that get their quota without a wait between them start as one batch. */
-  private async admit(documents: readonly Document[], deadline: number): Promise<void> {
+  private async admit(documents: readonly Document[], deadline: number, areDecisions = false): Promise<void> {
     const { intake, pacer } = this.call;
     const { gateway, quotas, caller } = this.call.exchange;
     const { signal } = intake;
@@ -158,7 +164,9 @@ export class DocumentStream {
       const exchange = new Exchange(gateway, quotas, caller);
       const size = Math.min(xml.length, gateway.config.limits.maxFileBytes);
       let refusal = id.length > MAX_ID_LENGTH ? ID_TOO_LONG : dryRun && isWithdrawal ? NO_DRY_RUN : undefined;
-      while (!refusal && !signal.aborted && !(exchange.takeFile(xml.length) && exchange.takeBytes(size))) {
+      const takeQuota = () =>
+        exchange.takeFile(xml.length) ? exchange.takeBytes(size) : areDecisions && exchange.takeSpareSlot();
+      while (!refusal && !signal.aborted && !takeQuota()) {
         timer ??= setTimeout(giveUp, Math.max(0, deadline - performance.now()));
         if (isLate) refusal = TOO_MANY_FILES;
         else await (batch.length > 0 ? start() : quotas.released.wait());

@@ -46,7 +46,7 @@ export const isUnknown = (answer: { readonly kind: string }): answer is Unknown 
 /** The answer is the same whether or not another bank has such a file or payment, so that its existence does not leak. */
 export const absent = (what: string, height: number): Unknown => ({
   kind: "absent",
-  detail: `no ${what} is known up to block ${height}. That is no rejection. If you sent it, ask by its MsgId, or resend or withdraw its file for a final answer`,
+  detail: `no ${what} is known up to block ${height}. That is no rejection. If you sent it, resend or withdraw the file for a final answer`,
 });
 
 export const forgotten = (detail: string): Unknown => ({ kind: "forgotten", detail });

@@ -42,8 +42,8 @@ export type Earlier =
 export const FREE = { kind: "free" } as const;
 export const TAKEN = { kind: "taken" } as const;
 
-const DATES_CLOSED = forgotten(
-  "the file's dates have closed, and whether it was executed is no longer known: nothing was done",
+export const DATES_CLOSED = forgotten(
+  "the file's dates have closed, and whether it was executed is no longer known. This request has changed nothing, but an earlier copy may have paid: ask for each payment by its UETR",
 );
 
 /** A payment may be sent this long before its date, ms. */

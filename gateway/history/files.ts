@@ -26,9 +26,11 @@ export interface ExecutedFile {
 
 export const FILE = "file of yours with this message id";
 export const CONTENT_GONE = forgotten(
-  "this message id is used up, and the outcomes of its payments are no longer known",
+  "this message id is used up, and the outcomes of its payments are no longer known. That is no rejection: ask for each payment by its UETR",
 );
-export const MAY_BE_GONE = forgotten(`no ${FILE} is known, and whether older blocks have one is no longer known`);
+export const MAY_BE_GONE = forgotten(
+  `no ${FILE} is known, and whether older blocks have one is no longer known. That is no rejection. If you sent it in the last days, resend or withdraw it for a final answer`,
+);
 
 /** Returns the message with an id. `since` and `keptFor`: see `MessageReader.find`. */
 export async function findMessage(
@@ -48,6 +50,9 @@ export async function findMessage(
 /** Above what deadlines and size together make of a file. Any program with the bank's key may claim more. */
 const MAX_PARTS = MAX_DEADLINE_RUNS + 1_000;
 
+/** Each lookup takes memory while it waits, and a bank may have hundreds of queries open. */
+const PARTS_AT_ONCE = 64;
+
 /** Adds the other parts to a file's first message. */
 export async function findOtherParts(
   view: View,
@@ -55,17 +60,22 @@ export async function findOtherParts(
   reserve?: ReserveCapacity,
 ): Promise<ExecutedFile | Exclude<Answer, Reported>> {
   const { messageId = "", fingerprint, fileParts = 1 } = first.content.file ?? {};
-  const others = await Promise.all(
-    Array.from({ length: Math.min(fileParts, MAX_PARTS) - 1 }, (_, at) =>
-      findMessage(view, messageIdHash(messageId, at + 2), { since: first.time }, reserve),
-    ),
-  );
-  const failure = others.find((one) => one.kind !== "settled" && one.kind !== "absent");
-  if (failure && failure.kind !== "settled") return failure;
+  const count = Math.min(fileParts, MAX_PARTS);
+  if (count > 1 && reserve?.(count) === false) return TOO_LARGE;
   // A part of an older file with this MsgId may still have one of the ids.
-  const isOwn = (one: (typeof others)[number]): one is ExecutedMessage =>
-    one.kind === "settled" && one.content.file?.fingerprint === fingerprint && one.height >= first.height;
-  return { kind: "executed", first, parts: [first, ...others.map((one) => (isOwn(one) ? one : undefined))] };
+  const isOwn = ({ content, height }: ExecutedMessage) =>
+    content.file?.fingerprint === fingerprint && height >= first.height;
+  const parts: (ExecutedMessage | undefined)[] = [first];
+  while (parts.length < count) {
+    const lookups = Array.from({ length: Math.min(PARTS_AT_ONCE, count - parts.length) }, (_, at) =>
+      findMessage(view, messageIdHash(messageId, parts.length + at + 1), { since: first.time }, reserve),
+    );
+    for (const found of await Promise.all(lookups)) {
+      if (found.kind !== "settled" && found.kind !== "absent") return found;
+      parts.push(found.kind === "settled" && isOwn(found) ? found : undefined);
+    }
+  }
+  return { kind: "executed", first, parts };
 }
 
 /** Finds the file that the ledger has under a MsgId, at any age. */
@@ -83,7 +93,10 @@ export async function findFileStatus(view: View, messageId: string, reserve: Res
   if (booked?.file) return reserve(booked.payments.length) ? reportOnNetted(view, booked) : TOO_LARGE;
   const file = await findFile(view, messageId, reserve);
   if (file.kind === "executed") return reportOnFile(view, file.parts);
-  return isUnknown(file) && view.books && !booked ? UNDECIDED : file;
+  if (!isUnknown(file) || !view.books) return file;
+  // A netted file leaves nothing on the chain, and its writer keeps it only for days.
+  const pruned = booked && (await view.books.prunedHeight());
+  return pruned === undefined ? UNDECIDED : pruned > 0 && file.kind === "absent" ? MAY_BE_GONE : file;
 }
 
 export async function reportOnNetted(view: View, found: NettedOutcomes): Promise<Reported | Unknown | Unavailable> {

@@ -4,18 +4,20 @@
  */
 
 import type { Work } from "../../lib/async/slices.ts";
-import { dayMs, earliestZoneMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
+import { secondReferences } from "../../protocol/ledger/state/institutions/second-reference.ts";
+import { earliestZoneMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
-import { REFERENCE_DELAY_MS } from "../chain/participant-directory.ts";
+import { formerReferenceOf } from "../chain/participant-directory.ts";
 import { MAX_ARCHIVE_LOOKUPS } from "../chain/pending-lookup.ts";
 import { parseDateTime } from "../iso20022/field-validation.ts";
 import type { Payment } from "../iso20022/file-validation.ts";
 import type { CreditTransfer } from "../iso20022/message-type.ts";
 import { idsAt } from "../iso20022/message-type.ts";
-import type { PaymentIds } from "../iso20022/payment-ids.ts";
-import { MAX_DAYS_AHEAD } from "../iso20022/settlement-times.ts";
+import { idsOfOriginal } from "../iso20022/messages/camt056.ts";
+import type { IdProfile, PaymentIds } from "../iso20022/payment-ids.ts";
 import type { Question, Verdict } from "../outcomes/idempotency.ts";
-import { wasSettled } from "../outcomes/idempotency.ts";
+import { strongestVerdicts, wasSettled } from "../outcomes/idempotency.ts";
+import type { ReportedPayment } from "../outcomes/message-content.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { findById } from "../search/by-id.ts";
 import type { SearchScope } from "../search/known-payment.ts";
@@ -68,26 +70,40 @@ async function findSettled(scope: SearchScope, payments: readonly Payment[]): Pr
   return isBehind ? undefined : settled;
 }
 
-/** Returns whether the ledger may still remember payments by another second reference than the present one. */
-export function hasChangedReference({ directory, institution }: LookupScope, time: number): boolean {
-  const former = directory.institutions.get(institution)?.formerReference;
-  const keptMs = REFERENCE_DELAY_MS + directory.duplicateWindow + (MAX_DAYS_AHEAD + 2) * dayMs;
-  return former !== undefined && time < former.changedAt + keptMs;
-}
-
 /** A payment's ids, with its position in its document. */
 export type Numbered = PaymentIds & { readonly index: number };
 
-/** Looks payments up under the second references that they are not signed with. It may have changed more than once. */
-export async function findUnderOtherReferences(view: View, transfer: CreditTransfer, payments: readonly Numbered[]) {
+/** Returns a payment's ids under a second reference. */
+type IdsUnder<Payment> = (bank: IdProfile, payment: Payment) => PaymentIds;
+
+export const idsInDocument =
+  (transfer: CreditTransfer): IdsUnder<Numbered> =>
+  (bank, { index }) =>
+    idsAt(bank, transfer, index);
+
+const idsInReport: IdsUnder<ReportedPayment> = (bank, payment) =>
+  payment.kind === undefined || payment.kind === "pacs.009"
+    ? idsOfOriginal(bank, { ...payment, messageId: undefined, version: payment.kind })
+    : {};
+
+/** The setting may have changed more than once, so these are all that the payment was not signed with. */
+function otherReferencesOf<Payment extends PaymentIds>({ terms }: View, payment: Payment, idsUnder: IdsUnder<Payment>) {
+  const all = secondReferences.map((secondReference) => idsUnder({ bic: terms.bic, secondReference }, payment));
+  return all.flatMap(({ reference }) => (reference && reference !== payment.reference ? { reference } : []));
+}
+
+/** Looks payments up under their other second references. `deadline`: see `Question`. */
+export async function findUnderOtherReferences<Payment extends PaymentIds>(
+  view: View,
+  payments: readonly Payment[],
+  idsUnder: IdsUnder<Payment>,
+  deadline?: number,
+) {
   const asked: (Question & { readonly at: number })[] = [];
   function* list(): Work<void> {
     for (const [at, payment] of payments.entries()) {
-      for (const secondReference of ["TxId", "EndToEndId"] as const) {
-        const { reference } = idsAt({ bic: view.terms.bic, secondReference }, transfer, payment.index);
-        if (reference && reference !== payment.reference)
-          asked.push({ at, reference, since: Number.POSITIVE_INFINITY });
-      }
+      for (const ids of otherReferencesOf(view, payment, idsUnder))
+        asked.push({ ...ids, at, deadline, since: Number.POSITIVE_INFINITY });
       yield;
     }
   }
@@ -97,3 +113,24 @@ export async function findUnderOtherReferences(view: View, transfer: CreditTrans
   for (const [i, verdict] of answers?.entries() ?? []) if (verdict !== "not-settled") verdicts[asked[i]!.at] = verdict;
   return answers && verdicts;
 }
+
+const hasChangedReference = ({ directory, institution, recent }: View): boolean =>
+  formerReferenceOf(directory, institution, recent.time) !== undefined;
+
+/** Like `wasSettled`, under every id that an attempt at these payments may have. */
+export function wasAnyAttemptSettled<Payment extends Question & ReportedPayment>(
+  view: View,
+  payments: readonly Payment[],
+  idsUnder: IdsUnder<Payment> = idsInReport,
+) {
+  const verdicts = wasSettled(view, payments);
+  if (!hasChangedReference(view)) return verdicts;
+  return strongestVerdicts([verdicts, findUnderOtherReferences(view, payments, idsUnder)]);
+}
+
+/** Returns each id that an attempt at a reported payment may have. */
+export const idsOfAttempts = (view: View, payment: ReportedPayment): readonly PaymentIds[] => [
+  { uetr: payment.uetr },
+  ...(payment.reference ? [{ reference: payment.reference }] : []),
+  ...(hasChangedReference(view) ? otherReferencesOf(view, payment, idsInReport) : []),
+];

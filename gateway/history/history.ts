@@ -6,8 +6,10 @@
 
 import { messageIdHash } from "../../protocol/codec/payment-message.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
+import { referencePauseMs } from "../../protocol/ledger/state/institutions/second-reference.ts";
 import type { Unavailable } from "../chain/chains.ts";
 import { isUnavailable, unavailable } from "../chain/chains.ts";
+import { formerReferenceOf } from "../chain/participant-directory.ts";
 import { hasClosed } from "../chain/settlement-date.ts";
 import { parseDateTime } from "../iso20022/field-validation.ts";
 import type { Payment } from "../iso20022/file-validation.ts";
@@ -15,16 +17,22 @@ import type { CreditTransfer } from "../iso20022/message-type.ts";
 import type { OriginalPayment } from "../iso20022/original-payment.ts";
 import type { Question, Verdict } from "../outcomes/idempotency.ts";
 import { askOtherHomes, strongestVerdicts, wasSettled } from "../outcomes/idempotency.ts";
-import type { ExecutedMessage } from "../outcomes/message-content.ts";
+import type { ExecutedMessage, ReportedPayment } from "../outcomes/message-content.ts";
 import type { MessageLookup } from "../outcomes/message-reader.ts";
 import type { ReserveCapacity } from "../runtime/http-responses.ts";
 import type { Answer, Reported, Unknown } from "./answers.ts";
 import { isUnknown, UNDECIDED } from "./answers.ts";
 import type { DocumentIdentity, Earlier } from "./copies.ts";
-import { compareNetted, findEarlierIn, TAKEN } from "./copies.ts";
+import { compareNetted, DATES_CLOSED, findEarlierIn, TAKEN } from "./copies.ts";
 import { reportOnFile, reportOnNetted } from "./files.ts";
 import type { Numbered } from "./hidden-duplicates.ts";
-import { findOldCopies, findUnderOtherReferences, hasChangedReference, mayBeOldCopy } from "./hidden-duplicates.ts";
+import {
+  findOldCopies,
+  findUnderOtherReferences,
+  idsInDocument,
+  mayBeOldCopy,
+  wasAnyAttemptSettled,
+} from "./hidden-duplicates.ts";
 import type { PaymentQuery } from "./payments.ts";
 import { PAID_ELSEWHERE } from "./payments.ts";
 import { findOwnFile, findQuoted, findTransferStatus } from "./status-request.ts";
@@ -66,7 +74,10 @@ export class BankHistory {
     return reportOnFile(this.view, messages);
   }
 
-  /** False if the document's id is surely free, or only the ledger of the bank's home can have it. It asks nobody. */
+  /**
+   * True if the document's id should be looked up before it is submitted: recent blocks may have it, the bank has
+   * moved, or its dates have closed. It asks nobody.
+   */
   mayHaveEarlier(document: DocumentIdentity): boolean {
     const { chain, owner } = this;
     const created = parseDateTime(document.transfer.group.creationTime ?? "") ?? 0;
@@ -91,7 +102,11 @@ export class BankHistory {
       if (earlier.kind === "executed") return TAKEN;
       if (earlier.kind !== "free") return earlier.kind === "reported" ? { ...earlier, messages: undefined } : earlier;
     }
-    return findEarlierIn(this.view, document);
+    const { view } = this;
+    const earlier = await findEarlierIn(view, document);
+    // A netted file leaves nothing on the chain, and a bank that has left its group has no books to ask.
+    const isLost = earlier.kind === "free" && isClosed && !view.books && chain.netting.routeOf(document.transfer);
+    return isLost ? DATES_CLOSED : earlier;
   }
 
   /** Like `findEarlier`, for the file that the netting writer has under the document's id. */
@@ -120,12 +135,14 @@ export class BankHistory {
     return wasSettled({ ...this.view, awaitsPending }, questions);
   }
 
+  /** Like `wasSettled`, for payments of a report, under every id that another attempt may have. */
+  wereReportedSettled(payments: readonly (Question & ReportedPayment)[]) {
+    return wasAnyAttemptSettled({ ...this.view, awaitsPending: true }, payments);
+  }
+
   /** Like `wasSettled`, for the refused payments of a document, under every id that a copy may have had. */
   wereRefusedSettled(transfer: CreditTransfer, refused: readonly (Question & Numbered)[], awaitsPending: boolean) {
-    const view = { ...this.view, awaitsPending };
-    const verdicts = wasSettled(view, refused);
-    if (!hasChangedReference(view, this.chain.now())) return verdicts;
-    return strongestVerdicts([verdicts, findUnderOtherReferences(view, transfer, refused)]);
+    return wasAnyAttemptSettled({ ...this.view, awaitsPending }, refused, idsInDocument(transfer));
   }
 
   /**
@@ -137,14 +154,18 @@ export class BankHistory {
     const scope = chain.scopeOf(owner.institution);
     const isOld = mayBeOldCopy(scope, transfer, time);
     const isMoved = hasMoved(chain, owner.institution);
-    const isChanged = hasChangedReference(scope, chain.now());
-    if (payments.length === 0 || !(isOld || isMoved || isChanged)) return undefined;
+    const former = formerReferenceOf(scope.directory, owner.institution, chain.now());
+    if (payments.length === 0 || !(isOld || isMoved || former)) return undefined;
     const { view } = this;
+    // An attempt under the former reference can be executed until then.
+    const deadline = former && chain.now() >= former.until ? former.until + referencePauseMs : undefined;
     const questions = () => payments.map(({ uetr, reference }) => ({ uetr, reference, since: chain.now() }));
     return strongestVerdicts([
       ...(isOld ? [findOldCopies(view, payments)] : []),
       ...(isMoved ? [askOtherHomes(view, questions())] : []),
-      ...(isChanged ? [findUnderOtherReferences({ ...view, awaitsPending: true }, transfer, payments)] : []),
+      ...(former
+        ? [findUnderOtherReferences({ ...view, awaitsPending: true }, payments, idsInDocument(transfer), deadline)]
+        : []),
     ]);
   }
 
@@ -154,10 +175,10 @@ export class BankHistory {
   }
 
   /**
-   * Asks the bank's home, then its former homes, until one knows. Unless `isOwn`, the other chains follow: a received
+   * Asks the bank's home, then its former homes, until one knows. Unless `isHomesOnly`, the other chains follow: a received
    * payment has settled in its sender's home. "Unknown" needs the answers of all.
    */
-  private async askChains(reserve: ReserveCapacity, find: Find, isOwn = false): Promise<Answer> {
+  private async askChains(reserve: ReserveCapacity, find: Find, isHomesOnly = false): Promise<Answer> {
     const { chain, owner } = this;
     const homes = chain.chains.allHomesOf(owner.institution);
     async function askInTurn(asked: Iterable<HistoryChain | Unavailable>, isSentOnly: boolean): Promise<Answer> {
@@ -171,7 +192,7 @@ export class BankHistory {
       }
       return weakest!;
     }
-    if (isOwn) return askInTurn(homes, false);
+    if (isHomesOnly) return askInTurn(homes, false);
     // A received payment must not answer for a sent one with the same UETR, in whichever home that is.
     const sent = homes.length > 1 || homes.some(isUnavailable) ? await askInTurn(homes, true) : undefined;
     if (sent && !isUnknown(sent)) return sent;
@@ -181,6 +202,7 @@ export class BankHistory {
 
 type Find = (query: PaymentQuery) => Promise<Answer>;
 
+/** When no chain has a report, the answer is the last of these that any chain gave, since that claims the least. */
 const DENIES_LESS: readonly Answer["kind"][] = ["absent", "forgotten", "ambiguous", "unavailable"];
 const OLD_HOME_SILENT = unavailable("the institution's former shard does not answer: repeat the request, unchanged");
 

@@ -7,15 +7,17 @@ import type { Work } from "../../lib/async/slices.ts";
 import { isPending } from "../../protocol/ledger/state/receipt-codes.ts";
 import { isRemembered } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { readBlockTime } from "../chain/block-history.ts";
+import { isAway } from "../chain/participant-directory.ts";
 import { readExecutedHeights, readPayment } from "../chain/payment-lookup.ts";
 import { readPendingStates } from "../chain/pending-lookup.ts";
 import type { Resolved } from "../chain/recent-blocks.ts";
-import { OVERRIDING_REASONS, wasSettled } from "../outcomes/idempotency.ts";
+import { OVERRIDING_REASONS } from "../outcomes/idempotency.ts";
 import type { ReportedPayment } from "../outcomes/message-content.ts";
 import type { Outcome, Row } from "../outcomes/status-report-builder.ts";
 import { outcomeOfPending, outcomeOfRefusal, PENDING_COPY, resolveRow } from "../outcomes/status-report-builder.ts";
 import { lookUpAll } from "../runtime/concurrent-lookups.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
+import { idsOfAttempts, wasAnyAttemptSettled } from "./hidden-duplicates.ts";
 import type { View } from "./views.ts";
 
 const ENDED_UNPAID: Outcome = {
@@ -48,7 +50,7 @@ export async function bringUpToDate(
   if (states.includes(undefined)) return undefined;
 
   const unknown = places.filter((_, i) => states[i]?.kind === "unknown").map((at) => rows[at]!.payment);
-  const areUnpaid = unknown.length === 0 || (await wouldShowIfPaid(view, unknown));
+  const areUnpaid = unknown.length === 0 || (await areKnownUnpaid(view, unknown));
   if (areUnpaid !== true) return areUnpaid === false ? "forgotten" : undefined;
 
   // A report is dated by its newest block.
@@ -77,8 +79,11 @@ export async function bringUpToDate(
   return { rows: current, ends };
 }
 
-/** A payment for a later date outlives its resolution. True if the ledger's ids show that none of these has settled. */
-async function wouldShowIfPaid(view: View, payments: readonly ReportedPayment[]): Promise<boolean | undefined> {
+/**
+ * True if none of these payments has settled. The ledger may have forgotten how a pending payment ended while it still
+ * remembers the settled ids of its date, and then their absence shows that it ended unpaid.
+ */
+async function areKnownUnpaid(view: View, payments: readonly ReportedPayment[]): Promise<boolean | undefined> {
   const known = view.recent.height;
   const verdicts = await readExecutedHeights(view, payments, ({ valueDate = 0 }, height, ledger) => {
     if (ledger.settledHeight < known) return undefined;
@@ -91,8 +96,8 @@ async function wouldShowIfPaid(view: View, payments: readonly ReportedPayment[])
 export async function followCopies(view: View, rows: readonly Row[]) {
   const copies = rows.filter(({ outcome }) => outcome === PENDING_COPY);
   if (copies.length === 0) return rows;
-  const questions = copies.map(({ payment: { uetr, reference }, time }) => ({ uetr, reference, since: time }));
-  const verdicts = await wasSettled(view, questions);
+  const questions = copies.map(({ payment, time }) => ({ ...payment, since: time }));
+  const verdicts = await wasAnyAttemptSettled(view, questions);
   if (verdicts === undefined) return undefined;
   if (verdicts.includes("no-longer-known")) return "forgotten";
   const outcomes = await lookUpAll([...copies.keys()], async (at) => {
@@ -106,9 +111,11 @@ export async function followCopies(view: View, rows: readonly Row[]) {
 }
 
 /** True if the pending payment is a newer attempt than the copy, which has then been rejected and must stay so. */
-async function waitsSinceLater(view: View, { payment: { uetr, reference }, time }: Row): Promise<boolean | undefined> {
+async function waitsSinceLater(view: View, { payment, time }: Row): Promise<boolean | undefined> {
+  // A bank leaves a home only when nothing of it waits there.
+  if (isAway(view.directory, view.institution)) return true;
   let isLater = false;
-  for (const id of [{ uetr }, ...(reference ? [{ reference }] : [])]) {
+  for (const id of idsOfAttempts(view, payment)) {
     const found = await readPayment({ ...view, archives: [] }, "sent", id, view.recent.height);
     if (found === "no-quorum") return undefined;
     if (!found?.pending || !isPending(found.reason)) continue;

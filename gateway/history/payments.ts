@@ -25,6 +25,7 @@ import { mayHavePaid } from "../search/known-payment.ts";
 import type { Answer, Reported } from "./answers.ts";
 import { absent, forgotten, isUnknown, UNDECIDED } from "./answers.ts";
 import { CONTENT_GONE, findFile, findMessage, reportOnFile, reportOnNetted, reportOnPayment } from "./files.ts";
+import { wasAnyAttemptSettled } from "./hidden-duplicates.ts";
 import { timelineOnLedger } from "./timeline.ts";
 import type { View } from "./views.ts";
 
@@ -39,7 +40,7 @@ export interface PaymentQuery extends View {
   readonly attempt?: string | undefined;
 }
 
-/** This home has no answer, and another one has. */
+/** This home has no answer, and another one has. It is a copy, so that `BankHistory` can tell it from `UNDECIDED`. */
 export const PAID_ELSEWHERE = { ...UNDECIDED };
 
 const PAYMENT = "payment from or to you with this reference";
@@ -98,7 +99,7 @@ async function findSent(
 /** The question is about the payment, whose newest attempt may have another UETR, or wait for its block. */
 async function unlessPaidSince(query: PaymentQuery, wanted: ReportedPayment, rejected: Reported): Promise<Answer> {
   const payment = rejected.payments?.[0] ?? wanted;
-  const [verdict] = (await wasSettled(query, [{ ...payment, since: Number.POSITIVE_INFINITY }])) ?? [];
+  const [verdict] = (await wasAnyAttemptSettled(query, [{ ...payment, since: Number.POSITIVE_INFINITY }])) ?? [];
   if (verdict === undefined) return UNDECIDED;
   if (!isLive(verdict)) return rejected;
   const reason = OVERRIDING_REASONS[verdict];
@@ -137,7 +138,9 @@ async function reportOnAgreed(query: PaymentQuery, wanted: ReportedPayment, agre
       : receiptAt(outcome, at) === reason || isPending(receiptAt(outcome, at)));
   const index =
     message.kind === "settled" ? message.content.payments.findIndex((one, at) => isAgreed(one, at, message)) : -1;
-  if (message.kind !== "settled" || index < 0) return reportOnLedger(query, wanted, agreed);
+  // The id may have been used again, by a later file.
+  if (message.kind !== "settled" || index < 0 || message.height > agreed.height)
+    return reportOnLedger(query, wanted, agreed);
   // A sender may have given one reference to two payments, of which the other one settled.
   if (uetr === undefined && !hasReferences(message.content.payments[index]!, wanted)) return notFound(query, wanted);
   const answer = await reportOnPayment(query, message, index);

@@ -7,6 +7,7 @@ import type { LookupScope } from "../chain/message-lookup.ts";
 import { recipientOf } from "../chain/participant-directory.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import type { EntryTerms } from "../delivery/entry-size.ts";
+import type { CreditTransfer } from "../iso20022/message-type.ts";
 import type { IdProfile, PaymentIds } from "../iso20022/payment-ids.ts";
 import type { IdempotencyScope } from "../outcomes/idempotency.ts";
 import type { ReportedPayment } from "../outcomes/message-content.ts";
@@ -25,7 +26,11 @@ export interface HistoryChain extends Followed {
   readonly recent: RecentBlocks;
   readonly messages: MessageReader;
   /** Gives the books of a bank whose netted payments the ledger does not know. */
-  readonly netting: { booksOf(institution: number): Books | undefined };
+  readonly netting: {
+    booksOf(institution: number): Books | undefined;
+    /** Undefined unless the file asks to be netted. */
+    routeOf(transfer: Pick<CreditTransfer, "group">): object | undefined;
+  };
   readonly now: () => number;
 }
 

@@ -58,7 +58,7 @@ test("a bank's next large file waits while two others are in memory, and its sin
 
 test("a payment that is throttled for too many in flight keeps its connection", async () => {
   await it.restart({ limits: { maxConcurrentFiles: 1 } });
-  const slow = request(`${it.base}/iso20022`, { method: "POST", headers: asSender });
+  const slow = request(`${it.base}/iso20022`, { method: "POST", headers: { ...asSender, "content-length": 2 ** 20 } });
   slow.on("error", () => {});
   slow.write("<");
   await expect.poll(async () => (await it.get("/metrics")).text()).toMatch(/^gateway_files_in_flight 1$/m);

@@ -5,6 +5,7 @@ import {
   type ClientHttp2Session,
   type ClientHttp2Stream,
   connect,
+  constants,
   type ServerHttp2Session,
   type ServerHttp2Stream,
 } from "node:http2";
@@ -126,11 +127,11 @@ test("cancelled streams free their quotas and leave the connection open, and a s
   swarm.settlesAtOnce = "none";
   const streams = [get(`${REPORTS}?wait=30`), get(`${REPORTS}?follow=true`), post(payment(1))];
   await queued(1);
-  for (const headers of [{ "content-length": 5_000 }, {}]) {
+  for (const headers of [{ "content-length": 5_000 }, {}, { "content-length": 100_000 }]) {
     streams.push(begin(headers));
     streams.at(-1)!.write(payment(2).slice(0, -20));
   }
-  await until(() => served.quotas.files.used === 33 && served.quotas.waiting.used === 2);
+  await until(() => served.quotas.files.used === 34 && served.quotas.waiting.used === 2);
   // `close` would first end the body, as if it were whole.
   for (const stream of streams) stream.destroy(new Error("cancelled"));
   await expect.poll(usedQuotas).toBe(1);
@@ -140,11 +141,22 @@ test("cancelled streams free their quotas and leave the connection open, and a s
   expect(swarm.submissions).toHaveLength(1);
 });
 
-test.for<[string, (stream: ClientHttp2Stream) => void]>([
+const cuts: [string, (stream: ClientHttp2Stream) => void][] = [
   ["whose connection breaks", () => session.destroy()],
   ["that is reset with an error", (stream) => stream.destroy(new Error("failed"))],
   ["that is reset without one", (stream) => stream.destroy()],
-])("an upload %s does not use up its file's id", async ([, cut]) => {
+];
+
+test.for(cuts)("a small upload without a length %s does not use up its file's id", async ([, cut]) => {
+  const upload = begin();
+  await new Promise((resolve) => upload.write(payment(1).slice(0, -20), resolve));
+  await until(() => served.quotas.files.used === 1);
+  cut(upload);
+  await expect.poll(usedQuotas).toBe(0);
+  expect(await read(post(payment(1), {}, open(issued)))).toMatchObject({ status: 200, json: { status: "ACSC" } });
+});
+
+test.for(cuts)("an upload %s does not use up its file's id", async ([, cut]) => {
   const file = largeFile(200);
   const upload = begin({ "content-length": Buffer.byteLength(file) });
   upload.write(file.slice(0, 100_000));
@@ -243,4 +255,20 @@ test("a body that no handler reads is dropped, even if its client reads no respo
   await new Promise((written) => request.write(Buffer.alloc(2 ** 20), written));
   await until(() => streams[0]!.readableLength === 0);
   expect(streams[0]!.destroyed).toBe(false);
+});
+
+test("open streams count for their certificate, also those of a stranger who reads no answer", async () => {
+  const { streams } = served.quotas;
+  // All but two of the stranger's streams are taken.
+  while (streams.tryAcquire("CN=stranger", 1));
+  streams.release("CN=stranger", 2);
+  const before = streams.used;
+  const stranger = open(await issueCertificate(root, "CN=stranger"));
+  await new Promise((resolve) => stranger.settings({ initialWindowSize: 0 }, resolve));
+  const opened = [1, 2, 3].map(() => get("/nothing", stranger));
+  await closing(opened[2]!);
+  expect([opened[2]!.rstCode, streams.used - before]).toEqual([constants.NGHTTP2_REFUSED_STREAM, 2]);
+  expect((await read(post(payment(1)))).status).toBe(200);
+  stranger.destroy();
+  await until(() => streams.used === before);
 });

@@ -4,9 +4,11 @@
  */
 
 import type { RequestListener } from "node:http";
-import { createServer, Http2ServerResponse, type ServerHttp2Session } from "node:http2";
+import { constants, createServer, Http2ServerResponse, type ServerHttp2Session } from "node:http2";
 import type { Server } from "node:https";
 import type { TLSSocket } from "node:tls";
+import type { Quota } from "../../lib/async/quota.ts";
+import { certificateOf } from "../api/authentication.ts";
 
 const OPTIONS = {
   settings: {
@@ -48,7 +50,9 @@ class StreamResponse extends Http2ServerResponse {
   }
 }
 
-interface Timeouts {
+interface Limits {
+  /** Counts open streams by the subject of their certificate. One whose answer is unread takes memory, even a 404. */
+  readonly streams: Quota;
   /** For a whole request, ms. */
   readonly requestMs: number;
   /** For a client to read some of its answer, or to use its connection, ms. */
@@ -56,7 +60,7 @@ interface Timeouts {
 }
 
 /** Takes over the connections that have chosen HTTP/2. They close with the server's own. */
-export function acceptHttp2(server: Server, handle: RequestListener, { requestMs, idleMs }: Timeouts): void {
+export function acceptHttp2(server: Server, handle: RequestListener, { streams, requestMs, idleMs }: Limits): void {
   const http2 = createServer({ ...OPTIONS, Http2ServerResponse: StreamResponse });
   const sessions = new Set<ServerHttp2Session>();
   http2.on("session", (session) => {
@@ -69,11 +73,16 @@ export function acceptHttp2(server: Server, handle: RequestListener, { requestMs
   });
   http2.on("request", (request, response) => {
     const { stream } = request;
+    const { socket } = stream.session!;
+    const { subject = "" } = certificateOf(socket) ?? {};
+    // An answer would keep the stream open too.
+    if (!streams.tryAcquire(subject, 1)) return stream.close(constants.NGHTTP2_REFUSED_STREAM);
+    stream.once("close", () => streams.release(subject, 1));
     const upload = setTimeout(() => stream.state.remoteClose || stream.destroy(), requestMs);
     stream.once("close", () => clearTimeout(upload));
     stream.on("timeout", () => response.headersSent && stream.destroy()).setTimeout(idleMs);
     // Node gives each stream a socket of its own, for which the client's certificate would be read again.
-    Object.defineProperty(request, "socket", { value: stream.session!.socket });
+    Object.defineProperty(request, "socket", { value: socket });
     request.headers.host ??= request.headers[":authority"];
     if (request.method !== "POST") request.resume();
     handle(request as never, response as never);

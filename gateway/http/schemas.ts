@@ -27,7 +27,11 @@ export const shard = text(
 ).optional();
 
 const problem = z
-  .object({ status: z.int().min(400).max(599), detail: z.string() })
+  .object({
+    status: z.int().min(400).max(599),
+    code: text("Why a document was not executed, such as DU01 or PENDING").optional(),
+    detail: z.string(),
+  })
   .meta({ id: "Problem", description: "RFC 9457" });
 export const cursorGone = problem
   .extend({ from: text("Cursor to resume from"), restoredHeight: z.int().optional(), shard })

@@ -19,7 +19,8 @@ export async function createHttpServer(
   const secure = createClientTlsServer(context, (tls) =>
     createTlsServer({ ...limits, ...tls, ALPNProtocols: ["h2", "http/1.1"] }, handle),
   );
-  if (secure) acceptHttp2(secure, route, { requestMs: limits.requestTimeout, idleMs: unreadMs });
+  if (secure)
+    acceptHttp2(secure, route, { streams: context.quotas.streams, requestMs: limits.requestTimeout, idleMs: unreadMs });
   const server: Server = secure ?? createServer(limits, handle);
   const drain: Drain = createDrain(server);
   dropStalledClients(server, unreadMs);

@@ -5,8 +5,10 @@ import {
   answerFailure,
   createLargeDocumentReader,
   type DocumentOptions,
+  mayBeDecision,
   type ParsedDocument,
   parseSmallDocument,
+  refuseForSlot,
   TOO_MANY_FILES,
 } from "../api/documents.ts";
 import type { Exchange } from "../api/exchange.ts";
@@ -37,7 +39,9 @@ class Upload {
   }
 
   end(answer: HttpResponse): void {
-    this.respond(answer);
+    // A gateway that is behind gets no new connections, so a new one takes the resend to another gateway.
+    const isBehind = answer.status === 503 && this.exchange.gateway.chains.followed().some(({ lagging }) => lagging());
+    this.respond(isBehind ? withConnectionClose(answer) : answer);
     onResponseClosed(this.response, () => this.exchange.release());
   }
 }
@@ -54,21 +58,32 @@ export function createUploadHandler(log: Logger) {
     const { bic } = exchange.caller.institution;
     // A withdrawal is sent for its answer.
     const isAsync = !options.isWithdrawal && PREFERS_ASYNC.test(String(headers["prefer"]));
-    const size = Number(headers["content-length"] ?? Number.POSITIVE_INFINITY);
-    const isSmall = size <= SMALL_BYTES;
-    const upload = new Upload(exchange, response, { isSmallPost: isSmall, ...options }, isAsync);
+    const upload = new Upload(exchange, response, options, isAsync);
     if (!/xml|octet-stream/i.test(headers["content-type"] ?? "application/xml"))
       return upload.end(withConnectionClose(problem(415, "the body must be XML")));
     if (headers["content-encoding"] !== undefined)
       return upload.end(withConnectionClose(problem(415, "the body must not be compressed")));
+    if (Number(headers["content-length"]) > SMALL_BYTES) return startLarge(upload, request, log);
     // The whole of a small file is here soon, and another connection with TLS would cost more than its payment.
-    if (!exchange.takeFile(size)) return upload.end(isSmall ? TOO_MANY_FILES : withConnectionClose(TOO_MANY_FILES));
-    if (!isSmall) return runAsInstitution(bic, () => runTasks([settle(upload, answerLarge(upload, request), log)]));
+    if (!exchange.takeFile(0) && !exchange.takeSpareSlot()) return upload.end(TOO_MANY_FILES);
     if (!queues.has(bic)) queues.set(bic, createTaskQueue(bic));
-    readSmallBody(request, size, (body) =>
-      body ? queues.get(bic)!(settle(upload, answerSmall(upload, body), log)) : upload.end(ENDED_EARLY),
-    );
+    readSmallBody(request, (body) => {
+      if (body === "aborted") upload.end(ENDED_EARLY);
+      else if (body === "large") startLarge(upload, request, log);
+      else if (!exchange.takeFile(0) && !mayBeDecision(body)) upload.end(refuseForSlot(exchange));
+      else queues.get(bic)!(settle(upload, answerSmall(upload, body), log));
+    });
   };
+}
+
+function startLarge(upload: Upload, request: IncomingMessage, log: Logger): void {
+  const { exchange } = upload;
+  // A body without a declared length has counted as small so far.
+  exchange.releaseSlot();
+  if (!exchange.takeFile(Number.POSITIVE_INFINITY)) return upload.end(withConnectionClose(TOO_MANY_FILES));
+  runAsInstitution(exchange.caller.institution.bic, () =>
+    runTasks([settle(upload, answerLarge(upload, request), log)]),
+  );
 }
 
 function* settle(upload: Upload, answering: Task<HttpResponse>, log: Logger): Task<void> {
@@ -80,7 +95,7 @@ function* settle(upload: Upload, answering: Task<HttpResponse>, log: Logger): Ta
 }
 
 function* answerSmall({ exchange, options }: Upload, body: Buffer): Task<HttpResponse> {
-  return yield* answerDocument(exchange, yield* parseSmallDocument(exchange, body), options);
+  return yield* answerDocument(exchange, yield* parseSmallDocument(exchange, body), options, exchange);
 }
 
 function* answerLarge({ exchange, options }: Upload, request: IncomingMessage): Task<HttpResponse> {
@@ -97,18 +112,31 @@ export function withConnectionClose(answer: HttpResponse): HttpResponse {
   return { ...answer, headers: { ...answer.headers, connection: "close" } };
 }
 
-/** Calls back once, with undefined if the client disconnects first. */
-function readSmallBody(request: IncomingMessage, size: number, onBody: (body?: Buffer) => void): void {
-  if (request.destroyed) return onBody();
-  if (size === 0) return onBody(Buffer.alloc(0));
+/** Calls back once. `large`: the body exceeds `SMALL_BYTES`, and all of it is still to be read. */
+function readSmallBody(request: IncomingMessage, onBody: (body: Buffer | "large" | "aborted") => void): void {
+  if (request.destroyed) return onBody("aborted");
+  const declared = Number(request.headers["content-length"]);
+  // One buffer, because a body in tiny pieces would take far more memory than its length.
   let body: Buffer | undefined;
   let filled = 0;
-  request.on("close", () => filled < size && onBody());
-  request.on("data", (chunk: Buffer) => {
-    if (chunk.length < size) body ??= Buffer.allocUnsafe(size);
-    filled += body ? chunk.copy(body, filled) : size;
-    if (filled === size) onBody(body ?? chunk);
-  });
+  function finish(result: Buffer | "large" | "aborted"): void {
+    request.off("data", onData).off("end", onEnd).off("close", onClose);
+    onBody(result);
+  }
+  const soFar = () => body?.subarray(0, filled) ?? Buffer.alloc(0);
+  const onEnd = () => finish(request.complete && !request.aborted && !(filled < declared) ? soFar() : "aborted");
+  const onClose = () => finish("aborted");
+  function onData(chunk: Buffer): void {
+    if (chunk.length === declared) return finish(chunk);
+    if (filled + chunk.length > SMALL_BYTES) {
+      request.pause().unshift(Buffer.concat([soFar(), chunk]));
+      return finish("large");
+    }
+    body ??= Buffer.allocUnsafe(declared || SMALL_BYTES);
+    filled += chunk.copy(body, filled);
+    if (filled === declared) finish(body);
+  }
+  request.on("data", onData).on("end", onEnd).on("close", onClose);
 }
 
 /** Parses the body as it arrives. */

@@ -68,7 +68,7 @@ async function setSecondReference(secondReference: SecondReference): Promise<voi
   await it.swarm.validator.govern({ kind: "set-second-reference", bic: "QSWADEFFXXX", secondReference });
   await it.settle();
   // The change takes effect a while after its block.
-  await travel(Date.now() + 60_000);
+  await travel(Date.now() + 25 * 3_600_000);
 }
 
 test.each<[SecondReference, string]>([

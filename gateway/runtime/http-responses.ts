@@ -91,9 +91,9 @@ export function awaitDrain(response: Writable): Promise<void> {
   });
 }
 
-/** Returns a problem in the form of RFC 9457. */
-export function problem(status: number, detail: string): HttpResponse {
-  return { status, type: "application/problem+json", body: `${JSON.stringify({ status, detail })}\n`, detail };
+/** Returns a problem in the form of RFC 9457. `code`: the reason that its admi.002 would have. */
+export function problem(status: number, detail: string, code?: string): HttpResponse {
+  return { status, type: "application/problem+json", body: `${JSON.stringify({ status, code, detail })}\n`, detail };
 }
 
 export const NOT_FOUND = problem(404, "there is nothing here");
@@ -126,7 +126,7 @@ export function wantsXml({ headers: { accept = "" } }: Pick<IncomingMessage, "he
 
 /** Responds to a document that was not executed: with admi.002 or, in JSON, with a problem. */
 export function rejectResponse(status: number, reject: MessageReject, xml: boolean, to?: Recipient): HttpResponse {
-  if (!xml) return problem(status, reject.description);
+  if (!xml) return problem(status, reject.description, reject.reason);
   return { status, type: XML_TYPE, body: writeMessageReject(reject, to), isDeclined: true };
 }
 

@@ -14,7 +14,6 @@ import { orderTypeOf } from "../iso20022/message-table.ts";
 import { idsOfOriginal } from "../iso20022/messages/camt056.ts";
 import type { OriginalPayment } from "../iso20022/original-payment.ts";
 import type { PaymentIds, PaymentReferences } from "../iso20022/payment-ids.ts";
-import { withoutPlaceholder } from "../iso20022/payment-ids.ts";
 import { debtorAgentIn, refusalIn } from "../iso20022/private-fields.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
 import { OVERRIDING_REASONS } from "../outcomes/idempotency.ts";
@@ -82,11 +81,9 @@ function matches(quote: Quote, payment: KnownPayment): boolean {
   return quoted.every((name) => quote[name] === payment.fields?.[name]);
 }
 
-/** True if a reference is quoted, and the payment has another. One that either side lacks contradicts nothing. */
+/** True if a reference is quoted that the payment does not have. It may be that of another payment. */
 export const contradicts = (quote: Quote, payment: PaymentReferences): boolean =>
-  REFERENCES.some(
-    (name) => quote[name] !== undefined && quote[name] !== (withoutPlaceholder(payment[name]) ?? quote[name]),
-  );
+  REFERENCES.some((name) => quote[name] !== undefined && quote[name] !== payment[name]);
 
 /** A UETR finds its payment by itself, so the other references are compared afterwards. Undefined: no answer. */
 async function unlessContradictory(scope: SearchScope, quote: Quote, found: Original): Promise<Original | undefined> {
@@ -124,7 +121,7 @@ function betterOf(quote: Quote, before: Original, scanned: Original): Original {
 }
 
 /** Without a type, references name the pacs.008 or, if none is known, the pacs.009. */
-export function idsOfQuote({ directory }: SearchScope, quote: Quote): readonly PaymentIds[] {
+function idsOfQuote({ directory }: SearchScope, quote: Quote): readonly PaymentIds[] {
   const bank = idProfileOf(directory, quote.sender);
   const versions = orderTypeOf(quote.version) ? [quote.version] : ["pacs.008", "pacs.009"];
   return versions.flatMap((version) => {

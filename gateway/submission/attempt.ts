@@ -124,6 +124,8 @@ export interface SubmissionAttempt extends Sender, DocumentIdentity, Tries {
   readonly file: ReceivedFile;
   /** Present if the file asks to be netted. */
   readonly nettingRoute: Route | undefined;
+  /** When this round began to derive the payments' ids, ms since the Unix epoch. */
+  judgedAt: number;
   /** By position in the file, once it has been screened. */
   screened: readonly (ScreeningResult | undefined)[] | undefined;
   /** Set once validators have turned its message away, for which the next round refuses the file. */
@@ -146,7 +148,7 @@ export interface Route {
 
 /** What submission needs of netting. The ledger knows neither the ids nor the outcomes of netted payments. */
 export interface NettingAccess {
-  routeOf(transfer: CreditTransfer): Route | undefined;
+  routeOf(transfer: Pick<CreditTransfer, "group">): Route | undefined;
   /** Undefined for a bank that has no such payments. */
   booksOf(institution: number): NettingBooks | undefined;
 }

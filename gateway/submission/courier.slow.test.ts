@@ -11,6 +11,7 @@ import {
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { acceptAndDrop, failWith } from "../../testkit/virtual-time/lying-proxy.ts";
 import { harness, statusesIn, until } from "../testing/harness.ts";
+import { writeInstant } from "../testing/instant-fixtures.ts";
 import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
 
 const it = harness({ startsGateway: false });
@@ -183,3 +184,27 @@ test.each(kinds)(
     expect(await delivered()).toEqual([uetrAt(1)]);
   },
 );
+
+test("an entry that two bundles have does not push other banks' payments out of the second", async () => {
+  await it.restart({ submitTimeoutMs: 5_000, delegateKeyFile: join(it.folder, "delegate") });
+  it.swarm.settlesAtOnce = "none";
+  const gates = [0, 1].map(() => Promise.withResolvers<void>());
+  it.swarm.scriptAll({ submit: (_, truth) => gates[it.swarm.submissions.length - 1]?.promise.then(truth) });
+  // An instant payment's deadline fixes its expiry, so its copy has the same entry.
+  const instant = writeInstant({});
+  const answers = [it.post(instant)];
+  await until(() => it.swarm.submissions.length === 1);
+  const stockholm = "QSWDSESSXXX";
+  const payments = [{ uetr: uetrAt(2), debtorAgent: stockholm, creditorAgent: "QSWADEFFXXX" }];
+  const other = writeFile({ instructingAgent: stockholm, creationTime: new Date().toISOString(), payments });
+  answers.push(it.post(`${instant}\n`), it.post(other, { "x-institution": stockholm }));
+  await until(() => it.served.quotas.outcomes.used === 3 && it.served.quotas.files.used === 0);
+  gates[0]!.resolve();
+  await until(() => it.swarm.submissions.length === 2);
+  await it.settle();
+  gates[1]!.resolve();
+  await until(() => it.swarm.validator.services.status().queuedPayments > 0);
+  await it.settle();
+  for (const answer of answers) expect((await answer).status).toBe(200);
+  expect(it.swarm.submissions).toHaveLength(2);
+});

@@ -166,6 +166,7 @@ export class Courier {
     const height = Number(block.height);
     const time = Number(block.time);
     const executed = new Set<Flight>();
+    const touched = new Set<Flight>();
     for (const outcome of block.messages) {
       const waiters = this.waiting.get(keyOf(outcome.institution, outcome.messageIdHash));
       if (waiters === undefined || consumesNoId(outcome.reasons[0] ?? 0)) continue;
@@ -173,22 +174,37 @@ export class Courier {
         if (awaited.executed) continue;
         awaited.executed = { kind: "settled", height, time, outcome };
         flight.open -= 1;
-        if (flight.open === 0 || (!executed.has(flight) && awaited.name === toHex(outcome.message)))
-          executed.add(flight);
+        if (flight.open === 0) executed.add(flight);
+        else if (!touched.has(flight) && awaited.name === toHex(outcome.message)) touched.add(flight);
       }
     }
     // A message is not missing while the chain still includes those that were accepted before it.
-    const includedUpTo = executed.values().reduce((last, { acceptedAt }) => Math.max(last, acceptedAt), 0) || time;
+    const includedUpTo =
+      executed
+        .union(touched)
+        .values()
+        .reduce((last, { acceptedAt }) => Math.max(last, acceptedAt), 0) || time;
     for (const { end } of executed) end("executed");
+    for (const flight of touched.difference(executed)) void this.endIfExecuted(flight);
     for (const flight of this.flights) if (flight.dueAt <= includedUpTo) void this.inquire(flight, includedUpTo);
+  }
+
+  /** A block has some entries of this bundle. It has passed the others over, unless those were in another bundle too. */
+  private async endIfExecuted(flight: Flight): Promise<void> {
+    const progress = await this.progressOf(flight);
+    if (typeof progress === "number" && progress <= this.options.recent.height) flight.end("executed");
+  }
+
+  private progressOf({ parcel: { id, validators } }: Flight) {
+    return readProgress({ ...this.options.scopeOf(id.institution), validators }, id.idHash);
   }
 
   /** Asks validators about an overdue parcel, and gives it up unless they have it on its way. */
   private async inquire(flight: Flight, includedUpTo: number): Promise<void> {
-    const { scopeOf, recent, metrics } = this.options;
-    const { id, validators } = flight.parcel;
+    const { recent, metrics } = this.options;
+    const { validators } = flight.parcel;
     flight.dueAt = Number.POSITIVE_INFINITY;
-    const progress = await readProgress({ ...scopeOf(id.institution), validators }, id.idHash);
+    const progress = await this.progressOf(flight);
     if (!this.flights.has(flight)) return;
     const isComing = progress === "held" ? includedUpTo < flight.acceptedAt + HELD_MS : (progress ?? 0) > recent.height;
     if (isComing) flight.dueAt = includedUpTo + INCLUSION_MS;

@@ -37,12 +37,13 @@ export function isBundled(
   return !(signsItself || options.bundles.atShare.has(client.bic)) || !client.keys.usable();
 }
 
-/** Returns the time that is left to a request, ms. It counts from the first call. */
-function timeLeft(tries: Sender & Tries): number {
-  const now = performance.now();
-  tries.endsAt ||= now + tries.options.submitTimeoutMs;
-  return Math.max(MIN_TIMEOUT_MS, tries.endsAt - now);
+/** A request's time counts from its first submission. */
+function startDeadline(tries: Sender & Tries): void {
+  tries.endsAt ||= performance.now() + tries.options.submitTimeoutMs;
 }
+
+/** Returns the time that is left to a request, ms. */
+const timeLeft = ({ endsAt }: Tries): number => Math.max(MIN_TIMEOUT_MS, endsAt - performance.now());
 
 /** What a last round gets even if less is left, ms. */
 const MIN_TIMEOUT_MS = 500;
@@ -60,7 +61,7 @@ function awaitedOf(
 /** Submits a message of one record as an entry of the next bundle or, if that fails, by itself. */
 export function* dispatchInBundle(sender: Sender & Tries, message: UnsignedMessage): Task<DispatchResult> {
   const { options, client, institution, turn, round, span } = sender;
-  timeLeft(sender);
+  startDeadline(sender);
   const entry = toEntry(message);
   const awaited = awaitedOf(sender, message, entry.hash);
   const validators = validatorsFor(options.scopeOf(institution), client);
@@ -97,7 +98,7 @@ export async function dispatchAlone(
       first: turn + round + part,
       timeoutMs: round === 0 || part > 0 ? options.submitTimeoutMs : timeLeft(sender),
     });
-  timeLeft(sender);
+  startDeadline(sender);
   const isLarge = signed.message.length + signed.privatePayload.length > LARGE_MESSAGE_BYTES;
   const result = await (isLarge ? withLargeMessageLock(institution, send) : send());
   if (result.kind === "unavailable" && result.isBankLimited) bundles.atShare.add(client.bic);

@@ -82,7 +82,7 @@ function* executeFirst(attempt: SubmissionAttempt, file: JudgedFile, [message]: 
     : wait(dispatchAlone(attempt, message!));
   if (posted.kind === "refused") {
     if (payments.length === 0) return unavailable(`the validators refuse this gateway's messages: ${posted.reason}`);
-    // That is no verdict, so the gateway makes it its own.
+    // A validator's refusal is not final. The next round has a block record it as a rejection.
     attempt.turnedAway = {
       code: isReasonCode(posted.code) ? posted.code : "NARR",
       element: "",

@@ -42,7 +42,8 @@ function* submitFile(attempt: SubmissionAttempt, trace?: Trace): Task<FileResult
 /** `trace`: for a document about earlier payments. */
 function* runRound(attempt: SubmissionAttempt, trace: Trace | undefined): Task<FileResult | typeof AGAIN> {
   const { history, file, round } = attempt;
-  // Asking first mostly saves work. But a recall must cancel nothing under a used id, and no feed tells of a used id.
+  // A new file is submitted without a lookup, because the ledger ignores a used id. A retry or a likely copy is looked up
+  // to save that work. A recall acts before its block, and a dry run or an async sender would never hear of a used id.
   const asksFirst =
     round > 0 || trace !== undefined || file.isDryRun || file.isAsync || history.mayHaveEarlier(attempt);
   const before = asksFirst ? yield* wait(history.findEarlier(attempt)) : FREE;
@@ -67,6 +68,7 @@ function* judge(attempt: SubmissionAttempt, trace: Trace | undefined): Task<Judg
   const zoneError = missingZoneError(directory, client.zone);
   if (zoneError !== undefined) return unavailable(zoneError);
 
+  attempt.judgedAt = attempt.options.now();
   let judged = (nettingRoute && (yield* wait(nettingRoute.admit(attempt)))) ?? (yield* validateFile(attempt));
   if (hasPayments(judged) && trace) judged = yield* wait(trace(judged));
   if (hasPayments(judged)) judged = yield* refuseDuplicates(attempt, judged);
@@ -163,7 +165,7 @@ export function createPipeline(options: SubmissionOptions): Pipeline {
       const attempt: SubmissionAttempt = {
         options, client, directory, institution, history,
         messageId, transfer, lastDate, file, nettingRoute, span, onSubmitted: file.onSubmitted, slot: file.slot,
-        turn: turns++, round: 0, endsAt: 0, name: "", signsItself: false, screened: undefined, turnedAway: undefined,
+        turn: turns++, round: 0, endsAt: 0, judgedAt: 0, name: "", signsItself: false, screened: undefined, turnedAway: undefined,
       };
       if (file.isDryRun) return answer(attempt);
       const task = answerOnce(attempt, startedAt);

@@ -2,11 +2,13 @@
 
 import { finished, flatMapWork, mapSliced, type Work } from "../../lib/async/slices.ts";
 import { unavailable } from "../chain/chains.ts";
+import { formerReferenceOf } from "../chain/participant-directory.ts";
 import { fitsPrivateContent, MAX_DEADLINE_RUNS } from "../chain/signed-message-builder.ts";
 import { forgotten, UNDECIDED } from "../history/answers.ts";
 import type { Transaction } from "../iso20022/document.ts";
 import { emptyHeader } from "../iso20022/document.ts";
 import { DATE_SPAN_MS, endOfDate, parseDate, parseDateTime } from "../iso20022/field-validation.ts";
+import type { Payment } from "../iso20022/file-validation.ts";
 import {
   pathOf,
   type RefusedPayment,
@@ -105,7 +107,26 @@ function* hasTooManyDeadlines({ client, file, transfer }: SubmissionAttempt): Ge
 export function refuseDuplicates(attempt: SubmissionAttempt, file: CheckedFile): Task<CheckedFile | FileResult> {
   const { options, history, transfer } = attempt;
   const verdicts = history.findHiddenCopies(transfer, file.payments, options.now() + options.messageLifetimeMs);
-  return verdicts ? wait(verdicts.then((all) => refuseSettled(attempt, file, all))) : finished(file);
+  return verdicts ? wait(refuseHidden(attempt, file, verdicts)) : finished(file);
+}
+
+const NEEDS_UETR = "it is needed while the ledger remembers payments from when your second reference was `none`";
+
+async function refuseHidden(
+  attempt: SubmissionAttempt,
+  file: CheckedFile,
+  verdicts: Promise<readonly Verdict[] | undefined>,
+): Promise<CheckedFile | FileResult> {
+  const { options, directory, institution, transfer } = attempt;
+  const judged = await refuseSettled(attempt, file, await verdicts);
+  const wasNone = formerReferenceOf(directory, institution, options.now())?.name === "none";
+  if (judged.kind !== "checked" || !wasNone) return judged;
+  // Those payments have no second reference, by which a copy without its UETR would be recognised.
+  function check(payment: Payment): Payment | Finding {
+    if (payment.reference === undefined || payment.transaction.uetr !== undefined) return payment;
+    return { code: "CH21", element: pathOf(transfer, payment.index, "PmtId/UETR"), message: NEEDS_UETR };
+  }
+  return transfer.type.followsUp ? judged : runCooperatively(refusePayments(judged, check));
 }
 
 /** `verdicts`: on the payments that are not refused yet. */
@@ -147,14 +168,15 @@ export async function reviewRefusals(attempt: SubmissionAttempt, file: JudgedFil
   const awaitsPending = !isWithdrawal && refusals.some(({ deadline }) => deadline === undefined);
   const verdicts = await history.wereRefusedSettled(transfer, refusals, awaitsPending);
   if (verdicts === undefined) return UNDECIDED;
-  // A rejection would read as "unpaid". The hold of a late payment is about to end; a queue may take days.
+  // While another attempt is pending, a rejection would read as "unpaid". The hold of a late payment ends within seconds,
+  // so its bank is asked to retry. A queue may take days, so that document is declined.
   const pending = isWithdrawal ? undefined : refusals[verdicts.indexOf("pending")];
   if (pending?.deadline !== undefined) return UNDECIDED;
   if (pending) {
     const why = `transaction ${pending.index + 1} repeats a pending payment, and fails with ${pending.finding.code}`;
     return declinePending(options.now(), messageId, why);
   }
-  const unknown = isWithdrawal ? undefined : refusals[verdicts.indexOf("no-longer-known")];
+  const unknown = refusals[verdicts.indexOf("no-longer-known")];
   if (unknown)
     return forgotten(
       `nothing was executed: transaction ${unknown.index + 1} fails with ${unknown.finding.code}, and whether it has settled before is no longer known`,

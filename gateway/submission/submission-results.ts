@@ -39,7 +39,7 @@ export function declineFile(
 /** Gives no verdict on a document whose id is taken, since its payments may still settle under that id. */
 export function declineUsedId(time: number, messageId: string): FileResult {
   const description =
-    "DU01 this document was not executed, because an earlier one has its message id: ask for that one's status, and use a new id for a new attempt";
+    "DU01 this document was not executed, because an earlier one has its message id. Nothing was paid or withdrawn by this request: ask for that one's status";
   return declineFile(time, messageId, { reason: "DU01", description });
 }
 

@@ -17,6 +17,7 @@ export const gateFiles: readonly string[] = [
   "gateway/submission/final-answers.slow.test.ts",
   "gateway/submission/courier.slow.test.ts",
   "gateway/one-authority.slow.test.ts",
+  "gateway/second-reference.slow.test.ts",
   "validator/driver/driver.slow.test.ts",
 
   // Only the right keys sign, a quorum never signs two histories, and a member that signs twice is convicted.

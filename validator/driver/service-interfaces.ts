@@ -197,7 +197,7 @@ export interface DirectoryInstitution extends Home {
   readonly lei?: string;
   readonly secondReference?: string;
   /** The value before its last change, and that block's time, ms since the Unix epoch. */
-  readonly formerReference?: { readonly name: string; readonly changedAt: number };
+  readonly formerReference?: { readonly name: string; readonly until: number };
   readonly suspended: boolean;
   /** Agents for which the institution sends and receives payments (`partySchema`). */
   readonly reachableParties: readonly string[];
@@ -531,7 +531,11 @@ export interface ValidatorServices {
   settlements(fromHeight: number, signal: AbortSignal, institution?: number): AsyncIterable<SettledBlock>;
   message(institution: number, messageIdHash: Uint8Array): Promise<MessageState>;
   /** Like `message` for each id. It reads each block once, and gives its time. */
-  messages(institution: number, messageIdHashes: readonly Uint8Array[]): Promise<readonly MessageState[]>;
+  messages(
+    institution: number,
+    messageIdHashes: readonly Uint8Array[],
+    signal?: AbortSignal,
+  ): Promise<readonly MessageState[]>;
   /** Finds a payment that settled within the horizon, or else one that waits or was rejected recently. */
   payment(institution: number, ids: PaymentIds): Promise<PaymentState>;
   /** Finds the record that has used up a follow-up's number within the horizon, or holds it while it is pending. */

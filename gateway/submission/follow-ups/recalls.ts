@@ -17,12 +17,13 @@ import { DATE_SPAN_MS, endOfDate } from "../../iso20022/field-validation.ts";
 import type { Payment } from "../../iso20022/file-validation.ts";
 import { hasReferences } from "../../iso20022/payment-ids.ts";
 import type { Finding } from "../../iso20022/reason-codes.ts";
+import { OVERRIDING_REASONS } from "../../outcomes/idempotency.ts";
 import type { ReportedPayment } from "../../outcomes/message-content.ts";
 import { toReportedPayment } from "../../outcomes/message-content.ts";
 import { PENDING_COPY } from "../../outcomes/status-report-builder.ts";
 import { runCooperatively } from "../../runtime/fair-cpu-scheduler.ts";
 import type { KnownPayment } from "../../search/known-payment.ts";
-import { contradicts, idsOfQuote, nameOfPayment, type Original, type Quote } from "../../search/originals.ts";
+import { contradicts, nameOfPayment, type Original, type Quote } from "../../search/originals.ts";
 import type { SubmissionAttempt } from "../attempt.ts";
 import { predictReport } from "../predicted-report.ts";
 import type { CheckedFile } from "../refuse-payments.ts";
@@ -51,6 +52,10 @@ const RESOLVED = {
   ),
   several: resolved("NOOR", "several payments have these references; quote the UETR or OrgnlMsgId"),
   replaced: resolved("NOOR", "the payment waits under another MsgId than OrgnlMsgId: name that one to cancel it"),
+  unlisted: resolved(
+    "NOOR",
+    "the named file was rejected as a whole and pays nothing, but which payments it had is not known",
+  ),
   unnamed: resolved("NOOR", "an attempt was rejected, but another may yet pay: name the rejected one in OrgnlMsgId"),
 };
 
@@ -148,22 +153,26 @@ async function confirmUnpaid(
   if (file.kind === "unavailable") return undefined;
   if (file.kind !== "reported") return file.kind === "absent" && found !== "forgotten" ? "none" : "forgotten";
 
-  const { report, payments = [] } = file;
+  const { report, messages } = file;
+  // A part that is on its way may have the payment.
+  if (report.note !== undefined) return found === "forgotten" ? found : "none";
+  // The refusal of a whole file names its payment only if it has just one. Any other could be that of another file.
+  const isRefusedWhole = report.reasons.length > 0;
+  const payments = (isRefusedWhole ? messages?.[0]?.content.payments.filter(({ uetr }) => uetr) : file.payments) ?? [];
+  const outcomeAt = (at: number) => report.transactions[at] ?? { status: report.status, reason: report.reasons[0] };
   const quoted = { ...quote, uetr: undefined, debtorAgent: undefined };
   const isNamed = (one: ReportedPayment) =>
     quote.uetr === undefined ? hasReferences(one, quoted) : quote.uetr === (one.statedUetr ?? one.uetr);
   const places = [...payments.keys().filter((at) => isNamed(payments[at]!))];
   // The recall was looked up before the file's block.
-  if (places.some((at) => report.transactions[at]!.status !== "RJCT")) return found === "forgotten" ? found : undefined;
+  if (places.some((at) => outcomeAt(at).status !== "RJCT")) return found === "forgotten" ? found : undefined;
   if (places.some((at) => contradicts(quote, payments[at]!))) return CONTRADICTION;
-  const ids: readonly ReportedPayment[] =
-    report.reasons.length > 0 ? idsOfQuote(history.view, quote) : places.map((at) => payments[at]!);
-  if (ids.length === 0) return unconfirmed;
+  // The payment has settled in a file that is no longer known, or under other ids.
+  if (places.some((at) => outcomeAt(at).reason?.code === OVERRIDING_REASONS.settled.code)) return "forgotten";
+  if (places.length === 0) return isRefusedWhole && found !== "forgotten" ? RESOLVED.unlisted : unconfirmed;
+  const ids = places.map((at) => payments[at]!);
   const sinceOf = ({ valueDate }: ReportedPayment) => (valueDate ? endOfDate(valueDate) : report.time) - DATE_SPAN_MS;
-  const verdicts = await history.wasSettled(
-    ids.map((one) => ({ ...one, since: sinceOf(one) })),
-    true,
-  );
+  const verdicts = await history.wereReportedSettled(ids.map((one) => ({ ...one, since: sinceOf(one) })));
   return verdicts && (verdicts.every((verdict) => verdict === "not-settled") ? RESOLVED.unpaid : "forgotten");
 }
 

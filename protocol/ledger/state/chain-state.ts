@@ -9,7 +9,7 @@ import type { delegateSchema, Genesis } from "./genesis.ts";
 import type { Memory } from "./governance/memory.ts";
 import { cardId } from "./governance/site-card.ts";
 import type { Governance } from "./governance/state.ts";
-import type { SecondReference } from "./institutions/second-reference.ts";
+import type { FormerReference, SecondReference } from "./institutions/second-reference.ts";
 import type { Stops } from "./institutions/stops.ts";
 import type { Home } from "./links/homes.ts";
 import { type BeaconState, firstBeacon } from "./membership/leader-election-beacon.ts";
@@ -26,8 +26,8 @@ export interface InstitutionState extends Home {
   readonly suspended: boolean;
   readonly lei?: string | undefined;
   readonly secondReference?: SecondReference | undefined;
-  /** The value before its last change, and that block's time, ms. Earlier payments have their ids by it. */
-  readonly formerReference?: { readonly name: SecondReference; readonly changedAt: number } | undefined;
+  /** Absent if it has never changed. */
+  readonly formerReference?: FormerReference | undefined;
   /** Agents for which the institution sends and receives payments (`partySchema`). Absent if there are none. */
   readonly reachableParties?: readonly string[] | undefined;
   /** Recent keys, oldest first. Each is valid until block time `until`, ms, and never used again. Absent if none. */

@@ -117,7 +117,7 @@ export const institutionStateSchema = z.strictObject({
   suspended: z.boolean(),
   lei,
   secondReference,
-  formerReference: z.strictObject({ name: secondReference.unwrap(), changedAt: count }).optional(),
+  formerReference: z.strictObject({ name: secondReference.unwrap(), until: count }).optional(),
   reachableParties,
   retired: z
     .array(z.strictObject({ key, until: count }))

@@ -124,9 +124,14 @@ export function createQueries(options: QueriesOptions): Queries {
     return height === undefined ? { kind: held ? "pending" : "unknown" } : { kind: "ordered", height };
   }
 
-  async function messages(institution: number, ids: readonly Uint8Array[]): Promise<readonly MessageState[]> {
+  async function messages(
+    institution: number,
+    ids: readonly Uint8Array[],
+    signal?: AbortSignal,
+  ): Promise<readonly MessageState[]> {
     const states = new Array<MessageState>(ids.length);
     for (const [height, places] of Map.groupBy(ids.keys(), (at) => executedAt(institution, ids[at]!))) {
+      signal?.throwIfAborted();
       const time = height === undefined ? undefined : await settlement.timeOf(height);
       const block = time === undefined ? undefined : await readOutcome(height!);
       for (const at of places) {

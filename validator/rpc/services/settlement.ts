@@ -381,7 +381,7 @@ function routeLookups(router: ConnectRouter, options: ReadOptions): void {
         if (new Set(ids.map((id) => toHex(id))).size < ids.length) throw invalid("message_id_hashes", "must differ");
         if (!isOperator(context) && !actsFor(context, [institution])) throw forbidden("read these messages");
         const unknown = () => ids.map(() => ({ kind: "unknown" }) as const);
-        const states = exists(institution) ? await services().messages(institution, ids) : unknown();
+        const states = exists(institution) ? await services().messages(institution, ids, context.signal) : unknown();
         return { messages: states.map(messageStateMessage) };
       }),
     ),

@@ -109,7 +109,7 @@ export function directoryMessage(directory: Directory): MessageInitShape<typeof 
     institutions: directory.institutions.map(
       ({ delegate, home, moves = 0, formerHomes = [], formerReference: former, ...institution }) => ({
         ...institution,
-        ...(former && { formerReference: { name: former.name, changedAt: BigInt(former.changedAt) } }),
+        ...(former && { formerReference: { name: former.name, until: BigInt(former.until) } }),
         ...(home && { home }),
         moves,
         formerHomes: formerHomes.map(({ name, leftAt, height }) => ({

@@ -4,6 +4,7 @@ import type { Accounts } from "../../state/accounts/accounts.ts";
 import type { ChainState, InstitutionState } from "../../state/chain-state.ts";
 import { type Genesis, maxInstitutions, maxReachableParties } from "../../state/genesis.ts";
 import type { Action } from "../../state/governance/action.ts";
+import { referenceNoticeMs, referencePauseMs } from "../../state/institutions/second-reference.ts";
 import { recordStop } from "../../state/institutions/stops.ts";
 import { findInstitution } from "../../state/lookup.ts";
 import { checkSecondKeys } from "../../state/second-keys.ts";
@@ -17,15 +18,18 @@ export function updateInstitution(state: ChainState, bic: string, change: Partia
   return grant({ ...state, institutions: state.institutions.with(index, { ...institution, ...change }) });
 }
 
-/** Gateways need the time of a change: for a while they look for copies of payments under the former ids too. */
+/** Announces a change, which takes effect later: see `FormerReference`. Until shortly before that, it can be altered. */
 export function setSecondReference(
   state: ChainState,
   { bic, secondReference }: Required<Pick<InstitutionState, "bic" | "secondReference">>,
   time: number,
 ): ActionResult {
-  const name = state.institutions[findInstitution(state, bic)]?.secondReference ?? "TxId";
-  const former = name !== secondReference && { formerReference: { name, changedAt: time } };
-  return updateInstitution(state, bic, { secondReference, ...former });
+  const { secondReference: name = "TxId", formerReference } = state.institutions[findInstitution(state, bic)] ?? {};
+  const leftMs = (formerReference?.until ?? Number.NEGATIVE_INFINITY) - time;
+  if (name === secondReference || leftMs > referenceNoticeMs) return updateInstitution(state, bic, { secondReference });
+  if (leftMs >= -referencePauseMs) return refuse(`the last change for ${bic} is taking effect: try again in a minute`);
+  const until = time + referenceNoticeMs + state.expiryWindow;
+  return updateInstitution(state, bic, { secondReference, formerReference: { name, until } });
 }
 
 export function suspend(state: ChainState, bic: string, time: number): ActionResult {

@@ -1983,11 +1983,11 @@ export declare type FormerReference = Message<"validator.v1.FormerReference"> & 
   name: string;
 
   /**
-   * The block time of that change, ms since the Unix epoch.
+   * The block time up to which gateways still sign with it, ms since the Unix epoch.
    *
-   * @generated from field: uint64 changed_at = 2;
+   * @generated from field: uint64 until = 2;
    */
-  changedAt: bigint;
+  until: bigint;
 };
 
 /**

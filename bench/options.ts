@@ -45,6 +45,7 @@ export const schema = z.object({
   window: count.optional(),
   rate: positive.max(20_000).optional(),
   peer: z.string().optional(),
+  "peer-connections": count.optional(),
   sweep: path.optional(),
   write: path.optional(),
   load: list.pipe(z.array(z.enum(loadNames))).prefault(loadNames.join()),

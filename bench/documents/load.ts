@@ -22,15 +22,16 @@ export function loadOf({ rate, window }: Context, name: ScenarioName): Load {
   return rate ? { kind: "open", rate, payments: load.payments } : { ...load, window: window ?? load.window };
 }
 
-/** Connects the banks for as long as `measure` runs, which gets a function that runs a round. */
+/** Connects the banks for as long as `measure` runs, which gets a function that runs a round. `connections`: of each bank, at most. */
 export async function withBanks<Result>(
   { signal, window }: Context,
   deployment: Deployment,
   name: ScenarioName,
   measure: (run: (options: Omit<RoundOptions, "signal">) => Promise<Round>) => Promise<Result>,
+  connections = maxPoolSize,
 ): Promise<Result> {
   const { transport, load } = scenarios[name];
-  const poolSize = Math.min(maxPoolSize, load.kind === "closed" ? (window ?? load.window) : 1);
+  const poolSize = Math.min(connections, load.kind === "closed" ? (window ?? load.window) : 1);
   const connect = transport === "http" ? httpTransport(poolSize) : grpcTransport;
   const banks = connectBanks(deployment.banks, connect, transport === "instant");
   return await measure((options) => runRound(banks, deployment, { ...options, signal })).finally(banks.close);

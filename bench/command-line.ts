@@ -24,7 +24,7 @@ documents (the default)
   --rate N          offers so many documents a second instead
   --peer COMMIT     installs that commit, and gives its swarm the same loads, in turns with this one
   --peer-connections N
-                    of each bank to the peer over HTTP, if that does better with other than 480
+                    each bank posts to the peer over so many connections of HTTP/1.1, if that suits it better
   --sweep FILE      plots latency against load as SVG instead
   --write FILE      puts the table into this Markdown file, between its two "bench" comments
 
@@ -104,7 +104,11 @@ const common: readonly OptionName[] = ["figure", "runs", "seconds", "warmup", "j
 const saturation: Settings = { seconds: 10, warmup: 20, takes: ["window", "peer", "profile"] };
 
 const settings: Readonly<Record<FigureName, Settings>> = {
-  documents: { seconds: 5, warmup: 20, takes: ["scenario", "window", "rate", "peer", "peer-connections", "sweep", "write", "profile"] },
+  documents: {
+    seconds: 5,
+    warmup: 20,
+    takes: ["scenario", "window", "rate", "peer", "peer-connections", "sweep", "write", "profile"],
+  },
   bounds: { seconds: 0, warmup: 0, takes: ["again", "long", "max-minutes"] },
   cost: { seconds: 0, warmup: 0, takes: ["load", "record", "sites", "profile"] },
   start: { seconds: 0, warmup: 0, takes: ["peer"] },

@@ -7,6 +7,7 @@ export const programs = ["gateway", "validator", "archiver"] as const;
 
 export const scenarioNames = [
   "post",
+  "post-http2",
   "grpc",
   "light",
   "alone",

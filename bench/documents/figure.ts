@@ -53,7 +53,10 @@ async function measureVariant(context: Context, variant: VariantName, builds: re
   for (const [at, name] of scenariosByVariant(context).get(variant)!.entries()) {
     // Later scenarios find most of the code compiled.
     const ownWarmupMs = at === 0 ? warmupMs : warmupMs / 4;
-    const turns = [...deployments].map(([system, each]) => ({ system, run: createRun(each, name, ownWarmupMs, system === context.peer ? context["peer-connections"] : undefined) }));
+    const turns = [...deployments].map(([system, each]) => ({
+      system,
+      run: createRun(each, name, ownWarmupMs, system === context.peer ? context["peer-connections"] : undefined),
+    }));
     series.push(...(await takeTurns(context, turns)));
   }
   return series;
@@ -72,6 +75,8 @@ function createRun(deployment: Deployment, name: ScenarioName, warmupMs: number,
     deployment.resume();
     // Validators that were stopped refuse payments until their next block, and would recover inside the window.
     await delay(recoveryMs, undefined, { signal: context.signal });
-    return { [name]: await withBanks(context, deployment, name, (run) => run(options), connections).finally(deployment.pause) };
+    return {
+      [name]: await withBanks(context, deployment, name, (run) => run(options), connections).finally(deployment.pause),
+    };
   };
 }

@@ -11,9 +11,7 @@ export const httpTransport =
   (poolSize: number): Transport =>
   ({ bic, ports, secureContext, servername }, cursors, listener) => {
     const target = { host: "127.0.0.1", port: ports.clients, secureContext, servername };
-    const feeds = (["deliveries", "reports"] as const).map((feed) => {
-      const after = cursors[feed] && `&from=${encodeURIComponent(cursors[feed])}`;
-      const path = `/institutions/${bic}/${feed === "reports" ? feed : "feed"}?follow=true${after}`;
+    const feeds = feedPathsOf(bic, cursors).map(([feed, path]) => {
       return get({ ...target, path, agent: false }, (response) => {
         response.on("close", () => listener.failed(`${path} ended with status ${response.statusCode}`));
         response.setEncoding("latin1").on("data", createFeedReader(feed, listener));
@@ -28,7 +26,15 @@ export const httpTransport =
     };
   };
 
-function createFeedReader(feed: Feed, listener: Listener) {
+/** Returns each of a bank's feeds with the path that follows it. */
+export function feedPathsOf(bic: string, cursors: Readonly<Record<Feed, string>>) {
+  return (["deliveries", "reports"] as const).map((feed) => {
+    const after = cursors[feed] && `&from=${encodeURIComponent(cursors[feed])}`;
+    return [feed, `/institutions/${bic}/${feed === "reports" ? feed : "feed"}?follow=true${after}`] as const;
+  });
+}
+
+export function createFeedReader(feed: Feed, listener: Listener) {
   let rest = "";
   return (text: string): void => {
     const lines = (rest + text).split("\n");

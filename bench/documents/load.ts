@@ -6,6 +6,7 @@ import { connectBanks } from "./banks.ts";
 import type { Deployment } from "./deployment.ts";
 import { grpcTransport } from "./grpc-transport.ts";
 import { httpTransport } from "./http-transport.ts";
+import { http2Transport } from "./http2-transport.ts";
 import { type Load, type Round, type RoundOptions, runRound } from "./round.ts";
 import { scenarios } from "./scenarios.ts";
 
@@ -22,17 +23,22 @@ export function loadOf({ rate, window }: Context, name: ScenarioName): Load {
   return rate ? { kind: "open", rate, payments: load.payments } : { ...load, window: window ?? load.window };
 }
 
-/** Connects the banks for as long as `measure` runs, which gets a function that runs a round. `connections`: of each bank, at most. */
+/**
+ * Connects the banks for as long as `measure` runs, which gets a function that runs a round. With `connections`, each
+ * bank posts over so many of HTTP/1.1.
+ */
 export async function withBanks<Result>(
   { signal, window }: Context,
   deployment: Deployment,
   name: ScenarioName,
   measure: (run: (options: Omit<RoundOptions, "signal">) => Promise<Round>) => Promise<Result>,
-  connections = maxPoolSize,
+  connections?: number,
 ): Promise<Result> {
   const { transport, load } = scenarios[name];
-  const poolSize = Math.min(connections, load.kind === "closed" ? (window ?? load.window) : 1);
-  const connect = transport === "http" ? httpTransport(poolSize) : grpcTransport;
+  const poolSize = Math.min(connections ?? maxPoolSize, load.kind === "closed" ? (window ?? load.window) : 1);
+  const http = httpTransport(poolSize);
+  const http2 = connections === undefined ? http2Transport : http;
+  const connect = { http, http2, grpc: grpcTransport, instant: grpcTransport }[transport];
   const banks = connectBanks(deployment.banks, connect, transport === "instant");
   return await measure((options) => runRound(banks, deployment, { ...options, signal })).finally(banks.close);
 }

@@ -8,7 +8,7 @@ export type VariantName = "quickstart" | "eight" | "screening" | "second-keys" |
 export interface Scenario {
   readonly variant: VariantName;
   /** `instant` is gRPC with payments that the creditor's bank decides. */
-  readonly transport: "http" | "grpc" | "instant";
+  readonly transport: "http" | "http2" | "grpc" | "instant";
   /** Every build gets the same. A larger window gives larger blocks and more latency. */
   readonly load: Load;
   /** What the scenario is for. Default: its rate. */
@@ -23,6 +23,7 @@ const alone = { transport: "grpc", load: { kind: "alone" }, compared: ["p50", "v
 
 export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
   post: { variant: "quickstart", transport: "http", load: saturated(1_400) },
+  "post-http2": { variant: "quickstart", transport: "http2", load: saturated(1_400) },
   grpc: { variant: "quickstart", transport: "grpc", load: saturated(3_000), compared: ["rate", "gateways"] },
   light: { variant: "quickstart", transport: "grpc", load: { kind: "open", rate: 100 }, compared: ["cores"] },
   alone: { variant: "quickstart", ...alone },

@@ -107,7 +107,7 @@ interface Step {
   readonly messages: number;
   readonly bytes: number;
   /** Resolves with the work that writes them, or with the steps that replace this one if it needs more than its bytes. */
-  readonly fetch: () => Promise<Generator<void, FeedEntry[]> | { readonly steps: readonly Step[] }>;
+  readonly fetch: () => Promise<readonly Generator<void, FeedEntry[]>[] | { readonly steps: readonly Step[] }>;
 }
 
 export function createPageReader(feed: Feed): ReadPage {
@@ -242,10 +242,11 @@ async function* runSteps(reader: Reader, steps: readonly Step[], share: Share): 
           result.steps,
           typeof reader.senders === "number" ? SHARES.laneMessages : SHARES.messages,
         );
-      else {
-        const entries = await runCooperatively(result);
-        if (entries.length > 0) yield { kind: "entries", entries };
-      }
+      else
+        for (const work of result) {
+          const entries = await runCooperatively(work);
+          if (entries.length > 0) yield { kind: "entries", entries };
+        }
       hold(-reserved);
     }
   } finally {
@@ -286,14 +287,14 @@ async function fetchGroup(reader: Reader, all: readonly Placed[], maxBytes: numb
   const isCredible = ({ outcome }: Placed) => reader.chains.mayHavePaid(reader.chainName, outcome.institution);
   while (!all.every(isCredible)) {
     await sleep(RETRY_MS, signal);
-    if (signal.aborted) return writeEntries(reader, all, []);
+    if (signal.aborted) return [];
   }
   const delayMs = reader.delayMs?.() ?? 0;
   if (delayMs > 0) await sleep(Math.max(0, delayMs - Math.max(0, Date.now() - time)), signal);
   const group = role === "requests" ? all.filter((one) => mayBeHeld(recent, one)) : all;
   const own = group.map((one) => findOwn(reader, one));
   const others = group.filter((_, at) => !own[at]).map(({ outcome, origin }) => ({ outcome, height: origin }));
-  if (others.length === 0) return writeEntries(reader, group, own);
+  if (others.length === 0) return writeInPortions(reader, group, own);
   const fetched = await fetchSettled(() => scopeOf(institution), others, signal, {
     isRecipient: role !== "report",
     maxBytes,
@@ -303,12 +304,22 @@ async function fetchGroup(reader: Reader, all: readonly Placed[], maxBytes: numb
   });
   return (
     fetched &&
-    writeEntries(
+    writeInPortions(
       reader,
       group,
       group.map(({ name }, at) => own[at] ?? fetched.get(name)),
     )
   );
+}
+
+/** Entries that are sent soon after they were written are freed by the cheap collections of young objects. */
+const PORTION_MESSAGES = 64;
+
+function writeInPortions(reader: Reader, group: readonly Placed[], sources: readonly EntrySource[]) {
+  return Array.from({ length: Math.ceil(group.length / PORTION_MESSAGES) }, (_, at) => {
+    const range = [at * PORTION_MESSAGES, (at + 1) * PORTION_MESSAGES] as const;
+    return writeEntries(reader, group.slice(...range), sources.slice(...range));
+  });
 }
 
 function* writeEntries(

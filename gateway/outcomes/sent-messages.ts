@@ -48,8 +48,14 @@ export class SentMessage {
   /** Like `reportOutput`. A long report is generated as it is read, so only a short one can be shared. */
   write(report: StatusReport, to: Recipient | undefined): Output {
     if (report !== this.report || report.transactions.length > 1) return reportOutput(report, to);
-    this.output ??= reportOutput(report, to);
-    return this.output;
+    const { output } = this;
+    if (output === undefined) {
+      this.output = reportOutput(report, to);
+      return this.output;
+    }
+    // The answer and the feed have had it. Kept any longer, it would be copied into the heap's old generation.
+    this.content = this.report = this.output = undefined;
+    return output;
   }
 }
 

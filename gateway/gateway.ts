@@ -15,7 +15,7 @@ import { hubName } from "../protocol/ledger/state/links/peer.ts";
 import { receiptCode } from "../protocol/ledger/state/receipt-codes.ts";
 import type { SettledBlock } from "../protocol/proto/validator/v1/validator_pb.js";
 import { takeWebhookAnswer } from "./api/decision-handler.ts";
-import type { GatewayContext } from "./api/handler-context.ts";
+import { directoryAtHome, type GatewayContext } from "./api/handler-context.ts";
 import { readSettledHeight } from "./chain/block-history.ts";
 import { Chains, isUnavailable } from "./chain/chains.ts";
 import { HeadWatch } from "./chain/head-watch.ts";
@@ -103,7 +103,7 @@ export async function openGateway(config: GatewayConfig, log: Logger, now = Date
       verifySignature,
       screening,
       get secondReference(): SecondReference {
-        const directory = gateway.chains.directory();
+        const directory = directoryAtHome(gateway, bic);
         return directory ? idProfileOf(directory, directory.institution(bic) ?? -1, now()).secondReference : "TxId";
       },
     });

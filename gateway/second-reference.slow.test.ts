@@ -1,7 +1,9 @@
 /** A change of a bank's second reference pays nothing twice, and calls nothing unpaid that is paid. */
+
+import { Code } from "@connectrpc/connect";
 import { expect, test } from "vitest";
 import { referencePauseMs, type SecondReference } from "../protocol/ledger/state/institutions/second-reference.ts";
-import { acceptAndDrop } from "../testkit/virtual-time/lying-proxy.ts";
+import { acceptAndDrop, failWith } from "../testkit/virtual-time/lying-proxy.ts";
 import { unfunded } from "../testkit/virtual-time/stepped-swarm.ts";
 import { writeRecall } from "./testing/follow-up-documents.ts";
 import { harness } from "./testing/harness.ts";
@@ -19,7 +21,7 @@ const copy = fresh({ messageId: "COPY", payments: [{ ...payment, uetr: undefined
 /** Returns when the change takes effect, ms since the Unix epoch. */
 async function change(secondReference: SecondReference): Promise<number> {
   await it.swarm.govern({ kind: "set-second-reference", bic: "QSWADEFFXXX", secondReference });
-  return it.swarm.validator.services.directory().institutions[0]!.formerReference!.until;
+  return it.swarm.validator.services.directory().institutions[0]!.formerReferences![0]!.until;
 }
 
 /** Moves the chain to a time, and starts a gateway whose clock stands there. */
@@ -72,8 +74,11 @@ test("after `none`, a payment needs its UETR for as long as the ledger remembers
   expect(await said((await startAfter("none")).post(original))).toBe("200 PDNG");
   const until = await change("TxId");
   expect(await said((await startAt(until + 60_000)).post(copy))).toBe("422 CH21");
-  const time = until + 18 * dayMs;
-  const next = { uetr: undefined, transactionId: "TX-2", date: new Date(time).toISOString().slice(0, 10) };
+  const nextUntil = await change("EndToEndId");
+  const again = copy.replace("COPY", "AGAIN");
+  expect(await said((await startAt(until + 120_000)).post(again)), "after another change").toBe("422 CH21");
+  const time = nextUntil + 18 * dayMs;
+  const next = { uetr: undefined, endToEndId: "E2E-2", date: new Date(time).toISOString().slice(0, 10) };
   expect(await said((await startAt(time)).post(fresh({ messageId: "NEXT", payments: [next] })))).toBe("200 ACSC");
 });
 
@@ -95,4 +100,63 @@ test("a rejected payment does not read as unpaid once an attempt with another UE
   expect(await said(other.get(`/payments/${uetrAt(1)}`))).toBe("200 DU03");
   const recall = writeRecall({ ...today, uetr: uetrAt(1), messageId: "FILE-1" }, { time });
   expect(await said(other.post(recall))).not.toContain("CNCL");
+});
+
+test("the copy of a payment that had only its UETR is not paid under the new reference", async () => {
+  const bare = { ...payment, transactionId: undefined };
+  expect(await said(it.post(fresh({ payments: [bare] })))).toBe("200 PDNG");
+  const other = await startAfter("EndToEndId");
+  expect(await said(other.post(fresh({ messageId: "COPY", payments: [{ ...bare, uetr: undefined }] })))).toBe(
+    "422 CH21",
+  );
+});
+
+test("one payment's EndToEndId is not taken for another's TxId", async () => {
+  await it.post(fresh({ payments: [{ transactionId: "1001" }] }));
+  const unrelated = { ...payment, uetr: uetrAt(2), endToEndId: "1001" };
+  const other = await startAfter("EndToEndId");
+  expect(await said(other.post(fresh({ messageId: "FILE-2", payments: [unrelated] })))).toBe("200 PDNG");
+});
+
+test("a file that is half executed before the change is completed after it", async () => {
+  const until = await change("EndToEndId");
+  const deadline = "<SttlmTmReq><RjctTm>23:59:59-12:00</RjctTm></SttlmTmReq>";
+  const payments = [payment, { date: payment.date, endToEndId: "E2E-2" }];
+  const file = fresh({ payments }).replace(/(TX-2.*?<\/IntrBkSttlmDt>)/s, `$1${deadline}`);
+  const away = failWith("away", Code.Unavailable);
+  it.swarm.scriptAll({ submit: () => (it.swarm.submissions.length > 1 ? away() : undefined) });
+  expect((await (await startAt(until - 1_000)).post(file)).status).toBe(503);
+  it.swarm.scriptAll({});
+  expect(await said((await startAt(until + 60_000)).post(file))).toBe("200 PDNG PDNG");
+  expect(it.swarm.pending()).toHaveLength(2);
+});
+
+test("a shard that hears of a change late makes it late too", async () => {
+  await it.startOver({ shards: { north: ["QSWADEFFXXX"] } });
+  const north = it.swarm.chain("north");
+  expect(await said(it.post(fresh({ payments: [{ ...payment, date: dateIn(0) }] })))).toBe("200 ACSC");
+  const time = (await change("EndToEndId")) + 60_000;
+  for (const chain of [it.swarm, north]) await chain.pass(time);
+  await it.restart({}, undefined, () => time);
+  expect(await said(it.post(copy))).toBe("422 DU03");
+  await it.swarm.relayAll();
+  const [former] = north.validator.services.directory().institutions[0]!.formerReferences!;
+  expect(former).toEqual({ name: "TxId", until: expect.toSatisfy((until) => until > time + dayMs) });
+}, 30_000);
+
+test("the copy of a paid payment does not read as unpaid once the ledger has forgotten that", async () => {
+  await it.post(original);
+  const other = fresh({ messageId: "COPY", payments: [{ ...payment, uetr: uetrAt(2) }] });
+  expect(await said((await startAfter("EndToEndId")).withdraw(other))).toBe("200 PDNG DUPL");
+  const paidAt = Date.now() + 4 * dayMs;
+  for (const laterMs of [0, 5_000, 2 * dayMs]) await it.swarm.pass(paidAt + laterMs);
+  const horizon = it.swarm.validator.services.horizon();
+  const time = paidAt + 20 * dayMs;
+  await it.swarm.pass(time);
+  const archive = await it.swarm.startArchive();
+  it.swarm.validator.forgetUpTo(horizon);
+  await it.swarm.prune(time);
+  const late = await startOther(archive.settings, () => time);
+  expect((await late.withdraw(other)).status).toBe(410);
+  expect(await said(late.post(writeRecall({ uetr: uetrAt(2), messageId: "COPY" }, { time })))).toBe("200");
 });

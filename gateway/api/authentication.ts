@@ -126,6 +126,13 @@ export function reauthenticate(gateway: GatewayContext, { certificate, instituti
 
 const subjectIndexes = new WeakMap<Directory, Map<string, { readonly index: number; readonly bic: string }[]>>();
 
+/** `subject`: of the client's certificate; empty without one. */
+export function mayBeBank({ config, chains }: GatewayContext, subject: string): boolean {
+  const directory = chains.directory();
+  if (subject === "") return config.allowInsecureInstitutionHeader;
+  return directory !== undefined && registeredFor(directory, subject).length > 0;
+}
+
 function registeredFor(directory: Directory, subject: string) {
   let bySubject = subjectIndexes.get(directory);
   if (bySubject === undefined) {

@@ -2,7 +2,7 @@
 
 import type { Logger } from "pino";
 import type { Validator } from "../../client/validator-pool.ts";
-import type { Chains } from "../chain/chains.ts";
+import { type Chains, isUnavailable } from "../chain/chains.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import type { ReadFeed } from "../delivery/feed.ts";
 import type { FeedSources } from "../delivery/feed-page.ts";
@@ -74,3 +74,10 @@ export const historyOf = ({
 }): BankHistory => new BankHistory(gateway, { institution: caller.index, bank: caller.institution });
 
 export const searchScopeFor = (gateway: GatewayContext, caller: Bank): View => historyOf({ gateway, caller }).view;
+
+/** Each chain has residency zones of its own, and its own time for a change of a bank's second reference. */
+export function directoryAtHome({ chains, directory }: GatewayContext, bic: string): Directory | undefined {
+  const index = directory()?.institution(bic);
+  const home = index === undefined ? undefined : chains.homeOf(index);
+  return home && !isUnavailable(home) ? home.directory() : directory();
+}

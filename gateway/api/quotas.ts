@@ -43,8 +43,10 @@ export interface Quotas {
   readonly messages: GroupedQuota;
   /** Requests without a document, until their handler has ended and their response has been read. */
   readonly requests: Quota;
-  /** Open streams of HTTP/2 on the client port, by the subject of their certificate, which need not be a bank's. */
+  /** Open streams of HTTP/2 on the client port, by the subject of their certificate. */
   readonly streams: Quota;
+  /** The same for certificates that are no bank's, which must not use up the banks' streams. */
+  readonly otherStreams: Quota;
   /** Readers of feeds, and streams of documents. */
   readonly waiting: Quota;
   /** Payments in other responses, from before these are built until they have been read. */
@@ -70,6 +72,7 @@ export function createQuotas(limits: GatewayConfig["limits"]): Quotas {
     files: shared(UNITS_PER_FILE * maxConcurrentFiles),
     decisions: shared(SPARE_SLOTS),
     streams: shared(limits.maxWaitingFiles + SPARE_STREAMS),
+    otherStreams: createQuota(1_024, 256),
     bytes: createGroupedQuota(MAX_BUFFERED * maxFileBytes, MAX_BUFFERED_PER_INSTITUTION * maxFileBytes),
     messages: createGroupedQuota(12 * MAX_MESSAGE_BYTES, 2 * MAX_MESSAGE_BYTES),
     statements: createQuota(4, 1),

@@ -37,7 +37,7 @@ interface DirectoryInstitution extends Home {
   readonly lei?: string | undefined;
   readonly secondReference: SecondReference;
   /** The value before its last change, and that block's time, ms since the Unix epoch. */
-  readonly formerReference?: FormerReference | undefined;
+  readonly formerReferences?: readonly FormerReference[] | undefined;
   readonly suspended: boolean;
   /** The key that signs bundles for the institution, and the largest payment it may sign, in minor units by currency. */
   readonly delegate:
@@ -113,14 +113,15 @@ export const calendarIn = ({ calendars }: Pick<Directory, "calendars">, currency
 
 /** Returns what the ids of an institution's payments derive from at this time, ms since the Unix epoch. */
 export function idProfileOf({ institutions }: Directory, institution: number, time = Date.now()): IdProfile {
-  const { bic = "", secondReference = "TxId", formerReference: former } = institutions.get(institution) ?? {};
+  const { bic = "", secondReference = "TxId", formerReferences } = institutions.get(institution) ?? {};
+  const former = formerReferences?.[0];
   return { bic, secondReference: former && time < former.until ? former.name : secondReference };
 }
 
-/** Returns the former second reference while the ledger may still remember payments by it at this time, ms. */
-export function formerReferenceOf({ institutions, duplicateWindow }: Directory, institution: number, time: number) {
-  const former = institutions.get(institution)?.formerReference;
-  return former && time < former.until + duplicateWindow + (MAX_DAYS_AHEAD + 2) * dayMs ? former : undefined;
+/** Returns the former second references by which the ledger may remember payments at this time, ms. Newest first. */
+export function formerReferencesOf({ institutions, duplicateWindow }: Directory, institution: number, time: number) {
+  const keptMs = duplicateWindow + (MAX_DAYS_AHEAD + 2) * dayMs;
+  return institutions.get(institution)?.formerReferences?.filter(({ until }) => time < until + keptMs) ?? [];
 }
 
 /** Returns how a bank is addressed; undefined without a profile. Its own number is the first that is routed to it. */
@@ -170,7 +171,6 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
   const byParty = new Map<string, number>();
   for (const institution of response.institutions) {
     const { index, bic, key, lei, certificateSubject, suspended, reachableParties, delegate: by } = institution;
-    const former = institution.formerReference;
     const normal = normalizeBic(bic) ?? bic;
     const delegate = by && {
       key: by.key,
@@ -183,7 +183,10 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
       key,
       lei,
       secondReference: readSecondReference(institution.secondReference),
-      formerReference: former && { name: readSecondReference(former.name), until: Number(former.until) },
+      formerReferences: institution.formerReferences.map(({ name, until }) => ({
+        name: readSecondReference(name),
+        until: Number(until),
+      })),
       certificateSubject,
       suspended,
       reachableParties,

@@ -7,7 +7,7 @@ import type { Work } from "../../lib/async/slices.ts";
 import { secondReferences } from "../../protocol/ledger/state/institutions/second-reference.ts";
 import { earliestZoneMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
-import { formerReferenceOf } from "../chain/participant-directory.ts";
+import { formerReferencesOf } from "../chain/participant-directory.ts";
 import { MAX_ARCHIVE_LOOKUPS } from "../chain/pending-lookup.ts";
 import { parseDateTime } from "../iso20022/field-validation.ts";
 import type { Payment } from "../iso20022/file-validation.ts";
@@ -16,7 +16,7 @@ import { idsAt } from "../iso20022/message-type.ts";
 import { idsOfOriginal } from "../iso20022/messages/camt056.ts";
 import type { IdProfile, PaymentIds } from "../iso20022/payment-ids.ts";
 import type { Question, Verdict } from "../outcomes/idempotency.ts";
-import { strongestVerdicts, wasSettled } from "../outcomes/idempotency.ts";
+import { isLive, strongestVerdicts, wasSettled } from "../outcomes/idempotency.ts";
 import type { ReportedPayment } from "../outcomes/message-content.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { findById } from "../search/by-id.ts";
@@ -92,8 +92,8 @@ function otherReferencesOf<Payment extends PaymentIds>({ terms }: View, payment:
   return all.flatMap(({ reference }) => (reference && reference !== payment.reference ? { reference } : []));
 }
 
-/** Looks payments up under their other second references. `deadline`: see `Question`. */
-export async function findUnderOtherReferences<Payment extends PaymentIds>(
+/** Looks payments up under their other second references. `since` and `deadline`: see `Question`. */
+export async function findUnderOtherReferences<Payment extends PaymentIds & { readonly since?: number }>(
   view: View,
   payments: readonly Payment[],
   idsUnder: IdsUnder<Payment>,
@@ -103,19 +103,21 @@ export async function findUnderOtherReferences<Payment extends PaymentIds>(
   function* list(): Work<void> {
     for (const [at, payment] of payments.entries()) {
       for (const ids of otherReferencesOf(view, payment, idsUnder))
-        asked.push({ ...ids, at, deadline, since: Number.POSITIVE_INFINITY });
+        asked.push({ ...ids, at, deadline, since: payment.since ?? Number.POSITIVE_INFINITY });
       yield;
     }
   }
   await runCooperatively(list());
   const answers = await wasSettled(view, asked);
   const verdicts = payments.map((): Verdict => "not-settled");
-  for (const [i, verdict] of answers?.entries() ?? []) if (verdict !== "not-settled") verdicts[asked[i]!.at] = verdict;
+  for (const [i, verdict] of answers?.entries() ?? [])
+    if (verdict !== "not-settled" && !isLive(verdicts[asked[i]!.at]!)) verdicts[asked[i]!.at] = verdict;
   return answers && verdicts;
 }
 
-const hasChangedReference = ({ directory, institution, recent }: View): boolean =>
-  formerReferenceOf(directory, institution, recent.time) !== undefined;
+/** True if payments since this time, ms, may have had different second references. */
+const hasChangedReference = ({ directory, institution, recent }: View, since = recent.time): boolean =>
+  formerReferencesOf(directory, institution, Math.min(since, recent.time)).length > 0;
 
 /** Like `wasSettled`, under every id that an attempt at these payments may have. */
 export function wasAnyAttemptSettled<Payment extends Question & ReportedPayment>(
@@ -124,7 +126,7 @@ export function wasAnyAttemptSettled<Payment extends Question & ReportedPayment>
   idsUnder: IdsUnder<Payment> = idsInReport,
 ) {
   const verdicts = wasSettled(view, payments);
-  if (!hasChangedReference(view)) return verdicts;
+  if (!payments.some(({ since }) => hasChangedReference(view, since))) return verdicts;
   return strongestVerdicts([verdicts, findUnderOtherReferences(view, payments, idsUnder)]);
 }
 

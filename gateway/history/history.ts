@@ -9,7 +9,7 @@ import { sha256 } from "../../protocol/crypto/hash.ts";
 import { referencePauseMs } from "../../protocol/ledger/state/institutions/second-reference.ts";
 import type { Unavailable } from "../chain/chains.ts";
 import { isUnavailable, unavailable } from "../chain/chains.ts";
-import { formerReferenceOf } from "../chain/participant-directory.ts";
+import { formerReferencesOf } from "../chain/participant-directory.ts";
 import { hasClosed } from "../chain/settlement-date.ts";
 import { parseDateTime } from "../iso20022/field-validation.ts";
 import type { Payment } from "../iso20022/file-validation.ts";
@@ -154,7 +154,7 @@ export class BankHistory {
     const scope = chain.scopeOf(owner.institution);
     const isOld = mayBeOldCopy(scope, transfer, time);
     const isMoved = hasMoved(chain, owner.institution);
-    const former = formerReferenceOf(scope.directory, owner.institution, chain.now());
+    const [former] = formerReferencesOf(scope.directory, owner.institution, chain.now());
     if (payments.length === 0 || !(isOld || isMoved || former)) return undefined;
     const { view } = this;
     // An attempt under the former reference can be executed until then.

@@ -258,7 +258,7 @@ test("a body that no handler reads is dropped, even if its client reads no respo
 });
 
 test("open streams count for their certificate, also those of a stranger who reads no answer", async () => {
-  const { streams } = served.quotas;
+  const { otherStreams: streams } = served.quotas;
   // All but two of the stranger's streams are taken.
   while (streams.tryAcquire("CN=stranger", 1));
   streams.release("CN=stranger", 2);

@@ -51,8 +51,8 @@ class StreamResponse extends Http2ServerResponse {
 }
 
 interface Limits {
-  /** Counts open streams by the subject of their certificate. One whose answer is unread takes memory, even a 404. */
-  readonly streams: Quota;
+  /** Returns what counts the open streams of a certificate's subject. Any unread answer takes memory, even a 404. */
+  readonly quotaOf: (subject: string) => Quota;
   /** For a whole request, ms. */
   readonly requestMs: number;
   /** For a client to read some of its answer, or to use its connection, ms. */
@@ -60,7 +60,7 @@ interface Limits {
 }
 
 /** Takes over the connections that have chosen HTTP/2. They close with the server's own. */
-export function acceptHttp2(server: Server, handle: RequestListener, { streams, requestMs, idleMs }: Limits): void {
+export function acceptHttp2(server: Server, handle: RequestListener, { quotaOf, requestMs, idleMs }: Limits): void {
   const http2 = createServer({ ...OPTIONS, Http2ServerResponse: StreamResponse });
   const sessions = new Set<ServerHttp2Session>();
   http2.on("session", (session) => {
@@ -75,6 +75,7 @@ export function acceptHttp2(server: Server, handle: RequestListener, { streams, 
     const { stream } = request;
     const { socket } = stream.session!;
     const { subject = "" } = certificateOf(socket) ?? {};
+    const streams = quotaOf(subject);
     // An answer would keep the stream open too.
     if (!streams.tryAcquire(subject, 1)) return stream.close(constants.NGHTTP2_REFUSED_STREAM);
     stream.once("close", () => streams.release(subject, 1));

@@ -1,7 +1,7 @@
 /** What a gateway's probes answer. Both the client port and the metrics port serve them, without authentication. */
 
 import type { Probes } from "../../lib/service/probes.ts";
-import type { GatewayContext } from "../api/handler-context.ts";
+import { directoryAtHome, type GatewayContext } from "../api/handler-context.ts";
 import { isUnavailable } from "../chain/chains.ts";
 import { missingZoneError } from "../chain/participant-directory.ts";
 import { outsideZoneError } from "../runtime/config.ts";
@@ -22,13 +22,6 @@ function whyNotReady(hub: GatewayContext): string {
   if (config.readyWithAllChains) return faults.find(Boolean) ?? "";
   // The banks of one chain can pay without the others.
   return faults.every(Boolean) ? (whyUnfit(hub) ?? "") : "";
-}
-
-/** Each chain has residency zones of its own. */
-function directoryAtHome({ chains, directory }: GatewayContext, bic: string) {
-  const index = directory()?.institution(bic);
-  const home = index === undefined ? undefined : chains.homeOf(index);
-  return home && !isUnavailable(home) ? home.directory() : directory();
 }
 
 function listWhoCannotSend(gateway: GatewayContext): readonly string[] {

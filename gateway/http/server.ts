@@ -4,6 +4,7 @@ import { createServer, type Server } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import { dropStalledClients, limitConnections } from "../../lib/net/connection-limits.ts";
 import { limitPipelining } from "../../lib/net/http-pipelining-limit.ts";
+import { mayBeBank } from "../api/authentication.ts";
 import { createClientTlsServer } from "../api/client-tls.ts";
 import type { ApiContext } from "../api/handler-context.ts";
 import { createDrain, type Drain } from "./drain.ts";
@@ -19,8 +20,9 @@ export async function createHttpServer(
   const secure = createClientTlsServer(context, (tls) =>
     createTlsServer({ ...limits, ...tls, ALPNProtocols: ["h2", "http/1.1"] }, handle),
   );
-  if (secure)
-    acceptHttp2(secure, route, { streams: context.quotas.streams, requestMs: limits.requestTimeout, idleMs: unreadMs });
+  const { gateway, quotas } = context;
+  const quotaOf = (subject: string) => (mayBeBank(gateway, subject) ? quotas.streams : quotas.otherStreams);
+  if (secure) acceptHttp2(secure, route, { quotaOf, requestMs: limits.requestTimeout, idleMs: unreadMs });
   const server: Server = secure ?? createServer(limits, handle);
   const drain: Drain = createDrain(server);
   dropStalledClients(server, unreadMs);

@@ -46,7 +46,9 @@ export function idsOf({ bic, secondReference }: IdProfile, payment: PaymentRefer
   const second = secondReference === "TxId" ? transactionId : endToEndId;
   const text = secondReference === "none" ? undefined : withoutPlaceholder(second);
   if (text === undefined) return { uetr, reference: undefined };
-  return { uetr: uetr ?? substituteUetr(bic, payment), reference: deriveUetr(bic, text, debtorAgent) };
+  // After a change of the setting, one payment's EndToEndId must not be taken for another's TxId.
+  const named = secondReference === "TxId" ? text : `${secondReference}\0${text}`;
+  return { uetr: uetr ?? substituteUetr(bic, payment), reference: deriveUetr(bic, named, debtorAgent) };
 }
 
 const DEBTOR_AGENT = /<DbtrAgt><FinInstnId>(.*?)<\/FinInstnId>/s;

@@ -124,6 +124,8 @@ export interface SubmissionAttempt extends Sender, DocumentIdentity, Tries {
   readonly file: ReceivedFile;
   /** Present if the file asks to be netted. */
   readonly nettingRoute: Route | undefined;
+  /** Some parts of the file are executed, so it cannot be declined. Its pending payments may well be its own. */
+  isBegun: boolean;
   /** When this round began to derive the payments' ids, ms since the Unix epoch. */
   judgedAt: number;
   /** By position in the file, once it has been screened. */

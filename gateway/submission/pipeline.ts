@@ -50,13 +50,15 @@ function* runRound(attempt: SubmissionAttempt, trace: Trace | undefined): Task<F
   if (before.kind !== "free" && before.kind !== "executed") return resultOfEarlier(before, attempt);
   if (round > 0 && performance.now() >= attempt.endsAt) return NOT_EXECUTED_YET;
 
+  attempt.isBegun = before.kind === "executed";
   const judged = yield* judge(attempt, trace);
   const isJudged = judged.kind === "checked" || judged.kind === "refused";
   // A file that has been executed keeps its outcome, whatever this gateway would make of it now.
   const mayRepeat = !asksFirst && judged.kind !== "reported" && (!isJudged || hasRefusals(judged));
   const earlier = mayRepeat ? yield* wait(history.findEarlier(attempt)) : before;
   if (earlier.kind !== "free" && earlier.kind !== "executed") return resultOfEarlier(earlier, attempt);
-  if (!isJudged) return judged;
+  // "Nothing was executed" would be untrue of a file that turns out to be begun.
+  if (!isJudged) return earlier.kind === "executed" && !attempt.isBegun ? NOT_EXECUTED_YET : judged;
 
   if (file.isDryRun) return yield* wait(predictFile(attempt, judged));
   return yield* executeFile(attempt, judged, earlier.kind === "executed" ? earlier : undefined);
@@ -165,7 +167,8 @@ export function createPipeline(options: SubmissionOptions): Pipeline {
       const attempt: SubmissionAttempt = {
         options, client, directory, institution, history,
         messageId, transfer, lastDate, file, nettingRoute, span, onSubmitted: file.onSubmitted, slot: file.slot,
-        turn: turns++, round: 0, endsAt: 0, judgedAt: 0, name: "", signsItself: false, screened: undefined, turnedAway: undefined,
+        turn: turns++, round: 0, endsAt: 0, isBegun: false, judgedAt: 0, name: "",
+        signsItself: false, screened: undefined, turnedAway: undefined,
       };
       if (file.isDryRun) return answer(attempt);
       const task = answerOnce(attempt, startedAt);

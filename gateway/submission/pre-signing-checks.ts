@@ -1,8 +1,9 @@
 /** Checks before signing: the document's type, each payment's rules, and duplicates. */
 
 import { finished, flatMapWork, mapSliced, type Work } from "../../lib/async/slices.ts";
+import type { FormerReference } from "../../protocol/ledger/state/institutions/second-reference.ts";
 import { unavailable } from "../chain/chains.ts";
-import { formerReferenceOf } from "../chain/participant-directory.ts";
+import { formerReferencesOf } from "../chain/participant-directory.ts";
 import { fitsPrivateContent, MAX_DEADLINE_RUNS } from "../chain/signed-message-builder.ts";
 import { forgotten, UNDECIDED } from "../history/answers.ts";
 import type { Transaction } from "../iso20022/document.ts";
@@ -110,23 +111,26 @@ export function refuseDuplicates(attempt: SubmissionAttempt, file: CheckedFile):
   return verdicts ? wait(refuseHidden(attempt, file, verdicts)) : finished(file);
 }
 
-const NEEDS_UETR = "it is needed while the ledger remembers payments from when your second reference was `none`";
+const NEEDS_UETR = "it is needed for a payment without your former second reference, while the ledger remembers those";
 
 async function refuseHidden(
   attempt: SubmissionAttempt,
   file: CheckedFile,
   verdicts: Promise<readonly Verdict[] | undefined>,
 ): Promise<CheckedFile | FileResult> {
-  const { options, directory, institution, transfer } = attempt;
+  const { options, client, directory, institution, transfer } = attempt;
   const judged = await refuseSettled(attempt, file, await verdicts);
-  const wasNone = formerReferenceOf(directory, institution, options.now())?.name === "none";
-  if (judged.kind !== "checked" || !wasNone) return judged;
-  // Those payments have no second reference, by which a copy without its UETR would be recognised.
+  const former = formerReferencesOf(directory, institution, options.now());
+  if (judged.kind !== "checked" || former.length === 0 || transfer.type.followsUp) return judged;
+  // Its original may have been paid with only a UETR, and then nothing would recognise this copy.
   function check(payment: Payment): Payment | Finding {
-    if (payment.reference === undefined || payment.transaction.uetr !== undefined) return payment;
-    return { code: "CH21", element: pathOf(transfer, payment.index, "PmtId/UETR"), message: NEEDS_UETR };
+    const { index, reference, transaction } = payment;
+    const lacks = ({ name }: FormerReference) =>
+      !idsAt({ bic: client.bic, secondReference: name }, transfer, index).reference;
+    if (reference === undefined || transaction.uetr !== undefined || !former.some(lacks)) return payment;
+    return { code: "CH21", element: pathOf(transfer, index, "PmtId/UETR"), message: NEEDS_UETR };
   }
-  return transfer.type.followsUp ? judged : runCooperatively(refusePayments(judged, check));
+  return runCooperatively(refusePayments(judged, check));
 }
 
 /** `verdicts`: on the payments that are not refused yet. */
@@ -137,12 +141,14 @@ export async function refuseSettled(
 ): Promise<CheckedFile | FileResult> {
   const { options, transfer, messageId } = attempt;
   if (verdicts === undefined) return COPIES_UNKNOWN;
-  const pending = file.payments[verdicts.indexOf("pending")];
+  const pending = attempt.isBegun ? undefined : file.payments[verdicts.indexOf("pending")];
   if (pending)
     return declinePending(options.now(), messageId, `transaction ${pending.index + 1} repeats a pending payment`);
-  return runCooperatively(
-    refusePayments(file, (one, at) => (verdicts[at] === "settled" ? overriding(transfer, one.index, "settled") : one)),
-  );
+  function judge(payment: Payment, at: number): Payment | Finding {
+    const verdict = verdicts![at]!;
+    return isLive(verdict) ? overriding(transfer, payment.index, verdict) : payment;
+  }
+  return runCooperatively(refusePayments(file, judge));
 }
 
 const COPIES_UNKNOWN = unavailable(
@@ -170,7 +176,7 @@ export async function reviewRefusals(attempt: SubmissionAttempt, file: JudgedFil
   if (verdicts === undefined) return UNDECIDED;
   // While another attempt is pending, a rejection would read as "unpaid". The hold of a late payment ends within seconds,
   // so its bank is asked to retry. A queue may take days, so that document is declined.
-  const pending = isWithdrawal ? undefined : refusals[verdicts.indexOf("pending")];
+  const pending = isWithdrawal || attempt.isBegun ? undefined : refusals[verdicts.indexOf("pending")];
   if (pending?.deadline !== undefined) return UNDECIDED;
   if (pending) {
     const why = `transaction ${pending.index + 1} repeats a pending payment, and fails with ${pending.finding.code}`;

@@ -39,7 +39,7 @@ export function expiryOf(attempt: SubmissionAttempt, file: JudgedFile): number {
   const deadline = transfer.group.expiry === undefined ? undefined : parseDateTime(transfer.group.expiry);
   const end = options.now() + Math.min(options.messageLifetimeMs, directory.maxLifetime);
   // A copy under the next second reference must not race this message.
-  const former = directory.institutions.get(attempt.institution)?.formerReference;
+  const former = directory.institutions.get(attempt.institution)?.formerReferences?.[0];
   const change = former && attempt.judgedAt < former.until ? former.until + referencePauseMs : end;
   return Math.min(end, deadline ?? end, change);
 }

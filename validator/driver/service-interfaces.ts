@@ -197,7 +197,7 @@ export interface DirectoryInstitution extends Home {
   readonly lei?: string;
   readonly secondReference?: string;
   /** The value before its last change, and that block's time, ms since the Unix epoch. */
-  readonly formerReference?: { readonly name: string; readonly until: number };
+  readonly formerReferences?: readonly { readonly name: string; readonly until: number }[];
   readonly suspended: boolean;
   /** Agents for which the institution sends and receives payments (`partySchema`). */
   readonly reachableParties: readonly string[];

@@ -9,6 +9,7 @@ import { currencyOf } from "../state/accounts/currencies.ts";
 import { businessDayAt, planDays } from "../state/business-days.ts";
 import { type ChainState, type InstitutionState, labelsOf } from "../state/chain-state.ts";
 import { governorsDigest } from "../state/governance/state.ts";
+import { formerReferencesAfter } from "../state/institutions/second-reference.ts";
 import { type Links, maxLinkedAccounts, maxLinkedInstitutions } from "../state/links/state.ts";
 import { findInstitution } from "../state/lookup.ts";
 import { accountRowOf, isPlanned, ownerOf, type Page } from "./directory.ts";
@@ -74,7 +75,7 @@ function adoptInstitutions(state: LinkedState, accounts: Accounts, page: PageOf<
   for (const [i, row] of rows.entries()) {
     const theirs = endRevokedKeys(row, time);
     const own = institutions[first + i];
-    institutions[first + i] = own ? mergeInstitution(own, theirs) : theirs;
+    institutions[first + i] = own ? mergeInstitution(own, theirs, { time, expiryWindow: state.expiryWindow }) : theirs;
     if (own && own.delegate?.key !== theirs.delegate?.key) resetDelegated(accounts, first + i);
   }
   return { ...state, institutions };
@@ -91,10 +92,16 @@ function endRevokedKeys(bank: InstitutionState, time: number): InstitutionState 
   return { ...bank, retired };
 }
 
-function mergeInstitution(own: InstitutionState, theirs: InstitutionState): InstitutionState {
+function mergeInstitution(
+  own: InstitutionState,
+  theirs: InstitutionState,
+  now: { readonly time: number; readonly expiryWindow: number },
+): InstitutionState {
   // A restored hub must not send a bank back to a home that it has left.
   const { home, moves, formerHomes } = (own.moves ?? 0) > (theirs.moves ?? 0) ? own : theirs;
-  return { ...theirs, home, moves, formerHomes };
+  // This chain may hear of a change late, and its banks' messages with the former reference must still expire first.
+  const formerReferences = formerReferencesAfter(own, theirs.secondReference ?? "TxId", now);
+  return { ...theirs, home, moves, formerHomes, formerReferences };
 }
 
 function adoptAccounts(state: LinkedState, accounts: Accounts, { first, rows }: PageOf<"accounts">): LinkedState {

@@ -26,8 +26,8 @@ export interface InstitutionState extends Home {
   readonly suspended: boolean;
   readonly lei?: string | undefined;
   readonly secondReference?: SecondReference | undefined;
-  /** Absent if it has never changed. */
-  readonly formerReference?: FormerReference | undefined;
+  /** Newest first, and each name once. Absent if it has never changed. */
+  readonly formerReferences?: readonly FormerReference[] | undefined;
   /** Agents for which the institution sends and receives payments (`partySchema`). Absent if there are none. */
   readonly reachableParties?: readonly string[] | undefined;
   /** Recent keys, oldest first. Each is valid until block time `until`, ms, and never used again. Absent if none. */

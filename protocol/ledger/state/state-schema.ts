@@ -117,7 +117,10 @@ export const institutionStateSchema = z.strictObject({
   suspended: z.boolean(),
   lei,
   secondReference,
-  formerReference: z.strictObject({ name: secondReference.unwrap(), until: count }).optional(),
+  formerReferences: z
+    .array(z.strictObject({ name: secondReference.unwrap(), until: count }))
+    .max(3)
+    .optional(),
   reachableParties,
   retired: z
     .array(z.strictObject({ key, until: count }))

@@ -70,7 +70,7 @@ export function createChainView(
         certificateSubject,
         ...(institution.lei && { lei: institution.lei }),
         ...(institution.secondReference && { secondReference: institution.secondReference }),
-        ...(institution.formerReference && { formerReference: institution.formerReference }),
+        ...(institution.formerReferences && { formerReferences: institution.formerReferences }),
         ...(institution.home && { home: institution.home }),
         ...(institution.moves && { moves: institution.moves, formerHomes: institution.formerHomes }),
         suspended,

@@ -107,9 +107,9 @@ export function directoryMessage(directory: Directory): MessageInitShape<typeof 
   return {
     chainId: bytesOf(directory.chainId),
     institutions: directory.institutions.map(
-      ({ delegate, home, moves = 0, formerHomes = [], formerReference: former, ...institution }) => ({
+      ({ delegate, home, moves = 0, formerHomes = [], formerReferences = [], ...institution }) => ({
         ...institution,
-        ...(former && { formerReference: { name: former.name, until: BigInt(former.until) } }),
+        formerReferences: formerReferences.map(({ name, until }) => ({ name, until: BigInt(until) })),
         ...(home && { home }),
         moves,
         formerHomes: formerHomes.map(({ name, leftAt, height }) => ({

@@ -19,10 +19,10 @@ function set(state: ChainState, secondReference: SecondReference, time: number):
 }
 
 test("a second reference stays in force until every message that was signed before its change has expired", () => {
-  expect(set(genesis, "TxId", 0).institutions[0]!.formerReference).toBeUndefined();
+  expect(set(genesis, "TxId", 0).institutions[0]!.formerReferences).toBeUndefined();
   expect(set(genesis, "EndToEndId", 7).institutions[0]).toMatchObject({
     secondReference: "EndToEndId",
-    formerReference: { name: "TxId", until: 7 + delayMs },
+    formerReferences: [{ name: "TxId", until: 7 + delayMs }],
   });
 });
 
@@ -30,13 +30,13 @@ test("a mistaken change can be corrected before it takes effect, and followed by
   const announced = set(genesis, "none", 0);
   expect(set(announced, "EndToEndId", delayMs - referenceNoticeMs - 1).institutions[0]).toMatchObject({
     secondReference: "EndToEndId",
-    formerReference: { name: "TxId", until: delayMs },
+    formerReferences: [{ name: "TxId", until: delayMs }],
   });
   for (const time of [delayMs - referenceNoticeMs, delayMs + referencePauseMs])
     expect(() => set(announced, "EndToEndId", time)).toThrow("is taking effect");
   const later = delayMs + referencePauseMs + 1;
-  expect(set(announced, "TxId", later).institutions[0]!.formerReference).toEqual({
-    name: "none",
-    until: later + delayMs,
-  });
+  expect(set(announced, "TxId", later).institutions[0]!.formerReferences).toEqual([
+    { name: "none", until: later + delayMs },
+    { name: "TxId", until: delayMs },
+  ]);
 });

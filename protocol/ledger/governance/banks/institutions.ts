@@ -4,7 +4,11 @@ import type { Accounts } from "../../state/accounts/accounts.ts";
 import type { ChainState, InstitutionState } from "../../state/chain-state.ts";
 import { type Genesis, maxInstitutions, maxReachableParties } from "../../state/genesis.ts";
 import type { Action } from "../../state/governance/action.ts";
-import { referenceNoticeMs, referencePauseMs } from "../../state/institutions/second-reference.ts";
+import {
+  formerReferencesAfter,
+  referenceNoticeMs,
+  referencePauseMs,
+} from "../../state/institutions/second-reference.ts";
 import { recordStop } from "../../state/institutions/stops.ts";
 import { findInstitution } from "../../state/lookup.ts";
 import { checkSecondKeys } from "../../state/second-keys.ts";
@@ -21,15 +25,15 @@ export function updateInstitution(state: ChainState, bic: string, change: Partia
 /** Announces a change, which takes effect later: see `FormerReference`. Until shortly before that, it can be altered. */
 export function setSecondReference(
   state: ChainState,
-  { bic, secondReference }: Required<Pick<InstitutionState, "bic" | "secondReference">>,
+  { bic, secondReference }: Omit<Extract<Action, { kind: "set-second-reference" }>, "kind">,
   time: number,
 ): ActionResult {
-  const { secondReference: name = "TxId", formerReference } = state.institutions[findInstitution(state, bic)] ?? {};
-  const leftMs = (formerReference?.until ?? Number.NEGATIVE_INFINITY) - time;
-  if (name === secondReference || leftMs > referenceNoticeMs) return updateInstitution(state, bic, { secondReference });
-  if (leftMs >= -referencePauseMs) return refuse(`the last change for ${bic} is taking effect: try again in a minute`);
-  const until = time + referenceNoticeMs + state.expiryWindow;
-  return updateInstitution(state, bic, { secondReference, formerReference: { name, until } });
+  const bank = state.institutions[findInstitution(state, bic)];
+  const leftMs = (bank?.formerReferences?.[0]?.until ?? Number.NEGATIVE_INFINITY) - time;
+  if (leftMs <= referenceNoticeMs && leftMs >= -referencePauseMs)
+    return refuse(`the last change for ${bic} is taking effect: try again in a minute`);
+  const former = bank && formerReferencesAfter(bank, secondReference, { time, expiryWindow: state.expiryWindow });
+  return updateInstitution(state, bic, { secondReference, ...(former && { formerReferences: former }) });
 }
 
 export function suspend(state: ChainState, bic: string, time: number): ActionResult {

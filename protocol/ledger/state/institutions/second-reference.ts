@@ -6,7 +6,7 @@ export const secondReferences = ["TxId", "EndToEndId", "none"] as const;
 export type SecondReference = (typeof secondReferences)[number];
 
 /**
- * A bank's second reference before its last change. The ledger recognises a copy only under the same reference, so
+ * A second reference that a bank has had. The ledger recognises a copy only under the same reference, so
  * messages with the two must never be valid at once. The former one therefore stays in force until all that were signed
  * before the change have expired.
  */
@@ -21,3 +21,22 @@ export const referenceNoticeMs = 15_000;
 
 /** Messages with the former reference expire at most this long after `until`. Those with the new one wait for that, ms. */
 export const referencePauseMs = 5_000;
+
+interface References {
+  /** Default: `TxId`. */
+  readonly secondReference?: SecondReference | undefined;
+  /** Newest first, and each name once. */
+  readonly formerReferences?: readonly FormerReference[] | undefined;
+}
+
+/** Returns a bank's former references once a block of this time has announced the next. Times are in ms. */
+export function formerReferencesAfter(
+  { secondReference: name = "TxId", formerReferences }: References,
+  next: SecondReference,
+  { time, expiryWindow }: { readonly time: number; readonly expiryWindow: number },
+): References["formerReferences"] {
+  // An announced reference that nobody has used yet is simply replaced.
+  if (name === next || time < (formerReferences?.[0]?.until ?? 0) - referenceNoticeMs) return formerReferences;
+  const earlier = formerReferences?.filter((one) => one.name !== name) ?? [];
+  return [{ name, until: time + referenceNoticeMs + expiryWindow }, ...earlier];
+}

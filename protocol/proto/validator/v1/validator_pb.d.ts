@@ -1958,11 +1958,11 @@ export declare type Institution = Message<"validator.v1.Institution"> & {
   formerHomes: FormerHome[];
 
   /**
-   * Absent if `second_reference` has never changed.
+   * Newest first, and each name once.
    *
-   * @generated from field: validator.v1.FormerReference former_reference = 13;
+   * @generated from field: repeated validator.v1.FormerReference former_references = 13;
    */
-  formerReference?: FormerReference | undefined;
+  formerReferences: FormerReference[];
 };
 
 /**
@@ -1976,7 +1976,7 @@ export declare const InstitutionSchema: GenMessage<Institution>;
  */
 export declare type FormerReference = Message<"validator.v1.FormerReference"> & {
   /**
-   * The value of `second_reference` before its last change.
+   * An earlier value of `second_reference`.
    *
    * @generated from field: string name = 1;
    */

@@ -4,8 +4,8 @@
  * answers alike.
  */
 
-import { messageIdHash } from "../../protocol/codec/payment-message.ts";
-import { sha256 } from "../../protocol/crypto/hash.ts";
+import { partName } from "../../protocol/codec/payment-message.ts";
+import { digestOf } from "../../protocol/crypto/hash.ts";
 import { referencePauseMs } from "../../protocol/ledger/state/institutions/second-reference.ts";
 import type { Unavailable } from "../chain/chains.ts";
 import { isUnavailable, unavailable } from "../chain/chains.ts";
@@ -82,7 +82,7 @@ export class BankHistory {
     const { chain, owner } = this;
     const created = parseDateTime(document.transfer.group.creationTime ?? "") ?? 0;
     return (
-      chain.recent.mayHave(owner.institution, messageIdHash(document.messageId, 1, sha256), created) ||
+      chain.recent.mayHave(owner.institution, digestOf(partName(document.messageId, 1)), created) ||
       hasMoved(chain, owner.institution) ||
       this.hasClosed(document)
     );

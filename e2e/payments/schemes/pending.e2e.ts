@@ -230,7 +230,8 @@ test("another bank's waiting payment with the same UETR does not hide one that w
 });
 
 test("a payment is returned in full once, also if the returns do not state its amount", async () => {
-  const { uetr } = await order({}, "ACSC");
+  // The sample return quotes this reference, and would contradict a payment with another.
+  const { uetr } = await order({ endToEndId: "FIRST-PAYMENT" }, "ACSC");
   await payee.entry("feed", uetr);
   const whole = () =>
     sample("pacs.004", { "FIRST-RETURN": newId(), "RETURN-1": newId(), "250000.00": "100.00", [SAMPLE_UETR]: uetr });

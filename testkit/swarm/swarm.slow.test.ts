@@ -35,7 +35,7 @@ test("a held gateway stays away while a killed validator returns", async () => {
 test("the bank notices a rejected payment, and a balance that moved too far", async () => {
   const swarm = await shared();
   const unfunded = swarm.bank(newYork).pay(stockholm, { currency: "USD", cents: 30_000_000_000 });
-  await expect(unfunded.expectSettledOnce()).rejects.toThrow("was rejected");
+  await expect(unfunded.expectSettledOnce()).rejects.toThrow(/was refused: 422 .*RJCT/s);
   const first = swarm.bank(newYork).pay(stockholm);
   await first.expectSettledOnce();
   await swarm.bank(newYork).pay(stockholm).expectSettledOnce();

@@ -64,11 +64,14 @@ test("two banks behind one sender may use one TxId, and NOTPROVIDED is no refere
   expect(await pay("FILE-1", payments)).toBe("ACSC ACSC DU03 ACSC ACSC CH21");
 });
 
-async function setSecondReference(secondReference: SecondReference): Promise<void> {
+/** Returns the date on which the change is in effect. Today's date may have passed by then, depending on the hour. */
+async function setSecondReference(secondReference: SecondReference): Promise<string> {
   await it.swarm.validator.govern({ kind: "set-second-reference", bic: "QSWADEFFXXX", secondReference });
   await it.settle();
   // The change takes effect a while after its block.
-  await travel(Date.now() + 25 * 3_600_000);
+  const later = Date.now() + 25 * HOUR;
+  await travel(later);
+  return utcDayOf(later);
 }
 
 test.each<[SecondReference, string]>([
@@ -76,8 +79,8 @@ test.each<[SecondReference, string]>([
   ["EndToEndId", "ACSC ACSC DU03 ACSC"],
   ["none", "ACSC ACSC ACSC CH21"],
 ])("payments to one static code, from a bank whose second reference is %s", async (secondReference, expected) => {
-  await setSecondReference(secondReference);
-  const to = (endToEndId: string) => ({ endToEndId, transactionId: "COUNTER7" });
+  const date = await setSecondReference(secondReference);
+  const to = (endToEndId: string) => ({ endToEndId, transactionId: "COUNTER7", date });
   expect(await pay("FILE-1", [to("E-1"), to("E-2"), to("E-1"), { ...to("E-3"), uetr: undefined }])).toBe(expected);
 });
 

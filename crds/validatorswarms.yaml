@@ -4780,9 +4780,8 @@ spec:
                       type: boolean
                       default: false
                     waitingFor:
-                      description: "What the rollout waits for; empty: nothing."
+                      description: "What the rollout waits for. Unset: nothing."
                       type: string
-                      default: ""
                       maxLength: 1024
                     waitingReason:
                       description: The same in one word, such as SettlementSuffers.
@@ -4865,9 +4864,8 @@ spec:
                       x-kubernetes-list-map-keys:
                         - metric
                     message:
-                      description: "Reason for the rollback; empty: there is none."
+                      description: "Reason for the rollback. Unset: there is none."
                       type: string
-                      default: ""
                       maxLength: 1024
                     since:
                       description: When the stage began; after a rollback, when the rollback was complete. Unset when there is no rollout.

@@ -520,6 +520,13 @@ const packed = (description: string) => anyText(1_048_576).optional().meta({ des
 
 /** What only programs read is one line of JSON, so that `kubectl describe` shows what people look for. */
 export const storedStatus = status.extend({
+  rollout: rollout
+    .extend({
+      waitingFor: anyText(1_024).optional().meta({ description: "What the rollout waits for. Unset: nothing." }),
+      message: anyText(1_024).optional().meta({ description: "Reason for the rollback. Unset: there is none." }),
+    })
+    .optional()
+    .meta(status.shape.rollout.meta() ?? {}),
   governance: governance
     .omit({ holders: true, seats: true })
     .extend({ members: packed("Holders of voting power and their seats as JSON, for `swarm governance propose`.") })
@@ -532,12 +539,20 @@ export const storedStatus = status.extend({
 export function toStoredStatus({
   governance,
   operatorState,
+  rollout,
   ...rest
 }: ValidatorSwarmStatus): z.infer<typeof storedStatus> {
-  const state = operatorState && { operatorState: JSON.stringify(operatorState) };
+  const state = {
+    ...(rollout && { rollout: withoutEmptySentences(rollout) }),
+    ...(operatorState && { operatorState: JSON.stringify(operatorState) }),
+  };
   if (!governance) return { ...rest, ...state };
   const { holders, seats, ...shown } = governance;
   return { ...rest, ...state, governance: { ...shown, members: JSON.stringify({ holders, seats }) } };
+}
+
+function withoutEmptySentences({ waitingFor, message, ...rest }: z.infer<typeof rollout>) {
+  return { ...rest, ...(waitingFor && { waitingFor }), ...(message && { message }) };
 }
 
 /** Text that is no JSON stays as it is, for the schema to refuse. */

@@ -78,7 +78,9 @@ async function ensureSwarm(): Promise<void> {
   await watcher.waitFor("four seats vote", timeoutMs, isReconciled(4));
 }
 
-const messagesOf = ({ conditions }: ValidatorSwarmStatus) => conditions.map(({ message }) => message).join(" ");
+/** Leaves out the standing warning that this swarm has no archive, which no change here causes or ends. */
+const messagesOf = ({ conditions }: ValidatorSwarmStatus) =>
+  conditions.flatMap(({ type, message }) => (type === "HistoryKept" ? [] : [message])).join(" ");
 
 /** Changes the spec, and waits for a status of that generation. */
 async function change(spec: object, what: string, holds: (status: ValidatorSwarmStatus) => boolean): Promise<void> {

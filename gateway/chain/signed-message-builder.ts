@@ -14,10 +14,8 @@ import {
   type MessageFields,
   maxMessagePayments,
   messageHash,
-  messageIdHash,
   messageSignedBytes,
   type PaymentRecord,
-  partName,
   recordLength,
   withSignature,
   writeRecord,
@@ -30,7 +28,7 @@ import {
   privateLeaf,
 } from "../../protocol/codec/private-payload.ts";
 import { accountMask } from "../../protocol/codec/record-types.ts";
-import { digestOf, sha256 } from "../../protocol/crypto/hash.ts";
+import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { Transaction } from "../iso20022/document.ts";
 import { endOfDate } from "../iso20022/field-validation.ts";
 import type { Payment, RefusedPayment, ValidationResult } from "../iso20022/file-validation.ts";
@@ -49,6 +47,7 @@ import { reasonOfFinding } from "../iso20022/reason-codes.ts";
 import type { ScreeningResult } from "../iso20022/screening-result.ts";
 import { lastDateOf, statedExpiry } from "../iso20022/settlement-times.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
+import { idHashOf } from "./id-hash.ts";
 import type { Salts } from "./institution-keys.ts";
 import type { Directory } from "./participant-directory.ts";
 
@@ -187,7 +186,7 @@ function buildPart(
 ): Work<UnsignedMessage> {
   // The ledger sees only this part's dates, and must not forget it while another part is valid.
   const keep = part.every(({ payment }) => ("finding" in payment ? lastDate === 0 : payment.valueDate < lastDate));
-  const idHash = digestOf(partName(transfer.group.messageId ?? "", number));
+  const idHash = idHashOf(transfer.group.messageId ?? "", number);
   const summary = { idHash, count: part.length, fingerprint: file.fingerprint, expiry: expiryOf(part, options) };
   const first =
     lastDate < options.today && part.some(({ payment }) => "finding" in payment)
@@ -345,7 +344,7 @@ export function buildRefusal(
     ...refusedRecord(references, type, Math.max(lastDate ?? 0, options.today)),
     keep: lastDate === undefined,
   };
-  const idHash = digestOf(partName(fields.messageId, 1));
+  const idHash = idHashOf(fields.messageId);
   const summary = {
     idHash,
     count: 1,
@@ -446,7 +445,7 @@ export const MAX_DEADLINE_RUNS = 8_000;
 /** True if the id is that of one of the file's messages. */
 export function* isOfFile(idHash: Uint8Array, messageId: string): Generator<void, boolean> {
   for (let part = 1; part <= MAX_DEADLINE_RUNS; part++) {
-    if (bytesEqual(messageIdHash(messageId, part, sha256), idHash)) return true;
+    if (bytesEqual(idHashOf(messageId, part), idHash)) return true;
     yield;
   }
   return false;

@@ -1,11 +1,10 @@
 /** Compares a document with what has used up its MsgId before. */
 
-import { messageIdHash } from "../../protocol/codec/payment-message.ts";
-import { sha256 } from "../../protocol/crypto/hash.ts";
 import { midnightOf } from "../../protocol/ledger/state/business-days.ts";
 import { isReceived } from "../../protocol/ledger/state/receipt-codes.ts";
 import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import type { Unavailable } from "../chain/chains.ts";
+import { idHashOf } from "../chain/id-hash.ts";
 import { hasClosed } from "../chain/settlement-date.ts";
 import { fileFingerprint, isOfSameFile } from "../chain/signed-message-builder.ts";
 import { deriveMessageId } from "../iso20022/envelope.ts";
@@ -53,7 +52,7 @@ const EARLIEST_MS = (MAX_DAYS_AHEAD + 2) * dayMs;
 export async function findEarlierIn(view: View, document: DocumentIdentity): Promise<Earlier> {
   const { messageId, transfer, lastDate = 0 } = document;
   const since = lastDate > 0 ? midnightOf(lastDate) - EARLIEST_MS : Number.POSITIVE_INFINITY;
-  const first = await findMessage(view, messageIdHash(messageId, 1, sha256), { since, keptFor: lastDate });
+  const first = await findMessage(view, idHashOf(messageId), { since, keptFor: lastDate });
   if (first.kind === "absent") return FREE;
   if (first.kind === "too-large") return UNDECIDED;
   if (first.kind !== "settled" || first.content.file?.closed) {

@@ -1,7 +1,7 @@
 /** Finds a file in one home of its bank, and reports on it. */
 
-import { messageIdHash } from "../../protocol/codec/payment-message.ts";
 import type { Unavailable } from "../chain/chains.ts";
+import { idHashOf } from "../chain/id-hash.ts";
 import { recordCount } from "../chain/message-outcome.ts";
 import { isAway, shardOf } from "../chain/participant-directory.ts";
 import { MAX_DEADLINE_RUNS } from "../chain/signed-message-builder.ts";
@@ -68,7 +68,7 @@ export async function findOtherParts(
   const parts: (ExecutedMessage | undefined)[] = [first];
   while (parts.length < count) {
     const lookups = Array.from({ length: Math.min(PARTS_AT_ONCE, count - parts.length) }, (_, at) =>
-      findMessage(view, messageIdHash(messageId, parts.length + at + 1), { since: first.time }, reserve),
+      findMessage(view, idHashOf(messageId, parts.length + at + 1), { since: first.time }, reserve),
     );
     for (const found of await Promise.all(lookups)) {
       if (found.kind !== "settled" && found.kind !== "absent") return found;
@@ -80,7 +80,7 @@ export async function findOtherParts(
 
 /** Finds the file that the ledger has under a MsgId, at any age. */
 export async function findFile(view: View, messageId: string, reserve?: ReserveCapacity) {
-  const first = await findMessage(view, messageIdHash(messageId), { since: 0 }, reserve);
+  const first = await findMessage(view, idHashOf(messageId), { since: 0 }, reserve);
   if (first.kind !== "settled") return first;
   // Only the netting writer knows the payments of a file that it has closed.
   return first.content.file?.closed ? CONTENT_GONE : findOtherParts(view, first, reserve);

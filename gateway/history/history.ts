@@ -4,11 +4,10 @@
  * answers alike.
  */
 
-import { partName } from "../../protocol/codec/payment-message.ts";
-import { digestOf } from "../../protocol/crypto/hash.ts";
 import { referencePauseMs } from "../../protocol/ledger/state/institutions/second-reference.ts";
 import type { Unavailable } from "../chain/chains.ts";
 import { isUnavailable, unavailable } from "../chain/chains.ts";
+import { idHashOf } from "../chain/id-hash.ts";
 import { formerReferencesOf } from "../chain/participant-directory.ts";
 import { hasClosed } from "../chain/settlement-date.ts";
 import { parseDateTime } from "../iso20022/field-validation.ts";
@@ -82,7 +81,7 @@ export class BankHistory {
     const { chain, owner } = this;
     const created = parseDateTime(document.transfer.group.creationTime ?? "") ?? 0;
     return (
-      chain.recent.mayHave(owner.institution, digestOf(partName(document.messageId, 1)), created) ||
+      chain.recent.mayHave(owner.institution, idHashOf(document.messageId), created) ||
       hasMoved(chain, owner.institution) ||
       this.hasClosed(document)
     );

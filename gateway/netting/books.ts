@@ -1,10 +1,9 @@
 /** Netting as the rest of the gateway sees it: a route, and books that fence ordinary payments (docs/decisions/netting.md). */
 
 import { randomInt } from "node:crypto";
-import { messageIdHash } from "../../protocol/codec/payment-message.ts";
-import { sha256 } from "../../protocol/crypto/hash.ts";
 import { dateAt } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import type { Unavailable } from "../chain/chains.ts";
+import { idHashOf } from "../chain/id-hash.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import { missingZoneError } from "../chain/participant-directory.ts";
 import { hasClosed } from "../chain/settlement-date.ts";
@@ -121,7 +120,7 @@ export async function closeFile(
   const { options, directory, history } = sender;
   // No copy can be executed any more, and the record would hide what the archive knows under this id.
   if (hasClosed(directory, file.lastDate, options.recent.time || options.now())) return "closed";
-  const idHash = messageIdHash(file.messageId, 1, sha256);
+  const idHash = idHashOf(file.messageId);
   const before = await history.findMessage(idHash);
   const first = before === "none" ? await submitClosing(sender, file, fencingToken) : before;
   const opened = typeof first === "object" ? await history.view.messages.open(history.view, first) : first;

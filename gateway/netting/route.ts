@@ -1,10 +1,9 @@
 /** The route of files for a netting group: the bank's writer journals their payments, and signs a head for each cycle. */
 
-import { messageIdHash } from "../../protocol/codec/payment-message.ts";
-import { sha256 } from "../../protocol/crypto/hash.ts";
 import { businessDayAt } from "../../protocol/ledger/state/business-days.ts";
 import { encodeContent } from "../../protocol/netting/content.ts";
 import { unavailable } from "../chain/chains.ts";
+import { idHashOf } from "../chain/id-hash.ts";
 import { UNDECIDED } from "../history/answers.ts";
 import { TAKEN } from "../history/copies.ts";
 import type { Payment } from "../iso20022/file-validation.ts";
@@ -70,7 +69,7 @@ function askLedger({ history, messageId }: SubmissionAttempt, checked: CheckedFi
   const questions = checked.payments.map(({ uetr, reference }) => ({ uetr, reference, since, deadline: closesAt }));
   return Promise.all([
     wasSettled({ ...view, books: undefined, awaitsPending: true }, questions),
-    isIdUsed(view, messageIdHash(messageId, 1, sha256), { height: view.recent.height, time: closesAt }),
+    isIdUsed(view, idHashOf(messageId), { height: view.recent.height, time: closesAt }),
   ]);
 }
 

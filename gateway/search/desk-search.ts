@@ -1,9 +1,9 @@
 /** Finds a bank's own payments by a reference, or by day, counterparty and amount, a page at a time. */
 
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { messageIdHash } from "../../protocol/codec/payment-message.ts";
 import { identityOf } from "../../protocol/ledger/bookings.ts";
 import { currencyByNumber, currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
+import { idHashOf } from "../chain/id-hash.ts";
 import { idProfileOf } from "../chain/participant-directory.ts";
 import { isDeliveredAs } from "../delivery/delivery-id.ts";
 import { parseDate } from "../iso20022/field-validation.ts";
@@ -114,7 +114,7 @@ async function findByIds(scope: SearchScope, query: DeskQuery) {
 
 /** Finds a file of one payment. Larger ones are left to the scan, which has pages. */
 async function findByMessageId(scope: SearchScope, messageId: string) {
-  const idHash = messageIdHash(messageId);
+  const idHash = idHashOf(messageId);
   const message = await scope.messages.find(scope, idHash, 0);
   if (typeof message !== "object") return message && [];
   const { height } = message;

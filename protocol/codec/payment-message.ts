@@ -310,8 +310,8 @@ export function messageHash(message: Uint8Array, hash: Sha256 = pureSha256): Uin
 export const partName = (messageId: string, part: number): string => (part === 1 ? messageId : `${messageId}#${part}`);
 
 /** Returns the sha256 of `partName`, by which the ledger remembers the message. */
-export function messageIdHash(messageId: string, part = 1, hash: Sha256 = pureSha256): Uint8Array {
-  return hash(Buffer.from(partName(messageId, part)));
+export function messageIdHash(messageId: string, part = 1): Uint8Array {
+  return pureSha256(Buffer.from(partName(messageId, part)));
 }
 
 /** Checks layout, reserved fields and the records' root, but not the signature. Reads in place. */

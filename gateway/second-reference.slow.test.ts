@@ -2,6 +2,7 @@
 
 import { Code } from "@connectrpc/connect";
 import { expect, test } from "vitest";
+import { utcDayOf } from "../lib/utc-day.ts";
 import { referencePauseMs, type SecondReference } from "../protocol/ledger/state/institutions/second-reference.ts";
 import { acceptAndDrop, failWith } from "../testkit/virtual-time/lying-proxy.ts";
 import { unfunded } from "../testkit/virtual-time/stepped-swarm.ts";
@@ -118,18 +119,50 @@ test("one payment's EndToEndId is not taken for another's TxId", async () => {
   expect(await said(other.post(fresh({ messageId: "FILE-2", payments: [unrelated] })))).toBe("200 PDNG");
 });
 
-test("a file that is half executed before the change is completed after it", async () => {
+test("a resend is not called a copy of itself when its first attempt is executed during the lookups", async () => {
   const until = await change("EndToEndId");
-  const deadline = "<SttlmTmReq><RjctTm>23:59:59-12:00</RjctTm></SttlmTmReq>";
-  const payments = [payment, { date: payment.date, endToEndId: "E2E-2" }];
-  const file = fresh({ payments }).replace(/(TX-2.*?<\/IntrBkSttlmDt>)/s, `$1${deadline}`);
-  const away = failWith("away", Code.Unavailable);
-  it.swarm.scriptAll({ submit: () => (it.swarm.submissions.length > 1 ? away() : undefined) });
-  expect((await (await startAt(until - 1_000)).post(file)).status).toBe(503);
-  it.swarm.scriptAll({});
-  expect(await said((await startAt(until + 60_000)).post(file))).toBe("200 PDNG PDNG");
-  expect(it.swarm.pending()).toHaveLength(2);
+  it.swarm.scriptAll(acceptAndDrop);
+  await it.swarm.pass(until - 1);
+  await it.restart({}, undefined, () => until - 1);
+  await it.submit(original);
+  const held = it.swarm.submissions.at(-1)!;
+  await it.stop();
+  const other = await startAt(until);
+  let executed: Promise<unknown> | undefined;
+  const execute = async () => {
+    await it.swarm.validator.services.submit(held.message, held.private, "");
+    await it.swarm.settle(until + 1);
+  };
+  it.swarm.scriptAll({
+    findPayments: async () => {
+      executed ??= execute();
+      await executed;
+      return undefined;
+    },
+  });
+  expect(await said(other.post(original))).toBe("200 PDNG");
+  expect(it.swarm.pending()).toHaveLength(1);
 });
+
+test.each([
+  ["before", 0],
+  ["after", 2 * dayMs],
+])(
+  "a file that is half executed is completed after the change, if created %s the gateway began",
+  async (_, aheadMs) => {
+    const until = await change("EndToEndId");
+    const creationTime = new Date(Date.now() + aheadMs).toISOString();
+    const deadline = "<SttlmTmReq><RjctTm>23:59:59-12:00</RjctTm></SttlmTmReq>";
+    const payments = [payment, { date: payment.date, endToEndId: "E2E-2" }];
+    const file = fresh({ payments, creationTime }).replace(/(TX-2.*?<\/IntrBkSttlmDt>)/s, `$1${deadline}`);
+    const away = failWith("away", Code.Unavailable);
+    it.swarm.scriptAll({ submit: () => (it.swarm.submissions.length > 1 ? away() : undefined) });
+    expect((await (await startAt(until - 1_000)).post(file)).status).toBe(503);
+    it.swarm.scriptAll({});
+    expect(await said((await startAt(until + 60_000)).post(file))).toBe("200 PDNG PDNG");
+    expect(it.swarm.pending()).toHaveLength(2);
+  },
+);
 
 test("a shard that hears of a change late makes it late too", async () => {
   await it.startOver({ shards: { north: ["QSWADEFFXXX"] } });
@@ -142,6 +175,49 @@ test("a shard that hears of a change late makes it late too", async () => {
   await it.swarm.relayAll();
   const [former] = north.validator.services.directory().institutions[0]!.formerReferences!;
   expect(former).toEqual({ name: "TxId", until: expect.toSatisfy((until) => until > time + dayMs) });
+}, 30_000);
+
+test.each([
+  ["none", "422 CH21"],
+  ["EndToEndId", "422 DU03"],
+] as const)(
+  "a payment under `%s` is not paid again at a next home that still has the former reference",
+  async (name, refusal) => {
+    await it.startOver({ shards: { north: ["QSWDSESSXXX"] } });
+    const time = (await change(name)) + 60_000;
+    for (const chain of [it.swarm, it.swarm.chain("north")]) await chain.pass(time);
+    await it.restart({}, undefined, () => time);
+    const today = { ...payment, date: utcDayOf(time) };
+    expect(await said(it.post(fresh({ payments: [today] })))).toBe("200 ACSC");
+    for (const step of ["begin", "finish"] as const) await it.swarm.move(step, "QSWADEFFXXX", "north");
+    await it.allCaughtUp();
+    expect(await said(it.post(fresh({ messageId: "COPY", payments: [{ ...today, uetr: undefined }] })))).toBe(refusal);
+  },
+  30_000,
+);
+
+test("a shard that hears of a second change just before the first takes effect keeps to the first", async () => {
+  await it.startOver({ shards: { north: ["QSWADEFFXXX"] } });
+  const north = it.swarm.chain("north");
+  const passAll = (time: number) => Promise.all([it.swarm, north].map((chain) => chain.pass(time)));
+  const formerAtNorth = () => north.validator.services.directory().institutions[0]!.formerReferences!;
+  await change("EndToEndId");
+  await passAll(Date.now() + 60_000);
+  await it.swarm.relayAll();
+  const { until } = formerAtNorth()[0]!;
+  await passAll(until - 10_000);
+  await change("none");
+  await it.swarm.relayAll();
+  expect(formerAtNorth().map(({ name }) => name)).toEqual(["EndToEndId", "TxId"]);
+
+  await it.restart({}, undefined, () => until - 1);
+  north.scriptAll(acceptAndDrop);
+  await it.submit(original);
+  const held = north.submissions.at(-1)!;
+  await it.stop();
+  north.scriptAll({});
+  await passAll(until + referencePauseMs + 1);
+  expect(await north.validator.services.submit(held.message, held.private, "")).toMatchObject({ code: "TM01" });
 }, 30_000);
 
 test("the copy of a paid payment does not read as unpaid once the ledger has forgotten that", async () => {

@@ -11,6 +11,7 @@ import { type FlagName, mapFlags } from "../../protocol/ledger/state/accounts/se
 import { type Calendar, plannedDateAt } from "../../protocol/ledger/state/business-days.ts";
 import {
   type FormerReference,
+  formerInForce,
   type SecondReference,
   secondReferences,
 } from "../../protocol/ledger/state/institutions/second-reference.ts";
@@ -113,9 +114,9 @@ export const calendarIn = ({ calendars }: Pick<Directory, "calendars">, currency
 
 /** Returns what the ids of an institution's payments derive from at this time, ms since the Unix epoch. */
 export function idProfileOf({ institutions }: Directory, institution: number, time = Date.now()): IdProfile {
-  const { bic = "", secondReference = "TxId", formerReferences } = institutions.get(institution) ?? {};
-  const former = formerReferences?.[0];
-  return { bic, secondReference: former && time < former.until ? former.name : secondReference };
+  const bank = institutions.get(institution);
+  const former = bank && formerInForce(bank, time);
+  return { bic: bank?.bic ?? "", secondReference: former?.name ?? bank?.secondReference ?? "TxId" };
 }
 
 /** Returns the former second references by which the ledger may remember payments at this time, ms. Newest first. */

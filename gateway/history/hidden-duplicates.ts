@@ -7,7 +7,7 @@ import type { Work } from "../../lib/async/slices.ts";
 import { secondReferences } from "../../protocol/ledger/state/institutions/second-reference.ts";
 import { earliestZoneMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
-import { formerReferencesOf } from "../chain/participant-directory.ts";
+import { type Directory, formerReferencesOf, idProfileOf } from "../chain/participant-directory.ts";
 import { MAX_ARCHIVE_LOOKUPS } from "../chain/pending-lookup.ts";
 import { parseDateTime } from "../iso20022/field-validation.ts";
 import type { Payment } from "../iso20022/file-validation.ts";
@@ -115,9 +115,22 @@ export async function findUnderOtherReferences<Payment extends PaymentIds & { re
   return answers && verdicts;
 }
 
+/**
+ * Returns the second references that payments which are remembered at this time, ms, may have had before a change. Each
+ * chain makes a change by its own clock, so a moved bank's other home may have used one that this chain has not.
+ */
+export function earlierReferencesOf({ directory, institution, otherHomes = [] }: View, time: number) {
+  const formerAt = (home: Directory) => formerReferencesOf(home, institution, time).map(({ name }) => name);
+  const inForceAt = (home: Directory) => idProfileOf(home, institution, time).secondReference;
+  const elsewhere = otherHomes.flatMap((home) =>
+    home ? [inForceAt(home.directory), ...formerAt(home.directory)] : [],
+  );
+  return [...formerAt(directory), ...elsewhere.filter((name) => name !== inForceAt(directory))];
+}
+
 /** True if payments since this time, ms, may have had different second references. */
-const hasChangedReference = ({ directory, institution, recent }: View, since = recent.time): boolean =>
-  formerReferencesOf(directory, institution, Math.min(since, recent.time)).length > 0;
+const hasChangedReference = (view: View, since = view.recent.time): boolean =>
+  earlierReferencesOf(view, Math.min(since, view.recent.time)).length > 0;
 
 /** Like `wasSettled`, under every id that an attempt at these payments may have. */
 export function wasAnyAttemptSettled<Payment extends Question & ReportedPayment>(

@@ -4,7 +4,7 @@
  * answers alike.
  */
 
-import { referencePauseMs } from "../../protocol/ledger/state/institutions/second-reference.ts";
+import { referencePauseMs, type SecondReference } from "../../protocol/ledger/state/institutions/second-reference.ts";
 import type { Unavailable } from "../chain/chains.ts";
 import { isUnavailable, unavailable } from "../chain/chains.ts";
 import { idHashOf } from "../chain/id-hash.ts";
@@ -26,6 +26,7 @@ import { compareNetted, DATES_CLOSED, findEarlierIn, TAKEN } from "./copies.ts";
 import { reportOnFile, reportOnNetted } from "./files.ts";
 import type { Numbered } from "./hidden-duplicates.ts";
 import {
+  earlierReferencesOf,
   findOldCopies,
   findUnderOtherReferences,
   idsInDocument,
@@ -153,19 +154,25 @@ export class BankHistory {
     const scope = chain.scopeOf(owner.institution);
     const isOld = mayBeOldCopy(scope, transfer, time);
     const isMoved = hasMoved(chain, owner.institution);
-    const [former] = formerReferencesOf(scope.directory, owner.institution, chain.now());
-    if (payments.length === 0 || !(isOld || isMoved || former)) return undefined;
+    const former = formerReferencesOf(scope.directory, owner.institution, chain.now());
+    if (payments.length === 0 || !(isOld || isMoved || former.length > 0)) return undefined;
     const { view } = this;
-    // An attempt under the former reference can be executed until then.
-    const deadline = former && chain.now() >= former.until ? former.until + referencePauseMs : undefined;
+    // An attempt under the reference that ended last can be executed until then.
+    const ended = former.find(({ until }) => until <= chain.now());
+    const deadline = ended && ended.until + referencePauseMs;
     const questions = () => payments.map(({ uetr, reference }) => ({ uetr, reference, since: chain.now() }));
     return strongestVerdicts([
       ...(isOld ? [findOldCopies(view, payments)] : []),
       ...(isMoved ? [askOtherHomes(view, questions())] : []),
-      ...(former
+      ...(earlierReferencesOf(view, chain.now()).length > 0
         ? [findUnderOtherReferences({ ...view, awaitsPending: true }, payments, idsInDocument(transfer), deadline)]
         : []),
     ]);
+  }
+
+  /** Returns the second references that the bank's remembered payments may have had before a change, in any home. */
+  earlierReferences(): readonly SecondReference[] {
+    return earlierReferencesOf(this.view, this.chain.now());
   }
 
   private hasClosed({ lastDate }: DocumentIdentity): boolean {

@@ -37,8 +37,8 @@ export function isBundled(
   return !(signsItself || options.bundles.atShare.has(client.bic)) || !client.keys.usable();
 }
 
-/** A request's time counts from its first submission. */
-function startDeadline(tries: Sender & Tries): void {
+/** A request's time counts from its first submission, or from the discovery of an earlier one. */
+export function startDeadline(tries: Sender & Tries): void {
   tries.endsAt ||= performance.now() + tries.options.submitTimeoutMs;
 }
 

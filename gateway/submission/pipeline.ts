@@ -13,7 +13,8 @@ import { FREE } from "../history/copies.ts";
 import type { Task } from "../runtime/tasks.ts";
 import { wait } from "../runtime/tasks.ts";
 import type { ClientInstitution, JudgedFile, ReceivedFile, SubmissionAttempt, SubmissionOptions } from "./attempt.ts";
-import { type AGAIN, resultOfEarlier, senderOf } from "./attempt.ts";
+import { AGAIN, resultOfEarlier, senderOf } from "./attempt.ts";
+import { startDeadline } from "./dispatch.ts";
 import { predictFile } from "./dry-run.ts";
 import type { Trace } from "./follow-ups/tracer.ts";
 import { withTracer } from "./follow-ups/tracer.ts";
@@ -54,11 +55,18 @@ function* runRound(attempt: SubmissionAttempt, trace: Trace | undefined): Task<F
   const judged = yield* judge(attempt, trace);
   const isJudged = judged.kind === "checked" || judged.kind === "refused";
   // A file that has been executed keeps its outcome, whatever this gateway would make of it now.
-  const mayRepeat = !asksFirst && judged.kind !== "reported" && (!isJudged || hasRefusals(judged));
+  // It may have been executed since the first lookup, and would then be declined as a copy of itself.
+  const mayRepeat = asksFirst
+    ? judged.kind === "declined"
+    : judged.kind !== "reported" && (!isJudged || hasRefusals(judged));
   const earlier = mayRepeat ? yield* wait(history.findEarlier(attempt)) : before;
   if (earlier.kind !== "free" && earlier.kind !== "executed") return resultOfEarlier(earlier, attempt);
-  // "Nothing was executed" would be untrue of a file that turns out to be begun.
-  if (!isJudged) return earlier.kind === "executed" && !attempt.isBegun ? NOT_EXECUTED_YET : judged;
+  if (!isJudged) {
+    if (earlier.kind !== "executed" || attempt.isBegun) return judged;
+    // "Nothing was executed" would be untrue of a file that turns out to be begun. The next round judges it as that.
+    startDeadline(attempt);
+    return AGAIN;
+  }
 
   if (file.isDryRun) return yield* wait(predictFile(attempt, judged));
   return yield* executeFile(attempt, judged, earlier.kind === "executed" ? earlier : undefined);

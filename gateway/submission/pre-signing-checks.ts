@@ -1,9 +1,8 @@
 /** Checks before signing: the document's type, each payment's rules, and duplicates. */
 
 import { finished, flatMapWork, mapSliced, type Work } from "../../lib/async/slices.ts";
-import type { FormerReference } from "../../protocol/ledger/state/institutions/second-reference.ts";
+import type { SecondReference } from "../../protocol/ledger/state/institutions/second-reference.ts";
 import { unavailable } from "../chain/chains.ts";
-import { formerReferencesOf } from "../chain/participant-directory.ts";
 import { fitsPrivateContent, MAX_DEADLINE_RUNS } from "../chain/signed-message-builder.ts";
 import { forgotten, UNDECIDED } from "../history/answers.ts";
 import type { Transaction } from "../iso20022/document.ts";
@@ -118,15 +117,15 @@ async function refuseHidden(
   file: CheckedFile,
   verdicts: Promise<readonly Verdict[] | undefined>,
 ): Promise<CheckedFile | FileResult> {
-  const { options, client, directory, institution, transfer } = attempt;
+  const { client, history, transfer } = attempt;
   const judged = await refuseSettled(attempt, file, await verdicts);
-  const former = formerReferencesOf(directory, institution, options.now());
+  const former = history.earlierReferences();
   if (judged.kind !== "checked" || former.length === 0 || transfer.type.followsUp) return judged;
   // Its original may have been paid with only a UETR, and then nothing would recognise this copy.
   function check(payment: Payment): Payment | Finding {
     const { index, reference, transaction } = payment;
-    const lacks = ({ name }: FormerReference) =>
-      !idsAt({ bic: client.bic, secondReference: name }, transfer, index).reference;
+    const lacks = (secondReference: SecondReference) =>
+      !idsAt({ bic: client.bic, secondReference }, transfer, index).reference;
     if (reference === undefined || transaction.uetr !== undefined || !former.some(lacks)) return payment;
     return { code: "CH21", element: pathOf(transfer, index, "PmtId/UETR"), message: NEEDS_UETR };
   }

@@ -3,7 +3,7 @@
 import { randomInt } from "node:crypto";
 import type { Work } from "../../lib/async/slices.ts";
 import { andThen } from "../../lib/async/slices.ts";
-import { referencePauseMs } from "../../protocol/ledger/state/institutions/second-reference.ts";
+import { formerInForce, referencePauseMs } from "../../protocol/ledger/state/institutions/second-reference.ts";
 import { dateAt } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import type { InstitutionKey } from "../chain/institution-keys.ts";
 import type { UnsignedMessage } from "../chain/signed-message-builder.ts";
@@ -39,8 +39,8 @@ export function expiryOf(attempt: SubmissionAttempt, file: JudgedFile): number {
   const deadline = transfer.group.expiry === undefined ? undefined : parseDateTime(transfer.group.expiry);
   const end = options.now() + Math.min(options.messageLifetimeMs, directory.maxLifetime);
   // A copy under the next second reference must not race this message.
-  const former = directory.institutions.get(attempt.institution)?.formerReferences?.[0];
-  const change = former && attempt.judgedAt < former.until ? former.until + referencePauseMs : end;
+  const former = formerInForce(directory.institutions.get(attempt.institution) ?? {}, attempt.judgedAt);
+  const change = former ? former.until + referencePauseMs : end;
   return Math.min(end, deadline ?? end, change);
 }
 

@@ -29,6 +29,13 @@ interface References {
   readonly formerReferences?: readonly FormerReference[] | undefined;
 }
 
+/**
+ * Returns the former reference that is still in force at this time, ms. A shard cannot refuse a change that arrives
+ * just before the last one takes effect, so two may be waiting for their end, and the older is in force.
+ */
+export const formerInForce = ({ formerReferences }: References, time: number): FormerReference | undefined =>
+  formerReferences?.findLast(({ until }) => time < until);
+
 /** Returns a bank's former references once a block of this time has announced the next. Times are in ms. */
 export function formerReferencesAfter(
   { secondReference: name = "TxId", formerReferences }: References,

@@ -177,24 +177,47 @@ test("a shard that hears of a change late makes it late too", async () => {
   expect(former).toEqual({ name: "TxId", until: expect.toSatisfy((until) => until > time + dayMs) });
 }, 30_000);
 
+/** Pays at the hub under a new reference, and moves to a shard that has only now heard of it. Returns a copy of that. */
+async function payAndMove(name: SecondReference) {
+  await it.startOver({ shards: { north: ["QSWDSESSXXX"] } });
+  const time = (await change(name)) + 60_000;
+  for (const chain of [it.swarm, it.swarm.chain("north")]) await chain.pass(time);
+  await it.restart({}, undefined, () => time);
+  const today = { ...payment, date: utcDayOf(time) };
+  expect(await said(it.post(fresh({ payments: [today] })))).toBe("200 ACSC");
+  for (const step of ["begin", "finish"] as const) await it.swarm.move(step, "QSWADEFFXXX", "north");
+  await it.allCaughtUp();
+  return (date = today.date) => fresh({ messageId: "COPY", payments: [{ ...today, date, uetr: undefined }] });
+}
+
 test.each([
   ["none", "422 CH21"],
   ["EndToEndId", "422 DU03"],
 ] as const)(
   "a payment under `%s` is not paid again at a next home that still has the former reference",
   async (name, refusal) => {
-    await it.startOver({ shards: { north: ["QSWDSESSXXX"] } });
-    const time = (await change(name)) + 60_000;
-    for (const chain of [it.swarm, it.swarm.chain("north")]) await chain.pass(time);
-    await it.restart({}, undefined, () => time);
-    const today = { ...payment, date: utcDayOf(time) };
-    expect(await said(it.post(fresh({ payments: [today] })))).toBe("200 ACSC");
-    for (const step of ["begin", "finish"] as const) await it.swarm.move(step, "QSWADEFFXXX", "north");
-    await it.allCaughtUp();
-    expect(await said(it.post(fresh({ messageId: "COPY", payments: [{ ...today, uetr: undefined }] })))).toBe(refusal);
+    const copyOn = await payAndMove(name);
+    expect(await said(it.post(copyOn()))).toBe(refusal);
   },
   30_000,
 );
+
+test("nor is it if the change takes effect there during the lookups", async () => {
+  const copyOn = await payAndMove("none");
+  const north = it.swarm.chain("north");
+  const { until } = north.validator.services.directory().institutions[0]!.formerReferences![0]!;
+  let now = until - 1;
+  for (const chain of [it.swarm, north]) await chain.pass(now);
+  await it.restart({}, undefined, () => now);
+  await it.allCaughtUp();
+  north.scriptAll({
+    findPayments() {
+      now = until;
+      return undefined;
+    },
+  });
+  expect([await said(it.post(copyOn(utcDayOf(until)))), now]).toEqual(["422 CH21", until]);
+}, 30_000);
 
 test("a shard that hears of a second change just before the first takes effect keeps to the first", async () => {
   await it.startOver({ shards: { north: ["QSWADEFFXXX"] } });

@@ -170,9 +170,9 @@ export class BankHistory {
     ]);
   }
 
-  /** Returns the second references that the bank's remembered payments may have had before a change, in any home. */
-  earlierReferences(): readonly SecondReference[] {
-    return earlierReferencesOf(this.view, this.chain.now());
+  /** See `earlierReferencesOf`. A home that is unavailable now is left out, and `findHiddenCopies` then has no answer. */
+  earlierReferences(time: number): readonly SecondReference[] {
+    return earlierReferencesOf(this.view, time);
   }
 
   private hasClosed({ lastDate }: DocumentIdentity): boolean {

@@ -118,8 +118,9 @@ async function refuseHidden(
   verdicts: Promise<readonly Verdict[] | undefined>,
 ): Promise<CheckedFile | FileResult> {
   const { client, history, transfer } = attempt;
+  // During the lookups a change may take effect, or a former home may fall silent, so this is read before them.
+  const former = history.earlierReferences(attempt.judgedAt);
   const judged = await refuseSettled(attempt, file, await verdicts);
-  const former = history.earlierReferences();
   if (judged.kind !== "checked" || former.length === 0 || transfer.type.followsUp) return judged;
   // Its original may have been paid with only a UETR, and then nothing would recognise this copy.
   function check(payment: Payment): Payment | Finding {

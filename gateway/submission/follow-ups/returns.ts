@@ -16,7 +16,7 @@ import { withFields } from "../../search/scan.ts";
 import type { SubmissionAttempt } from "../attempt.ts";
 import type { CheckedFile, PaymentCheck } from "../refuse-payments.ts";
 import { refusePayments } from "../refuse-payments.ts";
-import { declineFile, type FileResult } from "../submission-results.ts";
+import { declinePending, type FileResult } from "../submission-results.ts";
 import { judgeReturn, type Return, type ReturnVerdict } from "./return-rules.ts";
 import {
   CONTRADICTION,
@@ -133,10 +133,12 @@ export async function judgeReturns(
   const verdicts = valid.payments.map(judge);
 
   // Neither a rejection nor a payment would be true of it while the other one waits.
-  if (repeatsPending !== undefined) {
-    const description = `nothing was executed: transaction ${repeatsPending + 1} repeats a return that is pending`;
-    return declineFile(options.now(), messageId, { reason: "PENDING", description });
-  }
+  if (repeatsPending !== undefined)
+    return declinePending(
+      options.now(),
+      messageId,
+      `transaction ${repeatsPending + 1} repeats a return that is pending`,
+    );
   const check: PaymentCheck = ({ index }, at) => {
     const verdict = verdicts[at]!;
     return "code" in verdict ? { ...verdict, element: pathOf(transfer, index, verdict.element) } : verdict;

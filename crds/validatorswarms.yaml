@@ -2653,13 +2653,6 @@ spec:
                         - NodePort
                         - LoadBalancer
                       default: ClusterIP
-                    port:
-                      description: "Port on which members connect to each other. Default: `7100`."
-                      type: integer
-                      default: 7100
-                      format: int32
-                      minimum: 1024
-                      maximum: 65535
                     annotations:
                       description: Annotations of the Service.
                       type: object
@@ -2667,6 +2660,38 @@ spec:
                       additionalProperties:
                         type: string
                         maxLength: 16384
+                    loadBalancerSourceRanges:
+                      description: "Networks from which the load balancer accepts connections, if its provider supports that. Only with LoadBalancer. Default: every address."
+                      type: array
+                      minItems: 1
+                      maxItems: 128
+                      items:
+                        type: string
+                        maxLength: 43
+                        x-kubernetes-validations:
+                          - rule: self.matches('^[0-9a-f.:]+[/][0-9]+$') && isCIDR(self) && cidr(self) == cidr(self).masked()
+                            message: Must be the first address of a network with its prefix length, such as 192.0.2.0/24 or 2001:db8::/32.
+                      x-kubernetes-list-type: set
+                    loadBalancerClass:
+                      description: "Which controller provides the load balancer. Only with LoadBalancer. An existing load balancer keeps its class until you delete its Service. Default: the cluster's own."
+                      type: string
+                      maxLength: 253
+                      x-kubernetes-validations:
+                        - rule: self.matches('^([a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*[/])?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
+                          message: Must be the name of a class, such as service.k8s.aws/nlb.
+                    externalTrafficPolicy:
+                      description: "Local: only nodes with a pod of the Service take connections from outside, and the pod sees the client's address. Not with ClusterIP. Default: Cluster."
+                      type: string
+                      enum:
+                        - Cluster
+                        - Local
+                    port:
+                      description: "Port on which members connect to each other. Default: `7100`."
+                      type: integer
+                      default: 7100
+                      format: int32
+                      minimum: 1024
+                      maximum: 65535
                     announce:
                       description: "Addresses that are published on the chain. Default: those of the seats' load balancers."
                       type: array
@@ -2707,6 +2732,16 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - seat
+                  x-kubernetes-validations:
+                    - rule: "!has(self.loadBalancerSourceRanges) || self.?type.orValue('') == 'LoadBalancer'"
+                      message: Only a load balancer has this. Set type to LoadBalancer, or remove it.
+                      fieldPath: .loadBalancerSourceRanges
+                    - rule: "!has(self.loadBalancerClass) || self.?type.orValue('') == 'LoadBalancer'"
+                      message: Only a load balancer has this. Set type to LoadBalancer, or remove it.
+                      fieldPath: .loadBalancerClass
+                    - rule: "!has(self.externalTrafficPolicy) || self.?type.orValue('ClusterIP') != 'ClusterIP'"
+                      message: A ClusterIP Service gets no traffic from outside. Set type to LoadBalancer or NodePort, or remove it.
+                      fieldPath: .externalTrafficPolicy
                 gateway:
                   description: ISO 20022 gateways, which run as a Deployment without volumes.
                   type: object
@@ -2763,6 +2798,7 @@ spec:
                     service:
                       description: How clients reach the gateways.
                       type: object
+                      default: {}
                       properties:
                         type:
                           description: "Type of the gateways' Service. Default: `ClusterIP`."
@@ -2778,6 +2814,41 @@ spec:
                           additionalProperties:
                             type: string
                             maxLength: 16384
+                        loadBalancerSourceRanges:
+                          description: "Networks from which the load balancer accepts connections, if its provider supports that. Only with LoadBalancer. Default: every address."
+                          type: array
+                          minItems: 1
+                          maxItems: 128
+                          items:
+                            type: string
+                            maxLength: 43
+                            x-kubernetes-validations:
+                              - rule: self.matches('^[0-9a-f.:]+[/][0-9]+$') && isCIDR(self) && cidr(self) == cidr(self).masked()
+                                message: Must be the first address of a network with its prefix length, such as 192.0.2.0/24 or 2001:db8::/32.
+                          x-kubernetes-list-type: set
+                        loadBalancerClass:
+                          description: "Which controller provides the load balancer. Only with LoadBalancer. An existing load balancer keeps its class until you delete its Service. Default: the cluster's own."
+                          type: string
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches('^([a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*[/])?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
+                              message: Must be the name of a class, such as service.k8s.aws/nlb.
+                        externalTrafficPolicy:
+                          description: "Local: only nodes with a pod of the Service take connections from outside, and the pod sees the client's address. Not with ClusterIP. Default: Cluster."
+                          type: string
+                          enum:
+                            - Cluster
+                            - Local
+                      x-kubernetes-validations:
+                        - rule: "!has(self.loadBalancerSourceRanges) || self.?type.orValue('') == 'LoadBalancer'"
+                          message: Only a load balancer has this. Set type to LoadBalancer, or remove it.
+                          fieldPath: .loadBalancerSourceRanges
+                        - rule: "!has(self.loadBalancerClass) || self.?type.orValue('') == 'LoadBalancer'"
+                          message: Only a load balancer has this. Set type to LoadBalancer, or remove it.
+                          fieldPath: .loadBalancerClass
+                        - rule: "!has(self.externalTrafficPolicy) || self.?type.orValue('ClusterIP') != 'ClusterIP'"
+                          message: A ClusterIP Service gets no traffic from outside. Set type to LoadBalancer or NodePort, or remove it.
+                          fieldPath: .externalTrafficPolicy
                     institutions:
                       description: "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm governance propose`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone, screening or a webhook."
                       type: array

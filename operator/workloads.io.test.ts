@@ -211,6 +211,14 @@ test("every container requests CPU and memory, and is restricted", () => {
   for (const pod of allPods()) expectRequestsAndRestrictions(pod);
 });
 
+test("every program that serves is restarted when it freezes", () => {
+  for (const pod of allPods().filter((each) => componentOf(each) !== "checkpoint")) {
+    const { livenessProbe, ports } = Object(mainContainer(pod));
+    expect(livenessProbe?.httpGet.path, titleOf(pod)).toBe("/healthz");
+    expect(ports, titleOf(pod)).toContainEqual(expect.objectContaining({ name: livenessProbe.httpGet.port }));
+  }
+});
+
 test("no signal opens a debugger in any pod", () => {
   for (const pod of allPods())
     expect(arrayAt(mainContainer(pod), "command"), titleOf(pod)).toContain("--disable-sigusr1");

@@ -4,7 +4,7 @@ import { compareQuantities } from "../api/cel/quantities.ts";
 /**
  * Whether an object contains every desired field. Ignores fields added by other managers, and the API server's
  * normalization: it drops empty strings, lists and objects, writes a resource of `1000m` as `1`, and replaces lone
- * surrogates.
+ * surrogates. It cannot see a field that is no longer desired, so compare owned objects with `isApplied`.
  */
 export function contains(actual: unknown, desired: unknown): boolean {
   if (Array.isArray(desired)) {
@@ -17,11 +17,15 @@ export function contains(actual: unknown, desired: unknown): boolean {
     return sameValue(actual, desired) || (desired === "" && actual === undefined);
   if (typeof (actual ?? {}) !== "object") return false;
   const there: Record<string, unknown> = { ...(actual ?? {}) };
-  return Object.entries(desired).every(
-    ([key, value]) =>
-      value === undefined || (quantityFields.has(key) ? hasQuantities(there[key], value) : contains(there[key], value)),
-  );
+  return Object.entries(desired).every(([key, value]) => {
+    if (value === undefined) return true;
+    if (quantityFields.has(key)) return hasQuantities(there[key], value);
+    return atomicFields.has(key) ? sameJson(there[key], value) : contains(there[key], value);
+  });
 }
+
+/** Fields that Kubernetes treats as one value, and gives no defaults. Whoever adds to one changes whom it selects. */
+const atomicFields: ReadonlySet<string> = new Set(["selector", "podSelector", "ingress"]);
 
 /** Fields of Kubernetes types that hold quantities by resource. */
 const quantityFields: ReadonlySet<string> = new Set(["requests", "limits"]);

@@ -1,27 +1,34 @@
 /** Applies archivers, and removes those that the spec no longer has. Their data stays. */
 
-import { configMaps, deployments, persistentVolumeClaims, services } from "../kube/kinds.ts";
-import { idOf, type Kind, type KubeObject } from "../kube/object-types-and-accessors.ts";
-import { archiverObjects, type FollowerInput, zonesWithoutStore } from "../objects/archiver.ts";
-import { type Component, componentOf } from "../objects/names.ts";
+import { deployments, persistentVolumeClaims } from "../kube/kinds.ts";
+import { idOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
+import { archiverObjects, certificateOfArchiver, type FollowerInput, zonesWithoutStore } from "../objects/archiver.ts";
+import type { WantedObject } from "../objects/extension.ts";
+import type { Component } from "../objects/names.ts";
 import { withErasuresOfHub } from "../observe/hub-and-shards.ts";
 import { readDirectory } from "../sites/records.ts";
-import { contains } from "./compare.ts";
 import type { ApplyContext } from "./context.ts";
 import { type EnsureResult, ensured } from "./ensure-result.ts";
-import { trackWrite } from "./pending-write-expectations.ts";
-import { removeObject } from "./remove-object.ts";
+import { ensureOwned, removeUnwanted } from "./owned-objects.ts";
 import { withRunningTemplate } from "./running-template.ts";
 import { resizeStoreVolume } from "./volume-lifecycle.ts";
 
 type Chain = Omit<FollowerInput, "swarm" | "spec">;
 
-export async function ensureArchivers(context: ApplyContext, chain: Chain): Promise<EnsureResult> {
+/** `withdraw` removes a certificate by the name of its Secret. */
+export async function ensureArchivers(
+  context: ApplyContext,
+  chain: Chain,
+  withdraw?: (secret: string) => Promise<EnsureResult> | undefined,
+): Promise<EnsureResult> {
   const { swarm, spec, platform, objects } = context;
   if (!spec.archive || chain.genesis === "") return ensured;
   const archive = withErasuresOfHub(objects, swarm, spec.archive);
   const input = { swarm, spec, archive, ...chain, directory: readDirectory(swarm, objects) };
-  const result = await ensureComponent(context, "archiver", archiverObjects(input, platform));
+  // The operator lists no Secrets, so only its Deployment leads to the certificate of a former archiver.
+  const withdrawCertificate = async ({ kind, metadata }: StoredObject) =>
+    (kind === deployments.kind && withdraw?.(certificateOfArchiver(metadata.name))) || ensured;
+  const result = await ensureComponent(context, "archiver", archiverObjects(input, platform), withdrawCertificate);
   const [zone] = zonesWithoutStore(spec);
   if (result.kind !== "ensured" || zone === undefined) return result;
   return {
@@ -30,35 +37,22 @@ export async function ensureArchivers(context: ApplyContext, chain: Chain): Prom
   };
 }
 
-/** Applies these objects, and removes the component's others. */
+/** Applies these objects, and removes the component's others, each after `beforeRemoval` has succeeded. */
 export async function ensureComponent(
   context: ApplyContext,
   component: Component,
-  wanted: readonly { readonly kind: Kind; readonly object: KubeObject }[],
+  wanted: readonly WantedObject[],
+  beforeRemoval?: (object: StoredObject) => Promise<EnsureResult>,
 ): Promise<EnsureResult> {
-  const { swarm, platform, objects, writer, writes } = context;
+  const { swarm, platform, objects } = context;
   const origin = { operator: platform.image, owner: swarm };
   const results: EnsureResult[] = [];
   for (const { kind, object: built } of wanted) {
     const known = objects.get(kind, idOf(built));
     const object = withRunningTemplate(known, built, origin);
-    if (known && kind === persistentVolumeClaims) {
-      results.push(await resizeStoreVolume(context, known, object));
-      continue;
-    }
-    if (known && contains(known, object)) continue;
-    results.push(
-      trackWrite(writes, idOf(swarm), kind, await writer.apply(kind, object, { force: known !== undefined })),
-    );
+    const isVolume = known && kind === persistentVolumeClaims;
+    results.push(await (isVolume ? resizeStoreVolume(context, known, object) : ensureOwned(context, { kind, object })));
   }
-  const names = new Set(wanted.map(({ object }) => object.metadata.name));
-  for (const kind of [deployments, configMaps, services])
-    for (const found of objects.childrenOf(kind, idOf(swarm)))
-      if (
-        componentOf(found) === component &&
-        !names.has(found.metadata.name) &&
-        found.metadata.deletionTimestamp === undefined
-      )
-        results.push(await removeObject(context, kind, found));
+  results.push(await removeUnwanted(context, [component], wanted, beforeRemoval));
   return results.find(({ kind }) => kind !== "ensured") ?? ensured;
 }

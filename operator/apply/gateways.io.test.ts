@@ -148,16 +148,17 @@ test("without netting the writer goes, and its volume stays until the swarm's re
   expect(volumes().filter((each) => each.metadata.deletionTimestamp === undefined)).toEqual([]);
 });
 
-test("an edited ConfigMap is restored, and a conflict on another object blocks nothing else", async () => {
+test("edits by hand are reverted, except the number of gateways", async () => {
+  await ensure();
   const { objects } = fixture.server;
   const config = { resource: "/v1/configmaps", namespace, name };
   const written = objects.get(config).body["data"];
   objects.merge(config, { data: { "config.json": "{}" } }, "kubectl-edit");
   objects.merge({ resource: "/v1/services", namespace, name }, { spec: { type: "ExternalName" } }, "kubectl-edit");
-  expect(await ensure(undefined, true)).toMatchObject({
-    kind: "refused",
-    message: expect.stringContaining("conflict"),
-  });
+  const edited = { replicas: 9, strategy: { rollingUpdate: { maxSurge: 5 } } };
+  objects.merge({ resource: "apps/v1/deployments", namespace, name }, { spec: edited }, "kubectl-edit");
+  expect(await ensure()).toEqual({ kind: "ensured" });
   expect(objects.get(config).body["data"]).toEqual(written);
-  expect(replicas()).toBe(0);
+  expect(find(services)?.["spec"]).toMatchObject({ type: given.gateway.service.type });
+  expect(find(deployments)?.["spec"]).toMatchObject({ replicas: 9, strategy: { rollingUpdate: { maxSurge: 1 } } });
 });

@@ -3,31 +3,22 @@
  * reconcile.
  */
 
-import { configMaps, deployments, pods, statefulSets } from "../kube/kinds.ts";
-import {
-  idOf,
-  isRecord,
-  type Kind,
-  type KubeObject,
-  objectId,
-  type StoredObject,
-} from "../kube/object-types-and-accessors.ts";
-import type { WriteResult } from "../kube/writer.ts";
+import { deployments, pods } from "../kube/kinds.ts";
+import { idOf, isRecord, type Kind, type KubeObject, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import {
   type GatewayInput,
+  gatewayComponents,
   gatewayObjects,
   gatewayPods,
   ungranted,
   unpushed,
-  unwantedObjects,
 } from "../objects/gateway.ts";
 import type { GatewayRevisions } from "../plan/blue-green/gateways.ts";
 import { readDirectory } from "../sites/records.ts";
 import { contains } from "./compare.ts";
 import type { ApplyContext } from "./context.ts";
 import { combineResults, type EnsureResult, ensured } from "./ensure-result.ts";
-import { trackWrite } from "./pending-write-expectations.ts";
-import { removeObject } from "./remove-object.ts";
+import { applyOwned, ensureOwned, removeUnwanted, trackApply } from "./owned-objects.ts";
 import { presentNameOf, resolveRevision } from "./revisions.ts";
 import { withRunningTemplate } from "./running-template.ts";
 
@@ -55,15 +46,10 @@ export async function ensureGateways(context: GatewayContext): Promise<EnsureRes
   let refused = describeLeftOut(input);
   for (const { kind, object } of wanted) {
     const result = await ensureObject(context, kind, object);
-    // A conflicting edit of one object does not block updates to the others.
+    // A refusal for one object does not block updates to the others.
     refused = combineResults([refused, result]);
   }
-  for (const { kind, name } of unwantedObjects(input)) {
-    const found = objects.get(kind, objectId(swarm.metadata.namespace, name));
-    const isOwn = found?.metadata.ownerReferences?.some(({ uid }) => uid === swarm.metadata.uid);
-    if (!found || !isOwn || found.metadata.deletionTimestamp !== undefined) continue;
-    refused = combineResults([refused, await removeObject(context, kind, found)]);
-  }
+  refused = combineResults([refused, await removeUnwanted(context, gatewayComponents, wanted)]);
   for (const object of gatewayPods(input, platform, objects.childrenOf(pods, id))) {
     if (contains(objects.get(pods, idOf(object)), object)) continue;
     // The pod may be gone by now, and then needs nothing.
@@ -93,23 +79,22 @@ function describeLeftOut(input: GatewayInput): EnsureResult {
 const scaledByOthers = new WeakSet<StoredObject>();
 
 async function ensureObject(context: GatewayContext, kind: Kind, built: KubeObject): Promise<EnsureResult> {
-  const { swarm, spec, platform, objects, writer, writes } = context;
+  const { swarm, spec, platform, objects, writer } = context;
   const known = objects.get(kind, idOf(built));
   const nameOf = (revision: string) => presentNameOf(context, revision);
   const object = withRunningTemplate(known, built, { operator: platform.image, owner: swarm, nameOf });
   const possible = known ? withClaimsOf(known, object) : object;
-  // The ConfigMap and the netting writer are the operator's alone: two writers would keep two journals. Hibernation
-  // overrides any external scaler.
-  const isOwn = kind === configMaps || kind === statefulSets;
-  const force = isOwn ? known !== undefined : kind === deployments && spec.hibernate;
-  const wanted = known && !force && scaledByOthers.has(known) ? withoutReplicas(possible) : possible;
-  if (known && contains(known, wanted)) return ensured;
-  let result = await writer.apply(kind, wanted, { force });
-  if (isScaledByOthers(result)) {
-    if (known) scaledByOthers.add(known);
-    result = await writer.apply(kind, withoutReplicas(wanted));
-  }
-  return trackWrite(writes, idOf(swarm), kind, result);
+  const wanted = { kind, object: possible };
+  // Only gateways may be scaled by others: two netting writers would keep two journals. Hibernation overrides that.
+  if (!known || kind !== deployments || spec.hibernate) return ensureOwned(context, wanted);
+  const unscaled = { kind, object: withoutReplicas(possible) };
+  if (scaledByOthers.has(known)) return ensureOwned(context, unscaled);
+  const result = await applyOwned(writer, wanted, known, { force: false });
+  if (result.kind !== "conflict" || result.conflict.kind !== "fields") return trackApply(context, wanted, result);
+  // An autoscaler or `kubectl scale` owns the replicas until it releases the field.
+  if (!result.conflict.fields.some(({ field }) => field === ".spec.replicas")) return ensureOwned(context, wanted);
+  scaledByOthers.add(known);
+  return ensureOwned(context, unscaled);
 }
 
 /**
@@ -121,15 +106,6 @@ function withClaimsOf(known: StoredObject, object: KubeObject): KubeObject {
   const spec = object["spec"];
   if (!isRecord(was) || !isRecord(spec) || was["volumeClaimTemplates"] === undefined) return object;
   return { ...object, spec: { ...spec, volumeClaimTemplates: was["volumeClaimTemplates"] } };
-}
-
-/** Whether an autoscaler or `kubectl scale` owns the replicas field. It keeps ownership until it releases the field. */
-function isScaledByOthers(result: WriteResult): boolean {
-  return (
-    result.kind === "conflict" &&
-    result.conflict.kind === "fields" &&
-    result.conflict.fields.every(({ field }) => field === ".spec.replicas")
-  );
 }
 
 function withoutReplicas({ spec, ...rest }: KubeObject): KubeObject {

@@ -1,8 +1,16 @@
 /**
- * Brings a change of `spec.inheritedMetadata` to the objects that exist. Many are written only once, such as volumes
- * and the genesis, and a StatefulSet's templates of claims cannot change.
+ * Brings a change of `spec.inheritedMetadata` to the objects that are not applied in every reconcile. Many are written
+ * only once, such as volumes and the genesis, and a StatefulSet's templates of claims cannot change.
  */
-import { childKinds, extensionKinds, pods, swarmCheckpoints, validatorSwarms } from "../kube/kinds.ts";
+import {
+  configMaps,
+  extensionKinds,
+  persistentVolumeClaims,
+  podDisruptionBudgets,
+  pods,
+  swarmCheckpoints,
+  validatorSwarms,
+} from "../kube/kinds.ts";
 import { idOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import { userMetadataPatch } from "../objects/metadata.ts";
 import { swarmOf } from "../objects/names.ts";
@@ -11,13 +19,13 @@ import { type EnsureResult, ensured } from "./ensure-result.ts";
 import { trackWrite } from "./pending-write-expectations.ts";
 
 /**
- * Call it before the objects are applied: an apply replaces the list of inherited names, but does not remove what a
+ * Call it before the plan's actions: their applies replace the list of inherited names, but do not remove what a
  * patch has added. A refusal for one object does not stop the rest.
  */
 export async function ensureInheritedMetadata({ swarm, objects, writer, writes }: ApplyContext): Promise<EnsureResult> {
   const id = idOf(swarm);
   let refused: EnsureResult = ensured;
-  for (const kind of [...childKinds, swarmCheckpoints])
+  for (const kind of [pods, persistentVolumeClaims, configMaps, podDisruptionBudgets, swarmCheckpoints])
     for (const object of objects.childrenOf(kind, id)) {
       // People create checkpoints too.
       if (swarmOf(object) === undefined || object.metadata.deletionTimestamp !== undefined) continue;

@@ -4,14 +4,14 @@
  */
 import type { ValidatorSwarmStatus } from "../api/validator-swarm.ts";
 import { networkPolicies, services } from "../kube/kinds.ts";
-import { idOf, type Kind, type KubeObject } from "../kube/object-types-and-accessors.ts";
+import { idOf } from "../kube/object-types-and-accessors.ts";
 import { seatLabel } from "../objects/names.ts";
 import { networkPolicyObject } from "../objects/network-policy.ts";
-import { seatServiceObject } from "../objects/service.ts";
-import { contains } from "./compare.ts";
+import { seatServiceObject, serviceObject } from "../objects/service.ts";
+import { servicesOf } from "../plan/bootstrap.ts";
 import type { ApplyContext } from "./context.ts";
-import { type EnsureResult, ensured } from "./ensure-result.ts";
-import { trackWrite } from "./pending-write-expectations.ts";
+import { combineResults, type EnsureResult, ensured } from "./ensure-result.ts";
+import { ensureOwned } from "./owned-objects.ts";
 import { removeObject } from "./remove-object.ts";
 
 export interface ExposureContext extends ApplyContext {
@@ -27,15 +27,19 @@ export async function ensureNetworkPolicy(context: ApplyContext): Promise<Ensure
   const { swarm, spec, platform } = context;
   // On the devnet everything listens on the loopback address only.
   if (platform.operatorNamespace === undefined) return ensured;
-  return ensureObject(context, networkPolicies, networkPolicyObject(swarm, spec, platform.operatorNamespace));
+  const object = networkPolicyObject(swarm, spec, platform.operatorNamespace);
+  return ensureOwned(context, { kind: networkPolicies, object });
 }
 
-async function ensureObject(context: ApplyContext, kind: Kind, object: KubeObject): Promise<EnsureResult> {
-  const { swarm, objects, writer, writes } = context;
-  if (contains(objects.get(kind, idOf(object)), object)) return ensured;
-  const result = trackWrite(writes, idOf(swarm), kind, await writer.apply(kind, object));
-  if (result.kind !== "refused") return result;
-  return { kind: "refused", message: `${kind.kind} ${object.metadata.name}: ${result.message}` };
+/** Keeps the Services of all validators as they were asked for. The planner decides when they exist. */
+export async function maintainSwarmServices(context: ApplyContext): Promise<EnsureResult> {
+  const { swarm, spec, objects } = context;
+  const results: EnsureResult[] = [];
+  for (const { service, role } of servicesOf(swarm.metadata.name)) {
+    const object = serviceObject(swarm, spec, service, role);
+    if (objects.get(services, idOf(object))) results.push(await ensureOwned(context, { kind: services, object }));
+  }
+  return combineResults(results);
 }
 
 /**
@@ -49,7 +53,8 @@ export async function ensureSeatServices(context: ExposureContext): Promise<Ensu
   for (const { name: seat, identity, generation } of exposed) {
     // While a seat has no holder, its Service stays as it is.
     if (identity === "") continue;
-    const result = await ensureObject(context, services, seatServiceObject(swarm, spec, { seat, generation }));
+    const object = seatServiceObject(swarm, spec, { seat, generation });
+    const result = await ensureOwned(context, { kind: services, object });
     if (result.kind === "failed") return result;
     if (result.kind === "refused") refused = result;
   }

@@ -26,6 +26,7 @@ import type { CallResult, Validators } from "../observe/validator-client-interfa
 import type { Action } from "../plan/actions.ts";
 import type { Budget, IdentityLabels } from "../plan/observed-state-types.ts";
 import { chooseGenesis, type GenesisContext } from "./genesis.ts";
+import { applyOwned } from "./owned-objects.ts";
 import { buildConfiguration } from "./validator-config.ts";
 
 export interface PerformContext extends GenesisContext {
@@ -79,8 +80,10 @@ export async function performAction(action: Action, context: PerformContext): Pr
       return write(validatorSwarms, writer.setFinalizer(validatorSwarms, swarm, swarmFinalizer, true));
     case "remove-finalizer":
       return write(validatorSwarms, writer.setFinalizer(validatorSwarms, swarm, swarmFinalizer, false));
-    case "create-service":
-      return apply(services, serviceObject(swarm, spec, action.service, action.role));
+    case "create-service": {
+      const object = serviceObject(swarm, spec, action.service, action.role);
+      return write(services, applyOwned(writer, { kind: services, object }, undefined));
+    }
     case "delete-service":
       return remove(services, action.service, {});
 
@@ -107,7 +110,7 @@ export async function performAction(action: Action, context: PerformContext): Pr
       const { revision, place, restart } = action;
       const config = buildConfiguration(context, identity, revision, place.region);
       if (config.kind === "refused") return config;
-      const configured = await write(configMaps, applyOwn(context, configMaps, config.object));
+      const configured = await write(configMaps, forceIfCached(context, configMaps, config.object));
       if (configured.kind !== "done") return configured;
       const input = { swarm, spec: config.spec, identity, revision, place, restart };
       return create(pods, podObject(input, platform));
@@ -185,7 +188,7 @@ export async function performAction(action: Action, context: PerformContext): Pr
  * Applies an object that only the operator should write. If it is cached, it is the operator's own and the apply is
  * forced: a conflict would block this and every later action forever.
  */
-const applyOwn = ({ objects, writer }: PerformContext, kind: Kind, object: KubeObject) =>
+const forceIfCached = ({ objects, writer }: PerformContext, kind: Kind, object: KubeObject) =>
   writer.apply(kind, object, { force: objects.get(kind, idOf(object)) !== undefined });
 
 /**
@@ -195,7 +198,7 @@ const applyOwn = ({ objects, writer }: PerformContext, kind: Kind, object: KubeO
 async function applyBudget(context: PerformContext, budget: Budget): Promise<WriteResult> {
   const { swarm, objects, writer } = context;
   const apply = (version: string) =>
-    applyOwn(context, podDisruptionBudgets, budgetObject(swarm, { ...budget, version }));
+    forceIfCached(context, podDisruptionBudgets, budgetObject(swarm, { ...budget, version }));
   const known = objects.get(podDisruptionBudgets, idOf(budgetObject(swarm, budget)));
   const spec = known?.["spec"];
   if (!known || !isRecord(spec) || spec["maxUnavailable"] === undefined) return apply(budget.version);

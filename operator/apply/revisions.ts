@@ -8,9 +8,9 @@ import { idOf, objectId } from "../kube/object-types-and-accessors.ts";
 import { genesisName, imageAnnotation, revisionAnnotation, revisionName } from "../objects/names.ts";
 import { readRevision, retainedImage, revisionObject } from "../objects/state-config-maps.ts";
 import { revisionAliases, revisionOf, specOfRevision } from "../plan/rollout/revision.ts";
-import { contains } from "./compare.ts";
 import type { ApplyContext } from "./context.ts";
 import { type EnsureResult, ensured } from "./ensure-result.ts";
+import { ensureOwned } from "./owned-objects.ts";
 import { trackWrite } from "./pending-write-expectations.ts";
 import { removeObject } from "./remove-object.ts";
 
@@ -18,12 +18,9 @@ import { removeObject } from "./remove-object.ts";
  * Records the present spec before a status names its revision or a pod is made from it; the spec may change at any
  * moment after that.
  */
-export async function recordRevision({ swarm, spec, objects, writer, writes }: ApplyContext): Promise<EnsureResult> {
-  const record = revisionObject(swarm, spec);
-  const known = objects.get(configMaps, idOf(record));
+export function recordRevision(context: ApplyContext): Promise<EnsureResult> {
   // A record that an earlier swarm of this name owns would be deleted with that swarm, so this swarm takes it over.
-  if (known && contains(known, record)) return ensured;
-  return trackWrite(writes, idOf(swarm), configMaps, await writer.apply(configMaps, record));
+  return ensureOwned(context, { kind: configMaps, object: revisionObject(context.swarm, context.spec) });
 }
 
 /** Records the seats' image where a swarm that is applied again on retained volumes finds it. */

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
-import { revisionAnnotation, swarmLabels, templateAnnotation } from "../objects/names.ts";
+import { revisionAnnotation, swarmLabels } from "../objects/names.ts";
 import { withRunningTemplate } from "./running-template.ts";
 
 const first = { operator: "operator:1", generation: 1, spec: {}, image: "swarm:1", revision: "a", argument: "old" };
@@ -13,7 +13,7 @@ function argumentsAfter(...steps: readonly Step[]): readonly string[] {
   return [{}, ...steps].map((step) => {
     state = { ...state, ...step };
     const { image, revision, argument } = state;
-    const annotations = { [templateAnnotation]: `${image} ${argument}`, [revisionAnnotation]: revision };
+    const annotations = { [revisionAnnotation]: revision };
     const containers = [{ name: "gateway", image, args: [argument] }];
     const template = { metadata: { labels: swarmLabels("s", "gateway") }, spec: { containers } };
     const wanted = {

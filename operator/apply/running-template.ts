@@ -6,7 +6,7 @@ import { hash } from "node:crypto";
 import { isRecord, type KubeObject, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import { mainContainer } from "../objects/containers.ts";
 import { annotated } from "../objects/metadata.ts";
-import { revisionAnnotation, templateAnnotation, templateOriginAnnotation } from "../objects/names.ts";
+import { revisionAnnotation, templateOriginAnnotation } from "../objects/names.ts";
 
 export interface TemplateOrigin {
   /** Image of the operator. */
@@ -24,18 +24,20 @@ export function withRunningTemplate(
   origin: TemplateOrigin,
 ): KubeObject {
   const { spec } = wanted;
-  if (annotationOf(wanted, templateAnnotation) === undefined || !isRecord(spec)) return wanted;
+  if (templateOf(wanted) === undefined || !isRecord(spec)) return wanted;
   const isKept = known !== undefined && mayKeep(known, wanted, origin);
-  const text = [origin.operator, ...versionOf(origin), isKept ? "kept" : "built"].join(" ");
+  const text = [origin.operator, ...versionOf(origin), isKept ? "kept" : "built", digestOf(templateOf(wanted))].join(
+    " ",
+  );
   const metadata = annotated(wanted.metadata, { [templateOriginAnnotation]: text });
   return { ...wanted, metadata, spec: isKept ? { ...spec, template: templateOf(known) } : spec };
 }
 
 function mayKeep(known: StoredObject, wanted: KubeObject, origin: TemplateOrigin): boolean {
   const isSame = (read: (object: KubeObject) => string | undefined) => read(known) === read(wanted);
-  const [operator, generation, digest, state] = annotationOf(known, templateOriginAnnotation)?.split(" ") ?? [];
-  // The digest is of what this operator would have built, also where it kept another template.
-  if (operator === origin.operator) return state === "kept" && isSame((each) => annotationOf(each, templateAnnotation));
+  const [operator, generation, digest, state, built] = annotationOf(known, templateOriginAnnotation)?.split(" ") ?? [];
+  // The last digest is of what this operator would have built, also where it kept another template.
+  if (operator === origin.operator) return state === "kept" && built === digestOf(templateOf(wanted));
   // Only the operator may have changed since the template was last applied.
   const { nameOf = (revision) => revision } = origin;
   const [presentGeneration, presentDigest] = versionOf(origin);
@@ -52,8 +54,10 @@ function mayKeep(known: StoredObject, wanted: KubeObject, origin: TemplateOrigin
  */
 function versionOf({ owner: { metadata, spec } }: TemplateOrigin): readonly [generation: string, digest: string] {
   const { paused: _, ...rest } = Object(spec);
-  return [`${metadata.generation}`, hash("sha256", JSON.stringify(rest)).slice(0, 16)];
+  return [`${metadata.generation}`, digestOf(rest)];
 }
+
+const digestOf = (value: unknown) => hash("sha256", JSON.stringify(value)).slice(0, 16);
 
 const annotationOf = ({ metadata }: KubeObject, name: string) => metadata.annotations?.[name];
 

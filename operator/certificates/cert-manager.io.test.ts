@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { statusError } from "../../devnet/api-server/responses.ts";
 import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
 import { readQuickstart, storedSwarm } from "../api/testing/quickstart.ts";
+import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { systemClock } from "../kube/clock.ts";
 import { idOf, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import { createFixture, type Fixture } from "../kube/testing/fixture.ts";
@@ -21,12 +22,12 @@ beforeEach(async () => {
 });
 afterEach(() => fixture[Symbol.asyncDispose]());
 
-function ensure(of: StoredObject = swarm) {
+function ensure(of: StoredObject = swarm, wanted: ValidatorSwarmSpec = spec) {
   const { api, stop } = fixture;
   const secret = { namespace, name: "authority" };
   const certificates = createCertificates({ api, clock: systemClock, signal: stop.signal, secret });
   const writer = createWriter({ api, fieldManager: "operator", signal: stop.signal });
-  return { certificates, result: certificates.ensure(of, spec, writer) };
+  return { certificates, result: certificates.ensure(of, wanted, writer) };
 }
 
 function createOperatorSecret(ca: string, cert: string, key: string): void {
@@ -91,10 +92,18 @@ test("requests all certificates, including the operator's, from the spec's issue
   expect(certificates.credentials(idOf(swarm))).toEqual(files);
   expect(certificates.credentials("bank/another")).toEqual({});
   // Existing Certificates are not written again, and the operator creates no authority of its own.
-  expect(fixture.server.requests.slice(before).map(({ verb }) => verb)).toEqual(Array(6).fill("get"));
+  expect(fixture.server.requests.slice(before).map(({ verb }) => verb)).toEqual(Array(10).fill("get"));
   expect(fixture.server.objects.list("/v1/secrets", namespace).map((each) => textAt(each["metadata"], "name"))).toEqual(
     [own],
   );
+});
+
+test("Certificates go with the issuer, except one that a person has made", async () => {
+  await ensure().result;
+  const theirs = { resource, namespace, name: "quickstart-export-tls" };
+  fixture.server.objects.merge(theirs, { metadata: { labels: null } }, "kubectl-edit");
+  expect(await ensure(swarm, readQuickstart().spec).result).toEqual({ kind: "ensured" });
+  expect(fixture.server.objects.list(resource, namespace)).toMatchObject([{ metadata: { name: theirs.name } }]);
 });
 
 test("a malformed issued certificate is rejected", async () => {

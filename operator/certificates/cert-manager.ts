@@ -5,14 +5,14 @@
 import { createSecureContext } from "node:tls";
 import type { TlsPems } from "../../lib/service/tls-files.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import { contains } from "../apply/compare.ts";
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
+import { applyOwned } from "../apply/owned-objects.ts";
 import type { ApiClient } from "../kube/api-client.ts";
 import { certificates, secrets } from "../kube/kinds.ts";
 import { type KubeObject, pathOf, readObject, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import type { Writer } from "../kube/writer.ts";
-import { ownedMetadata, userMetadata, userMetadataPatch } from "../objects/metadata.ts";
-import { operatorSubject, operatorTlsSecret, swarmLabels, swarmOf } from "../objects/names.ts";
+import { ownedMetadata, userMetadata } from "../objects/metadata.ts";
+import { operatorSubject, operatorTlsSecret, swarmLabels } from "../objects/names.ts";
 
 /** A Secret with a certificate, and the certificate's subject and names. */
 export interface DesiredCertificate {
@@ -47,9 +47,7 @@ export async function ensureCertificates(
     const object = certificateObject(swarm, issuer, each);
     const found = await get(pathOf(certificates, namespace, each.secret));
     const known = found.kind === "ok" ? readObject(certificates, found.body) : undefined;
-    if (known && contains(known, object) && !userMetadataPatch(swarm, known)) continue;
-    // Force the apply to revert external edits to the operator's own Certificate.
-    const result = await writer.apply(certificates, object, { force: known !== undefined && swarmOf(known) === name });
+    const result = await applyOwned(writer, { kind: certificates, object }, known);
     if (result.kind === "unavailable") return withoutCredentials({ kind: "failed", retryAfterMs: result.retryAfterMs });
     if (result.kind === "gone")
       outcome = refused(`spec.tls.issuerRef needs cert-manager, and it is not installed here: ${result.message}`);
@@ -84,13 +82,16 @@ function certificateObject(
   { secret, subject, names }: DesiredCertificate,
 ): KubeObject {
   const [, commonName = "", unit, organization] = /^CN=([^,]+)(?:,OU=([^,]+))?(?:,O=(.+))?$/.exec(subject) ?? [];
+  const labels = swarmLabels(swarm.metadata.name, "validator");
+  const inherited = userMetadata(swarm);
   return {
     apiVersion: "cert-manager.io/v1",
     kind: "Certificate",
-    metadata: ownedMetadata(swarm, secret, swarmLabels(swarm.metadata.name, "validator")),
+    metadata: ownedMetadata(swarm, secret, labels),
     spec: {
       secretName: secret,
-      secretTemplate: userMetadata(swarm),
+      // By these labels the operator knows that it may replace or remove the Secret once the spec has no issuer.
+      secretTemplate: { ...inherited, labels: { ...inherited.labels, ...labels } },
       issuerRef: { ...issuerRef },
       commonName,
       ...(organization === undefined

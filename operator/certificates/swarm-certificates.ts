@@ -7,12 +7,13 @@
 import { X509Certificate } from "node:crypto";
 import type { TlsPems } from "../../lib/service/tls-files.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
+import { combineResults, type EnsureResult, ensured } from "../apply/ensure-result.ts";
 import type { ApiClient } from "../kube/api-client.ts";
 import type { Clock } from "../kube/clock.ts";
-import { secrets } from "../kube/kinds.ts";
+import { certificates, secrets } from "../kube/kinds.ts";
 import {
   idOf,
+  type Kind,
   type KubeObject,
   type ObjectId,
   pathOf,
@@ -32,6 +33,7 @@ import {
   gatewayName,
   operatorApp,
   operatorSubject,
+  operatorTlsSecret,
   peersService,
   swarmLabels,
   swarmOf,
@@ -45,6 +47,8 @@ import { type DesiredCertificate, ensureCertificates } from "./cert-manager.ts";
 export interface Certificates {
   /** Ensures that the swarm has certificates that are not about to expire. Rarely calls the API. */
   readonly ensure: (swarm: StoredObject, spec: ValidatorSwarmSpec, writer: Writer) => Promise<EnsureResult>;
+  /** Removes a certificate that the spec no longer needs, by the name of its Secret. What others have made stays. */
+  readonly withdraw: (swarm: StoredObject, secret: string, writer: Writer) => Promise<EnsureResult>;
   readonly forget: (swarm: ObjectId) => void;
   /** The operator's client credentials for a swarm's validators; empty until the first certificate was issued. */
   readonly credentials: (swarm: ObjectId) => ReturnType<Credentials>;
@@ -109,15 +113,19 @@ export function createCertificates(options: CertificateOptions): Certificates {
       const isOwnGood = issuerRef !== undefined || files !== undefined || (own && !needsRenewal(own.cert, now));
       if (before?.uid === uid && before.request === request && now < before.until && isOwnGood) return ensured;
 
+      const relabelled = issuerRef ? await relabelSecrets(options, swarm, wanted, writer) : ensured;
+      if (relabelled.kind === "failed") return relabelled;
       const { own: client, outcome } = issuerRef
         ? await ensureCertificates({ api, signal, writer }, swarm, issuerRef, wanted)
         : { own: undefined, outcome: await issueAll(wanted, { swarm, validMs, now }, writer) };
       if (client) issued.set(id, client);
       else if (!issuerRef) issued.delete(id);
       if (outcome.kind !== "ensured") return outcome;
+      if (relabelled.kind !== "ensured") return relabelled;
       lastChecks.set(id, { uid, request, until: now + recheckIntervalMs });
       return ensured;
     },
+    withdraw,
     forget(swarm) {
       lastChecks.delete(swarm);
       issued.delete(swarm);
@@ -125,16 +133,31 @@ export function createCertificates(options: CertificateOptions): Certificates {
     credentials: (swarm) => issued.get(swarm) ?? files?.() ?? own ?? {},
   };
 
-  /** Issues certificates with the operator's own authority; does nothing when an external one is in use. */
+  async function withdraw(swarm: StoredObject, secret: string, writer: Writer): Promise<EnsureResult> {
+    // The Certificate goes first, because cert-manager would issue its Secret again.
+    const result = await removeOwn(options, { swarm, kind: certificates, name: secret }, writer);
+    return result.kind === "ensured" ? removeOwn(options, { swarm, kind: secrets, name: secret }, writer) : result;
+  }
+
+  /** Removes what an earlier `tls.issuerRef` has left. cert-manager would overwrite the Secrets again and again. */
+  async function leaveIssuer(swarm: StoredObject, wanted: readonly DesiredCertificate[], writer: Writer) {
+    const results = [await withdraw(swarm, operatorTlsSecret(swarm.metadata.name), writer)];
+    for (const { secret } of wanted)
+      results.push(await removeOwn(options, { swarm, kind: certificates, name: secret }, writer));
+    return combineResults(results);
+  }
+
+  /** Issues certificates with the operator's own authority; issues nothing when an external one is in use. */
   async function issueAll(
     wanted: readonly DesiredCertificate[],
     common: Pick<SecretRequest, "swarm" | "validMs" | "now">,
     writer: Writer,
   ): Promise<EnsureResult> {
-    if (files) return ensured;
+    const left = await leaveIssuer(common.swarm, wanted, writer);
+    if (files || left.kind === "failed") return left;
     const issuer = await ensureAuthority();
     if (typeof issuer === "string") return { kind: "refused", message: issuer };
-    const results: EnsureResult[] = [];
+    const results: EnsureResult[] = [left];
     for (const each of wanted) results.push(await ensureSecret(options, { ...common, ...each, issuer }, writer));
     return results.find(({ kind }) => kind !== "ensured") ?? ensured;
   }
@@ -174,14 +197,58 @@ async function ensureSecret(
     const certificate = Buffer.from(textAt(secretFound["data"], "tls.crt"), "base64").toString("utf8");
     // A Secret that a person or another controller created is theirs to renew.
     if (swarmOf(secretFound) !== name) return ensured;
-    const metadata = userMetadataPatch(swarm, secretFound);
-    const patched = metadata ? resultOf(await writer.merge(secrets, secretFound, { metadata })) : ensured;
+    const patched = await relabel(swarm, secretFound, writer);
     if (isUpToDate(certificate, request)) return patched;
   }
   // RFC 4514 writes the most specific part first, certificates store it last.
   const issued = await issuer.issue({ subject: subject.split(",").reverse().join(","), names, validMs });
   // After a restore the backup tool owns the Secret's fields, which would block every renewal.
   return resultOf(await writer.apply(secrets, secretObject(request, issued), { force: secretFound !== undefined }));
+}
+
+interface OwnName {
+  readonly swarm: StoredObject;
+  readonly kind: Kind;
+  readonly name: string;
+}
+
+/** Reads an object of a kind that the operator does not watch, and acts on it if it has the swarm's labels. */
+async function withOwn(
+  { api, signal }: CertificateOptions,
+  { swarm, kind, name }: OwnName,
+  act: (object: StoredObject) => Promise<EnsureResult>,
+): Promise<EnsureResult> {
+  const path = pathOf(kind, swarm.metadata.namespace ?? "default", name);
+  const found = await api.request({ method: "GET", path, signal, deadlineMs });
+  // Without cert-manager, or without the right to read them, the operator has made no Certificates.
+  if (found.kind === "failed")
+    return [403, 404].includes(found.failure.status) ? ensured : { kind: "failed", retryAfterMs: 1_000 };
+  const object = readObject(kind, found.body);
+  return object && swarmOf(object) === swarm.metadata.name ? act(object) : ensured;
+}
+
+const removeOwn = (options: CertificateOptions, own: OwnName, writer: Writer) =>
+  withOwn(options, own, async ({ metadata }) => {
+    const removed = await writer.remove(own.kind, metadata);
+    return removed.kind === "applied" || removed.kind === "gone" ? ensured : resultOf(removed);
+  });
+
+async function relabel(swarm: StoredObject, secret: StoredObject, writer: Writer): Promise<EnsureResult> {
+  const metadata = userMetadataPatch(swarm, secret);
+  return metadata ? resultOf(await writer.merge(secrets, secret, { metadata })) : ensured;
+}
+
+/** cert-manager removes only the labels that it has set itself, not those from the time before the issuer. */
+async function relabelSecrets(
+  options: CertificateOptions,
+  swarm: StoredObject,
+  wanted: readonly DesiredCertificate[],
+  writer: Writer,
+): Promise<EnsureResult> {
+  const results: EnsureResult[] = [];
+  for (const { secret: name } of wanted)
+    results.push(await withOwn(options, { swarm, kind: secrets, name }, (secret) => relabel(swarm, secret, writer)));
+  return combineResults(results);
 }
 
 function resultOf(result: WriteResult): EnsureResult {

@@ -6,9 +6,10 @@
 import { trustAnchorFile } from "../../client/trusted-chain.ts";
 import type { Progress } from "../api/progress.ts";
 import type { ValidatorSwarmStatus } from "../api/status.ts";
-import { contains, sameJson } from "../apply/compare.ts";
+import { sameJson } from "../apply/compare.ts";
 import type { ApplyContext } from "../apply/context.ts";
 import { combineResults, type EnsureResult, ensured } from "../apply/ensure-result.ts";
+import { applyOwned } from "../apply/owned-objects.ts";
 import { trackWrite } from "../apply/pending-write-expectations.ts";
 import { removeObject } from "../apply/remove-object.ts";
 import type { EventRecorder } from "../kube/event-recorder.ts";
@@ -137,7 +138,7 @@ export async function reconcileCheckpoints(context: CheckpointsContext): Promise
   async function start(action: StartAction): Promise<EnsureResult> {
     for (const { kind, object } of buildRunObjects(context, action)) {
       const known = objects.get(kind, idOf(object));
-      if (known && contains(known, object)) continue;
+      if (known && kind === pods) continue;
       const result =
         kind === pods
           ? await create(kind, object)
@@ -222,7 +223,7 @@ async function applyRunObject(
   object: KubeObject,
   known?: StoredObject,
 ): Promise<WriteResult> {
-  if (!known || kind !== persistentVolumeClaims) return writer.apply(kind, object, { force: true });
+  if (!known || kind !== persistentVolumeClaims) return applyOwned(writer, { kind, object }, known, { force: true });
   const { requested } = readClaim(object);
   if (readClaim(known).requested >= requested) return { kind: "unchanged", object: known };
   const storage = formatSize(requested);

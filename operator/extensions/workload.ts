@@ -1,7 +1,7 @@
 /** Writes and removes the objects of one extension, and never touches those of another. */
 import { failed, inProgress, type Progress } from "../api/progress.ts";
-import { contains } from "../apply/compare.ts";
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
+import { applyOwned, isApplied } from "../apply/owned-objects.ts";
 import { type Expectations, trackWrite } from "../apply/pending-write-expectations.ts";
 import { resizeStoreVolume } from "../apply/volume-lifecycle.ts";
 import type { Run } from "../kube/controller-runtime.ts";
@@ -41,7 +41,7 @@ export async function applyWorkload(
     const known = run.objects.get(kind, idOf(object));
     const foreign = known && whyForeign(owner, known, object);
     if (foreign) return { kind: "known", obstacle: foreign };
-    if (known && contains(known, object) && hasSameController(known, object)) continue;
+    if (known && kind !== persistentVolumeClaims && isApplied(known, object)) continue;
     if (known && kind === persistentVolumeClaims) {
       const fitted = hold ? ensured : await fitClaim(context, swarm, known, object);
       if (fitted.kind === "failed") return { kind: "unknown" };
@@ -55,7 +55,7 @@ export async function applyWorkload(
     }
     // The caches have only the operator's objects, and an apply would take over any other of this name.
     const failure = known ? undefined : await run.writer.tryCreate(kind, object);
-    const result = failure ?? (await run.writer.apply(kind, object, { force: true }));
+    const result = failure ?? (await applyOwned(run.writer, { kind, object }, known, { force: true }));
     if (result.kind === "unavailable") return { kind: "unknown" };
     if ("message" in result) {
       if (!known) return { kind: "known", obstacle: refusalOf(object, result) };

@@ -10,6 +10,7 @@ import type { Kind, KubeObject, StoredObject } from "../kube/object-types-and-ac
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import { auditPlacements } from "./audit-placement.ts";
 import { buildStoreVolume, destinationConfig } from "./checkpoint-job-pod.ts";
+import { probesAfterStart } from "./liveness-probe.ts";
 import { ownedMetadata } from "./metadata.ts";
 import {
   claimMount,
@@ -128,6 +129,9 @@ export const archiverCertificates = (swarm: string, namespace: string, spec: Val
     subject: archiveSubject(swarm, namespace, instance.name),
     names: [`${hostnameOf(instance)}.${archiveName(swarm)}.${namespace}.svc`],
   }));
+
+/** Returns the Secret with the certificate of the archiver that runs as this Deployment. */
+export const certificateOfArchiver = (deployment: string) => `${deployment}-tls`;
 
 /** Returns `archives` of a gateway's configuration. */
 export const archiveEndpoints = (swarm: StoredObject, spec: ValidatorSwarmSpec, platform: Platform) =>
@@ -295,6 +299,7 @@ function archiverDeployment(input: ArchiverInput, instance: Instance, platform: 
         timeoutSeconds: 5,
         failureThreshold: 6,
       },
+      ...probesAfterStart("health"),
     },
     requests: defaultRequests(spec).archiver,
     mounts: mountsOf(input, instance, startup.tls && archiveTlsSecret(name, instance.name)),

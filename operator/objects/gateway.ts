@@ -13,7 +13,8 @@ import { type Kind, type KubeObject, type StoredObject, textAt } from "../kube/o
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import { archiveEndpoints } from "./archiver.ts";
 import { gatewayZones, servedInstitutions, zonePlacement } from "./gateway-placement.ts";
-import { annotated, ownedMetadata, withAnnotationNames } from "./metadata.ts";
+import { probesAfterStart } from "./liveness-probe.ts";
+import { ownedMetadata, withGivenAnnotations } from "./metadata.ts";
 import {
   configMount,
   mountPath,
@@ -38,6 +39,7 @@ import {
 import { writerAddress, writerService, writerSet } from "./netting/writer.ts";
 import type { Platform } from "./platform-interface.ts";
 import { keyExchangeEnv, mallocEnv, tracingEnv } from "./pod.ts";
+import { reachabilityOf } from "./service.ts";
 import { type ClientInput, validatorsOf } from "./validator-list.ts";
 import { buildDeployment, type Mounts, type Workload } from "./workload.ts";
 
@@ -56,11 +58,12 @@ export interface GatewayRelease {
   readonly spec: ValidatorSwarmSpec;
 }
 
-const components = ["gateway", "green-gateway", "netting-writer"] as const;
+/** The components that run the gateway program. */
+export const gatewayComponents = ["gateway", "green-gateway", "netting-writer"] as const;
 
 /** The differences between gateways that take payments, the one that is being proven, and the netting writer. */
 interface Role {
-  readonly component: (typeof components)[number];
+  readonly component: (typeof gatewayComponents)[number];
   /** Name of its StatefulSet or Deployment. */
   readonly name: string;
   /** Name of its configuration file in the ConfigMap that all share. */
@@ -123,18 +126,6 @@ export function gatewayObjects(input: GatewayInput, platform: Platform): readonl
 }
 
 /**
- * Returns the objects that an earlier spec or rollout may have had, and that are not wanted now. The writer's volume is
- * not among them: it may have the only copy of netted payments.
- */
-export function unwantedObjects({ swarm, spec, green }: GatewayInput): readonly { kind: Kind; name: string }[] {
-  const { name } = swarm.metadata;
-  return [
-    ...(green ? [] : [{ kind: deployments, name: greenGatewayName(name) }]),
-    ...(spec.gateway.netting ? [] : [services, statefulSets].map((kind) => ({ kind, name: writerName(name) }))),
-  ];
-}
-
-/**
  * Annotates the gateways' pods with the digest of their configuration. A kubelet updates a changed ConfigMap in a pod
  * up to two minutes late, but at once when the pod itself changes; seats change hands faster than two minutes.
  */
@@ -145,7 +136,7 @@ export function gatewayPods(
 ): readonly KubeObject[] {
   const { data } = buildConfigMap(input, platform);
   const config = digestOf(data);
-  const own = components.map((component) => Object.entries(swarmLabels(input.swarm.metadata.name, component)));
+  const own = gatewayComponents.map((component) => Object.entries(swarmLabels(input.swarm.metadata.name, component)));
   return found
     .filter(
       ({ metadata: { labels, deletionTimestamp } }) =>
@@ -265,9 +256,9 @@ function buildService(input: GatewayInput, platform: Platform): KubeObject {
   const { name } = swarm.metadata;
   const ports = platform.gatewayPorts(gatewayName(name), spec.gateway);
   return buildManifest("Service", {
-    metadata: annotated(gatewayMetadata(swarm), withAnnotationNames(spec.gateway.service.annotations)),
+    metadata: withGivenAnnotations(gatewayMetadata(swarm), spec.gateway.service.annotations),
     spec: {
-      type: spec.gateway.service.type,
+      ...reachabilityOf(spec.gateway.service),
       selector: swarmLabels(name, "gateway"),
       ports: [
         { name: "clients", port: ports.clients, targetPort: "clients" },
@@ -369,6 +360,7 @@ function workloadOf(
       ports: Object.entries(ports).map(([name, containerPort]) => ({ name, containerPort })),
       // With the default timeout of 1 s, overload would take all gateways out of the Service at once.
       readinessProbe: { httpGet: { path: "/readyz", port: "metrics" }, periodSeconds: 1, timeoutSeconds: 5 },
+      ...probesAfterStart("metrics"),
       // Gives load balancers time to stop sending clients here before the process ends.
       ...(component === "gateway" && { lifecycle: { preStop: { sleep: { seconds: 5 } } } }),
     },

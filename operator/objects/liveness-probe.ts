@@ -10,3 +10,12 @@ export const livenessProbe = (port: string) => ({
   timeoutSeconds: 15,
   failureThreshold: 4,
 });
+
+/**
+ * Returns the probes of a program that listens only once it has started, which may take long: it replays a journal, or
+ * waits for a key's device. It gets an hour for that, and the liveness probe begins afterwards.
+ */
+export const probesAfterStart = (port: string) => ({
+  startupProbe: { httpGet: { path: "/healthz", port }, periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 3_600 },
+  livenessProbe: livenessProbe(port),
+});

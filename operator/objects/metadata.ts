@@ -41,11 +41,9 @@ export const annotated = (metadata: ObjectMeta, annotations: Values): ObjectMeta
 export const askedClassRecord = (storageClass: string | undefined): Values =>
   storageClass === undefined ? {} : { [storageClassAnnotation]: storageClass };
 
-/** Adds the list of names, so that an object with an annotation that the spec has dropped is seen to differ. */
-export function withAnnotationNames(given: Values): Values {
-  const annotations = unreserved(given);
-  return { ...annotations, [givenNamesAnnotations.annotations]: namesIn(annotations) };
-}
+/** Adds the annotations that the spec gives to this object alone. */
+export const withGivenAnnotations = (metadata: ObjectMeta, given: Values): ObjectMeta =>
+  annotated(metadata, unreserved(given));
 
 /**
  * Returns all that users add to an object. Further annotations list the names, so that a later reconcile can tell what
@@ -76,6 +74,19 @@ export function userMetadataPatch(swarm: StoredObject, object: KubeObject, given
     const dropped = [...earlier, ...lists].filter((name) => name in present && !(name in wanted[field]));
     const changed = Object.entries(wanted[field]).filter(([name, value]) => present[name] !== value);
     return Object.fromEntries([...dropped.map((name) => [name, null] as const), ...changed]);
+  };
+  const labels = patchOf("labels", []);
+  const annotations = patchOf("annotations", Object.values(inheritedNamesAnnotations));
+  return isEmpty(labels) && isEmpty(annotations) ? undefined : { labels, annotations };
+}
+
+/** Returns the merge patch of `metadata` that removes what `known` has inherited and `wanted` lacks; or undefined. */
+export function droppedMetadataPatch(known: KubeObject, wanted: KubeObject) {
+  const patchOf = (field: Field, lists: readonly string[]) => {
+    const dropped = [...listed(known, inheritedNamesAnnotations[field]), ...lists].filter(
+      (name) => known.metadata[field]?.[name] !== undefined && wanted.metadata[field]?.[name] === undefined,
+    );
+    return Object.fromEntries(dropped.map((name) => [name, null]));
   };
   const labels = patchOf("labels", []);
   const annotations = patchOf("annotations", Object.values(inheritedNamesAnnotations));

@@ -62,16 +62,16 @@ export const configAnnotation = qualified("config");
 /** On gateways' pods: digest of `spec.gateway.institutions` and of the archivers' names. */
 export const institutionsAnnotation = qualified("institutions");
 
-/** On Services and pods: names of the labels and annotations that the spec gave to them alone. */
+/** On pods: names of the labels and annotations that the spec gave to them alone. */
 export const givenNamesAnnotations = { labels: qualified("labels"), annotations: qualified("annotations") } as const;
 /** On every object: names of those that it has from `spec.inheritedMetadata`. */
 export const inheritedNamesAnnotations = {
   labels: qualified("inherited-labels"),
   annotations: qualified("inherited-annotations"),
 } as const;
-/** On Deployments and StatefulSets: digest of their pod template. */
-export const templateAnnotation = qualified("template");
-/** Beside it: which operator last applied the template, and from what (`../apply/running-template.ts`). */
+/** On objects that follow the spec: digest of all that was last applied (`../apply/owned-objects.ts`). */
+export const appliedAnnotation = qualified("applied");
+/** On Deployments and StatefulSets: which operator last applied the template, and from what (`../apply/running-template.ts`). */
 export const templateOriginAnnotation = qualified("template-origin");
 /** On pods: the container that `kubectl logs` and `kubectl exec` choose. */
 export const defaultContainerAnnotation = "kubectl.kubernetes.io/default-container";

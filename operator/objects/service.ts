@@ -3,12 +3,19 @@
  * tools, and one per exposed seat for other sites.
  */
 
+import type { ServiceSettings } from "../api/spec/service.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import type { IdentityLabels } from "../plan/observed-state-types.ts";
-import { annotated, ownedMetadata, withAnnotationNames } from "./metadata.ts";
+import { ownedMetadata, withGivenAnnotations } from "./metadata.ts";
 import { identityLabels, seatLabel, swarmLabels } from "./names.ts";
+
+/** Returns the fields of a Service's spec that say how clients outside the cluster reach it. */
+export function reachabilityOf(settings: ServiceSettings) {
+  const { type, loadBalancerClass, loadBalancerSourceRanges, externalTrafficPolicy } = settings;
+  return { type, loadBalancerClass, loadBalancerSourceRanges, externalTrafficPolicy };
+}
 
 export function serviceObject(
   swarm: StoredObject,
@@ -41,12 +48,12 @@ export function seatServiceObject(
 ): KubeObject {
   const { name } = swarm.metadata;
   return buildManifest("Service", {
-    metadata: annotated(
+    metadata: withGivenAnnotations(
       ownedMetadata(swarm, seat, { ...swarmLabels(name, "validator"), [seatLabel]: seat }),
-      withAnnotationNames(exposure.annotations),
+      exposure.annotations,
     ),
     spec: {
-      type: exposure.type,
+      ...reachabilityOf(exposure),
       selector: identityLabels(name, { seat, generation }),
       // Members have to find each other before they can become ready.
       publishNotReadyAddresses: true,

@@ -2,7 +2,6 @@
  * Builds every pod that the operator runs, alone or in a Deployment or StatefulSet. A component describes its program;
  * the user's pod template, the inherited metadata, default requests and the restrictions are added here.
  */
-import { hash } from "node:crypto";
 import type { V1Container, V1DeploymentSpec, V1PodSpec, V1StatefulSetSpec } from "@kubernetes/client-node";
 import { commandOf } from "../../lib/service/node-command.ts";
 import { type Requests, withDefaultRequests } from "../api/capacity.ts";
@@ -11,13 +10,7 @@ import type { KubeObject, ObjectMeta, StoredObject } from "../kube/object-types-
 import { buildManifest, type Manifest } from "../kube/typed-manifest-builder.ts";
 import { annotated, askedClassRecord, ownedMetadata, userMetadata } from "./metadata.ts";
 import { workingDir } from "./mounts.ts";
-import {
-  type Component,
-  containerOfComponent,
-  defaultContainerAnnotation,
-  swarmLabels,
-  templateAnnotation,
-} from "./names.ts";
+import { type Component, containerOfComponent, defaultContainerAnnotation, swarmLabels } from "./names.ts";
 import { combinePlacements, type Placement } from "./placement.ts";
 import { type PodAccess, restrictedContainer, restrictedPod } from "./pod-security-context.ts";
 
@@ -103,14 +96,11 @@ const labelsOf = ({ swarm, component, labels }: Workload): Values => ({
 const metadataOf = (workload: Workload) =>
   ownedMetadata(workload.swarm, workload.name, labelsOf(workload), workload.owner);
 
-/** An object is applied when it lacks something, so only the digest shows that the template has lost a field. */
 function controllerOf(workload: Workload, annotations: Values) {
-  const template = buildPodTemplate(workload);
-  const digest = hash("sha256", JSON.stringify(template)).slice(0, 16);
   return {
-    metadata: annotated(metadataOf(workload), { ...annotations, [templateAnnotation]: digest }),
+    metadata: annotated(metadataOf(workload), annotations),
     selector: { matchLabels: labelsOf(workload) },
-    template,
+    template: buildPodTemplate(workload),
   };
 }
 

@@ -1,11 +1,11 @@
 /** Applies the parts of the spec that need no plan. A refusal becomes an Event and stops nothing else. */
 
-import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
+import { combineResults, type EnsureResult, ensured } from "../apply/ensure-result.ts";
 import { ensureArchivers } from "../apply/followers.ts";
 import { ensureGateways } from "../apply/gateways.ts";
 import { updateRunningPods } from "../apply/in-place-pod-updates.ts";
 import { ensureInheritedMetadata } from "../apply/inherited-metadata.ts";
-import { ensureSeatServices } from "../apply/networking.ts";
+import { ensureSeatServices, maintainSwarmServices } from "../apply/networking.ts";
 import { pruneRevisions, recordImage } from "../apply/revisions.ts";
 import { resizeVolumes } from "../apply/volume-lifecycle.ts";
 import { reconcileCheckpoints } from "../checkpoints/reconcile.ts";
@@ -35,7 +35,8 @@ export async function ensureResources(
   const { voting, reachable } = identitiesOf(status);
   const isCurrent = showsNewestEpoch(status);
   // A site's card needs the seats' addresses before there is a chain.
-  const exposed = isCurrent ? await ensureSeatServices({ ...shared, seats: status.seats }) : ensured;
+  const ofSeats = isCurrent ? await ensureSeatServices({ ...shared, seats: status.seats }) : ensured;
+  const exposed = combineResults([ofSeats, await maintainSwarmServices(shared)]);
   refused.addResult(exposed, "ExposureRefused", "EnsureExposure");
   if (!genesis) return exposed;
   const isRecorded = unrecorded === undefined || !Object.values(observed.planned.gateways).includes(unrecorded);
@@ -51,7 +52,8 @@ export async function ensureResources(
   const restored = await reconcileRestore({ ...shared, ...observed.restoreInput });
   const identities = snapshot.volumes.map(({ name }) => name).sort();
   const chain = { genesis: new TextDecoder().decode(genesis), anchor: startingAnchor(context), identities };
-  const archivers = await ensureArchivers(settled, chain);
+  const withdraw = (secret: string) => context.options.certificates?.withdraw(shared.swarm, secret, shared.writer);
+  const archivers = await ensureArchivers(settled, chain, withdraw);
   const relayer = isCurrent || spec.hibernate ? await ensureRelayer(context.run, shared, reachable) : ensured;
   refused.addResult(relayer, "RelayerRefused", "EnsureRelayer");
   refused.addResult(archivers, "ArchiveRefused", "EnsureArchivers");

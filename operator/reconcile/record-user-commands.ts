@@ -1,4 +1,5 @@
 /** Has validators record user commands and their authors in their audit trails. */
+import { applyOwned } from "../apply/owned-objects.ts";
 import type { Expectations } from "../apply/pending-write-expectations.ts";
 import { runningExtensions } from "../extensions/admission.ts";
 import type { Run } from "../kube/controller-runtime.ts";
@@ -48,9 +49,8 @@ export async function auditUserCommands({ options, run, object, writes }: AuditC
   }
   const present = commands.flatMap(({ kind }) => (audited.has(kind) ? [[kind, String(audited.get(kind))]] : []));
   if (present.length === 0) return;
-  const written = await writer.apply(configMaps, auditedCommandsObject(object, Object.fromEntries(present)), {
-    force: true,
-  });
+  const wanted = { kind: configMaps, object: auditedCommandsObject(object, Object.fromEntries(present)) };
+  const written = await applyOwned(writer, wanted, record, { force: true });
   if (written.kind === "applied" || written.kind === "unchanged") writes.expectWrite(id, configMaps, written.object);
 }
 

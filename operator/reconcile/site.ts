@@ -1,12 +1,11 @@
 /** The steps of a reconcile that concern other sites: this site's addresses, its card, and the record of all sites. */
-import { contains } from "../apply/compare.ts";
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
 import { cardInputOf } from "../apply/genesis.ts";
-import { trackWrite } from "../apply/pending-write-expectations.ts";
+import { ensureOwned } from "../apply/owned-objects.ts";
 import type { PerformContext } from "../apply/perform-action.ts";
 import { siteAuthorities, siteSubjects } from "../certificates/site-identity.ts";
 import { configMaps, services } from "../kube/kinds.ts";
-import { idOf, type KubeObject } from "../kube/object-types-and-accessors.ts";
+import type { KubeObject } from "../kube/object-types-and-accessors.ts";
 import { seatEndpoints } from "../objects/seat-endpoints.ts";
 import type { Observed } from "../observe/build-swarm-snapshot.ts";
 import type { Snapshot } from "../plan/observed-state-types.ts";
@@ -64,7 +63,5 @@ export async function publishDirectory(context: ReconcileContext, { swarm, direc
     await write(context, directoryRecord.build(context.object, proven));
 }
 
-async function write({ run, writes }: ReconcileContext, record: KubeObject): Promise<EnsureResult> {
-  if (contains(run.objects.get(configMaps, idOf(record)), record)) return ensured;
-  return trackWrite(writes, run.id, configMaps, await run.writer.apply(configMaps, record, { force: true }));
-}
+const write = ({ run: { objects, writer }, object: swarm, writes }: ReconcileContext, record: KubeObject) =>
+  ensureOwned({ swarm, objects, writer, writes }, { kind: configMaps, object: record });

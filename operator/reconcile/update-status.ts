@@ -2,15 +2,15 @@
 
 import { inProgress, progressIn } from "../api/progress.ts";
 import type { GovernanceStatus, ValidatorSwarmStatus } from "../api/status.ts";
-import { contains } from "../apply/compare.ts";
 import type { EnsureResult } from "../apply/ensure-result.ts";
+import { applyOwned } from "../apply/owned-objects.ts";
 import { explanationWithRefusals, statusWithRefusals } from "../apply/rejected-request-tracker.ts";
 import { replaceProgress } from "../apply/replace-progress.ts";
 import { createStatusWriter, type Finding } from "../apply/status-writer.ts";
 import { withCheckpoints } from "../checkpoints/reconcile.ts";
 import { withRestoreObstacle } from "../checkpoints/restore.ts";
 import { configMaps } from "../kube/kinds.ts";
-import { idOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
+import { idOf, type KubeObject, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
 import { withLinks } from "../links/status.ts";
 import { releaseOf } from "../objects/image-release.ts";
@@ -113,9 +113,11 @@ async function writeExplanation(
   refused: readonly Finding[],
 ): Promise<void> {
   const explanation = explanationObject(object, explanationWithRefusals(explanationOf(planned), refused));
-  const known = run.objects.get(configMaps, idOf(explanation));
-  if (!known || !contains(known, explanation)) await run.writer.apply(configMaps, explanation, { force: true });
+  await publish(run, explanation);
 }
+
+const publish = ({ writer, objects }: ReconcileContext["run"], object: KubeObject) =>
+  applyOwned(writer, { kind: configMaps, object }, objects.get(configMaps, idOf(object)), { force: true });
 
 /** Reports the outcome of a governance transaction as an Event. */
 function recordGovernanceEvent(
@@ -194,6 +196,5 @@ async function publishAnchor(context: ReconcileContext, isSite: boolean): Promis
   const { options, run, object } = context;
   const proven = options.validators.anchor(run.id);
   // An invitation needs the anchor and the sites of one epoch.
-  if (supersedes(proven, publishedAnchor(context), isSite))
-    await run.writer.apply(configMaps, anchorObject(object, proven), { force: true });
+  if (supersedes(proven, publishedAnchor(context), isSite)) await publish(run, anchorObject(object, proven));
 }

@@ -71,7 +71,13 @@ export function startModelKubelet(api: ApiClient, signal: AbortSignal): { readon
     if (numberAt(known, "observedGeneration") === observedGeneration && numberAt(known, "replicas") === replicas)
       return;
     const availableReplicas = lacksImage(Object(object["spec"]).template.spec) ? 0 : replicas;
-    const status = { observedGeneration, replicas, updatedReplicas: replicas, availableReplicas };
+    const status = {
+      observedGeneration,
+      replicas,
+      updatedReplicas: replicas,
+      readyReplicas: availableReplicas,
+      availableReplicas,
+    };
     patch(kind, object, { status }, "status");
   };
   const workloads = [deployments, statefulSets].map((kind) => watch(kind, replicated(kind)));

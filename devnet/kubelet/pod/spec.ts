@@ -55,6 +55,7 @@ const container = z.object({
   /** Path of the termination message; it is found only below a mount. */
   terminationMessagePath: path.optional(),
   readinessProbe: probe.optional(),
+  startupProbe: probe.optional(),
   livenessProbe: probe.optional(),
 });
 

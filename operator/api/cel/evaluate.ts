@@ -3,8 +3,10 @@
  * operator. The library is not Kubernetes' own, so this file adds the functions of Kubernetes that our rules use, and
  * the suite `kubernetes` checks that a real server gives the same answers.
  */
+import { isDeepStrictEqual } from "node:util";
 import { Environment } from "@marcbachmann/cel-js";
 import { memoize } from "../../../lib/memoize.ts";
+import { type Network, parseNetwork } from "./networks.ts";
 import { compareQuantities, toMillionths } from "./quantities.ts";
 
 /** The type `Quantity` of the Kubernetes CEL library. */
@@ -12,6 +14,14 @@ class Quantity {
   readonly text: string;
   constructor(text: string) {
     this.text = text;
+  }
+}
+
+/** The type `CIDR` of that library. */
+class Cidr {
+  readonly network: Network;
+  constructor(network: Network) {
+    this.network = network;
   }
 }
 
@@ -33,6 +43,18 @@ const environment = new Environment({
   .registerFunction("string.replace(string, string): string", (text: string, old: string, given: string) =>
     text.replaceAll(old, given),
   )
+  .registerType("CIDR", { fields: {}, ctor: Cidr })
+  .registerFunction("isCIDR(string): bool", (text: string) => parseNetwork(text) !== undefined)
+  .registerFunction("cidr(string): CIDR", (text: string) => {
+    const network = parseNetwork(text);
+    if (!network) throw new Error(`${text} is no network`);
+    return new Cidr(network);
+  })
+  .registerFunction(
+    "CIDR.masked(): CIDR",
+    ({ network: { address, hostBits } }: Cidr) => new Cidr({ address: (address >> hostBits) << hostBits, hostBits }),
+  )
+  .registerOperator("CIDR == CIDR", (a: Cidr, b: Cidr) => isDeepStrictEqual(a.network, b.network))
   .registerFunction("isQuantity(string): bool", (text: string) => toMillionths(text) !== undefined)
   .registerFunction("quantity(string): Quantity", (text: string) => {
     if (toMillionths(text) === undefined) throw new Error(`${text} is no quantity`);

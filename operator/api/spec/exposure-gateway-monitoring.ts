@@ -5,7 +5,6 @@ import { maxMembers } from "../../../protocol/ledger/state/membership/seat-limit
 import { schemeReleases } from "../../../protocol/schemes/releases.ts";
 import { podTemplate } from "./pod-template.ts";
 import {
-  annotations,
   anyText,
   bic,
   integer,
@@ -15,9 +14,7 @@ import {
   text,
   volumeSize,
 } from "./schema-field-builders.ts";
-
-const serviceType = () => z.enum(["ClusterIP", "NodePort", "LoadBalancer"]);
-const serviceAnnotations = () => annotations(32).meta({ description: "Annotations of the Service." });
+import { serviceFields, withServiceRules } from "./service.ts";
 
 const announcement = z.strictObject({
   seat: text(/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/, 63, "must be the name of a seat").meta({
@@ -39,19 +36,17 @@ const announcement = z.strictObject({
 });
 
 /** `spec.exposure`. */
-export const exposure = z
-  .strictObject({
-    type: serviceType().default("ClusterIP").meta({
-      description:
-        "Type of the Service that each seat gets for other sites. ClusterIP: only seats in `announce` get one, for a TCPRoute.",
-    }),
+export const exposure = withServiceRules(
+  z.strictObject({
+    ...serviceFields(
+      "Type of the Service that each seat gets for other sites. ClusterIP: only seats in `announce` get one, for a TCPRoute.",
+    ),
     port: integer(1_024, 65_535).default(7_100).meta({ description: "Port on which members connect to each other." }),
-    annotations: serviceAnnotations(),
     announce: listMap(announcement, ["seat"], maxMembers)
       .default([])
       .meta({ description: "Addresses that are published on the chain. Default: those of the seats' load balancers." }),
-  })
-  .prefault({});
+  }),
+).prefault({});
 
 const webhookUrl = (purpose: string) =>
   text(/^https?:\/\/[^\s#@]+$/, 256, "must be an http or https URL without credentials")
@@ -181,11 +176,7 @@ export const gateway = z
         "Port of a gateway's gRPC service. Default: 8444; on the devnet, the third port of the swarm's range.",
     }),
     netting: nettingWriter,
-    service: z
-      .strictObject({
-        type: serviceType().default("ClusterIP").meta({ description: "Type of the gateways' Service." }),
-        annotations: serviceAnnotations(),
-      })
+    service: withServiceRules(z.strictObject(serviceFields("Type of the gateways' Service.")))
       .prefault({})
       .meta({ description: "How clients reach the gateways." }),
     institutions: listMap(gatewayInstitution, ["bic"], 500).default([]).meta({

@@ -79,6 +79,9 @@ const written = withEdits(quickstart, {
   "spec.exposure": {
     type: "LoadBalancer",
     annotations: { a: "b" },
+    loadBalancerSourceRanges: ["192.0.2.0/24", "2001:db8::/32"],
+    loadBalancerClass: "example.org/internal",
+    externalTrafficPolicy: "Local",
     announce: [{ seat: "quickstart-eu-west-0", host: "seat.example.org", port: 7_100, rpcPort: 7_101 }],
   },
   "spec.gateway": {

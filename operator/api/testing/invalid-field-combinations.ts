@@ -26,7 +26,46 @@ const fiveRegions = [1, 2, 3, 4, 5].map((i) => ({
 }));
 const nested = (levels: number): object => (levels === 0 ? {} : { a: nested(levels - 1) });
 
+const needsLoadBalancer = "Only a load balancer has this. Set type to LoadBalancer, or remove it.";
+const invalidServices = ["spec.exposure", "spec.gateway.service"].flatMap((path): InvalidSpec[] => [
+  {
+    name: `source ranges without a load balancer in ${path}`,
+    set: { [path]: { type: "NodePort", loadBalancerSourceRanges: ["192.0.2.0/24"] } },
+    field: `${path}.loadBalancerSourceRanges`,
+    message: needsLoadBalancer,
+  },
+  {
+    name: `a class without a load balancer in ${path}`,
+    set: { [path]: { loadBalancerClass: "example.org/internal" } },
+    field: `${path}.loadBalancerClass`,
+    message: needsLoadBalancer,
+  },
+  {
+    name: `a traffic policy without outside traffic in ${path}`,
+    set: { [path]: { externalTrafficPolicy: "Local" } },
+    field: `${path}.externalTrafficPolicy`,
+    message: "A ClusterIP Service gets no traffic from outside. Set type to LoadBalancer or NodePort, or remove it.",
+  },
+]);
+const invalidRanges = [
+  "192.0.2.1",
+  "192.0.2.1/8",
+  "192.0.2.0/33",
+  "192.0.02.0/24",
+  "2001:db8::1/32",
+  "::ffff:c000:200/120",
+].map(
+  (range): InvalidSpec => ({
+    name: `the source range ${range}`,
+    set: { "spec.exposure": { type: "LoadBalancer", loadBalancerSourceRanges: [range] } },
+    field: "spec.exposure.loadBalancerSourceRanges.0",
+    message: "Must be the first address of a network with its prefix length, such as 192.0.2.0/24 or 2001:db8::/32.",
+  }),
+);
+
 export const invalidRules: readonly InvalidSpec[] = [
+  ...invalidServices,
+  ...invalidRanges,
   {
     name: "no institution",
     set: { "spec.genesis": {} },

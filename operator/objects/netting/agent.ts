@@ -7,8 +7,8 @@ import { controllerReference } from "../../kube/owner-reference.ts";
 import { buildManifest } from "../../kube/typed-manifest-builder.ts";
 import { buildStoreVolume } from "../checkpoint-job-pod.ts";
 import type { Extension, WantedObject } from "../extension.ts";
-import { livenessProbe } from "../liveness-probe.ts";
-import { annotated, ownedMetadata, withAnnotationNames } from "../metadata.ts";
+import { probesAfterStart } from "../liveness-probe.ts";
+import { ownedMetadata, withGivenAnnotations } from "../metadata.ts";
 import { claimMount, configMount, mountPath, relativePath, secretMount, tlsFilesOf } from "../mounts.ts";
 import { configAnnotation, exportTlsSecret, nettingGroupLabel, swarmLabels } from "../names.ts";
 import type { Platform } from "../platform-interface.ts";
@@ -37,7 +37,7 @@ export function nettingAgentObjects(input: ClientInput, agent: Agent, platform: 
   const config = { ...startupConfig(spec, platform), ...validatorsOf(input, platform) };
   const data = { "config.json": `${JSON.stringify(config, undefined, 2)}\n` };
   const service = buildManifest("Service", {
-    metadata: annotated(metadata, withAnnotationNames(spec.serviceAnnotations)),
+    metadata: withGivenAnnotations(metadata, spec.serviceAnnotations),
     spec: { type: spec.serviceType, selector, ports: [{ name: "netting", port: spec.port, targetPort: "netting" }] },
   });
   return [
@@ -98,7 +98,7 @@ function agentDeployment(
       ],
       env: [...allocatorEnv, ...keyExchangeEnv(spec)],
       readinessProbe: { ...probe, periodSeconds: 5 },
-      livenessProbe: livenessProbe("metrics"),
+      ...probesAfterStart("metrics"),
     },
     requests: { cpu: "50m", memory: "256Mi" },
     mounts: [

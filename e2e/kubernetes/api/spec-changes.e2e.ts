@@ -1,0 +1,211 @@
+/** On a real API server, a swarm's objects depend on its present spec, and not on the specs that it had before. */
+import fc from "fast-check";
+import { beforeAll, expect } from "vitest";
+import { readSample } from "../../../operator/api/testing/extensions.ts";
+import {
+  certificates,
+  childKinds,
+  nettingAgents,
+  secrets,
+  services,
+  swarmExports,
+  validatorSwarms,
+} from "../../../operator/kube/kinds.ts";
+import {
+  arrayAt,
+  type Kind,
+  pathOf,
+  readObject,
+  type StoredObject,
+} from "../../../operator/kube/object-types-and-accessors.ts";
+import { createWriter } from "../../../operator/kube/writer.ts";
+import { appliedAnnotation, managedSelector, templateOriginAnnotation } from "../../../operator/objects/names.ts";
+import { startModelKubelet } from "../../../operator/testing/model-kubelet.ts";
+import { startRealControlPlane } from "../../../testkit/control-plane/devnet-node.ts";
+import { scenario, useCleanup } from "../../../testkit/scenario.ts";
+import { sized } from "../../../testkit/size.ts";
+import { deriveManifest, readManifest } from "../../../testkit/swarm/manifests.ts";
+import { eventually } from "../../../testkit/wait.ts";
+import { createSuite, kubernetesUnderTest } from "../api-clients-fixture.ts";
+import { startModelIssuer, startModelledOperator } from "./modelled-operator.ts";
+import { randomSettings, type Settings } from "./random-settings.ts";
+
+const name = "quickstart";
+const timeoutMs = 30_000;
+
+const defer = useCleanup();
+const plane = await startRealControlPlane(kubernetesUnderTest());
+defer(plane.stop);
+const suite = createSuite(plane);
+defer(suite.close);
+const stop = new AbortController();
+defer(() => stop.abort());
+const person = createWriter({ api: suite.api, fieldManager: "kubectl", signal: stop.signal });
+
+beforeAll(async () => {
+  startModelKubelet(plane.api, stop.signal);
+  await startModelIssuer(suite, stop.signal);
+});
+
+let namespaces = 0;
+async function createNamespace(): Promise<string> {
+  const namespace = `bank-${++namespaces}`;
+  await suite.send("POST", "/api/v1/namespaces", { metadata: { name: namespace } });
+  // The server admits no pod before this account exists.
+  await suite.send("POST", `/api/v1/namespaces/${namespace}/serviceaccounts`, { metadata: { name: "default" } });
+  return namespace;
+}
+
+async function list(kind: Kind, namespace: string, labelSelector?: string): Promise<readonly StoredObject[]> {
+  const answer = await suite.send("GET", pathOf(kind, namespace), undefined, { labelSelector });
+  if (answer.kind !== "ok") throw new Error(answer.failure.message);
+  return arrayAt(answer.body, "items").flatMap((each) => readObject(kind, each) ?? []);
+}
+
+function swarmWith(settings: Settings["swarm"]) {
+  const { genesis, regions } = readManifest(name).spec;
+  const withKey = (each: object, i = 9) => ({ ...each, key: `${i}a`.repeat(32) });
+  const base = deriveManifest(name, {
+    genesis: { institutions: genesis.institutions.map(withKey), delegate: withKey(genesis.delegate) },
+    // No bank is in the second zone, so it has an archiver only while the spec lists it.
+    regions: regions.map((region: object) => ("zones" in region ? { ...region, zones: ["CH", "EU"] } : region)),
+    rollout: { strategy: "Rolling" },
+    archive: null,
+    gateway: null,
+  });
+  return deriveManifest(base, settings);
+}
+
+async function submit(namespace: string, { swarm, exporter, agent }: Settings): Promise<void> {
+  const documents = [
+    [validatorSwarms, swarmWith(swarm)],
+    [swarmExports, readSample("SwarmExport", exporter)],
+    [nettingAgents, readSample("NettingAgent", agent)],
+  ] as const;
+  for (const [kind, document] of documents) {
+    const result = await person.apply(kind, { ...document, metadata: { name: document.metadata.name, namespace } });
+    if ("message" in result) throw new Error(result.message);
+  }
+}
+
+async function expectReconciled(namespace: string): Promise<void> {
+  for (const kind of [validatorSwarms, swarmExports, nettingAgents])
+    for (const { metadata, status } of await list(kind, namespace)) {
+      const conditions = arrayAt(status, "conditions").map(Object);
+      const obstacles = conditions.filter(({ type, status }) => /Reconciling|Stalled/.test(type) && status === "True");
+      expect(obstacles, `${kind.kind} in ${namespace}`).toEqual([]);
+      expect(status).toMatchObject({ observedGeneration: metadata.generation });
+    }
+}
+
+async function reconcile(namespace: string, settings: Settings): Promise<void> {
+  await submit(namespace, settings);
+  await eventually(() => expectReconciled(namespace), timeoutMs);
+}
+
+/** Values that any two swarms differ in, whatever their past. Only whether the field is there is compared. */
+const ownToEachSwarm = new Set([
+  ...["uid", "clusterIP", "clusterIPs", "nodePort", "healthCheckNodePort"],
+  ...["genesis", "genesis.json", "chainId"],
+  // These are digests of texts that contain one of the above, or the namespace.
+  ...[appliedAnnotation, templateOriginAnnotation, "validatorswarm.io/config"],
+]);
+
+/** Returns the part of an object that must not depend on the past. Each exception is something that has to persist. */
+function withoutPast({ kind, metadata, status: _, ...body }: StoredObject): object {
+  const { labels, annotations, ownerReferences } = metadata;
+  // A certificate serves until it is due, whoever made its Secret first.
+  if (kind === "Secret") return { labels, annotations };
+  const own = { labels, annotations, ownerReferences };
+  // A running pod's spec cannot change. The planner decides when the pod is replaced, and records that in annotations.
+  if (kind === "Pod") return { ...own, annotations: { ...annotations, "validatorswarm.io/placing": undefined } };
+  // These records are about the past: which generations of the spec were audited and planned.
+  if (/-(commands|explain)$/.test(metadata.name)) return own;
+  // Kubernetes lets no template of a claim change. The claims themselves are compared.
+  if (kind === "StatefulSet") return { ...own, spec: { ...Object(body["spec"]), volumeClaimTemplates: undefined } };
+  return { ...own, ...body };
+}
+
+/** By kind and name. */
+async function objectsIn(namespace: string): Promise<Record<string, unknown>> {
+  const lists = await Promise.all(
+    [...childKinds, secrets, certificates].map((kind) => list(kind, namespace, managedSelector)),
+  );
+  const titled = lists.flat().map((object) => [`${object.kind} ${object.metadata.name}`, withoutPast(object)]);
+  const revive = (field: string, value: unknown): unknown => {
+    if (ownToEachSwarm.has(field)) return "(its own)";
+    return field.endsWith(".json") && value ? JSON.parse(String(value), revive) : value;
+  };
+  return JSON.parse(JSON.stringify(Object.fromEntries(titled)).replaceAll(namespace, "NAMESPACE"), revive);
+}
+
+async function expectSameObjects(changed: string, fresh: string): Promise<void> {
+  const [found, wanted] = await Promise.all([objectsIn(changed), objectsIn(fresh)]);
+  // No setting deletes a volume, and the lock is made when the first pod has to be replaced.
+  const mayRemain = (title: string) => /^PersistentVolumeClaim |-disruption-lock$/.test(title) && !(title in wanted);
+  expect(Object.fromEntries(Object.entries(found).filter(([title]) => !mayRemain(title)))).toEqual(wanted);
+}
+
+async function expectNoTraceOf(first: Settings, drawn: Settings): Promise<void> {
+  // An archive cannot be removed, only its settings.
+  const archive = drawn.swarm["archive"] ?? (first.swarm["archive"] && { destination: { pvc: {} } });
+  const second = { ...drawn, swarm: { ...drawn.swarm, archive } };
+  const changed = await createNamespace();
+  const fresh = await createNamespace();
+  await using operator = startModelledOperator(suite.api, [changed, fresh]);
+  await Promise.all([reconcile(changed, first).then(() => reconcile(changed, second)), reconcile(fresh, second)]);
+  await eventually(() => expectSameObjects(changed, fresh), timeoutMs);
+  await eventually(async () => expect(await operator.writesOfReconcile(`${changed}/${name}`)).toEqual([]), timeoutMs);
+  await expectSameObjects(changed, fresh);
+}
+
+const defaults: Settings = { swarm: {}, exporter: {}, agent: {} };
+
+scenario("a swarm that loses every setting ends as one that never had any", async () => {
+  const full = fc.sample(randomSettings(true), 1)[0]!;
+  await expectNoTraceOf({ ...full, swarm: { ...full.swarm, tls: { issuerRef: { name: "bank" } } } }, defaults);
+});
+
+scenario("a running swarm that is exposed ends as one that always was", () =>
+  expectNoTraceOf(defaults, { ...defaults, swarm: { exposure: { type: "LoadBalancer" } } }),
+);
+
+scenario("the objects after random specs A and then B equal those after B alone, and are then left alone", async () => {
+  const numRuns = sized({ usual: 8, long: 100 });
+  const settings = fc.noBias(randomSettings(false));
+  await fc.assert(fc.asyncProperty(settings, settings, expectNoTraceOf), { numRuns, endOnFailure: true });
+  return `${numRuns} pairs of specs`;
+});
+
+scenario("a load balancer keeps its class and takes all other changes, until a person deletes it", async () => {
+  const namespace = await createNamespace();
+  await using _ = startModelledOperator(suite.api, [namespace]);
+  const exposed = (settings: object) => ({
+    ...defaults,
+    swarm: { gateway: { service: { type: "LoadBalancer", ...settings } } },
+  });
+  const service = async () =>
+    (await list(services, namespace)).find(({ metadata }) => metadata.name === `${name}-gateway`);
+  await reconcile(namespace, exposed({ loadBalancerClass: "example.org/old" }));
+  const { uid } = (await service())!.metadata;
+
+  for (const [loadBalancerClass, range] of [
+    ["example.org/new", "192.0.2.0/24"],
+    [undefined, "198.51.100.0/24"],
+  ]) {
+    await submit(namespace, exposed({ loadBalancerClass, loadBalancerSourceRanges: [range] }));
+    await eventually(async () => {
+      const spec = { loadBalancerClass: "example.org/old", loadBalancerSourceRanges: [range] };
+      expect(await service()).toMatchObject({ metadata: { uid }, spec });
+      expect(JSON.stringify(await list(validatorSwarms, namespace))).toContain(
+        `kubectl delete service ${name}-gateway`,
+      );
+    }, timeoutMs);
+  }
+  await suite.kubectl(["delete", "service", "-n", namespace, `${name}-gateway`]);
+  await eventually(async () => {
+    expect((await service())?.["spec"]).toMatchObject({ loadBalancerSourceRanges: ["198.51.100.0/24"] });
+    await expectReconciled(namespace);
+  }, timeoutMs);
+  expect((await service())?.["spec"]).not.toHaveProperty("loadBalancerClass");
+});

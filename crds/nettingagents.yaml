@@ -356,7 +356,7 @@ spec:
                         - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                           message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
                     serviceAccountName:
-                      description: "ServiceAccount of the pods, not with `sidecars`. Its token is never mounted. Default: `default`."
+                      description: "ServiceAccount of the pods, not with `sidecars`. They get no token for the API server. Default: `default`."
                       type: string
                       maxLength: 253
                       x-kubernetes-validations:

@@ -925,6 +925,112 @@ spec:
                       description: Human-readable purpose of the trial.
                       type: string
                       maxLength: 280
+                outgoing:
+                  description: "How every component reaches servers outside the swarm (docs/operations/outgoing.md). Default: directly, and trusting the public authorities."
+                  type: object
+                  properties:
+                    trustedAuthorities:
+                      description: Certificate authorities that outgoing connections trust beside the public ones. They admit no client. New contents apply without a restart.
+                      type: array
+                      maxItems: 8
+                      items:
+                        type: object
+                        properties:
+                          secretName:
+                            description: Secret with the certificates.
+                            type: string
+                            pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                            maxLength: 253
+                          configMapName:
+                            description: ConfigMap with the certificates.
+                            type: string
+                            pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                            maxLength: 253
+                          key:
+                            description: "Key that holds one or more certificates in PEM. That of a Secret must end in `.crt`. Default: `ca.crt`."
+                            type: string
+                            pattern: ^[A-Za-z0-9_-][A-Za-z0-9._-]*$
+                            maxLength: 253
+                        x-kubernetes-validations:
+                          - rule: has(self.secretName) != has(self.configMapName)
+                            message: Set exactly one of secretName and configMapName.
+                          - rule: "!has(self.secretName) || !has(self.key) || self.key.endsWith('.crt')"
+                            message: The key of a Secret must end in .crt. Rename it, or use a ConfigMap.
+                            fieldPath: .key
+                      x-kubernetes-list-type: atomic
+                    proxy:
+                      description: "Proxy for buckets, the token service, KMS, webhooks, screening services and monitoring. Traffic between validators, also those of other sites, never uses it. Default: none."
+                      type: object
+                      required:
+                        - url
+                      properties:
+                        url:
+                          description: URL of a proxy that takes CONNECT. The operator's administrator must allow it.
+                          type: string
+                          maxLength: 512
+                          x-kubernetes-validations:
+                            - rule: self.matches('^https?:\\/\\/([A-Za-z0-9.-]+|\\[[0-9A-Fa-f:]+\\])(:[0-9]{1,5})?\\/?$')
+                              message: Must be an http or https URL without credentials or path.
+                        noProxy:
+                          description: "Servers that are reached directly, as in NO_PROXY: domains, addresses and ranges. Loopback, names without a dot, `.svc` and `.cluster.local` always are."
+                          type: array
+                          maxItems: 64
+                          items:
+                            type: string
+                            pattern: ^[A-Za-z0-9*.:/[\]_-]+$
+                            maxLength: 253
+                          x-kubernetes-list-type: atomic
+                        credentialsSecret:
+                          description: "Secret with `username` and `password` for the proxy. Default: none are sent."
+                          type: string
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                              message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                    workloadIdentity:
+                      description: How a pod exchanges a token of its ServiceAccount for the roles in `objectStores` and `kms`.
+                      type: object
+                      properties:
+                        audience:
+                          description: "Audience of the pods' tokens. The operator's administrator must allow it. Default: `sts.amazonaws.com`."
+                          type: string
+                          maxLength: 256
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[!-~]+$')
+                              message: Must be an audience without spaces.
+                        tokenService:
+                          description: "URL of the service that answers AssumeRoleWithWebIdentity. The operator's administrator must allow it. Default: AWS STS in the region of the bucket or key."
+                          type: string
+                          maxLength: 512
+                          x-kubernetes-validations:
+                            - rule: self.matches('^(https:\\/\\/[A-Za-z0-9.:[\\]-]+|http:\\/\\/(127\\.0\\.0\\.1|localhost)(:[0-9]{1,5})?)(\\/[A-Za-z0-9._~/-]*)?$')
+                              message: Must be an https URL without credentials, or http on the loopback address.
+                    kms:
+                      description: Access to keys in AWS KMS (docs/operations/hardware-keys.md).
+                      type: object
+                      properties:
+                        endpoint:
+                          description: "URL of KMS. The operator's administrator must allow it. Default: that of the key's region at AWS."
+                          type: string
+                          maxLength: 512
+                          x-kubernetes-validations:
+                            - rule: self.matches('^(https:\\/\\/[A-Za-z0-9.:[\\]-]+|http:\\/\\/(127\\.0\\.0\\.1|localhost)(:[0-9]{1,5})?)(\\/[A-Za-z0-9._~/-]*)?$')
+                              message: Must be an https URL without credentials, or http on the loopback address.
+                        gatewayRoleArn:
+                          description: "Role of the gateways, which sign with the banks' keys. Default: the identity that the platform gives their ServiceAccount."
+                          type: string
+                          pattern: ^arn:[A-Za-z0-9:/_+=,.@-]+$
+                          maxLength: 512
+                        validatorRoleArn:
+                          description: "Role of the validators, for the wrapping key. Default: the identity that the platform gives their ServiceAccount."
+                          type: string
+                          pattern: ^arn:[A-Za-z0-9:/_+=,.@-]+$
+                          maxLength: 512
+                        archiverRoleArn:
+                          description: "Role of the archivers that keep keys on a volume, for the wrapping key. Default: the identity that the platform gives their ServiceAccount."
+                          type: string
+                          pattern: ^arn:[A-Za-z0-9:/_+=,.@-]+$
+                          maxLength: 512
                 objectStores:
                   description: Buckets, to which `checkpoints`, `archive` and `restoreFrom` refer by name. A pod gets the credentials of only those that it uses.
                   type: array
@@ -935,7 +1041,6 @@ spec:
                     required:
                       - name
                       - bucket
-                      - credentialsSecret
                     properties:
                       name:
                         description: Name by which other fields refer to the store.
@@ -967,12 +1072,17 @@ spec:
                         type: string
                         maxLength: 63
                       credentialsSecret:
-                        description: Secret in the swarm's namespace, with `accessKeyId` and `secretAccessKey`.
+                        description: Secret in the swarm's namespace, with the static keys `accessKeyId` and `secretAccessKey`.
                         type: string
                         maxLength: 253
                         x-kubernetes-validations:
                           - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                             message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                      roleArn:
+                        description: Role that pods assume with a token of their ServiceAccount, instead of `credentialsSecret`. Without both, they use the identity that the platform gives that account.
+                        type: string
+                        pattern: ^arn:[A-Za-z0-9:/_+=,.@-]+$
+                        maxLength: 512
                       objectLock:
                         description: "Object Lock of the written objects. Default: none."
                         type: object
@@ -994,6 +1104,9 @@ spec:
                     x-kubernetes-validations:
                       - rule: has(self.endpoint) || (has(self.region) && self.region != '')
                         message: The store has no address. Set region for AWS, or endpoint for another store.
+                      - rule: "!has(self.roleArn) || !has(self.credentialsSecret)"
+                        message: A store takes either a role or static keys. Remove roleArn or credentialsSecret.
+                        fieldPath: .roleArn
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
@@ -1230,7 +1343,7 @@ spec:
                             - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                               message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
                         serviceAccountName:
-                          description: "ServiceAccount of the pods, not with `sidecars`. Its token is never mounted. Default: `default`."
+                          description: "ServiceAccount of the pods, not with `sidecars`. They get no token for the API server. Default: `default`."
                           type: string
                           maxLength: 253
                           x-kubernetes-validations:
@@ -1605,6 +1718,13 @@ spec:
                                 x-kubernetes-validations:
                                   - rule: self.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')
                                     message: Must be lower-case letters, digits and dashes, start with a letter, and be at most 40 characters.
+                          serviceAccountName:
+                            description: "ServiceAccount of the zone's archiver, so that only it can assume the roles of the zone's stores. Default: that of `archive.podTemplate`."
+                            type: string
+                            maxLength: 253
+                            x-kubernetes-validations:
+                              - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                                message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
@@ -1833,7 +1953,7 @@ spec:
                             - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                               message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
                         serviceAccountName:
-                          description: "ServiceAccount of the pods, not with `sidecars`. Its token is never mounted. Default: `default`."
+                          description: "ServiceAccount of the pods, not with `sidecars`. They get no token for the API server. Default: `default`."
                           type: string
                           maxLength: 253
                           x-kubernetes-validations:
@@ -2308,7 +2428,7 @@ spec:
                         - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                           message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
                     serviceAccountName:
-                      description: "ServiceAccount of the pods, not with `sidecars`. Its token is never mounted. Default: `default`."
+                      description: "ServiceAccount of the pods, not with `sidecars`. They get no token for the API server. Default: `default`."
                       type: string
                       maxLength: 253
                       x-kubernetes-validations:
@@ -2545,7 +2665,7 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     env:
-                      description: Environment of validators. Names that begin with SWARM_, NODE_, LD_ and OTEL_ are reserved.
+                      description: Environment of validators. Names that begin with AWS_, SWARM_, NODE_, LD_ and OTEL_ are reserved.
                       type: array
                       default: []
                       maxItems: 64
@@ -3353,7 +3473,7 @@ spec:
                             - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                               message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
                         serviceAccountName:
-                          description: "ServiceAccount of the pods, not with `sidecars`. Its token is never mounted. Default: `default`."
+                          description: "ServiceAccount of the pods, not with `sidecars`. They get no token for the API server. Default: `default`."
                           type: string
                           maxLength: 253
                           x-kubernetes-validations:
@@ -4014,8 +4134,11 @@ spec:
                 - rule: "!has(self.gateway.podTemplate.sidecars) || size(self.gateway.podTemplate.sidecars) == 0 || self.gateway.institutions.all(i, !has(i.webhook))"
                   message: Sidecars would get the token of the webhooks' account. Remove the sidecars or the webhooks.
                   fieldPath: .gateway.podTemplate.sidecars
-                - rule: self.podTemplate.env.all(e, !e.name.matches('^(SWARM|NODE|LD|OTEL)_'))
-                  message: Names that begin with SWARM_, NODE_, LD_ and OTEL_ are reserved for the operator. Use another name, or monitoring.tracing.
+                - rule: "!has(self.archive) || !has(self.archive.podTemplate.sidecars) || size(self.archive.podTemplate.sidecars) == 0 || self.archive.zones.all(z, !has(z.serviceAccountName))"
+                  message: Sidecars would get the cloud permissions of a zone's account. Remove the account or the sidecars.
+                  fieldPath: .archive.zones
+                - rule: self.podTemplate.env.all(e, !e.name.matches('^(AWS|SWARM|NODE|LD|OTEL)_'))
+                  message: Names that begin with AWS_, SWARM_, NODE_, LD_ and OTEL_ are reserved for the operator. Use another name, outgoing or monitoring.tracing.
                   fieldPath: .podTemplate.env
                 - rule: self.podTemplate.env.all(e, has(e.value) != has(e.valueFrom) && (!has(e.valueFrom) || has(e.valueFrom.fieldRef) != has(e.valueFrom.configMapKeyRef)))
                   message: Each variable needs exactly one of value, valueFrom.fieldRef and valueFrom.configMapKeyRef. Remove or add one.

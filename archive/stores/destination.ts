@@ -22,7 +22,13 @@ export const destinationSchema = z
           .describe("Prefix of every object's name."),
         endpoint: url.optional(),
         region: z.string().max(63).default("").describe("The bucket's region."),
-        credentials: path.describe("Folder with the files `accessKeyId` and `secretAccessKey`."),
+        credentials: path.optional().describe("Folder with the files `accessKeyId` and `secretAccessKey`."),
+        roleArn: z
+          .string()
+          .optional()
+          .describe(
+            "Role to assume instead, with the pod's token. Without both, the usual places of AWS are searched.",
+          ),
         objectLock: z
           .strictObject({
             mode: z.enum(["Governance", "Compliance"]).describe("S3's mode of retention."),
@@ -45,7 +51,11 @@ export function openDestination(
   signal?: AbortSignal,
 ): ObjectStore {
   if (!s3) return openDirectoryStore(directory ?? "");
-  const secret = (name: string) => readFileSync(join(s3.credentials, name), "utf8").trim();
-  const credentials = { accessKeyId: secret("accessKeyId"), secretAccessKey: secret("secretAccessKey") };
+  const credentials = s3.credentials === undefined ? undefined : readStaticKeys(s3.credentials);
   return openS3Store({ ...s3, credentials, now: Date.now, signal });
+}
+
+function readStaticKeys(folder: string) {
+  const read = (name: string) => readFileSync(join(folder, name), "utf8").trim();
+  return { accessKeyId: read("accessKeyId"), secretAccessKey: read("secretAccessKey") };
 }

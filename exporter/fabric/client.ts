@@ -3,6 +3,7 @@
 import { createPrivateKey } from "node:crypto";
 import { Client, credentials } from "@grpc/grpc-js";
 import { CommitError, connect, GatewayError, StatusCode, signers } from "@hyperledger/fabric-gateway";
+import { trustedAuthorities } from "../../lib/net/outgoing/trust.ts";
 import { readSecretKey } from "../secret-folder.ts";
 import { CursorMovedError, SinkRefusedError } from "../sink.ts";
 import { errorPrefixes, type FabricBooks, type FabricEntry } from "./chaincode/api.ts";
@@ -32,8 +33,13 @@ export function connectFabric({ peer, channel, chaincode, mspId, tls, serverName
   const key = read("identity.key");
   if (!certificate || !key) throw new SinkRefusedError("the Secret needs identity.crt and identity.key");
   const signer = signers.newPrivateKeySigner(createPrivateKey(key));
+  const trusted = trustedAuthorities();
   const transport = tls
-    ? credentials.createSsl(read("ca.crt"), read("tls.key"), read("tls.crt"))
+    ? credentials.createSsl(
+        read("ca.crt") ?? (trusted ? Buffer.from(trusted.join("\n")) : null),
+        read("tls.key"),
+        read("tls.crt"),
+      )
     : credentials.createInsecure();
   const client = new Client(peer, transport, {
     // An endorsement returns the arguments and the written values, which exceed the default of 4 MiB.

@@ -13,6 +13,7 @@ import {
   Producer,
   stringSerializers,
 } from "@platformatic/kafka";
+import { trustedAuthorities } from "../../lib/net/outgoing/trust.ts";
 import { readSecretKey } from "../secret-folder.ts";
 import { FencedError, SinkRefusedError } from "../sink.ts";
 import type { KafkaConfig } from "./config.ts";
@@ -29,7 +30,11 @@ class UnprivilegedProducer extends Producer<string, string, string, string> {
 function credentialsOf({ tls, sasl, secretFolder }: KafkaConfig): Pick<BaseOptions, "tls" | "sasl"> {
   const read = (key: string) => (secretFolder === undefined ? undefined : readSecretKey(secretFolder, key));
   const transport = tls && {
-    tls: { ca: read("ca.crt"), cert: read("tls.crt") ?? read("user.crt"), key: read("tls.key") ?? read("user.key") },
+    tls: {
+      ca: read("ca.crt") ?? trustedAuthorities(),
+      cert: read("tls.crt") ?? read("user.crt"),
+      key: read("tls.key") ?? read("user.key"),
+    },
   };
   if (!sasl) return { ...transport };
   // Strimzi names the user only in this key.

@@ -1,4 +1,5 @@
 import { Client } from "pg";
+import { trustedAuthorities } from "../../lib/net/outgoing/trust.ts";
 import type { PostgresConfig } from "../config.ts";
 import { readSecretKey } from "../secret-folder.ts";
 import { SinkRefusedError } from "../sink.ts";
@@ -23,7 +24,7 @@ export async function connectPostgres({ secretFolder, tls }: PostgresConfig): Pr
     database: decodeURIComponent(uri.pathname.slice(1)),
     user: read("username") ?? decodeURIComponent(uri.username),
     password: read("password") ?? decodeURIComponent(uri.password),
-    ssl: tls && { host, ca: read("ca.crt"), cert: read("tls.crt"), key: read("tls.key") },
+    ssl: tls && { host, ca: read("ca.crt") ?? trustedAuthorities(), cert: read("tls.crt"), key: read("tls.key") },
     application_name: "validator-swarm-exporter",
     connectionTimeoutMillis: connectTimeoutMs,
     query_timeout: queryTimeoutMs,

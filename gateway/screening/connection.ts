@@ -1,10 +1,9 @@
 /** HTTP to one screening service. Redirects are not followed. */
 import { existsSync, readFileSync } from "node:fs";
-import { Agent, request } from "node:http";
-import { Agent as TlsAgent } from "node:https";
+import { request } from "node:http";
 import { join } from "node:path";
-import { createSecureContext } from "node:tls";
 import { urlToHttpOptions } from "node:url";
+import { type ClientIdentity, createOutgoingAgent, explanationOf } from "../../lib/net/outgoing/agent.ts";
 import type { ScreeningConfig } from "../runtime/config.ts";
 
 export const MAX_ANSWER_BYTES = 1024 * 1024;
@@ -13,28 +12,18 @@ export const TIMED_OUT = "no answer by the deadline";
 /** `failure` quotes nothing of the answer, so it may be logged. */
 type Reply = { readonly body: string } | { readonly failure: string; readonly isStale?: boolean };
 
-const codeOf = (error: unknown) => (error as NodeJS.ErrnoException).code ?? "request failed";
+const codeOf = (error: unknown) => explanationOf(error) ?? (error as NodeJS.ErrnoException).code ?? "request failed";
 
 /** Reads the Secret for each connection, so that a renewed certificate needs no restart. */
-function createTlsAgent(folder: string | undefined): Agent {
-  const agent = new TlsAgent({ keepAlive: true, maxCachedSessions: 0 });
-  if (folder === undefined) return agent;
-  const connect = agent.createConnection.bind(agent);
-  const read = (name: string) => readFileSync(join(folder, name));
-  agent.createConnection = (options, done) => {
-    try {
-      const ca = existsSync(join(folder, "ca.crt")) ? read("ca.crt") : undefined;
-      const secureContext = createSecureContext({ cert: read("tls.crt"), key: read("tls.key"), ca });
-      return connect(Object.assign(options, { secureContext }), done);
-    } catch (error) {
-      return void done?.(error as Error, undefined as never);
-    }
-  };
-  return agent;
+function readIdentity(folder: string): ClientIdentity {
+  const read = (name: string) => readFileSync(join(folder, name), "utf8");
+  const ca = existsSync(join(folder, "ca.crt")) ? read("ca.crt") : undefined;
+  return { cert: read("tls.crt"), key: read("tls.key"), ca };
 }
 
 export function connectService({ url, secretFolder, deadlineMs }: ScreeningConfig) {
-  const agent = url.startsWith("https:") ? createTlsAgent(secretFolder) : new Agent({ keepAlive: true });
+  const identity = secretFolder === undefined ? undefined : () => readIdentity(secretFolder);
+  const agent = createOutgoingAgent(new URL(url).protocol, { identity });
   const options = {
     ...urlToHttpOptions(new URL(url)),
     agent,

@@ -1,21 +1,30 @@
 /**
- * Keys in AWS KMS of the spec ECC_NIST_EDWARDS25519, by their ARNs. Credentials are found in the usual places of AWS
- * programs. The client has no timeout of its own; the parent process has one.
+ * Keys in AWS KMS of the spec ECC_NIST_EDWARDS25519, by their ARNs. Credentials are those of the pod's role, or are
+ * found in the usual places of AWS programs. The client has no timeout of its own; the parent process has one.
  */
 import { createPublicKey } from "node:crypto";
 import { GetPublicKeyCommand, KMSClient, KMSServiceException, SignCommand } from "@aws-sdk/client-kms";
+import { awsAgents, workloadCredentials } from "../net/outgoing/aws.ts";
+import { readOutgoingSettings } from "../net/outgoing/settings.ts";
 import { DeviceError } from "./device-error.ts";
 import type { DeviceSession } from "./device-process-client.ts";
 
 export function openKms(region: string): DeviceSession {
-  const client = new KMSClient({ region });
+  const { endpoint, roleArn } = readOutgoingSettings().kms ?? {};
+  const client = new KMSClient({
+    region,
+    credentials: workloadCredentials(region, roleArn),
+    requestHandler: awsAgents(),
+    ...(endpoint !== undefined && { endpoint }),
+  });
   const call = async <T>(work: Promise<T>): Promise<T> => {
     try {
       return await work;
     } catch (error) {
       if (!(error instanceof Error)) throw error;
-      const who = error instanceof KMSServiceException ? "AWS KMS answers" : "AWS KMS cannot be asked:";
-      throw new DeviceError("key", `${who} ${error.name}: ${error.message}`);
+      if (error instanceof KMSServiceException)
+        throw new DeviceError("key", `AWS KMS answers ${error.name}: ${error.message}`);
+      throw new DeviceError("key", `AWS KMS cannot be asked: ${error.message || error.name}`);
     }
   };
   return {

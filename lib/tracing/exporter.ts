@@ -2,6 +2,7 @@
 import { setTimeout as wait } from "node:timers/promises";
 import type { Span, SpanContext, SpanOptions } from "@opentelemetry/api";
 import type { SpanExporter } from "@opentelemetry/sdk-trace-node";
+import { createOutgoingAgent } from "../net/outgoing/agent.ts";
 
 export interface Spans {
   /** Starts a span that is recorded: the caller decides what to trace. Without a parent it begins a trace. */
@@ -44,7 +45,8 @@ export async function startExport(environment: TracingEnvironment, service: Trac
     import("@opentelemetry/resources"),
     import("@opentelemetry/semantic-conventions"),
   ]);
-  const exporter = reportingFailures(new OTLPTraceExporter(), service.onFailure);
+  const httpAgentOptions = (protocol: string) => createOutgoingAgent(protocol);
+  const exporter = reportingFailures(new OTLPTraceExporter({ httpAgentOptions }), service.onFailure);
   const provider = new sdk.NodeTracerProvider({
     resource: resourceFromAttributes({
       [names.ATTR_SERVICE_NAME]: service.name,

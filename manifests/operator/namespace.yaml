@@ -387,6 +387,8 @@ spec:
       expression: '["http://prometheus.monitoring.svc:9090","http://otel-collector.monitoring.svc:4318"]'
     - name: clusterIssuers
       expression: "[]"
+    - name: audiences
+      expression: '["sts.amazonaws.com"]'
     - name: podAnnotations
       expression: '["prometheus.io","cluster-autoscaler.kubernetes.io","karpenter.sh","sidecar.istio.io/inject","linkerd.io/inject"]'
     - name: specs
@@ -503,6 +505,24 @@ spec:
     - name: refused_destination_s3
       expression: variables.chosen_destination_s3[0].filter(it, it != '' && !(it in variables.chosen_destination_s3[1]) &&
         !variables.buckets.exists(one, one == '*' || it == one))
+    - name: chosen_outgoing_proxy_url
+      expression: variables.specs.map(spec, [spec.?outgoing.?proxy.?url.orValue('')])
+    - name: refused_outgoing_proxy_url
+      expression: variables.chosen_outgoing_proxy_url[0].filter(it, it != '' && !(it in
+        variables.chosen_outgoing_proxy_url[1]) && !variables.endpoints.exists(one, one == '*' || it == one ||
+        it.startsWith(one + '/')))
+    - name: chosen_outgoing_workloadIdentity_tokenService
+      expression: variables.specs.map(spec, [spec.?outgoing.?workloadIdentity.?tokenService.orValue('')])
+    - name: refused_outgoing_workloadIdentity_tokenService
+      expression: variables.chosen_outgoing_workloadIdentity_tokenService[0].filter(it, it != '' && !(it in
+        variables.chosen_outgoing_workloadIdentity_tokenService[1]) && !variables.endpoints.exists(one, one == '*' || it
+        == one || it.startsWith(one + '/')))
+    - name: chosen_outgoing_kms_endpoint
+      expression: variables.specs.map(spec, [spec.?outgoing.?kms.?endpoint.orValue('')])
+    - name: refused_outgoing_kms_endpoint
+      expression: variables.chosen_outgoing_kms_endpoint[0].filter(it, it != '' && !(it in
+        variables.chosen_outgoing_kms_endpoint[1]) && !variables.endpoints.exists(one, one == '*' || it == one ||
+        it.startsWith(one + '/')))
     - name: chosen_gateway_institutions_screening_url
       expression: "variables.specs.map(spec, spec.?gateway.?institutions.orValue([]).map(it, it.?screening.?url.hasValue() ?
         it.bic + ':' + it.?screening.?url.orValue('') : ''))"
@@ -558,6 +578,11 @@ spec:
     - name: refused_clusterIssuers
       expression: variables.chosen_clusterIssuers[0].filter(it, it != '' && !(it in variables.chosen_clusterIssuers[1]) &&
         !variables.clusterIssuers.exists(one, one == '*' || it == one))
+    - name: chosen_audiences
+      expression: variables.specs.map(spec, [spec.?outgoing.?workloadIdentity.?audience.orValue('')])
+    - name: refused_audiences
+      expression: variables.chosen_audiences[0].filter(it, it != '' && !(it in variables.chosen_audiences[1]) &&
+        !variables.audiences.exists(one, one == '*' || it == one))
     - name: chosen_checkpoints_podTemplate_annotations
       expression: variables.specs.map(spec, spec.?checkpoints.?podTemplate.?annotations.orValue({}).map(key, key + '=' +
         spec.?checkpoints.?podTemplate.?annotations.orValue({})[key]))
@@ -655,6 +680,18 @@ spec:
     - expression: size(variables.refused_destination_s3) == 0
       messageExpression: "variables.refused_destination_s3[0].split('=')[0] + ' is not allowed: spec.destination.s3 entrusts
         the records of the swarm to that bucket. The administrator of the operator can add it to editorPolicy.buckets.'"
+    - expression: size(variables.refused_outgoing_proxy_url) == 0
+      messageExpression: "variables.refused_outgoing_proxy_url[0].split('=')[0] + ' is not allowed: spec.outgoing.proxy.url
+        makes the swarm send data to that host. The administrator of the operator can add it to
+        editorPolicy.endpoints.'"
+    - expression: size(variables.refused_outgoing_workloadIdentity_tokenService) == 0
+      messageExpression: "variables.refused_outgoing_workloadIdentity_tokenService[0].split('=')[0] + ' is not allowed:
+        spec.outgoing.workloadIdentity.tokenService makes the swarm send data to that host. The administrator of the
+        operator can add it to editorPolicy.endpoints.'"
+    - expression: size(variables.refused_outgoing_kms_endpoint) == 0
+      messageExpression: "variables.refused_outgoing_kms_endpoint[0].split('=')[0] + ' is not allowed:
+        spec.outgoing.kms.endpoint makes the swarm send data to that host. The administrator of the operator can add it
+        to editorPolicy.endpoints.'"
     - expression: size(variables.refused_gateway_institutions_screening_url) == 0
       messageExpression: "variables.refused_gateway_institutions_screening_url[0].split('=')[0] + ' is not allowed:
         spec.gateway.institutions[].screening.url receives the payments of that bank. The administrator of the operator
@@ -688,6 +725,10 @@ spec:
       messageExpression: "variables.refused_clusterIssuers[0].split('=')[0] + ' is not allowed: other tenants might get
         certificates in the name of a bank from this issuer. The administrator of the operator can add it to
         editorPolicy.clusterIssuers.'"
+    - expression: size(variables.refused_audiences) == 0
+      messageExpression: "variables.refused_audiences[0].split('=')[0] + ' is not allowed: pods would get tokens that this
+        audience accepts, which may be the API server. The administrator of the operator can add it to
+        editorPolicy.audiences.'"
     - expression: size(variables.refused_checkpoints_podTemplate_annotations) == 0
       messageExpression: "variables.refused_checkpoints_podTemplate_annotations[0].split('=')[0] + ' is not allowed: some
         annotations make other programs of a cluster mount or copy Secrets. The administrator of the operator can add it

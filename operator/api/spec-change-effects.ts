@@ -71,6 +71,7 @@ const rows: readonly Row[] = [
   ["canary.durationSeconds", "live", operatorOnly],
   ["canary.analysis", "live", operatorOnly],
   ["canary.description", "live", operatorOnly],
+  ["outgoing", "rolling", atStart],
   ["objectStores", "live", "Archivers that use a changed store restart, and the next checkpoint uses it."],
   ["checkpoints", "live", "It applies from the next checkpoint on."],
   ["archive", "live", "Archivers are Deployments of their own; no validator restarts."],

@@ -53,7 +53,7 @@ const spec = z.strictObject({
   }),
   caSecret: objectName().optional().meta({
     description:
-      "Secret with the authority of the sink's certificate under `ca.crt`. Default: that key of `credentialsSecret`, otherwise the public authorities.",
+      "Secret with the authority of the sink's certificate under `ca.crt`. Default: that key of `credentialsSecret`, otherwise the swarm's `outgoing.trustedAuthorities` and the public authorities.",
   }),
   startFromBalances: z.boolean().optional().meta({
     description:

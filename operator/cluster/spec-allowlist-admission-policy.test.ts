@@ -85,6 +85,13 @@ const foreign: readonly (readonly [what: string, edits: Edits])[] = [
   ["a second destination", { ...stores, "spec.archive.second": { objectStore: "aws" } }],
   ["the keys of a second destination", { ...stores, "spec.archive.second": { keyStore: "aws" } }],
   ["a store to restore from", { ...stores, "spec.restoreFrom": theirs }],
+  ["a proxy", { "spec.outgoing": { proxy: { url: "http://theirs.example:3128" } } }],
+  ["a token service", { "spec.outgoing": { workloadIdentity: { tokenService: s3.endpoint } } }],
+  ["a KMS", { "spec.outgoing": { kms: { endpoint: s3.endpoint } } }],
+  [
+    "the API server's audience",
+    { "spec.outgoing": { workloadIdentity: { audience: "https://kubernetes.default.svc" } } },
+  ],
   ["a Prometheus server", { "spec.monitoring.prometheus": { url: s3.endpoint } }],
   ["a receiver of traces", { "spec.monitoring.tracing": { endpoint: s3.endpoint } }],
   ["a port with the same prefix", { "spec.monitoring.tracing": { endpoint: `${tracing.endpoint}0` } }],

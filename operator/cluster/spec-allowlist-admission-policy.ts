@@ -27,6 +27,7 @@ export interface Allowlists {
   readonly bankEndpoints: readonly string[];
   readonly monitoringEndpoints: readonly string[];
   readonly clusterIssuers: readonly string[];
+  readonly audiences: readonly string[];
   readonly podAnnotations: readonly string[];
 }
 
@@ -181,6 +182,13 @@ const allowlistRules: readonly AllowlistRule[] = [
     chosen: "[spec.?tls.?issuerRef.?kind.orValue('') == 'ClusterIssuer' ? spec.tls.issuerRef.name : '']",
     allows: "it == one",
     why: "other tenants might get certificates in the name of a bank from this issuer",
+  },
+  {
+    list: "audiences",
+    value: "editorPolicy.audiences",
+    chosen: "[spec.?outgoing.?workloadIdentity.?audience.orValue('')]",
+    allows: "it == one",
+    why: "pods would get tokens that this audience accepts, which may be the API server",
   },
   ...findFields(isMetadata).map(annotationRule),
 ];

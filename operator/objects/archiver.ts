@@ -32,6 +32,7 @@ import {
   wrappingKeySecret,
 } from "./names.ts";
 import { archiverNetworkPolicy } from "./network-policy.ts";
+import type { OutgoingUse } from "./outgoing.ts";
 import { affinityToAnyOf } from "./placement.ts";
 import type { Platform } from "./platform-interface.ts";
 import { allocatorEnv, keyExchangeEnv, nodeSelectorOf } from "./pod.ts";
@@ -47,6 +48,8 @@ interface Instance {
   readonly name: string;
   readonly destination: Destination;
   readonly keys: Bucket | undefined;
+  /** Replaces that of the template. */
+  readonly serviceAccountName: string | undefined;
   readonly second: { readonly s3: Bucket; readonly keys: Bucket } | undefined;
 }
 
@@ -87,9 +90,10 @@ function instancesOf(spec: ValidatorSwarmSpec): readonly Instance[] {
 }
 
 function resolveInstance(spec: ValidatorSwarmSpec, settings: ArchiveSpec["zones"][number]): Instance {
-  const { name, destination, keyStore, second } = settings;
+  const { name, destination, keyStore, second, serviceAccountName } = settings;
   return {
     name,
+    serviceAccountName,
     destination: resolveDestination(spec, destination),
     keys: keyStore === undefined ? undefined : bucketNamed(spec, keyStore),
     second: second && { s3: bucketNamed(spec, second.objectStore), keys: bucketNamed(spec, second.keyStore) },
@@ -246,12 +250,16 @@ function configOf(input: ArchiverInput, instance: Instance, platform: Platform) 
  * A zone's archiver may run in any of the zone's regions, and nowhere else. The template selects the main one's nodes.
  * Each runs in the audit region if it may.
  */
-function placedTemplate({ spec, archive }: ArchiverInput, zone: string): Pick<Workload, "template" | "placements"> {
+function placedTemplate(
+  { spec, archive }: ArchiverInput,
+  instance: Instance,
+): Pick<Workload, "template" | "placements"> {
+  const { name: zone, serviceAccountName = archive.podTemplate.serviceAccountName } = instance;
   if (zone === "") return { template: archive.podTemplate, placements: auditPlacements(spec) };
   const regions = regionsOf(spec, zone);
   const affinity = affinityToAnyOf(regions.map(({ name }) => nodeSelectorOf(spec, name)));
   return {
-    template: { ...archive.podTemplate, nodeSelector: {}, affinity },
+    template: { ...archive.podTemplate, nodeSelector: {}, affinity, serviceAccountName },
     placements: [...regions.map(({ tolerations }) => ({ tolerations })), ...auditPlacements(spec, zone)],
   };
 }
@@ -273,6 +281,15 @@ function mountsOf({ swarm, spec }: ArchiverInput, instance: Instance, tlsSecret:
   ];
 }
 
+function outgoingUseOf(spec: ValidatorSwarmSpec, instance: Instance): OutgoingUse {
+  const { destination, keys, second } = instance;
+  return {
+    settings: spec.outgoing,
+    buckets: [destination.s3, keys, second?.s3, second?.keys, trailBucketOf(spec, instance)],
+    kmsRoleArn: hasKeysOnVolume(instance) ? spec.outgoing?.kms?.archiverRoleArn : undefined,
+  };
+}
+
 function archiverDeployment(input: ArchiverInput, instance: Instance, platform: Platform): KubeObject {
   const { swarm, spec } = input;
   const { name } = swarm.metadata;
@@ -283,7 +300,7 @@ function archiverDeployment(input: ArchiverInput, instance: Instance, platform: 
     name: nameOf(swarm, instance),
     labels: { [archiverLabel]: hostnameOf(instance) },
     annotations: { [configAnnotation]: createHash("sha256").update(JSON.stringify(startup)).digest("hex") },
-    ...placedTemplate(input, instance.name),
+    ...placedTemplate(input, instance),
     access: spec,
     container: {
       image: spec.image ?? platform.image,
@@ -303,6 +320,7 @@ function archiverDeployment(input: ArchiverInput, instance: Instance, platform: 
     },
     requests: defaultRequests(spec).archiver,
     mounts: mountsOf(input, instance, startup.tls && archiveTlsSecret(name, instance.name)),
+    outgoing: outgoingUseOf(spec, instance),
     pod: { hostname: hostnameOf(instance), subdomain: archiveName(name) },
   };
   // A volume cannot be attached to two nodes.

@@ -135,13 +135,14 @@ export function destinationConfig(
   credentials: Mount = "store-keys",
 ): JsonRecord {
   if (!s3) return { directory: relativePath(volume) };
-  const { bucket, prefix, endpoint, region, objectLock } = s3;
+  const { bucket, prefix, endpoint, region, objectLock, credentialsSecret, roleArn } = s3;
   return {
     s3: {
       bucket,
       prefix,
       region,
-      credentials: relativePath(credentials),
+      ...(credentialsSecret === undefined ? {} : { credentials: relativePath(credentials) }),
+      ...(roleArn === undefined ? {} : { roleArn }),
       ...(endpoint === undefined ? {} : { endpoint }),
       ...(objectLock === undefined ? {} : { objectLock }),
     },
@@ -188,6 +189,7 @@ function runPod(input: RunInput, platform: Platform): KubeObject {
       secretMount("store-keys", destination.s3?.credentialsSecret),
       secretMount("tls", isSecured ? checkpointTlsSecret(swarm.metadata.name) : undefined),
     ],
+    outgoing: { settings: spec.outgoing, buckets: [destination.s3] },
     pod: { restartPolicy: "Never", terminationGracePeriodSeconds: 10 },
   });
 }

@@ -106,6 +106,8 @@ function exporterDeployment(input: FollowerInput, exported: Export, platform: Pl
     container: exporterContainer(image, startup.listen.port, spec),
     requests: { cpu: "50m", memory: "256Mi" },
     mounts: [configMount(own), secretMount("tls", startup.tls && exportTlsSecret(name)), sinkMount(exported.spec)],
+    // No sink speaks HTTP, so an exporter has no use for the proxy's password.
+    outgoing: { settings: { trustedAuthorities: spec.outgoing?.trustedAuthorities } },
   };
   return buildDeployment(workload, {
     replicas: spec.hibernate ? 0 : 1,

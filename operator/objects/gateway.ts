@@ -366,6 +366,7 @@ function workloadOf(
     },
     requests: defaultRequests(spec).gateway,
     mounts: [configMount(gatewayName(swarmName)), keys, ...certificateMounts(spec, platform.tlsSecret(swarmName))],
+    outgoing: { settings: spec.outgoing, kmsRoleArn: spec.outgoing?.kms?.gatewayRoleArn },
     placements: [zonePlacement(spec)],
     // The name is fixed: an editor of the spec must not get the token of an account of their choice.
     tokenAccount: sendsWebhooks(spec, component) ? webhooksName(swarmName) : undefined,

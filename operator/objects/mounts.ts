@@ -2,7 +2,7 @@
 
 /**
  * Volumes by purpose: data, configuration file, private keys, the pod's certificate, a gateway's certificate for
- * clients and their authority, checkpoints, and the credentials of a sink or a store.
+ * clients and their authority, checkpoints, the files of `spec.outgoing`, and the credentials of a sink or a store.
  */
 export type Mount =
   | "data"
@@ -14,6 +14,7 @@ export type Mount =
   | "client-ca"
   | `screening-${string}`
   | "checkpoints"
+  | "outgoing"
   | "sink"
   | "agent-key"
   | "proving-keys"

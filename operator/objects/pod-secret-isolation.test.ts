@@ -39,13 +39,17 @@ function podsOf(spec: ValidatorSwarmSpec): Readonly<Record<string, JsonRecord>> 
   return Object.fromEntries(specs.map((of) => [textAt(arrayAt(of, "containers")[0], "name"), of]));
 }
 
+function keysOf(secret: unknown): readonly string[] {
+  const items = arrayAt(secret, "items").map((item) => textAt(item, "key"));
+  const name = textAt(secret, "secretName") || textAt(secret, "name");
+  return (items.length > 0 ? items : ["*"]).map((key) => `${name}/${key}`);
+}
+
 /** `<Secret>/<key>` of everything that a pod gets from Secrets. */
 function seenBy(spec: JsonRecord | undefined): readonly string[] {
   const mounted = arrayAt(spec, "volumes").flatMap((volume) => {
-    const secret = isRecord(volume) ? volume["secret"] : undefined;
-    if (secret === undefined) return [];
-    const items = arrayAt(secret, "items").map((item) => textAt(item, "key"));
-    return (items.length > 0 ? items : ["*"]).map((key) => `${textAt(secret, "secretName")}/${key}`);
+    const sources = [volume, ...arrayAt(Object(volume).projected, "sources")];
+    return sources.flatMap((source) => Object(source).secret ?? []).flatMap(keysOf);
   });
   const variables = [...JSON.stringify(spec).matchAll(/"secretKeyRef":({[^}]*})/g)].map(([, text = ""]) => {
     const { name, key } = JSON.parse(text);
@@ -58,24 +62,31 @@ test("of the Secrets that a spec names, pods get the keys that they need, and no
   const { validator, gateway, checkpoint } = podsOf(full);
   const tls = ["ca.crt", "tls.crt", "tls.key"];
   const own = tls.map((key) => `bank-tls/${key}`);
+  const proxy = ["proxy/password", "proxy/username"];
   expect(seenBy(validator)).toEqual([
+    "bank-ca/ca.crt",
     ...own,
     "bank-wrapping-key/wrapping.key",
     "bank-wrapping-key/wrapping.key.previous",
     "headers/headers",
+    ...proxy,
   ]);
   expect(seenBy(gateway)).toEqual([
+    "bank-ca/ca.crt",
     "bank-institutions/*",
     ...own,
     "ca/ca.crt",
     "headers/headers",
+    ...proxy,
     "tls/tls.crt",
     "tls/tls.key",
   ]);
   expect(seenBy(checkpoint)).toEqual([
+    "bank-ca/ca.crt",
     ...tls.map((key) => `bank-checkpoint-tls/${key}`),
     "bucket/accessKeyId",
     "bucket/secretAccessKey",
+    ...proxy,
   ]);
 });
 

@@ -104,6 +104,7 @@ export function podObject(
       secretMount("tls", platform.tlsSecret(name)),
       wrappingKeyMount(spec.storage.wrappingKeySecretName ?? wrappingKeySecret(name)),
     ],
+    outgoing: { settings: spec.outgoing, kmsRoleArn: spec.outgoing?.kms?.validatorRoleArn },
     placements: placementsOf(spec, place),
     pod: { hostname: identity.name, subdomain: peersService(name), restartPolicy: "Always" },
   };

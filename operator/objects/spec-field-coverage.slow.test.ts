@@ -41,6 +41,9 @@ const elsewhere: Readonly<Record<string, string>> = {
   "links[].name": "e2e/extensions/links/operator.e2e.ts",
   "objectStores[].name": "operator/api/testing/invalid-object-stores.ts: other fields refer to it.",
   "archive.zones[]": "operator/objects/archiver.test.ts",
+  "outgoing.trustedAuthorities[].configMapName": "operator/objects/outgoing.test.ts: it excludes `secretName`.",
+  "outgoing.kms.archiverRoleArn":
+    "operator/objects/outgoing.test.ts: only an archiver with keys on its volume needs it.",
   "monitoring.prometheus": "e2e/faults/rollouts/canary.e2e.ts",
   "tls.issuerRef": "operator/certificates/cert-manager.io.test.ts",
   "tls.selfManaged": "operator/certificates/swarm-certificates.io.test.ts",

@@ -11,6 +11,7 @@ import { buildManifest, type Manifest } from "../kube/typed-manifest-builder.ts"
 import { annotated, askedClassRecord, ownedMetadata, userMetadata } from "./metadata.ts";
 import { workingDir } from "./mounts.ts";
 import { type Component, containerOfComponent, defaultContainerAnnotation, swarmLabels } from "./names.ts";
+import { type OutgoingUse, outgoingOfPod } from "./outgoing.ts";
 import { combinePlacements, type Placement } from "./placement.ts";
 import { type PodAccess, restrictedContainer, restrictedPod } from "./pod-security-context.ts";
 
@@ -46,6 +47,8 @@ export interface Workload {
   /** What that container requests where the template names neither a request nor a limit. */
   readonly requests: Requests;
   readonly mounts: readonly Mounts[];
+  /** Absent for a pod that connects only to the swarm. */
+  readonly outgoing?: OutgoingUse;
   /** Requirements that the template can only add to. */
   readonly placements?: readonly Placement[];
   /** Replaces the template's account, and mounts its token. Sidecars get it too. */
@@ -113,7 +116,18 @@ function buildPodTemplate(workload: Workload) {
       labels: { ...given.labels, ...labelsOf(workload) },
       annotations: { ...given.annotations, ...defaultContainer, ...workload.annotations },
     },
-    spec: buildPodSpec(workload),
+    spec: buildPodSpec(withOutgoing(workload)),
+  };
+}
+
+function withOutgoing(workload: Workload): Workload {
+  if (!workload.outgoing) return workload;
+  const { container, mounts } = workload;
+  const { env, ...mount } = outgoingOfPod(workload.outgoing);
+  return {
+    ...workload,
+    container: { ...container, env: [...(container.env ?? []), ...env] },
+    mounts: [...mounts, mount],
   };
 }
 

@@ -1,10 +1,11 @@
 /** Real object stores for tests. The first is versitygw, which implements S3 with versions and Object Lock. */
-import { type ChildProcess, spawn } from "node:child_process";
+import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { closeSync, mkdirSync, openSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { promisify } from "node:util";
 import { CreateBucketCommand, S3Client } from "@aws-sdk/client-s3";
 import { patientNow } from "../../lib/testing/cpu-speed-clock.ts";
 import { install } from "../programs/programs.ts";
@@ -30,8 +31,8 @@ export interface ObjectStoreServer {
   readonly close: () => Promise<void>;
 }
 
-/** Listens on the loopback address; all data is below the directory. */
-export async function startObjectStore(directory: string, port: number): Promise<ObjectStoreServer> {
+/** Listens on the loopback address; all data is below the directory. `createOwner` needs `hasUsers`. */
+export async function startObjectStore(directory: string, port: number, hasUsers = false) {
   const folder = (name: string) => {
     const path = join(directory, name);
     mkdirSync(path, { recursive: true });
@@ -39,14 +40,32 @@ export async function startObjectStore(directory: string, port: number): Promise
   };
   const credentials = { accessKeyId: "backup", secretAccessKey: randomBytes(24).toString("hex") };
   const storageArgs = ["--sidecar", folder("meta"), "--versioning-dir", folder("versions"), folder("objects")];
-  return startStoreProcess({
+  const program = install("versitygw");
+  const env = { ROOT_ACCESS_KEY: credentials.accessKeyId, ROOT_SECRET_KEY: credentials.secretAccessKey };
+  const server = await startStoreProcess({
     directory,
-    program: install("versitygw"),
-    args: ["--port", `127.0.0.1:${port}`, "--quiet", "posix", ...storageArgs],
-    env: { ROOT_ACCESS_KEY: credentials.accessKeyId, ROOT_SECRET_KEY: credentials.secretAccessKey },
+    program,
+    args: [
+      "--port",
+      `127.0.0.1:${port}`,
+      "--quiet",
+      ...(hasUsers ? ["--iam-dir", folder("users")] : []),
+      "posix",
+      ...storageArgs,
+    ],
+    env,
     port,
     credentials,
   });
+  const asRoot = ["--access", credentials.accessKeyId, "--secret", credentials.secretAccessKey];
+  const admin = (...args: readonly string[]) =>
+    promisify(execFile)(program, ["admin", ...asRoot, "--endpoint-url", server.endpoint, ...args]);
+  /** Creates a user who may use these buckets, and no other. */
+  async function createOwner({ accessKeyId, secretAccessKey }: Credentials, buckets: readonly string[]): Promise<void> {
+    await admin("create-user", "--access", accessKeyId, "--secret", secretAccessKey, "--role", "user");
+    for (const bucket of buckets) await admin("change-bucket-owner", "--bucket", bucket, "--owner", accessKeyId);
+  }
+  return { ...server, createOwner };
 }
 
 export interface StoreProcessOptions {

@@ -4,6 +4,7 @@
  */
 import { Document, isMap, isScalar, type Node, stringify, type YAMLMap } from "yaml";
 import { z } from "zod";
+import { defaultAudience } from "../../operator/api/spec/outgoing.ts";
 import {
   clusterPermissions,
   ownNamespacePermissions,
@@ -121,7 +122,7 @@ export const chartValues = z.strictObject({
         .default([])
         .meta({
           description:
-            "`HOST:PORT` of Kafka brokers and Fabric peers, which receive all bookings, and origins of receivers of traces that need a Secret.",
+            "`HOST:PORT` of Kafka brokers and Fabric peers, which receive all bookings, and origins of the proxy, token service and KMS in `spec.outgoing`, and of receivers of traces that need a Secret.",
         }),
       buckets: z
         .array(z.string().regex(/^(\*|([\w-]+:)?(https?:\/\/\S+\/)?[a-z0-9.-]{3,63})$/))
@@ -143,6 +144,10 @@ export const chartValues = z.strictObject({
       clusterIssuers: z.array(z.string().min(1)).default([]).meta({
         description:
           "ClusterIssuers of cert-manager for `tls.issuerRef`. Any holder of a certificate in a bank's name from one of them can act for that bank, so name only issuers that limit the names.",
+      }),
+      audiences: z.array(z.string().min(1)).default([defaultAudience]).meta({
+        description:
+          "Audiences for `outgoing.workloadIdentity`. Never list one that the API server accepts: pods would get tokens for it.",
       }),
       podAnnotations: z
         .array(z.string().min(1))

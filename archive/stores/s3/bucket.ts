@@ -6,6 +6,7 @@ import {
   S3Client,
   S3ServiceException,
 } from "@aws-sdk/client-s3";
+import { awsAgents, workloadCredentials } from "../../../lib/net/outgoing/aws.ts";
 import { StoreError } from "../../../protocol/checkpoint/errors.ts";
 import { createStoreClock, type StoreClock } from "./clock.ts";
 
@@ -16,7 +17,9 @@ export interface S3Options {
   /** URL of a store other than AWS. */
   readonly endpoint?: string | undefined;
   readonly region: string;
-  readonly credentials: { readonly accessKeyId: string; readonly secretAccessKey: string };
+  /** Static keys. Without them, the client uses `roleArn`, or else the platform's identity. */
+  readonly credentials?: { readonly accessKeyId: string; readonly secretAccessKey: string } | undefined;
+  readonly roleArn?: string | undefined;
   readonly objectLock?: { readonly mode: "Governance" | "Compliance"; readonly days: number } | undefined;
   /** Returns this machine's time, ms since the Unix epoch. */
   readonly now: () => number;
@@ -47,12 +50,13 @@ const timeouts = {
 
 export function openBucket(options: S3Options): Bucket {
   const { bucket: Bucket, prefix, endpoint, objectLock, now, signal } = options;
+  const region = options.region === "" ? "us-east-1" : options.region;
   const client = new S3Client({
-    region: options.region === "" ? "us-east-1" : options.region,
+    region,
     // Copied, because the client writes into this object.
-    credentials: { ...options.credentials },
+    credentials: options.credentials ? { ...options.credentials } : workloadCredentials(region, options.roleArn),
     maxAttempts: 5,
-    requestHandler: { ...timeouts, throwOnRequestTimeout: true },
+    requestHandler: { ...awsAgents(), ...timeouts, throwOnRequestTimeout: true },
     // Stores other than AWS have no host name for each bucket, so the bucket goes into the path.
     ...(endpoint === undefined ? {} : { endpoint, forcePathStyle: true }),
   });

@@ -37,6 +37,7 @@ const object = (kind: string, fields: object): StoredObject => ({
   ...fields,
 });
 const sources: VolumeSources = {
+  token: () => "token",
   configMap: (name) =>
     name === "config"
       ? object("ConfigMap", { data: { "config.json": "{}", level: "debug" }, binaryData: { bytes: "AQI=" } })

@@ -7,12 +7,13 @@ import type { StoredObject } from "../../../operator/kube/object-types-and-acces
 import { isPortFree } from "../../port-allocator.ts";
 import type { Backoff } from "../../restart-backoff.ts";
 import { systemErrorMessage } from "../../system-errors.ts";
+import { issueToken } from "../service-account-tokens.ts";
 import type { VolumeLocks } from "../volume-locks.ts";
 import { type Command, resolveCommand } from "./container-env-and-args.ts";
 import { mountVolumes, preparePod, type VolumeSources } from "./mounts.ts";
 import type { Processes } from "./process-supervisor.ts";
 import type { PodsOptions } from "./reconciler-dependencies.ts";
-import { type PodPlan, readPod, referencesOf } from "./spec.ts";
+import { type PodPlan, projectionsOf, readPod, referencesOf } from "./spec.ts";
 import type { PodState } from "./state.ts";
 import { isTerminal } from "./status.ts";
 
@@ -30,6 +31,11 @@ const scheduleRetryMs = 1_000;
 const heldRetryMs = 200;
 const portRetryMs = 1_000;
 const systemErrorRetryMs = 5_000;
+
+/** A token lives for at least ten minutes, and is replaced after half of its life. */
+const tokenRenewalMs = 60_000;
+
+const hasToken = ({ volumes }: PodPlan) => volumes.flatMap(projectionsOf).some((each) => "serviceAccountToken" in each);
 
 function withNodeOptions({ args, env }: Command, options: readonly string[] = []): Command {
   if (options.length === 0) return { args, env };
@@ -59,11 +65,11 @@ export function createPodLauncher(options: PodLauncherOptions) {
     const { plan } = reading;
     const { namespace = "", name, uid } = pod.metadata;
     const files = layout.podOf(namespace, name);
-    const sources = sourcesOf(pod);
+    const sources = sourcesOf(pod, plan);
     if (run.state.kind === "running") {
       const mounted = mountVolumes(plan, files, sources);
       if (mounted.kind === "missing" && mounted.lost) processes.kill(run);
-      return 0;
+      return hasToken(plan) ? tokenRenewalMs : 0;
     }
 
     const placed = await current.schedulePod(pod, plan);
@@ -107,7 +113,7 @@ export function createPodLauncher(options: PodLauncherOptions) {
       files.root,
       withNodeOptions(command.command, overrides?.nodeOptions(pod)),
     );
-    return 0;
+    return hasToken(plan) ? tokenRenewalMs : 0;
   }
 
   /** Sets the pod to waiting. It keeps its volumes during a back-off, but not while it waits for anything else. */
@@ -131,7 +137,7 @@ export function createPodLauncher(options: PodLauncherOptions) {
     return final;
   }
 
-  function sourcesOf(pod: StoredObject): VolumeSources {
+  function sourcesOf(pod: StoredObject, { serviceAccountName: account }: PodPlan): VolumeSources {
     const { namespace = "" } = pod.metadata;
     return {
       configMap(name) {
@@ -139,6 +145,8 @@ export function createPodLauncher(options: PodLauncherOptions) {
         return map && overrides ? overrides.configMap(pod, map) : map;
       },
       secret: (name) => current.secret(namespace, name),
+      token: (audience, expirationSeconds) =>
+        issueToken(layout.root, { namespace, account, audience, expirationSeconds }, clock.wall()),
       claim: (name) => current.claim(namespace, name),
     };
   }

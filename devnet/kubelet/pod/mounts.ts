@@ -13,12 +13,14 @@ import {
 import { dirname, join } from "node:path";
 import { isRecord, type ObjectId, type StoredObject } from "../../../operator/kube/object-types-and-accessors.ts";
 import type { PodLayout } from "../directory-layout.ts";
-import { type ContainerSpec, fileName, type PodPlan, secretsOf, type VolumeSpec } from "./spec.ts";
+import { type ContainerSpec, fileName, type PodPlan, type Projection, projectionsOf, type VolumeSpec } from "./spec.ts";
 
 /** Objects that a pod's files come from. */
 export interface VolumeSources {
   readonly configMap: (name: string) => StoredObject | undefined;
   readonly secret: (name: string) => StoredObject | undefined;
+  /** Returns a token of the pod's service account. */
+  readonly token: (audience: string, expirationSeconds: number) => string;
   /** Returns the directory of a claim, or why it cannot be used. */
   readonly claim: (name: string) => ClaimResult;
 }
@@ -81,24 +83,34 @@ type PopulateResult =
 
 function populateVolume(volume: VolumeSpec, layout: PodLayout, sources: VolumeSources): PopulateResult {
   const directory = join(layout.volumes, volume.name);
-  const { persistentVolumeClaim, configMap } = volume;
+  const { persistentVolumeClaim } = volume;
   if (persistentVolumeClaim) {
     const claim = sources.claim(persistentVolumeClaim.claimName);
     return claim.kind === "bound" ? { kind: "filled", directory: claim.directory } : missing(claim.message, claim.lost);
   }
   mkdirSync(directory, { recursive: true, mode: 0o700 });
-  const filled: PopulateResult = { kind: "filled", directory };
-  if (configMap) {
-    const found = sources.configMap(configMap.name);
-    if (!found && !configMap.optional) return missing(`configmap "${configMap.name}" not found`);
-    writeFiles(directory, new Map(chooseFiles(found, configMap.items)));
-  } else if (secretsOf(volume).length > 0) {
-    const secrets = secretsOf(volume).map((secret) => ({ ...secret, found: sources.secret(secret.name) }));
-    const absent = secrets.find(({ found, optional }) => !found && !optional);
-    if (absent) return missing(`secret "${absent.name}" not found`);
-    writeFiles(directory, new Map(secrets.flatMap(({ found, items }) => chooseFiles(found, items))));
+  const projections = projectionsOf(volume);
+  const files = new Map<string, Buffer>();
+  for (const projection of projections) {
+    const projected = project(projection, sources);
+    if ("kind" in projected) return projected;
+    for (const [file, bytes] of projected) files.set(file, bytes);
   }
-  return filled;
+  // An empty folder has no source, and keeps what the pod writes.
+  if (projections.length > 0) writeFiles(directory, files);
+  return { kind: "filled", directory };
+}
+
+function project(projection: Projection, sources: VolumeSources) {
+  if ("serviceAccountToken" in projection) {
+    const { audience, expirationSeconds, path } = projection.serviceAccountToken;
+    return [[path, Buffer.from(sources.token(audience, expirationSeconds))] as const];
+  }
+  const isSecret = "secret" in projection;
+  const { name, items, optional } = isSecret ? projection.secret : projection.configMap;
+  const found = isSecret ? sources.secret(name) : sources.configMap(name);
+  if (!found && !optional) return missing(`${isSecret ? "secret" : "configmap"} "${name}" not found`);
+  return chooseFiles(found, items);
 }
 
 function missing(message: string, lost = false): Extract<MountResult, { kind: "missing" }> {

@@ -61,18 +61,28 @@ const container = z.object({
 
 const items = z.array(z.object({ key: z.string(), path: fileName })).optional();
 const source = z.object({ name, items, optional: z.boolean().default(false) });
+const token = z.object({ audience: z.string(), expirationSeconds: z.int().min(600).default(3_600), path: fileName });
+const projection = z.union([
+  z.object({ secret: source }),
+  z.object({ configMap: source }),
+  z.object({ serviceAccountToken: token }),
+]);
 const volume = z.object({
   name,
   persistentVolumeClaim: z.object({ claimName: name }).optional(),
   configMap: source.optional(),
-  projected: z.object({ sources: z.array(z.object({ secret: source })) }).optional(),
+  projected: z.object({ sources: z.array(projection) }).optional(),
   secret: z.object({ secretName: name, items, optional: z.boolean().default(false) }).optional(),
   emptyDir: z.object({}).optional(),
 });
 
-/** Returns the Secrets that a volume holds. */
-export const secretsOf = ({ secret, projected }: z.output<typeof volume>): readonly z.output<typeof source>[] =>
-  secret ? [{ ...secret, name: secret.secretName }] : (projected?.sources.map((each) => each.secret) ?? []);
+export type Projection = z.output<typeof projection>;
+
+/** Returns where a volume's files come from; nothing for a claim or an empty folder. */
+export function projectionsOf({ secret, configMap, projected }: z.output<typeof volume>): readonly Projection[] {
+  if (secret) return [{ secret: { ...secret, name: secret.secretName } }];
+  return configMap ? [{ configMap }] : (projected?.sources ?? []);
+}
 
 const requirement = z.object({ key: z.string(), operator: z.string(), values: z.array(z.string()).default([]) });
 const requiredNodes = z.object({
@@ -82,6 +92,7 @@ const nodeAffinity = z.object({ requiredDuringSchedulingIgnoredDuringExecution: 
 
 const schema = z.object({
   affinity: z.object({ nodeAffinity: nodeAffinity.optional() }).optional(),
+  serviceAccountName: name.default("default"),
   nodeName: z.string().default(""),
   nodeSelector: z.record(z.string(), z.string()).default({}),
   terminationGracePeriodSeconds: z.int().min(0).max(86_400).default(30),
@@ -132,7 +143,7 @@ function parsePod(pod: StoredObject): PodParseResult {
   if (unknown)
     return {
       kind: "invalid",
-      message: `spec.volumes: ${unknown.name} must be a persistentVolumeClaim, a configMap, a secret, projected secrets or an emptyDir`,
+      message: `spec.volumes: ${unknown.name} must be a persistentVolumeClaim, a configMap, a secret, a projection or an emptyDir`,
     };
   const paths = containers[0]!.volumeMounts.map(({ mountPath: at }) => at);
   const inner = paths.find((at) => paths.some((other) => at !== other && at.startsWith(`${other}/`)));
@@ -163,17 +174,18 @@ export function referencesOf(pod: StoredObject): References {
   const reading = readPod(pod);
   if (reading.kind === "invalid") return none;
   const { volumes, container: main } = reading.plan;
+  const projections = volumes.flatMap(projectionsOf);
   const { namespace } = pod.metadata;
   const id = (object: string) =>
     idOf({ metadata: { name: object, ...(namespace === undefined ? {} : { namespace }) } });
   return {
     claims: volumes.flatMap(({ persistentVolumeClaim: claim }) => (claim ? [id(claim.claimName)] : [])),
     configMaps: [
-      ...volumes.flatMap(({ configMap }) => (configMap ? [id(configMap.name)] : [])),
+      ...projections.flatMap((each) => ("configMap" in each ? [id(each.configMap.name)] : [])),
       ...main.env.flatMap(({ valueFrom }) => (valueFrom?.configMapKeyRef ? [id(valueFrom.configMapKeyRef.name)] : [])),
     ],
     secrets: [
-      ...volumes.flatMap(secretsOf).map((secret) => id(secret.name)),
+      ...projections.flatMap((each) => ("secret" in each ? [id(each.secret.name)] : [])),
       ...main.env.flatMap(({ valueFrom }) => (valueFrom?.secretKeyRef ? [id(valueFrom.secretKeyRef.name)] : [])),
     ],
   };

@@ -62,7 +62,7 @@ export async function postEntry(receiver: Receiver, attempt: Attempt): Promise<P
   const entryPath = `/institutions/${receiver.bic}/entries/${entry.messageId}?feed=${feed}&from=${from}`;
   const result = await post(await messageOf({ ...attempt, entry: { ...entry, xml: [] } }, entryPath));
   // A receiver that ignores `entryPath` would acknowledge payments that it has never seen.
-  return result.kind === "answered" && result.headers.get("x-entry-fetched") !== "true" ? NOT_FETCHED : result;
+  return result.kind === "answered" && result.headers["x-entry-fetched"] !== "true" ? NOT_FETCHED : result;
 }
 
 const mayBeFirewall = (result: PostResult): boolean =>

@@ -1,7 +1,12 @@
 /** One request to a webhook, signed as https://www.standardwebhooks.com specifies. */
 import { createHmac } from "node:crypto";
+import { once } from "node:events";
 import { readFile } from "node:fs/promises";
+import { type IncomingHttpHeaders, type IncomingMessage, request } from "node:http";
 import { unescape as unescaped } from "node:querystring";
+import { Readable } from "node:stream";
+import { memoize } from "../../../lib/memoize.ts";
+import { createOutgoingAgent } from "../../../lib/net/outgoing/agent.ts";
 import { runCooperatively } from "../../runtime/fair-cpu-scheduler.ts";
 
 export interface Webhook {
@@ -34,7 +39,7 @@ export function* signWebhook(
 
 /** `reason` is shown to the bank, and has nothing of the URL, the secret or the response's body. `cause` is for the log. */
 export type PostResult =
-  | { readonly kind: "answered"; readonly headers: Headers; readonly body: Buffer }
+  | { readonly kind: "answered"; readonly headers: IncomingHttpHeaders; readonly body: Buffer }
   | { readonly kind: "failed"; readonly reason: string; readonly status?: number; readonly cause?: unknown };
 
 /**
@@ -49,12 +54,17 @@ export async function postWebhook(
 ): Promise<PostResult> {
   try {
     return await send(webhook, message, signal, maxBytes);
-  } catch (cause) {
-    const code = Object(Object(cause).cause).code;
+  } catch (error) {
+    // The error's other properties may hold bytes of the response.
+    const { code, message: cause } = Object(error);
     const fault = typeof code === "string" ? code : "the connection failed";
     return { kind: "failed", reason: signal.aborted ? "no response in time" : fault, cause };
   }
 }
+
+/** Many servers close a connection after five idle seconds, which a request at that moment would fail on. */
+const IDLE_MS = 4_000;
+const agentFor = memoize((protocol: string) => createOutgoingAgent(protocol, { timeout: IDLE_MS }));
 
 const NO_SECRET = "the gateway has no secret of the form whsec_ and at least 24 bytes in base64";
 
@@ -64,7 +74,7 @@ async function send(
   signal: AbortSignal,
   maxBytes: number,
 ): Promise<PostResult> {
-  const { origin, pathname, search, username, password } = new URL(webhook.url);
+  const { protocol, origin, pathname, search, username, password } = new URL(webhook.url);
   const credentials = Buffer.from(`${unescaped(username)}:${unescaped(password)}`).toString("base64");
   const timestamp = Math.floor(Date.now() / 1000);
   const secrets = await readFile(webhook.secretFile, "utf8").catch(() => "");
@@ -74,27 +84,38 @@ async function send(
     ...message.headers,
     ...(username + password !== "" && { authorization: `Basic ${credentials}` }),
     "content-type": "application/json",
+    "content-length": message.body.reduce((sum, piece) => sum + piece.length, 0),
+    "user-agent": "validator-swarm",
     "webhook-id": message.id,
     "webhook-timestamp": String(timestamp),
     "webhook-signature": signature,
   };
-  // Each piece becomes a blob of its own, from which it is sent bit by bit.
-  const body = new Blob(message.body.map((piece) => new Blob([piece as Buffer<ArrayBuffer>])));
-  const response = await fetch(origin + pathname + search, {
-    method: "POST",
-    headers,
-    body,
-    redirect: "manual",
-    signal,
-  });
-  if (!response.ok || maxBytes === 0) await response.body?.cancel();
-  if (!response.ok) return { kind: "failed", reason: `HTTP ${response.status}`, status: response.status };
-  const chunks: Uint8Array[] = [];
+  const agent = agentFor(protocol);
+  const outgoing = request(origin + pathname + search, { method: "POST", headers, agent, signal });
+  // The wait for the response, or the reading of its body, gets the same error.
+  outgoing.on("error", () => {});
+  Readable.from(message.body).pipe(outgoing);
+  const [response] = (await once(outgoing, "response", { signal })) as [IncomingMessage];
+  return readResponse(response, maxBytes);
+}
+
+async function readResponse(response: IncomingMessage, maxBytes: number): Promise<PostResult> {
+  const { statusCode: status = 0, headers } = response;
+  const isOk = status >= 200 && status < 300;
+  if (!isOk || maxBytes === 0) {
+    // A body that has arrived costs nothing to skip, and its connection can be used again. Another might never end.
+    if (response.complete) response.resume();
+    else response.destroy();
+    return isOk
+      ? { kind: "answered", headers, body: Buffer.of() }
+      : { kind: "failed", reason: `HTTP ${status}`, status };
+  }
+  const chunks: Buffer[] = [];
   let size = 0;
-  for await (const chunk of (maxBytes > 0 && response.body) || []) {
+  for await (const chunk of response as AsyncIterable<Buffer>) {
     size += chunk.length;
     if (size > maxBytes) return { kind: "failed", reason: `the response has more than ${maxBytes} bytes` };
     chunks.push(chunk);
   }
-  return { kind: "answered", headers: response.headers, body: Buffer.concat(chunks) };
+  return { kind: "answered", headers, body: Buffer.concat(chunks) };
 }

@@ -103,10 +103,15 @@ export const settingRules: readonly Rule[] = [
     sentence: "Sidecars would get the token of the webhooks' account. Remove the sidecars or the webhooks.",
   },
   {
+    field: "archive.zones",
+    cel: "!has(self.archive) || !has(self.archive.podTemplate.sidecars) || size(self.archive.podTemplate.sidecars) == 0 || self.archive.zones.all(z, !has(z.serviceAccountName))",
+    sentence: "Sidecars would get the cloud permissions of a zone's account. Remove the account or the sidecars.",
+  },
+  {
     field: "podTemplate.env",
-    cel: "self.podTemplate.env.all(e, !e.name.matches('^(SWARM|NODE|LD|OTEL)_'))",
+    cel: "self.podTemplate.env.all(e, !e.name.matches('^(AWS|SWARM|NODE|LD|OTEL)_'))",
     sentence:
-      "Names that begin with SWARM_, NODE_, LD_ and OTEL_ are reserved for the operator. Use another name, or monitoring.tracing.",
+      "Names that begin with AWS_, SWARM_, NODE_, LD_ and OTEL_ are reserved for the operator. Use another name, outgoing or monitoring.tracing.",
   },
   {
     field: "podTemplate.env",

@@ -2,7 +2,7 @@
 
 import { z } from "zod";
 import { podTemplate } from "./pod-template.ts";
-import { bic, integer, listMap, residencyZone, shortName, text } from "./schema-field-builders.ts";
+import { bic, integer, listMap, objectName, residencyZone, shortName, text } from "./schema-field-builders.ts";
 import { namedDestination } from "./storage.ts";
 
 const stores = () => ({
@@ -28,6 +28,10 @@ const stores = () => ({
 const zone = z.strictObject({
   name: residencyZone().meta({ description: "Name of the residency zone." }),
   ...stores(),
+  serviceAccountName: objectName().optional().meta({
+    description:
+      "ServiceAccount of the zone's archiver, so that only it can assume the roles of the zone's stores. Default: that of `archive.podTemplate`.",
+  }),
 });
 
 const erasure = z.strictObject({

@@ -3,6 +3,7 @@
  * `rules/object-store-rules.ts` checks those references.
  */
 import { z } from "zod";
+import { roleArn } from "./outgoing.ts";
 import { anyText, integer, listMap, objectName, shortName, text, withFieldRules } from "./schema-field-builders.ts";
 
 const bucketFields = {
@@ -21,8 +22,12 @@ const bucketFields = {
       description: "URL of a store other than AWS that is compatible with S3. Default: the AWS endpoint of `region`.",
     }),
   region: anyText(63).default("").meta({ description: "Region of the store. Required without `endpoint`." }),
-  credentialsSecret: objectName().meta({
-    description: "Secret in the swarm's namespace, with `accessKeyId` and `secretAccessKey`.",
+  credentialsSecret: objectName().optional().meta({
+    description: "Secret in the swarm's namespace, with the static keys `accessKeyId` and `secretAccessKey`.",
+  }),
+  roleArn: roleArn().optional().meta({
+    description:
+      "Role that pods assume with a token of their ServiceAccount, instead of `credentialsSecret`. Without both, they use the identity that the platform gives that account.",
   }),
   objectLock: z
     .strictObject({
@@ -39,8 +44,14 @@ const hasAddress = {
   message: "The store has no address. Set region for AWS, or endpoint for another store.",
 };
 
+const hasOneIdentity = {
+  field: "roleArn",
+  cel: "!has(self.roleArn) || !has(self.credentialsSecret)",
+  message: "A store takes either a role or static keys. Remove roleArn or credentialsSecret.",
+};
+
 /** A bucket without a name, for a SwarmCheckpoint, which must not depend on its swarm's list. */
-export const bucket = withFieldRules(z.strictObject(bucketFields), [hasAddress]);
+export const bucket = withFieldRules(z.strictObject(bucketFields), [hasAddress, hasOneIdentity]);
 export type Bucket = z.infer<typeof bucket>;
 
 const objectStore = withFieldRules(
@@ -48,7 +59,7 @@ const objectStore = withFieldRules(
     name: shortName().meta({ description: "Name by which other fields refer to the store." }),
     ...bucketFields,
   }),
-  [hasAddress],
+  [hasAddress, hasOneIdentity],
 );
 
 /** The largest spec refers to 38: one each for checkpoints and a restore, and four for each of nine archivers. */

@@ -129,7 +129,8 @@ const templateFields = (container: string, byPattern: boolean) => ({
     .meta({ description: "How the pods are spread." }),
   priorityClassName: objectName().optional().meta({ description: "PriorityClass of the pods. Default: none." }),
   serviceAccountName: objectName().optional().meta({
-    description: "ServiceAccount of the pods, not with `sidecars`. Its token is never mounted. Default: `default`.",
+    description:
+      "ServiceAccount of the pods, not with `sidecars`. They get no token for the API server. Default: `default`.",
   }),
   terminationGracePeriodSeconds: integer(5, 600)
     .optional()
@@ -162,7 +163,7 @@ export const validatorPodTemplate = z
   .strictObject({
     ...templateFields("validator", false),
     env: environment(64).meta({
-      description: "Environment of validators. Names that begin with SWARM_, NODE_, LD_ and OTEL_ are reserved.",
+      description: "Environment of validators. Names that begin with AWS_, SWARM_, NODE_, LD_ and OTEL_ are reserved.",
     }),
   })
   .prefault({});

@@ -8,6 +8,7 @@ import { audit, exposure, gateway, monitoring, tls } from "./exposure-gateway-mo
 import { genesis } from "./genesis.ts";
 import { links } from "./links.ts";
 import { objectStores } from "./object-stores.ts";
+import { outgoing } from "./outgoing.ts";
 import { inheritedMetadata, validatorPodTemplate } from "./pod-template.ts";
 import { image, imagePullSecrets, security } from "./pods.ts";
 import { placement, regions } from "./regions.ts";
@@ -95,6 +96,10 @@ export const spec = z.strictObject({
   consensus: consensus.meta({ description: "Parameters of the protocol (docs/reference/parameters.md)." }),
   rollout: rollout.meta({ description: "How a new image or configuration reaches the seats." }),
   canary: canary.optional().meta({ description: "Trial of settings or an image on a few seats. Default: none." }),
+  outgoing: outgoing.optional().meta({
+    description:
+      "How every component reaches servers outside the swarm (docs/operations/outgoing.md). Default: directly, and trusting the public authorities.",
+  }),
   objectStores: objectStores.meta({
     description:
       "Buckets, to which `checkpoints`, `archive` and `restoreFrom` refer by name. A pod gets the credentials of only those that it uses.",

@@ -54,6 +54,12 @@ const written = withEdits(quickstart, {
     overrides: { image: "v:2", timeoutPolicy: "ema", minTimeout: 100 },
     analysis: [{ metric: "MissedVotes" }],
   },
+  "spec.outgoing": {
+    trustedAuthorities: [{ secretName: "bank-ca" }],
+    proxy: { url: "http://proxy.example.org:3128", credentialsSecret: "proxy" },
+    workloadIdentity: { audience: "sts.example.org" },
+    kms: { gatewayRoleArn: "arn:aws:iam::111122223333:role/signer" },
+  },
   "spec.objectStores": objectStores,
   "spec.checkpoints": {
     schedule: "0 0 * * *",

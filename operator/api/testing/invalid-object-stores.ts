@@ -97,4 +97,13 @@ export const invalidObjectStores: readonly InvalidSpec[] = [
   refused("a restore from two places", { "spec.restoreFrom.checkpoint": "one" }, "spec.restoreFrom", oneSource),
   refused("a restore without a manifest", { "spec.restoreFrom.manifest": undefined }, "spec.restoreFrom", oneSource),
   unknownName("spec.restoreFrom.objectStore"),
+  refused(
+    "a zone's account together with sidecars",
+    {
+      "spec.archive.zones.1.serviceAccountName": "archiver-eu",
+      "spec.archive.podTemplate": { sidecars: [{ name: "agent", image: "agent:1" }] },
+    },
+    "spec.archive.zones",
+    "Sidecars would get the cloud permissions of a zone's account. Remove the account or the sidecars.",
+  ),
 ];

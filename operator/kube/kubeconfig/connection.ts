@@ -8,10 +8,10 @@ import { isIP } from "node:net";
 import type { Duplex } from "node:stream";
 import { checkServerIdentity, createSecureContext, getCACertificates, type PeerCertificate } from "node:tls";
 import type { KubeConfig, User } from "@kubernetes/client-node";
+import { hostOf } from "../../../lib/net/no-proxy.ts";
 import { loadFromLibrary } from "../client-library.ts";
 import { type JsonRecord, textAt } from "../object-types-and-accessors.ts";
 import { isTrue } from "./files.ts";
-import { hostOf } from "./proxy.ts";
 import type { Selection } from "./selection.ts";
 
 /** A pool of connections to one API server. */

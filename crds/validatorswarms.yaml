@@ -45,6 +45,14 @@ spec:
           type: string
           jsonPath: .status.rollout.stage
           description: Stage of the rollout.
+        - name: From
+          type: string
+          jsonPath: .status.rollout.fromRelease
+          description: Release that the rollout replaces.
+        - name: To
+          type: string
+          jsonPath: .status.rollout.toRelease
+          description: Release that the rollout brings.
         - name: Seats
           type: integer
           jsonPath: .status.replicas
@@ -4224,7 +4232,7 @@ spec:
                   minimum: 0
                   maximum: 9007199254740991
                 conditions:
-                  description: "Ready: Every desired seat is voting, and a gateway accepts payments. Absent in hibernation. Reconciling: What the spec asks for does not run yet, and the operator works on it. Stalled: What the spec asks for cannot run until a person acts. Absent otherwise. GenesisMatches: Present, and false, when the chain did not start from the spec's `genesis`. ValidatorsRunning: Every seat votes, and every validator's pod runs, those of greens and canaries too. PlacementSatisfied: The current validator set satisfies `placement`. QuorumAvailable: Enough voting power is seen voting to form a quorum. RolloutHealthy: No rollout is halted or rolled back. EvictionAllowed: A seat's pod may be evicted now, for example by `kubectl drain`. ZonesAvailable: More than two thirds of each residency zone's power votes, so its payments can settle. GatewaysAvailable: A gateway accepts payments. The message says why others, or the netting writer, do not. ArchiversRunning: Every archiver's pod is ready. Linked: At a shard, packets of the last minute have arrived in both directions, and no money is withheld. At a hub, that holds for every shard. AuditSealed: Present, and false, when `audit.auditorKey` is missing or that of a sample. HistoryKept: Present, and false, when the swarm has no `archive`. The message says what it will forget. CheckpointFresh: The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones. WrappingKeyAvailable: The Secret has the key that opens validators' and archivers' volumes. Present during a rotation, and whenever that is not known to hold. With the reason `Rotated`, no volume needs the previous key. CapacitySufficient: The memory and volumes of the spec carry `capacity.paymentsPerDay`. If not, the swarm still runs."
+                  description: "Ready: Every desired seat is voting, and a gateway accepts payments. It stays true while the operator restarts a seat or hands it over. Absent in hibernation. Reconciling: What the spec asks for does not run yet, and the operator works on it. Stalled: What the spec asks for cannot run until a person acts. Absent otherwise. GenesisMatches: Present, and false, when the chain did not start from the spec's `genesis`. ValidatorsRunning: Every seat votes, and every validator's pod runs, those of greens and canaries too. PlacementSatisfied: The current validator set satisfies `placement`. QuorumAvailable: Enough voting power is seen voting to form a quorum. RolloutHealthy: No rollout is halted or rolled back. EvictionAllowed: A seat's pod may be evicted now, for example by `kubectl drain`. ZonesAvailable: More than two thirds of each residency zone's power votes, so its payments can settle. GatewaysAvailable: A gateway accepts payments. The message says why others, or the netting writer, do not. ArchiversRunning: Every archiver's pod is ready. Linked: At a shard, packets of the last minute have arrived in both directions, and no money is withheld. At a hub, that holds for every shard. AuditSealed: Present, and false, when `audit.auditorKey` is missing or that of a sample. HistoryKept: Present, and false, when the swarm has no `archive`. The message says what it will forget. CheckpointFresh: The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones. WrappingKeyAvailable: The Secret has the key that opens validators' and archivers' volumes. Present during a rotation, and whenever that is not known to hold. With the reason `Rotated`, no volume needs the previous key. CapacitySufficient: The memory and volumes of the spec carry `capacity.paymentsPerDay`. If not, the swarm still runs."
                   type: array
                   default: []
                   maxItems: 18
@@ -4411,6 +4419,10 @@ spec:
                         description: Name of the seat's pod and volume; empty when there is none.
                         type: string
                         maxLength: 80
+                      successor:
+                        description: A newer identity that does not hold the seat yet.
+                        type: string
+                        maxLength: 80
                       generation:
                         description: Number of key pairs that the seat has had; 0 when there was none.
                         type: integer
@@ -4447,6 +4459,9 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
+                seatsOutdated:
+                  description: True while no validator has reported the newest epoch, so that `seats` may show former holders.
+                  type: boolean
                 sites:
                   description: Sites of the chain. Unset before genesis.
                   type: array
@@ -4774,12 +4789,6 @@ spec:
                         type: string
                         maxLength: 64
                       x-kubernetes-list-type: atomic
-                    faultModel:
-                      description: The chain's fault model.
-                      type: string
-                      enum:
-                        - Byzantine
-                        - Crash
                     proposals:
                       description: Open proposals.
                       type: array
@@ -4846,10 +4855,6 @@ spec:
                             type: string
                             maxLength: 1024
                       x-kubernetes-list-type: atomic
-                    members:
-                      description: Holders of voting power and their seats as JSON, for `swarm governance propose`.
-                      type: string
-                      maxLength: 1048576
                 turn:
                   description: The turns in which sites begin drains, restarts and scaling. Unset with a single site.
                   type: object
@@ -4895,6 +4900,14 @@ spec:
                       description: Revision that is being rolled out, or the current one.
                       type: string
                       maxLength: 80
+                    fromRelease:
+                      description: Release that the rollout replaces. Unset when idle.
+                      type: string
+                      maxLength: 128
+                    toRelease:
+                      description: Release that the rollout brings. Unset when idle.
+                      type: string
+                      maxLength: 128
                     previous:
                       description: "Revision to which the rollout can go back. Unset: none."
                       type: string
@@ -4902,7 +4915,6 @@ spec:
                     seats:
                       description: Both identities of every seat, while a green fleet runs.
                       type: array
-                      default: []
                       maxItems: 768
                       items:
                         type: object
@@ -4972,9 +4984,8 @@ spec:
                     paused:
                       description: "Whether a user has paused the rollout. Default: `false`."
                       type: boolean
-                      default: false
                     waitingFor:
-                      description: "What the rollout waits for. Unset: nothing."
+                      description: "What the rollout waits for; empty: nothing."
                       type: string
                       maxLength: 1024
                     waitingReason:
@@ -4984,7 +4995,6 @@ spec:
                     analysis:
                       description: Comparison of the seats that moved with the others, since the last step.
                       type: array
-                      default: []
                       maxItems: 5
                       items:
                         type: object
@@ -5058,7 +5068,7 @@ spec:
                       x-kubernetes-list-map-keys:
                         - metric
                     message:
-                      description: "Reason for the rollback. Unset: there is none."
+                      description: "Reason for the rollback; empty: there is none."
                       type: string
                       maxLength: 1024
                     since:
@@ -5110,7 +5120,6 @@ spec:
                     analysis:
                       description: Comparison of these seats with the others so far.
                       type: array
-                      default: []
                       maxItems: 5
                       items:
                         type: object
@@ -5186,12 +5195,10 @@ spec:
                     message:
                       description: The verdict and its reason; empty before the verdict.
                       type: string
-                      default: ""
                       maxLength: 1024
                     waitingFor:
                       description: "What the trial waits for; empty: nothing."
                       type: string
-                      default: ""
                       maxLength: 1024
                 archive:
                   description: "The archive, as validators see it. Unset: the spec has none."
@@ -5378,10 +5385,11 @@ spec:
                     verified:
                       description: Whether the checkpoint was restored and replayed.
                       type: boolean
-                operatorState:
-                  description: Internal state that the operator persists between reconciles, as JSON. Do not edit.
+                stateVersion:
+                  description: Serial number and digest of the operator's own notes in the ConfigMap `<swarm>-state`. Do not edit.
                   type: string
-                  maxLength: 1048576
+                  pattern: ^\d{1,15}-[0-9a-f]{0,32}$
+                  maxLength: 48
               default:
                 observedGeneration: 0
                 conditions:

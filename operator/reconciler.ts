@@ -37,6 +37,7 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
   let writer: Run["writer"] | undefined;
   const refusals = createRefusals(() => clock.wall());
   const appliedGenerations = new Map<ObjectId, number | undefined>();
+  const stateCopies = new Map<ObjectId, readonly string[]>();
   const keys = createOperatorKeys(options.keys);
   const watchTurn = createTurnWatchdog(clock);
 
@@ -50,7 +51,7 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
     if (!writes.areSatisfied(id, objects)) return { kind: "again", afterMs: staleCacheRequeueMs };
     const now = clock.wall();
     const statusWriter = createStatusWriter({ run, object, writes, now, onProblem });
-    const remembered = { writes, refusals, appliedGeneration: appliedGenerations.get(id) };
+    const remembered = { writes, refusals, stateCopies, appliedGeneration: appliedGenerations.get(id) };
     const context = { options, run, object, now, statusWriter, onProblem, ...remembered };
 
     const giveUp = (result: RunResult) => closeTurn(run, object).then(() => endWithoutActions(run, known, result));
@@ -75,6 +76,7 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
     options.wrappingKeys?.forget(id);
     refusals.record(id, []);
     appliedGenerations.delete(id);
+    stateCopies.delete(id);
     return { kind: "done" };
   }
 

@@ -95,6 +95,7 @@ function describeEffect(
     seats,
   );
   if (!after) return [];
+  if (!seats) return [unknownEffectWarning];
   const everyone = [...before.holders, ...after.holders];
   const limits = (of: Standing) => computeThresholds(of.holders, faultModel);
   const spare = (of: Standing) => countTolerableFailures(of.holders, limits(of).fault);
@@ -147,6 +148,8 @@ export function describeTarget(id: string, { proposals = [] }: GovernanceStatus)
 }
 
 const waiverWarning = "Warning: if the new or silent seats do not vote afterwards, the chain stops until they do.";
+const unknownEffectWarning =
+  "Warning: what this does to voting power and governance is not shown, because the ConfigMap SWARM-state could not be read.";
 const unprovenKeysWarning = "Warning: if the new keys cannot sign, governance is locked out for good.";
 
 /** The ID is computed from the fields that are shown. `brief`: without the fields, for a list. */

@@ -8,12 +8,15 @@ import {
   type Submission,
 } from "../../operator/api/governance-status.ts";
 import { type GovernanceStatus, readStatus, type ValidatorSwarmStatus } from "../../operator/api/status.ts";
+import { configMaps } from "../../operator/kube/kinds.ts";
 import { arrayAt, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { governanceAnnotation } from "../../operator/objects/names.ts";
+import { readState, stateName } from "../../operator/objects/state-record.ts";
 import { isUrgent } from "../../protocol/consensus/governance/transaction-header.ts";
 import { type Digest, digest } from "../../protocol/consensus/types.ts";
 import { parseTransaction, shortId, transactionHash } from "../../protocol/ledger/state/governance/transaction.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
+import { getObject } from "../cluster/api-reads.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
@@ -48,18 +51,29 @@ export async function readChain(
 ): Promise<Chain | Failed> {
   const found = await swarmReader(cluster, name)();
   if (isFailed(found)) return found;
-  function chainOf(swarm: StoredObject | undefined): Chain | undefined {
-    const { chainId, epoch = 0, governance = fallback, keyApproval } = statusOf(swarm) ?? {};
-    return chainId && governance
-      ? { kind: "chain", chainId: digest(chainId), epoch, governance, keyApproval }
-      : undefined;
+  function chainOf(swarm: StoredObject | undefined): (() => Promise<Chain>) | undefined {
+    const { chainId, epoch = 0, governance = fallback, keyApproval, stateVersion } = statusOf(swarm) ?? {};
+    if (!chainId || !governance) return undefined;
+    const chain = { kind: "chain", chainId: digest(chainId), epoch, keyApproval } as const;
+    return async () => ({
+      ...chain,
+      governance: { ...governance, ...(await readMembers(cluster, name, stateVersion)) },
+    });
   }
   const known = chainOf(found);
-  if (known) return known;
+  if (known) return known();
   output.error("Waiting until the operator has read the chain …");
   const waited = await waitForSwarm(cluster, name, STATUS_WAIT_MS, output, chainOf);
-  if (waited.kind === "reached") return waited.value;
+  if (waited.kind === "reached") return waited.value();
   return failed(exitCodes.refused, `The operator has not found out yet which keys govern swarm ${name}.`);
+}
+
+/** The chain's members as the operator has recorded them; undefined if that record cannot be read or was altered. */
+async function readMembers(cluster: ClusterAccess, name: string, stateVersion: string | undefined) {
+  if (stateVersion === undefined) return undefined;
+  const map = await getObject(cluster, configMaps, stateName(name), `state of swarm ${name}`);
+  const state = readState(name, stateVersion, map.kind === "failed" ? undefined : map.object);
+  return state.kind === "found" ? state.value.value.members : undefined;
 }
 
 const queueOf = (swarm: StoredObject | undefined) =>

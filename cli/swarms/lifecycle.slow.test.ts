@@ -37,10 +37,9 @@ test("a seat is replaced by its identity's name, beside those that wait already"
 
 test("a new validator that never gets its seat can be replaced too, by its own name", async () => {
   const [name, next] = ["quickstart-eu-west-0", "quickstart-eu-west-0-g2"];
-  const operatorState = JSON.stringify({ seats: [{ seat: name, generation: 2, volumeSeen: true }], epoch: 3 });
   const holds = (identity: string) => {
-    const seats = [seat("eu-west", { identity, voting: "no" })];
-    cluster.put(swarmResource, "quickstart", { status: healthyStatus({ seats, operatorState }) });
+    const seats = [seat("eu-west", { identity, successor: next, voting: "no" })];
+    cluster.put(swarmResource, "quickstart", { status: healthyStatus({ seats }) });
   };
   holds("");
   expect(await cluster.run(["replace", name])).toMatchObject(failure(4, next));

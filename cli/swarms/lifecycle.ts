@@ -1,7 +1,6 @@
 /** `swarm replace`, `hibernate`, `wake`, `rollout restart`, `chain confirm-date`: one merge patch on a swarm each. */
 
 import { parseIsoTime } from "../../lib/iso-time.ts";
-import { readStatus } from "../../operator/api/status.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import {
   arrayAt,
@@ -112,14 +111,7 @@ export async function requestReplacement(cluster: ClusterAccess, seat: string, o
 const seatsOf = ({ status }: StoredObject & { readonly status?: unknown }) => arrayAt(status, "seats");
 
 /** Each seat's newest identity, where it does not hold the seat yet. */
-function successorsIn(swarm: StoredObject): readonly string[] {
-  const read = readStatus(swarm["status"]);
-  const seats = read.kind === "ok" ? read.status?.operatorState?.seats : undefined;
-  return (seats ?? []).flatMap(({ seat, generation, volumeSeen }) => {
-    const newest = `${seat}-g${generation}`;
-    return volumeSeen && ![undefined, newest].includes(identityOf(swarm, seat)) ? [newest] : [];
-  });
-}
+const successorsIn = (swarm: StoredObject) => seatsOf(swarm).flatMap((seat) => textAt(seat, "successor") || []);
 
 /** The seat's identity; empty when it has none, undefined when there is no such seat. */
 export function identityOf(swarm: StoredObject, seat: string): string | undefined {

@@ -144,7 +144,7 @@ function seatReport(
   newest: number,
   managed: boolean,
 ): SeatReport {
-  const { replacedAt, runBy: _, ...rest } = seat;
+  const { replacedAt, runBy: _, successor: __, ...rest } = seat;
   const shown = pod ? podReport(pod) : null;
   const health = healthOf(seat);
   return {

@@ -59,7 +59,7 @@ export const statusParts = {
   }),
   canary: z.object({
     ...fieldsOf(sourceCanary, { stage: true, seats: true, until: true }),
-    analysis: z.array(finding).describe("Comparison of these seats with the others so far."),
+    analysis: z.array(finding).default([]).describe("Comparison of these seats with the others so far."),
     ...fieldsOf(sourceCanary, { message: true, waitingFor: true }),
   }),
   ...fieldsOf(status, { requiredRegions: true, roles: true, archive: true, unreachablePeers: true }),

@@ -10,7 +10,7 @@ import { checkpointChangeRules, checkpointRules } from "../../operator/api/rules
 import { type ChangeRule, evaluateChangeRules, evaluateRules, type Rule } from "../../operator/api/rules/rule.ts";
 import { changeRules, objectChangeRules, objectRules, specRules } from "../../operator/api/rules/swarm-rules.ts";
 import { spec as swarmSpec } from "../../operator/api/spec/spec.ts";
-import { storedStatus } from "../../operator/api/status.ts";
+import { status as swarmStatus } from "../../operator/api/status.ts";
 import { checkpointSpec, checkpointStatus } from "../../operator/api/swarm-checkpoint.ts";
 import { issueToProblems, type Problem } from "../../operator/api/validation-errors.ts";
 import { isList, isObject, type Json, type JsonObject, objectAt, sameJson, stringAt, toJson } from "./json.ts";
@@ -36,7 +36,7 @@ interface Rules {
 export const admitSwarm: Admission = createAdmission({
   kind: "ValidatorSwarm",
   spec: swarmSpec,
-  status: storedStatus,
+  status: swarmStatus,
   object: objectRules,
   specRules,
   changes: changeRules,

@@ -104,9 +104,9 @@ scenario("the operator is killed again and again through a promotion and its rol
     { intervalMs: 800, paymentsPerMessage: 1_000 },
     async () => {
       await swarm.patchSpec({ image });
-      deaths += await crashUntil(swarm, operator, ({ operatorState }) => operatorState?.rollout?.stage === "Promoted");
+      deaths += await crashUntil(swarm, operator, ({ rollout }) => rollout?.stage === "Promoted");
       await orderRollback(swarm);
-      deaths += await crashUntil(swarm, operator, ({ operatorState }) => operatorState?.rollout === undefined);
+      deaths += await crashUntil(swarm, operator, ({ rollout }) => rollout?.previous === undefined);
       await Promise.race([operator.run(), swarm.waitForStatus("nothing is left to do", isSteady, 60_000)]);
     },
   );

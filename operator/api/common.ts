@@ -61,3 +61,13 @@ export function withoutNulls(value: unknown, depth = maxDepth): unknown {
 
 export const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === "object" && value !== null && !Array.isArray(value);
+
+/** Removes the fields that have their default, at any depth outside lists. Parsing the result restores them. */
+export function withoutDefaults(schema: z.core.$ZodType, value: unknown): unknown {
+  if (schema instanceof z.ZodDefault && JSON.stringify(value) === JSON.stringify(schema.def.defaultValue))
+    return undefined;
+  if (schema instanceof z.ZodDefault || schema instanceof z.ZodOptional) return withoutDefaults(schema.unwrap(), value);
+  if (!(schema instanceof z.ZodObject) || !isObject(value)) return value;
+  const fields = Object.entries(value).map(([name, each]) => [name, withoutDefaults(schema.shape[name], each)]);
+  return Object.fromEntries(fields.filter(([, each]) => each !== undefined));
+}

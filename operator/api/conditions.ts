@@ -1,11 +1,12 @@
 /** Conditions as in the Kubernetes API. */
 import { z } from "zod";
-import { progressConditions } from "./progress.ts";
+import { type ConditionValue, progressConditions } from "./progress.ts";
 import { anyText, listMap } from "./spec/schema-field-builders.ts";
 
 /** Conditions of a ValidatorSwarm. Those about parts that the swarm does not have are absent. */
 export const swarmConditions = {
-  Ready: "Every desired seat is voting, and a gateway accepts payments. Absent in hibernation.",
+  Ready:
+    "Every desired seat is voting, and a gateway accepts payments. It stays true while the operator restarts a seat or hands it over. Absent in hibernation.",
   ...progressConditions,
   GenesisMatches: "Present, and false, when the chain did not start from the spec's `genesis`.",
   ValidatorsRunning: "Every seat votes, and every validator's pod runs, those of greens and canaries too.",
@@ -27,6 +28,21 @@ export const swarmConditions = {
   CapacitySufficient:
     "The memory and volumes of the spec carry `capacity.paymentsPerDay`. If not, the swarm still runs.",
 } as const;
+
+/** The reasons with which a condition only says that all is as usual. */
+const routineReasons: { readonly [Type in keyof typeof swarmConditions]?: readonly string[] } = {
+  ValidatorsRunning: ["Running"],
+  PlacementSatisfied: ["Placed"],
+  RolloutHealthy: ["UpToDate"],
+  EvictionAllowed: ["SufficientSeats", "NotRunning"],
+  ZonesAvailable: ["ZonesVoting"],
+  GatewaysAvailable: ["GatewaysServing"],
+  CapacitySufficient: ["Sufficient"],
+};
+
+/** Whether a condition has nothing to report. The status leaves these out, and `swarm explain` shows them. */
+export const isRoutine = ({ type, status, reason }: ConditionValue<keyof typeof swarmConditions>): boolean =>
+  status === "True" && routineReasons[type]?.includes(reason) === true;
 
 /** Conditions of a SwarmCheckpoint. */
 export const checkpointConditions = {

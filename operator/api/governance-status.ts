@@ -64,6 +64,9 @@ export const governance = z.strictObject({
     .meta({ description: "The last transactions that users submitted through this swarm." }),
 });
 
+/** Only programs need these, to say what a proposal would change. They are kept outside the status. */
+export const memberFields = { faultModel: true, holders: true, seats: true } as const;
+
 export interface Submission {
   /** Chosen anew for each attempt, so that the same bytes can be tried again after a refusal. */
   readonly id: string;

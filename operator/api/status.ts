@@ -3,11 +3,10 @@
  */
 
 import { z } from "zod";
-import { tryParseJson } from "../../lib/json.ts";
 import { maxIdentities, maxMembers } from "../../protocol/ledger/state/membership/seat-limits.ts";
-import { isObject, parseStored } from "./common.ts";
+import { parseStored } from "./common.ts";
 import { conditionsSchema, swarmConditions, withoutUnknownConditions } from "./conditions.ts";
-import { governance } from "./governance-status.ts";
+import { governance, memberFields } from "./governance-status.ts";
 import { linkStatus, shardsStatus } from "./spec/links.ts";
 import { maxCanarySeats, metric } from "./spec/rollout.ts";
 import { anyText, listMap } from "./spec/schema-field-builders.ts";
@@ -62,6 +61,7 @@ const seat = z.strictObject({
     .enum(["yes", "no", "unknown"])
     .meta({ description: "Whether a quorum of validators reports that the seat votes." }),
   identity: anyText(80).meta({ description: "Name of the seat's pod and volume; empty when there is none." }),
+  successor: anyText(80).optional().meta({ description: "A newer identity that does not hold the seat yet." }),
   generation: count().meta({ description: "Number of key pairs that the seat has had; 0 when there was none." }),
   reputation: z
     .strictObject({
@@ -174,6 +174,8 @@ const finding = z.strictObject({
 const rollout = z.strictObject({
   stage: z.enum(["Idle", "Restarting", ...stages]).meta({ description: "Stage of the rollout." }),
   revision: anyText(80).meta({ description: "Revision that is being rolled out, or the current one." }),
+  fromRelease: anyText(128).optional().meta({ description: "Release that the rollout replaces. Unset when idle." }),
+  toRelease: anyText(128).optional().meta({ description: "Release that the rollout brings. Unset when idle." }),
   previous: anyText(80).optional().meta({ description: "Revision to which the rollout can go back. Unset: none." }),
   seats: entries(
     z.strictObject({
@@ -369,8 +371,8 @@ const lossReason = () =>
     "rolled-back",
   ]);
 
-/** State that the operator persists between reconciles. */
-const operatorState = z.strictObject({
+/** What the planner remembers between reconciles. It is kept outside the status (`../objects/state-record.ts`). */
+export const operatorState = z.strictObject({
   seats: entries(
     z.strictObject({
       seat: name().meta({ description: "Seat." }),
@@ -395,6 +397,7 @@ const operatorState = z.strictObject({
     maxIdentities,
   ).meta({ description: "Identities that are missing." }),
   epoch: count().meta({ description: "Newest epoch that was proven by a certificate." }),
+  epochAt: time().optional().meta({ description: "When that epoch was first seen." }),
   refused: z
     .strictObject({
       id: anyText(253).meta({ description: "Identifies the transaction." }),
@@ -430,7 +433,7 @@ const capacity = z.strictObject({
   }),
 });
 
-/** Schema of the status as the operator and its tools use it. The API has `storedStatus`. */
+/** Schema of the status. Inside its parts, fields that have their default are not stored. */
 export const status = z.strictObject({
   observedGeneration: count().default(0).meta({ description: "Generation of the spec that this status describes." }),
   conditions: conditionsSchema(swarmConditions),
@@ -448,6 +451,9 @@ export const status = z.strictObject({
   power: power.optional().meta({ description: "Voting power. Unset before genesis." }),
   seats: entries(seat, ["name"], maxMembers + maxIdentities).meta({
     description: "All seats that the spec or the chain names.",
+  }),
+  seatsOutdated: z.boolean().optional().meta({
+    description: "True while no validator has reported the newest epoch, so that `seats` may show former holders.",
   }),
   sites: z.array(site).max(maxMembers).optional().meta({ description: "Sites of the chain. Unset before genesis." }),
   keyApproval: keyApproval
@@ -486,7 +492,10 @@ export const status = z.strictObject({
     .optional()
     .meta({ description: "How far the seats have moved to `storage.storageClassName`. Unset when all have." }),
   capacity: capacity.optional().meta({ description: "What the declared capacity needs." }),
-  governance: governance.optional().meta({ description: "Who governs the chain. Unset until a quorum has proven it." }),
+  governance: governance
+    .omit(memberFields)
+    .optional()
+    .meta({ description: "Who governs the chain. Unset until a quorum has proven it." }),
   turn: z
     .strictObject({
       sites: z.array(name()).max(maxMembers).meta({ description: "Sites whose turn it is." }),
@@ -511,66 +520,21 @@ export const status = z.strictObject({
   lastCheckpoint: checkpoint
     .optional()
     .meta({ description: "Newest checkpoint kept outside the validators' volumes." }),
-  operatorState: operatorState.optional().meta({
-    description: "Internal state that the operator persists between reconciles. Do not edit.",
-  }),
-});
-
-const packed = (description: string) => anyText(1_048_576).optional().meta({ description });
-
-/** What only programs read is one line of JSON, so that `kubectl describe` shows what people look for. */
-export const storedStatus = status.extend({
-  rollout: rollout
-    .extend({
-      waitingFor: anyText(1_024).optional().meta({ description: "What the rollout waits for. Unset: nothing." }),
-      message: anyText(1_024).optional().meta({ description: "Reason for the rollback. Unset: there is none." }),
-    })
+  stateVersion: z
+    .string()
+    .regex(/^\d{1,15}-[0-9a-f]{0,32}$/)
+    .max(48)
     .optional()
-    .meta(status.shape.rollout.meta() ?? {}),
-  governance: governance
-    .omit({ holders: true, seats: true })
-    .extend({ members: packed("Holders of voting power and their seats as JSON, for `swarm governance propose`.") })
-    .optional()
-    .meta(status.shape.governance.meta() ?? {}),
-  operatorState: packed("Internal state that the operator persists between reconciles, as JSON. Do not edit."),
+    .meta({
+      description:
+        "Serial number and digest of the operator's own notes in the ConfigMap `<swarm>-state`. Do not edit.",
+    }),
 });
-
-/** The inverse of `readStatus`. */
-export function toStoredStatus({
-  governance,
-  operatorState,
-  rollout,
-  ...rest
-}: ValidatorSwarmStatus): z.infer<typeof storedStatus> {
-  const state = {
-    ...(rollout && { rollout: withoutEmptySentences(rollout) }),
-    ...(operatorState && { operatorState: JSON.stringify(operatorState) }),
-  };
-  if (!governance) return { ...rest, ...state };
-  const { holders, seats, ...shown } = governance;
-  return { ...rest, ...state, governance: { ...shown, members: JSON.stringify({ holders, seats }) } };
-}
-
-function withoutEmptySentences({ waitingFor, message, ...rest }: z.infer<typeof rollout>) {
-  return { ...rest, ...(waitingFor && { waitingFor }), ...(message && { message }) };
-}
-
-/** Text that is no JSON stays as it is, for the schema to refuse. */
-function unpack(stored: unknown): unknown {
-  if (!isObject(stored)) return stored;
-  const parse = (text: unknown) => (typeof text === "string" ? (tryParseJson(text) ?? text) : text);
-  const { governance, operatorState } = stored;
-  const { members, ...shown } = isObject(governance) ? governance : {};
-  return {
-    ...stored,
-    ...(operatorState !== undefined && { operatorState: parse(operatorState) }),
-    ...(members !== undefined && { governance: { ...Object(parse(members)), ...shown } }),
-  };
-}
 
 /** The state of a swarm as the operator last saw it. */
 export type ValidatorSwarmStatus = z.infer<typeof status>;
-/** Governance of a chain, and the outcome of the last user-submitted transaction. */
+export type StoredOperatorState = z.infer<typeof operatorState>;
+/** `status.governance`, with the chain's members where the operator's record of them was read too. */
 export type GovernanceStatus = z.infer<typeof governance>;
 /** A condition of a swarm. */
 export type Condition = ValidatorSwarmStatus["conditions"][number];
@@ -583,7 +547,7 @@ export type ReadStatus =
 /** Reads an object's status; undefined before the first reconcile. */
 export function readStatus(written: unknown): ReadStatus {
   if (written === undefined) return { kind: "ok", status: undefined };
-  const parsed = parseStored(status, withoutUnknownConditions(unpack(written), swarmConditions));
+  const parsed = parseStored(status, withoutUnknownConditions(written, swarmConditions));
   if (parsed.success) return { kind: "ok", status: parsed.data };
   return { kind: "damaged", field: ["status", ...(parsed.error.issues[0]?.path ?? [])].map(String).join(".") };
 }

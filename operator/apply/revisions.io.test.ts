@@ -1,7 +1,6 @@
 /** Records of revisions over a real HTTP API: written before anything names them, removed when nothing does. */
 import { randomUUID } from "node:crypto";
 import { afterAll, expect, test } from "vitest";
-import type { ValidatorSwarmStatus } from "../api/validator-swarm.ts";
 import { configMaps } from "../kube/kinds.ts";
 import { pathOfMap, putConfigMap } from "../kube/testing/fixture.ts";
 import { readRevision } from "../objects/state-config-maps.ts";
@@ -17,21 +16,19 @@ const context = (image: string) => ({ ...shared, spec: { ...spec, image } });
 const revision = (image: string) => revisionOf({ ...spec, image });
 const recorded = () => all().flatMap((each) => (readRevision(each) ? [each.metadata.name] : []));
 const names = (...images: readonly string[]) => images.map((image) => `quickstart-revision-${revision(image)}`).sort();
-const operatorState = { seats: [], lost: [], epoch: 0 };
-const status = (of: object) => ({ operatorState: { ...operatorState, ...of } }) as unknown as ValidatorSwarmStatus;
 
-test("every revision that a status names stays on record, however often the spec changes", async () => {
+test("every revision that the planner names stays on record, however often the spec changes", async () => {
   putConfigMap(fixture, "quickstart-genesis", {}, namespace);
   for (const image of ["one", "two", "three"])
     expect(await recordRevision(context(image))).toEqual({ kind: "ensured" });
   const rollout = { from: revision("one"), to: revision("two") };
-  const under = status({ revision: revision("one"), rollout });
+  const under = { revision: revision("one"), rollout };
   await pruneRevisions(context("three"), [under, under]);
   expect(recorded().sort()).toEqual(names("one", "two", "three"));
-  // The current plan was made while the older status still had the rollout.
-  await pruneRevisions(context("three"), [under, status({ revision: revision("one") })]);
+  // The current plan was made while the older state still had the rollout.
+  await pruneRevisions(context("three"), [under, { revision: revision("one") }]);
   expect(recorded().sort()).toEqual(names("one", "two", "three"));
-  await pruneRevisions(context("three"), [status({ revision: revision("one") }), undefined]);
+  await pruneRevisions(context("three"), [{ revision: revision("one") }, undefined]);
   expect(recorded().sort()).toEqual(names("one", "three"));
   expect(objects.get(configMaps, `${namespace}/quickstart-genesis`)).toBeDefined();
 });

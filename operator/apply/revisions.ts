@@ -2,7 +2,7 @@
  * Keeps records of revisions: a pod may have to be made from a spec that the swarm no longer has. Each is a ConfigMap
  * named by its content, as a Deployment keeps ReplicaSets.
  */
-import type { ValidatorSwarmSpec, ValidatorSwarmStatus } from "../api/validator-swarm.ts";
+import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps, deployments, pods, statefulSets } from "../kube/kinds.ts";
 import { idOf, objectId } from "../kube/object-types-and-accessors.ts";
 import { genesisName, imageAnnotation, revisionAnnotation, revisionName } from "../objects/names.ts";
@@ -62,18 +62,18 @@ export function resolveRevision(
 }
 
 /**
- * Removes the records that neither the spec, a pod nor any of these statuses names. The statuses include the older one
- * that the current plan was made from.
+ * Removes the records that neither the spec, a pod nor any of these states of the planner names. They include the older
+ * one that the current plan was made from.
  */
 export async function pruneRevisions(
   context: ApplyContext,
-  statuses: readonly (ValidatorSwarmStatus | undefined)[],
+  states: readonly (RevisionsInUse | undefined)[],
 ): Promise<EnsureResult> {
   const { swarm, spec, objects } = context;
   const id = idOf(swarm);
   const workloads = [pods, deployments, statefulSets].flatMap((kind) => objects.childrenOf(kind, id));
   const running = workloads.flatMap(({ metadata }) => metadata.annotations?.[revisionAnnotation] ?? []);
-  const named = [revisionOf(spec), ...running, ...statuses.flatMap(revisionsIn)];
+  const named = [revisionOf(spec), ...running, ...states.flatMap((state) => revisionsIn(state))];
   const wanted = new Set(named.map((revision) => revisionName(swarm.metadata.name, revision)));
   for (const record of objects.childrenOf(configMaps, id)) {
     if (readRevision(record) === undefined || wanted.has(record.metadata.name)) continue;
@@ -83,7 +83,11 @@ export async function pruneRevisions(
   return ensured;
 }
 
-function revisionsIn(status: ValidatorSwarmStatus | undefined): readonly string[] {
-  const { revision, rollout } = status?.operatorState ?? {};
+interface RevisionsInUse {
+  readonly revision?: string | undefined;
+  readonly rollout?: { readonly from: string; readonly to: string } | undefined;
+}
+
+function revisionsIn({ revision, rollout }: RevisionsInUse = {}): readonly string[] {
   return [revision, rollout?.from, rollout?.to].flatMap((each) => each ?? []);
 }

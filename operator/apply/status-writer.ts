@@ -1,6 +1,7 @@
 /** Writes the status of the swarm being reconciled. */
+import { withoutDefaults } from "../api/common.ts";
 import { type ConditionValue, failed, inProgress } from "../api/progress.ts";
-import { type Condition, readStatus, toStoredStatus, type ValidatorSwarmStatus } from "../api/status.ts";
+import { type Condition, readStatus, status as statusSchema, type ValidatorSwarmStatus } from "../api/status.ts";
 import type { Run } from "../kube/controller-runtime.ts";
 import { validatorSwarms } from "../kube/kinds.ts";
 import type { ObjectId, StoredObject } from "../kube/object-types-and-accessors.ts";
@@ -40,19 +41,24 @@ export interface StatusWriterOptions {
   readonly onProblem: (swarm: ObjectId, problem: Finding) => void;
 }
 
-export function createStatusWriter({ run, object, writes, now, onProblem }: StatusWriterOptions): StatusWriter {
+export function createStatusWriter({ run, object: seen, writes, now, onProblem }: StatusWriterOptions): StatusWriter {
   const { id, writer, events } = run;
+  /** Each write succeeds only on this version of the swarm. */
+  let object = seen;
 
   async function write(next: ValidatorSwarmStatus, before: ValidatorSwarmStatus | undefined): Promise<StatusWrite> {
     if (before && sameJson(next, before)) return { kind: "done", object };
     const { apiVersion, kind, metadata } = object;
     const { name, namespace, uid, resourceVersion } = metadata;
     const target = { name, ...(namespace === undefined ? {} : { namespace }), uid, resourceVersion };
-    const update = { apiVersion, kind, metadata: target, status: toStoredStatus(next) };
+    // Columns and autoscalers read the top level, so that stays complete.
+    const status = { ...next, ...Object(withoutDefaults(statusSchema, next)) };
+    const update = { apiVersion, kind, metadata: target, status };
     const result = await writer.applyStatus(validatorSwarms, update, { force: true });
     if (result.kind === "applied" || result.kind === "unchanged") {
       writes.expectWrite(id, validatorSwarms, result.object);
-      return { kind: "done", object: result.object };
+      object = result.object;
+      return { kind: "done", object };
     }
     onProblem(id, { reason: "NotWritten", message: `the status: ${result.kind}: ${result.message}` });
     return { kind: "failed", retryAfterMs: result.kind === "unavailable" ? result.retryAfterMs : 0 };

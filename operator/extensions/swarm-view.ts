@@ -7,7 +7,7 @@ import { configMaps, persistentVolumeClaims, validatorSwarms } from "../kube/kin
 import { type ObjectId, objectId } from "../kube/object-types-and-accessors.ts";
 import type { FollowerInput } from "../objects/archiver.ts";
 import { genesisName } from "../objects/names.ts";
-import { type ClientInput, identitiesOf, showsNewestEpoch } from "../objects/validator-list.ts";
+import { type ClientInput, identitiesOf } from "../objects/validator-list.ts";
 import { readVolume } from "../objects/volume.ts";
 import { startingAnchor } from "../sites/anchor.ts";
 import { readDirectory } from "../sites/records.ts";
@@ -52,7 +52,7 @@ export function viewSwarm(run: Run, id: ObjectId): SwarmView {
     identities: volumes.map((volume) => volume.name).sort(),
     validators: identitiesOf(read.status).reachable,
     directory: readDirectory(swarm, objects),
-    hold: whyHeld(name, spec.paused, spec.hibernate || showsNewestEpoch(read.status)),
+    hold: whyHeld(name, spec.paused, spec.hibernate || !read.status.seatsOutdated),
   };
 }
 

@@ -46,7 +46,7 @@ test("records the reporter, the message and the object", async () => {
   await events.flush();
   expect(stored()).toMatchObject([
     {
-      metadata: { name: "a.id1", namespace: "swarm" },
+      metadata: { name: expect.stringMatching(/^a\.[0-9a-f]+id1$/), namespace: "swarm" },
       ...report,
       reportingController: "example.org/operator",
       reportingInstance: "ann",
@@ -86,10 +86,14 @@ test("a series continues after the server has deleted its Event", async () => {
   const about = object("a");
   events.report(about, report);
   await events.flush();
-  fixture.server.objects.remove({ resource: "events.k8s.io/v1/events", namespace: "swarm", name: "a.id1" });
+  fixture.server.objects.remove({
+    resource: "events.k8s.io/v1/events",
+    namespace: "swarm",
+    name: expect.stringMatching(/id1$/),
+  });
   events.report(about, report);
   await events.flush();
-  expect(stored()).toMatchObject([{ metadata: { name: "a.id1" }, series: { count: 2 } }]);
+  expect(stored()).toMatchObject([{ metadata: { name: expect.stringMatching(/id1$/) }, series: { count: 2 } }]);
 });
 
 test("one noisy object does not silence the others, and what is dropped is counted", async () => {
@@ -135,5 +139,26 @@ test("strings are truncated to the server's limits at a character boundary", asy
   const note = String(event?.["note"]);
   expect(Buffer.byteLength(note)).toBeLessThanOrEqual(1_024);
   expect(note.isWellFormed()).toBe(true);
-  expect(event).toMatchObject({ metadata: { name: `${"x".repeat(199)}.id1` } });
+  expect(event).toMatchObject({ metadata: { name: expect.stringMatching(/^x{199}\.[0-9a-f]+id1$/) } });
+});
+
+test("milestones of 150 seats are all recorded, apart and in order, however many other reports there are", async () => {
+  const events = create({ overall: { perSecond: 1, burst: 10_000 } });
+  const swarm = object("a");
+  for (let pod = 0; pod < 300; pod++)
+    events.report(pod < 30 ? swarm : object(`pod-${pod}`), { ...report, note: `${pod}` });
+  const notes = [...Array.from({ length: 150 }, (_, seat) => `seat ${seat} has moved`), "promoted", "promoted"];
+  for (const note of notes) events.report(swarm, { ...report, reason: "Step", note, isMilestone: true });
+  await events.flush();
+  const nameOf = (event: object) => String(Object(event).metadata.name);
+  const steps = stored().filter(({ reason }) => reason === "Step");
+  expect(steps.toSorted((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1)).map(({ note }) => note)).toEqual(notes);
+});
+
+test("milestones are bounded too", async () => {
+  const events = create({ milestones: { perSecond: 1, burst: 3 } });
+  const swarm = object("a");
+  for (let step = 0; step < 5; step++) events.report(swarm, { ...report, isMilestone: true });
+  await events.flush();
+  expect([stored().length, events.dropped()]).toEqual([3, 2]);
 });

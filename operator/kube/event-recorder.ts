@@ -21,6 +21,8 @@ export interface Report {
   readonly action: string;
   /** Explanation in one sentence, cut at the server's limit of 1 KiB. */
   readonly note: string;
+  /** A step that happens once. It joins no series, and has limits of its own, which other reports cannot use up. */
+  readonly isMilestone?: boolean;
 }
 
 export interface EventRecorder {
@@ -49,6 +51,8 @@ export interface EventLimits {
   readonly overall: Rate;
   /** Rate limit of new Events for each object. */
   readonly perObject: Rate;
+  /** The same for milestones. As many as its burst may be queued beside the other requests. */
+  readonly milestones: Rate;
   /**
    * Number of series remembered and of requests queued. Above these limits, the oldest series is forgotten and the
    * newest report dropped.
@@ -64,6 +68,8 @@ export interface EventLimits {
 const defaultLimits: EventLimits = {
   overall: { perSecond: 5, burst: 50 },
   perObject: { perSecond: 1 / 60, burst: 25 },
+  // A seat takes more than a second to move or restart, so rollouts of any size stay below this.
+  milestones: { perSecond: 1, burst: 256 },
   remembered: 1_024,
   waiting: 256,
   seriesMs: 60_000,
@@ -93,9 +99,24 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
   const waiting: (() => Promise<void>)[] = [];
   let sending: Promise<void> | undefined;
   let dropped = 0;
+  /** Time in the last Event's name, µs since the Unix epoch. */
+  let stamp = 0;
+
+  function takeToken(key: string, rate: Rate): boolean {
+    const bucket = buckets.peek(key) ?? createTokenBucket(clock, rate);
+    buckets.set(key, bucket);
+    return bucket.take();
+  }
+
+  function reportMilestone(regarding: StoredObject, event: Report): void {
+    if (!takeToken(`milestones ${regarding.metadata.uid}`, limits.milestones)) return void dropped++;
+    const single = newSeries(regarding, event, clock.monotonic());
+    enqueue(() => create(single), limits.waiting + limits.milestones.burst);
+  }
 
   function report(regarding: StoredObject, event: Report): void {
     if (signal.aborted) return void dropped++;
+    if (event.isMilestone) return reportMilestone(regarding, event);
     const key = JSON.stringify([regarding.metadata.uid, event.type, event.reason, event.action, event.note]);
     const series = known.peek(key);
     const now = clock.monotonic();
@@ -106,10 +127,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
       known.set(key, series);
       return continueSeries(series);
     }
-    const uid = regarding.metadata.uid;
-    const bucket = buckets.peek(uid) ?? createTokenBucket(clock, limits.perObject);
-    buckets.set(uid, bucket);
-    if (!bucket.take()) return void dropped++;
+    if (!takeToken(regarding.metadata.uid, limits.perObject)) return void dropped++;
     const fresh = newSeries(regarding, event, now);
     known.set(key, fresh);
     enqueue(() => create(fresh));
@@ -117,8 +135,10 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
 
   function newSeries(regarding: StoredObject, event: Report, now: number): Series {
     const { name, namespace = "default", uid, resourceVersion } = regarding.metadata;
+    // kubectl lists Events of this API by name, so the names begin with the time, as those of client-go do.
+    stamp = Math.max(stamp + 1, Math.floor(clock.wall()) * 1_000);
     // The object's name is cut to leave room for the unique part; each part must end in a letter or digit.
-    const eventName = `${name.slice(0, 200).replace(/[^a-z0-9]+$/, "")}.${uniqueId()}`;
+    const eventName = `${name.slice(0, 200).replace(/[^a-z0-9]+$/, "")}.${stamp.toString(16)}${uniqueId()}`;
     const body = buildManifest("Event", {
       metadata: { name: eventName, namespace },
       eventTime: microTime(clock.wall()),
@@ -176,8 +196,8 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
     return api.request({ method, path, body: { type, value }, signal, deadlineMs: 10_000 });
   }
 
-  function enqueue(send: () => Promise<void>): void {
-    if (signal.aborted || waiting.length >= limits.waiting) return void dropped++;
+  function enqueue(send: () => Promise<void>, room = limits.waiting): void {
+    if (signal.aborted || waiting.length >= room) return void dropped++;
     waiting.push(send);
     sending ??= sendAll().finally(() => {
       sending = undefined;

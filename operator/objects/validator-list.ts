@@ -62,10 +62,6 @@ export function identitiesOf({ seats, rollout }: ValidatorSwarmStatus) {
   return { voting, reachable: [...others, ...both] };
 }
 
-/** Until reports have shown the newest epoch, seats seem to have their former holders. */
-export const showsNewestEpoch = ({ epoch, operatorState }: ValidatorSwarmStatus): boolean =>
-  epoch >= (operatorState?.epoch ?? 0);
-
 /**
  * Returns the subjects that a swarm's validators and archivers know as gateways and readers. A shard adds its
  * hub's, so that gateways and relayers need one certificate, and a new shard restarts nothing at the hub.

@@ -3,6 +3,7 @@ import { readQuickstart } from "../api/testing/quickstart.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import type { StoredObject } from "../kube/object-types-and-accessors.ts";
 import { identityLabels, imageAnnotation, swarmLabels } from "../objects/names.ts";
+import { stateVersionOf } from "../objects/state-record.ts";
 import { observeSwarm } from "./build-swarm-snapshot.ts";
 
 const { apiVersion, kind, spec } = readQuickstart();
@@ -10,8 +11,8 @@ const { apiVersion, kind, spec } = readQuickstart();
 const metadata = { name: "quickstart", namespace: "bank", uid: "u", resourceVersion: "1" };
 
 /** Observes the swarm in a cluster that has none of its other objects, except for those given. */
-function observeOnly(object: StoredObject, configMap?: StoredObject, pods: readonly StoredObject[] = []) {
-  const get: ObjectCache["get"] = (_, key) => (key === `bank/${configMap?.metadata.name}` ? configMap : undefined);
+function observeOnly(object: StoredObject, maps: readonly StoredObject[] = [], pods: readonly StoredObject[] = []) {
+  const get: ObjectCache["get"] = (_, key) => maps.find((map) => key === `bank/${map.metadata.name}`);
   const objects: ObjectCache = {
     get,
     list: () => [],
@@ -37,8 +38,11 @@ test("a running chain whose genesis record is gone is not mistaken for a new one
 
 test("a damaged status does not keep a swarm from being deleted", () => {
   const deleting = { ...metadata, deletionTimestamp: "2030-01-01T00:00:00Z" };
-  const status = { operatorState: { seats: [], lost: [], epoch: "three" } };
+  const status = { epoch: "three" };
   expect(observeOnly({ apiVersion, kind, metadata: deleting, spec, status }).kind).toBe("ok");
+  const lost = { stateVersion: stateVersionOf(1, "{}") };
+  expect(observeOnly({ apiVersion, kind, metadata, spec, status: lost }).kind).toBe("damaged");
+  expect(observeOnly({ apiVersion, kind, metadata: deleting, spec, status: lost }).kind).toBe("ok");
 });
 
 test.each([
@@ -53,13 +57,13 @@ test.each([
   };
   // A deletion needs no valid genesis document.
   const deleting = { ...metadata, deletionTimestamp: "2030-01-01T00:00:00Z" };
-  const observed = observeOnly({ apiVersion, kind, metadata: deleting, spec }, genesis);
+  const observed = observeOnly({ apiVersion, kind, metadata: deleting, spec }, [genesis]);
   expect(observed).toMatchObject({ swarm: { spec: { image } } });
 });
 
 test("a swarm of another format is refused before anything is planned", () => {
   const genesis = { apiVersion: "v1", kind: "ConfigMap", metadata: { ...metadata, name: "quickstart-genesis" } };
-  expect(observeOnly({ apiVersion, kind, metadata, spec }, genesis)).toEqual({
+  expect(observeOnly({ apiVersion, kind, metadata, spec }, [genesis])).toEqual({
     kind: "damaged",
     message: expect.stringContaining("does not have format 1, so this operator leaves the swarm untouched"),
   });
@@ -77,15 +81,17 @@ test("after a rollback an operator reads what a newer one wrote, without the fie
   };
   const lost = [{ identity: "one", since: "2030-01-01T00:00:00Z", reason: "retired", ...newer }];
   const after = (epoch: unknown) => {
-    const status = { operatorState: { seats: [], lost, epoch, ...newer }, ...newer };
+    const text = JSON.stringify({ serial: 1, planner: { seats: [], lost, epoch, ...newer }, ...newer });
+    const state = { ...lock, metadata: { ...metadata, name: "quickstart-state" }, data: { "newest.json": text } };
+    const status = { stateVersion: stateVersionOf(1, text), ...newer };
     const gateway = { ...spec.gateway, ...newer };
-    return observeOnly({ apiVersion, kind, metadata, spec: { ...spec, gateway, ...newer }, status }, lock);
+    return observeOnly({ apiVersion, kind, metadata, spec: { ...spec, gateway, ...newer }, status }, [lock, state]);
   };
   const memory = { epoch: 3, lost: [{ identity: "one", reason: "retired" }] };
   expect(after(3)).toMatchObject({ kind: "ok", snapshot: { memory, lock: { id: "restart it" } } });
   expect(after("three")).toMatchObject({
     kind: "damaged",
-    message: expect.stringMatching(/^status\.operatorState\.epoch /),
+    message: expect.stringMatching(/^ConfigMap quickstart-state /),
   });
 });
 
@@ -99,6 +105,6 @@ test("an archiver is not asked for a validator's reports", () => {
     spec: { containers: [{ name, ports: [{ name: "rpc", containerPort: 7101 }] }] },
     status: { podIP: "fd00::1" },
   }));
-  const { targets } = Object(observeOnly({ apiVersion, kind, metadata, spec }, undefined, all));
+  const { targets } = Object(observeOnly({ apiVersion, kind, metadata, spec }, [], all));
   expect(targets).toMatchObject([{ identity: "validator", address: "[fd00::1]:7101" }]);
 });

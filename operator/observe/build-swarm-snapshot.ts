@@ -37,6 +37,7 @@ import {
 import { outOfServiceAmong, readNode } from "../objects/node.ts";
 import { portAddress, readPod } from "../objects/pod.ts";
 import { readLock, readRevision, retainedImage, swarmFormat } from "../objects/state-config-maps.ts";
+import { readState, type StateRecord, stateName } from "../objects/state-record.ts";
 import { readVolume } from "../objects/volume.ts";
 import { endsLocked, podProgress, type Surroundings, workloadProgress } from "../objects/workload-progress.ts";
 import { desiredOf, memoryOf } from "../plan/api-conversion.ts";
@@ -56,6 +57,8 @@ export interface Observed {
   readonly snapshot: Snapshot;
   /** Current status from the API; undefined before the first reconcile. */
   readonly status: ValidatorSwarmStatus | undefined;
+  /** The operator's notes that the status names; undefined before the first plan. */
+  readonly record: StateRecord | undefined;
   /** The genesis document; undefined before it is written. */
   readonly genesis: Uint8Array | undefined;
   /** The last proven sites; undefined before genesis. */
@@ -83,6 +86,8 @@ export interface ObserveOptions extends Pick<Surroundings, "now" | "warningOf"> 
   readonly samples: Samples;
   /** Image of a new swarm whose spec names none. */
   readonly defaultImage: string;
+  /** Records of the operator's state that this process has kept. */
+  readonly stateCopies?: readonly string[] | undefined;
 }
 
 export function observeSwarm(options: ObserveOptions): Observation {
@@ -114,6 +119,9 @@ export function observeSwarm(options: ObserveOptions): Observation {
   const lockMap = named(configMaps, lockName(name));
   const lock = readLock(lockMap);
   if (lock.kind === "damaged" && !deleting) return lock;
+  const state = readState(name, status?.stateVersion, named(configMaps, stateName(name)), options.stateCopies);
+  if (state.kind === "damaged" && !deleting) return state;
+  const notes = state.kind === "found" ? state.value : undefined;
 
   const nodeObjects = seesNodes ? objects.list(nodes) : [];
   const outOfService = outOfServiceAmong(nodeObjects);
@@ -127,7 +135,7 @@ export function observeSwarm(options: ObserveOptions): Observation {
   const swarm = withImage(parsed.swarm, ownImage ?? defaultImage);
   const names = revisionAliases(swarm.spec, revisions);
   const nameOf = (revision: string) => names.get(revision) ?? revision;
-  const memory = memoryOf(status, nameOf);
+  const memory = notes && memoryOf(notes.value.planner, status, nameOf);
   const volumes = claims.flatMap((each) => readVolume(each) ?? []);
   const stored = genesis.kind === "found" ? genesis.value : undefined;
   const record = stored && { ...stored.record, differs: diffGenesis(stored.document, swarm.spec) };
@@ -158,7 +166,7 @@ export function observeSwarm(options: ObserveOptions): Observation {
   };
   const targets = podObjects.flatMap((pod) => targetOf(object, pod) ?? []);
   const found = { claims, swarm, desired, snapshot, status, directory, targets, images };
-  return { kind: "ok", ...found, genesis: stored?.document };
+  return { kind: "ok", ...found, record: notes, genesis: stored?.document };
 }
 
 /** Gives a spec that names no image this one. */

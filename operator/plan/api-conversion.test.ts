@@ -2,9 +2,9 @@
 import { describe, expect, test } from "vitest";
 import { evaluateAnalysis } from "../analysis/promote-or-abort-verdict.ts";
 import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
-import { status as statusSchema } from "../api/status.ts";
+import { operatorState, status as statusSchema } from "../api/status.ts";
 import { readQuickstart } from "../api/testing/quickstart.ts";
-import { desiredOf, memoryOf, toStatus } from "./api-conversion.ts";
+import { desiredOf, memoryOf, storedMemory, toStatus } from "./api-conversion.ts";
 import { planFor } from "./model-checker/operator.ts";
 import { emptyWorld, now, type Scenario } from "./model-checker/world.ts";
 import { observe } from "./model-checker/world-to-snapshot.ts";
@@ -61,7 +61,7 @@ describe("a pod is replaced", () => {
   });
 });
 
-test("the status fits the API's schema, and the memory in it is read back as it was written", () => {
+test("the status fits the API's schema, and the memory is read back as it was written", () => {
   const world = emptyWorld({ ...scenario, nodes: 0 });
   const { status } = planFor(world, { ...scenario, nodes: 0 });
   const memory = {
@@ -102,7 +102,7 @@ test("the status fits the API's schema, and the memory in it is read back as it 
   };
   const written = toStatus({ ...status, memory, canary }, observe(world, scenario), "swarm=quickstart");
   const read = statusSchema.parse(JSON.parse(JSON.stringify(written)));
-  expect(memoryOf(read)).toEqual(memory);
+  expect(memoryOf(operatorState.parse(JSON.parse(JSON.stringify(storedMemory(memory)))))).toEqual(memory);
   expect(read.canary).toMatchObject({ stage: "Aborted", analysis: [{ metric: "FinalityLatency", windows: 3 }] });
   expect(read.conditions).toEqual(status.conditions);
 });

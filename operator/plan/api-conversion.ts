@@ -7,7 +7,7 @@ import { seatPrefix } from "../api/rules/seat-name-format.ts";
 import { parametersOf } from "../api/spec/consensus.ts";
 import { regionsByRole } from "../api/spec/regions.ts";
 import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
-import type { ValidatorSwarmStatus } from "../api/status.ts";
+import type { StoredOperatorState, ValidatorSwarmStatus } from "../api/status.ts";
 import type { RolloutStatus } from "./blue-green/status.ts";
 import type { Desired } from "./desired-state.ts";
 import type { DisruptionLock, PlannerState, Snapshot } from "./observed-state-types.ts";
@@ -83,20 +83,20 @@ export function desiredOf(name: string, spec: ValidatorSwarmSpec, known: SpecCon
   };
 }
 
-/**
- * Reads the planner's persisted state from the status; undefined before the first reconcile. `nameOf` maps a recorded
- * revision to its current name.
- */
+/** Converts the planner's state for storing. `turnAt` is stored in the status. */
+export const storedMemory = ({ turnAt: _, ...memory }: PlannerState) => toApi<StoredOperatorState>(memory);
+
+/** The inverse of `storedMemory`. `nameOf` maps a recorded revision to its current name. */
 export function memoryOf(
-  status: ValidatorSwarmStatus | undefined,
+  stored: StoredOperatorState,
+  status?: Pick<ValidatorSwarmStatus, "turn">,
   nameOf = (revision: string) => revision,
-): PlannerState | undefined {
-  if (!status?.operatorState) return undefined;
-  const memory = fromApi(status.operatorState);
+): PlannerState {
+  const memory = fromApi(stored);
   const { revision, rollout, failedRollout } = memory;
   return {
     ...memory,
-    ...(status.turn && { turnAt: parseTime(status.turn.nextAt) }),
+    ...(status?.turn && { turnAt: parseTime(status.turn.nextAt) }),
     ...(revision === undefined ? {} : { revision: nameOf(revision) }),
     ...(rollout && { rollout: renamed(rollout, nameOf) }),
     ...(failedRollout && { failedRollout: { ...failedRollout, revision: nameOf(failedRollout.revision) } }),
@@ -131,7 +131,6 @@ const writeRollout = (rollout: RolloutStatus) =>
 /** Converts the status to the API's form. Other concerns add the fields they own (`chainId`, checkpoints). */
 export function toStatus(status: SwarmStatus, snapshot: Snapshot, selector: string): ValidatorSwarmStatus {
   const { power, seats, conditions } = status;
-  const { turnAt: _, ...memory } = status.memory;
   const { total, available, fault } = power;
   const { lock } = snapshot;
   const change = lock?.transaction;
@@ -144,6 +143,7 @@ export function toStatus(status: SwarmStatus, snapshot: Snapshot, selector: stri
     epoch: status.epoch,
     ...(snapshot.genesis ? { power: { total, available, fault, faultBudgetLeft: power.budgetLeft } } : {}),
     seats: toApi<ApiStatus["seats"]>(seats.map(({ seat, ...rest }) => ({ name: seat, ...rest }))),
+    ...(status.epoch < status.memory.epoch && { seatsOutdated: true }),
     ...(snapshot.genesis && { sites: [...status.sites], requiredRegions: [...status.requiredRegions] }),
     ...(status.roles && { roles: status.roles }),
     ...(status.storageMove && { storageMove: status.storageMove }),
@@ -164,7 +164,6 @@ export function toStatus(status: SwarmStatus, snapshot: Snapshot, selector: stri
       : {}),
     ...(status.canary && { canary: writeCanary(status.canary) }),
     ...(status.rollout && { rollout: writeRollout(status.rollout) }),
-    operatorState: toApi<ApiStatus["operatorState"]>(memory),
   };
 }
 

@@ -1,5 +1,5 @@
 /** The planner works on the API's status, but with times in ms since the Unix epoch instead of RFC 3339. */
-import type { ValidatorSwarmStatus } from "../api/status.ts";
+import type { StoredOperatorState, ValidatorSwarmStatus } from "../api/status.ts";
 import { formatTime, parseTime } from "./time.ts";
 
 const timeFields = [
@@ -8,6 +8,7 @@ const timeFields = [
   "until",
   "chosenAt",
   "endedAt",
+  "epochAt",
   "gatewaysSince",
   "heldSince",
   "idleSince",
@@ -29,7 +30,7 @@ export type Planned<Part> = Part extends readonly (infer Entry)[]
 type Milliseconds<Time> = Time extends string ? number : Time;
 
 export type ApiStatus = { [Field in keyof ValidatorSwarmStatus]-?: NonNullable<ValidatorSwarmStatus[Field]> };
-export type OperatorState = Planned<ApiStatus["operatorState"]>;
+export type OperatorState = Planned<StoredOperatorState>;
 
 export function fromApi<Part>(part: Part): Planned<Part> {
   return mapFields(part, (field, value) => (isTime(field) ? parseTime(value as string) : value)) as Planned<Part>;

@@ -21,6 +21,7 @@ import {
   servesUntilReplaced,
   unknownZones,
 } from "./derived-facts.ts";
+import { identityName } from "./desired-state.ts";
 import { evictionsOf } from "./disruption/budgets.ts";
 import { refusalOf } from "./disruption/lock.ts";
 import { type Turn, turnOf } from "./disruption/turns.ts";
@@ -31,6 +32,7 @@ import { waitForOtherSites } from "./membership/repair.ts";
 import { describeStorageMove, type StorageMove } from "./membership/storage-move.ts";
 import type { Condition, PlannerState, SeatMemory } from "./observed-state-types.ts";
 import { byZone, faultPower, powerOf, regionPowers } from "./placement.ts";
+import { epochBeginning, isAwayAsPlanned } from "./planned-absence.ts";
 import { trialOf } from "./revision-for-pod.ts";
 import { describeRoles } from "./roles.ts";
 import { type CanaryStatus, describeCanary, nextTrial, outcomeReason } from "./rollout/canary.ts";
@@ -39,7 +41,7 @@ import { isDeferred, isRollingBack } from "./rollout-state.ts";
 import { describeSites, describeStanding, type SiteStatus } from "./sites.ts";
 import type { ApiStatus, Planned } from "./status-form.ts";
 import type { Decision, Topic } from "./sub-planner-decision-types.ts";
-import { beforeQuorum, type Findings, swarmProgress } from "./swarm-progress.ts";
+import { beforeQuorum, type Findings, seatsChanging, swarmProgress } from "./swarm-progress.ts";
 import { formatTime } from "./time.ts";
 
 /** `identity` holds the seat, or is to take it. */
@@ -115,13 +117,15 @@ export function computeStatus(facts: Facts, decisions: readonly Decision[], now:
   };
 }
 
-function seatStatus({ chain, desired }: Facts, { id, plan, member, holder, candidate }: Seat): SeatStatus {
+function seatStatus({ chain, desired }: Facts, { id, plan, member, holder, candidate, memory }: Seat): SeatStatus {
   const identity = member ? holder : candidate;
+  const newest = memory?.volumeSeen ? identityName(id, memory.generation) : undefined;
   return {
     seat: id,
     region: member?.region ?? plan?.region ?? "",
     power: member?.power ?? 0,
     identity: identity?.name ?? "",
+    ...(newest !== undefined && newest !== identity?.name && { successor: newest }),
     generation: identity?.generation ?? 0,
     role: member ? "validator" : candidate ? "learner" : "none",
     voting: chain?.voting.get(id) ?? "no",
@@ -169,6 +173,7 @@ function nextPlannerState(facts: Facts, decisions: readonly Decision[], greens: 
       loss && loss.reason !== "volume-gone" ? [{ identity: name, since: loss.since, reason: loss.reason }] : [],
     ),
     epoch: Math.max(memory.epoch, chain?.epoch ?? 0),
+    epochAt: epochBeginning(facts),
     refused: latestRefusal(facts),
   };
 }
@@ -235,9 +240,12 @@ function readyCondition(facts: Facts, decisions: readonly Decision[]): Condition
   const convicted = convictionCondition(facts);
   if (convicted) return { ...convicted, status: "False" };
   const open = seats.filter(({ id, plan, member }) => plan && (!member || chain.voting.get(id) !== "yes"));
-  if (open.length > 0) return no("SeatsMissing", `Not voting yet: ${open.map(({ id }) => id).join(", ")}.`);
+  const names = open.map(({ id }) => id).join(", ");
+  if (!open.every((seat) => isAwayAsPlanned(facts, seat))) return no("SeatsMissing", `Not voting yet: ${names}.`);
   const served = gatewaysCondition(facts);
   if (served?.status === "False") return served;
+  if (open.length > 0)
+    return yes(seatsChanging, `Payments settle. After a planned restart or handover, not seen voting yet: ${names}.`);
   return yes(
     "AllSeatsVoting",
     `Every seat here votes, and ${chain.available} of ${chain.total} voting power is online.`,

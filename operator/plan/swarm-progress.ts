@@ -25,6 +25,9 @@ import { parseTime } from "./time.ts";
 /** The swarm's other conditions; undefined where one does not apply. */
 export type Findings = { readonly [Type in ConditionType]?: Omit<ConditionValue, "type"> | undefined };
 
+/** Reason of a `Ready` that is true while a seat is away as planned. */
+export const seatsChanging = "SeatsChanging";
+
 export function swarmProgress(
   facts: Facts,
   decisions: readonly Decision[],
@@ -38,7 +41,7 @@ export function swarmProgress(
   const { Ready, PlacementSatisfied } = findings;
   if (desired.hibernate)
     return work ?? (snapshot.pods.length > 0 ? inProgress : current)(hibernatingReason, Ready?.message ?? "");
-  const unmet = [Ready, PlacementSatisfied].find((each) => each?.status === "False");
+  const unmet = [Ready, PlacementSatisfied].find((each) => each?.status === "False" || each?.reason === seatsChanging);
   const worst = worstOf([
     failedRelease(facts, rollouts, findings),
     work,
@@ -58,7 +61,9 @@ function pausedProgress(facts: Facts, { Ready }: Findings): Progress {
     ({ plan, member, holder }) => !plan !== !member || (holder?.pod && !isRequested(facts, holder.pod.revision)),
   );
   if (isBehind) return failed("Paused", `${message} The seats differ from the spec.`);
-  return Ready?.status === "True" ? current("Paused", message) : inProgress("Paused", `${message} ${Ready?.message}`);
+  return Ready?.status === "True" && Ready.reason !== seatsChanging
+    ? current("Paused", message)
+    : inProgress("Paused", `${message} ${Ready?.message}`);
 }
 
 /** A release that the spec still asks for has been rejected. Going back to what the spec asks for is progress. */

@@ -44,6 +44,8 @@ export interface ReconcileContext {
   readonly refusals: Refusals;
   /** Generation of the spec whose objects this process has last applied; undefined before it has. */
   readonly appliedGeneration: number | undefined;
+  /** The last records of each swarm's state, from which its ConfigMap is mended if someone edits or deletes it. */
+  readonly stateCopies: Map<ObjectId, readonly string[]>;
   readonly statusWriter: StatusWriter;
   readonly onProblem: (swarm: ObjectId, problem: Finding) => void;
 }

@@ -11,7 +11,7 @@ import { resizeVolumes } from "../apply/volume-lifecycle.ts";
 import { reconcileCheckpoints } from "../checkpoints/reconcile.ts";
 import { reconcileRestore } from "../checkpoints/restore.ts";
 import { ensureRelayer, gatewayShards } from "../links/apply.ts";
-import { identitiesOf, showsNewestEpoch } from "../objects/validator-list.ts";
+import { identitiesOf } from "../objects/validator-list.ts";
 import { startingAnchor } from "../sites/anchor.ts";
 import { applyContextOf, type ReconcileContext } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
@@ -33,7 +33,7 @@ export async function ensureResources(
   const inherited = await ensureInheritedMetadata(shared);
   refused.addResult(inherited, "MetadataRefused", "EnsureInheritedMetadata");
   const { voting, reachable } = identitiesOf(status);
-  const isCurrent = showsNewestEpoch(status);
+  const isCurrent = !status.seatsOutdated;
   // A site's card needs the seats' addresses before there is a chain.
   const ofSeats = isCurrent ? await ensureSeatServices({ ...shared, seats: status.seats }) : ensured;
   const exposed = combineResults([ofSeats, await maintainSwarmServices(shared)]);
@@ -64,7 +64,7 @@ export async function ensureResources(
   refused.addResult(volumes, "VolumesRefused", "ResizeVolumes");
   const recorded = await recordImage(shared, observed.image);
   refused.addResult(recorded, "RevisionNotRecorded", "RecordImage");
-  const pruned = await pruneRevisions(shared, [observed.status, status]);
+  const pruned = await pruneRevisions(shared, [observed.record?.value.planner, observed.planned.status.memory]);
   return (
     [gateways, archivers, relayer, exposed, running, checkpointed, restored, recorded, pruned, inherited].find(
       ({ kind }) => kind === "failed",

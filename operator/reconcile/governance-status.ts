@@ -7,28 +7,42 @@ import type { OpenProposal } from "../../protocol/ledger/state/governance/state.
 import { isUrgentAction } from "../../protocol/ledger/state/governance/urgency.ts";
 import { powerIn, regionsOf, type Site, seatsOfSite, weightOf } from "../../protocol/ledger/state/membership/site.ts";
 import { maxListedProposals, maxOutcomes, parseSubmissions } from "../api/governance-status.ts";
-import type { GovernanceStatus } from "../api/status.ts";
+import type { GovernanceStatus, ValidatorSwarmStatus } from "../api/status.ts";
 import { idOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import { governanceAnnotation } from "../objects/names.ts";
+import type { SwarmState } from "../objects/state-record.ts";
 import type { Validators } from "../observe/validator-client-interface.ts";
 
 /** Room for proposals' documents, since etcd stores 1.5 MiB for the whole object. None takes more than half of what is left. */
 const maxDocumentBytes = 320 * 1024;
 
-/** `before` is the present value. */
+interface Governance {
+  readonly governance: ValidatorSwarmStatus["governance"];
+  readonly members: SwarmState["members"];
+}
+
+/** `known` has the present values. */
 export async function reconcileGovernance(
   swarm: StoredObject,
-  before: GovernanceStatus | undefined,
+  known: Governance,
   validators: Pick<Validators, "govern">,
-): Promise<GovernanceStatus | undefined> {
+): Promise<Governance> {
+  const before = known.governance;
   const ended = before?.transactions?.filter(({ outcome }) => outcome !== "Pending") ?? [];
   const given = parseSubmissions(swarm.metadata.annotations?.[governanceAnnotation]);
   const { proven, transactions } = await validators.govern(
     idOf(swarm),
     given.filter(({ id }) => !ended.some((each) => each.id === id)),
   );
-  const described = proven ? describeGovernance(proven) : before;
-  return described && { ...described, transactions: [...ended, ...transactions].slice(-maxOutcomes) };
+  const described: GovernanceStatus | undefined = proven ? describeGovernance(proven) : before;
+  if (!described) return known;
+  const { threshold, keys, proposals = [], faultModel, holders, seats } = described;
+  const outcomes = [...ended, ...transactions].slice(-maxOutcomes);
+  const lists = { ...(proposals.length > 0 && { proposals }), ...(outcomes.length > 0 && { transactions: outcomes }) };
+  return {
+    governance: { threshold, keys, ...lists },
+    members: proven ? { faultModel, holders, seats } : known.members,
+  };
 }
 
 export function describeGovernance({ governance, set }: Pick<ProvableState, "governance" | "set">): GovernanceStatus {

@@ -35,7 +35,8 @@ export async function observeAndPlan(
   const reports = validators.reports(id);
   const samples = validators.samples(id);
   const defaultImage = options.platform.image;
-  const observed = observeSwarm({ object, objects, seesNodes, reports, samples, defaultImage, now, warningOf });
+  const known = { reports, samples, stateCopies: context.stateCopies.get(id) };
+  const observed = observeSwarm({ object, objects, seesNodes, ...known, defaultImage, now, warningOf });
   if (observed.kind === "invalid") return { kind: "unclear", finding: invalidSpecFinding(observed.problems) };
   if (observed.kind === "damaged")
     return { kind: "unclear", finding: { reason: "RecordsCorrupted", message: observed.message } };

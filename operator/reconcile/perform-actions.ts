@@ -4,8 +4,9 @@ import type { Action } from "../plan/actions.ts";
 import { findBlocker, type Preparation, type Write } from "../plan/dependence.ts";
 import { describeAction } from "../plan/explain.ts";
 import type { Plan } from "../plan/plan.ts";
+import { recordAction, recordRefusal } from "./action-events.ts";
 import type { ReconcileContext } from "./context.ts";
-import { type RefusalCollector, recordActionEvent } from "./update-status.ts";
+import type { RefusalCollector } from "./update-status.ts";
 
 /** Actions of one kind that may stay unanswered in a round. Each can take a request's whole deadline. */
 const maxUnanswered = 3;
@@ -42,7 +43,7 @@ export async function performActions(context: ReconcileContext, input: RoundInpu
     const result = await performAction(action, perform);
     options.onAction?.(run.id, action, result);
     if (result.kind === "done") {
-      recordActionEvent(context, "Normal", action, action.message);
+      recordAction(context, action);
       continue;
     }
     undone.push(action);
@@ -54,7 +55,7 @@ export async function performActions(context: ReconcileContext, input: RoundInpu
   }
   for (const [action, result] of failures) {
     if (!isRefusal(result)) continue;
-    recordActionEvent(context, "Warning", action, `${action.message} Refused: ${result.message}`);
+    recordRefusal(context, action, result.message);
     const later = planned.actions.slice(planned.actions.indexOf(action) + 1);
     const heldUp = later.filter((each) => findBlocker(each, undone) === action).map(describeAction);
     const effect = heldUp.length > 0 ? ` (this holds up: ${heldUp.join("; ")})` : "";

@@ -1,12 +1,13 @@
 /** Publishes the result of a reconcile: the status, the explanation, and Events. */
 
-import { inProgress, progressIn } from "../api/progress.ts";
+import { inProgress, patienceMs, progressIn } from "../api/progress.ts";
 import type { GovernanceStatus, ValidatorSwarmStatus } from "../api/status.ts";
 import type { EnsureResult } from "../apply/ensure-result.ts";
 import { applyOwned } from "../apply/owned-objects.ts";
 import { explanationWithRefusals, statusWithRefusals } from "../apply/rejected-request-tracker.ts";
 import { replaceProgress } from "../apply/replace-progress.ts";
-import { createStatusWriter, type Finding } from "../apply/status-writer.ts";
+import { stageState } from "../apply/stage-state.ts";
+import type { Finding } from "../apply/status-writer.ts";
 import { withCheckpoints } from "../checkpoints/reconcile.ts";
 import { withRestoreObstacle } from "../checkpoints/restore.ts";
 import { configMaps } from "../kube/kinds.ts";
@@ -16,18 +17,19 @@ import { withLinks } from "../links/status.ts";
 import { releaseOf } from "../objects/image-release.ts";
 import { swarmLabels } from "../objects/names.ts";
 import { anchorObject, explanationObject } from "../objects/state-config-maps.ts";
+import type { SwarmState } from "../objects/state-record.ts";
 import { volumesInUse } from "../objects/volume.ts";
-import type { Action } from "../plan/actions.ts";
-import { toStatus } from "../plan/api-conversion.ts";
+import { storedMemory, toStatus } from "../plan/api-conversion.ts";
 import { summarizeArchive } from "../plan/archive.ts";
 import { withAuditWarning } from "../plan/audit-status.ts";
 import { withCapacity } from "../plan/capacity-status.ts";
 import { explanationOf } from "../plan/explain.ts";
 import { withHistoryWarning } from "../plan/history-status.ts";
+import { findMilestones } from "../plan/milestones.ts";
 import { summarizeDialErrors } from "../plan/unreachable-peers.ts";
 import { publishedAnchor, supersedes } from "../sites/anchor.ts";
 import { trackWaking } from "./confirm-date.ts";
-import { type ReconcileContext, retryAfter } from "./context.ts";
+import { applyContextOf, type ReconcileContext, reportBlocked, retryAfter } from "./context.ts";
 import { reconcileGovernance } from "./governance-status.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
 import { publishDirectory } from "./site.ts";
@@ -46,17 +48,19 @@ export async function updateStatus(
   context: ReconcileContext,
   observed: ObservedState,
 ): Promise<StatusUpdate | RunResult> {
-  const { run, object, now, refusals, statusWriter, options } = context;
+  const { run, object, now, refusals, options } = context;
   const { snapshot, status: before, planned } = observed;
   const { deleting } = snapshot.swarm;
   const next = {
-    ...toStatus(planned.status, snapshot, selectorOf(object.metadata.name)),
+    ...withReleases(toStatus(planned.status, snapshot, selectorOf(object.metadata.name)), observed),
     ...trackWaking(before, observed.desired.hibernate, now),
     chainId: observed.chainId,
     ...(observed.image !== undefined && { image: observed.image, release: releaseOf(observed.image) }),
   };
   const last = before?.governance;
-  const governance = deleting ? last : await reconcileGovernance(object, last, options.validators);
+  const noted = observed.record?.value;
+  const known = { governance: last, members: noted?.members };
+  const { governance, members } = deleting ? known : await reconcileGovernance(object, known, options.validators);
   const lastRefused = refusals.of(run.id);
   const volumes = volumesInUse(observed.claims);
   const sized = withCapacity(next, { spec: observed.swarm.spec, volumes, reports: snapshot.reports, before, now });
@@ -74,14 +78,61 @@ export async function updateStatus(
   // The change may be what ends the refusals.
   const isNewSpec = whole.observedGeneration !== before?.observedGeneration;
   const refused = { refused: lastRefused, ageMs: isNewSpec ? 0 : refusals.ageOf(run.id) };
-  const status = { ...statusWithRefusals(unrefused, refused, before, now), ...(governance ? { governance } : {}) };
-  const written = await statusWriter.write(status, before);
-  if (written.kind === "failed") return retryAfter(written);
+  const shown = { ...statusWithRefusals(unrefused, refused, before, now), ...(governance ? { governance } : {}) };
+  const planner = storedMemory(planned.status.memory);
+  const { announced, milestones } = findMilestones(noted?.announced, shown, [noted?.planner, planner]);
+  const state = { planner, ...(members && { members }), ...(announced && { announced }) };
+  const written = await commit(context, observed, shown, state);
+  if (written.kind !== "committed") return written;
+  const { status } = written;
+  if (!deleting) for (const milestone of milestones) run.events.report(object, { ...milestone, isMilestone: true });
   recordGovernanceEvent(context, last, governance);
   if (!deleting) await writeExplanation(context, observed, lastRefused);
   if (!deleting) await publishAnchor(context, observed.swarm.spec.site !== undefined);
   if (!deleting) await publishDirectory(context, observed);
   return { kind: "updated", object: written.object, status, unrefused };
+}
+
+/** Writes the operator's state, and then the status that makes it count. */
+async function commit(
+  context: ReconcileContext,
+  { swarm, snapshot, status: before, record }: ObservedState,
+  next: ValidatorSwarmStatus,
+  state: SwarmState,
+) {
+  const { run, statusWriter, stateCopies } = context;
+  let stateVersion = before?.stateVersion;
+  // A deletion needs no state, and a namespace that is being deleted takes no ConfigMap.
+  if (!snapshot.swarm.deleting) {
+    const known = { statusWriter, status: before, record };
+    const staged = await stageState({ ...applyContextOf(context, swarm.spec), ...known }, state);
+    if (staged.kind === "failed") return retryAfter(staged);
+    if (staged.kind === "refused") {
+      await reportBlocked(context, { reason: "StateNotRecorded", message: staged.message }, patienceMs.refusal);
+      return { kind: "retry", atMostMs: patienceMs.refusal } as const;
+    }
+    stateCopies.set(run.id, staged.texts);
+    stateVersion = staged.stateVersion;
+  }
+  const status = { ...next, ...(stateVersion !== undefined && { stateVersion }) };
+  const written = await statusWriter.write(status, before);
+  return written.kind === "failed" ? retryAfter(written) : ({ ...written, kind: "committed", status } as const);
+}
+
+/** Names the releases between which the rollout moves. The planner knows only revisions. */
+function withReleases(status: ValidatorSwarmStatus, observed: ObservedState): ValidatorSwarmStatus {
+  const { rollout } = status;
+  if (!rollout || rollout.stage === "Idle") return status;
+  const { images, desired, swarm } = observed;
+  // The spec's revision is recorded in this very reconcile.
+  const imageOf = (revision: string) => (revision === desired.podRevision ? swarm.spec.image : images.get(revision));
+  const from = rollout.previous === undefined ? (observed.status?.image ?? observed.image) : imageOf(rollout.previous);
+  const to = imageOf(rollout.revision);
+  const wasRolling = rollout.stage === "Restarting" && observed.status?.rollout?.stage === "Restarting";
+  // `status.image` changes as soon as the last pod has started, which is before a rolling update ends.
+  const kept = wasRolling && from === to ? observed.status?.rollout?.fromRelease : undefined;
+  const releases = { ...(from && { fromRelease: kept ?? releaseOf(from) }), ...(to && { toRelease: releaseOf(to) }) };
+  return { ...status, rollout: { ...rollout, ...releases } };
 }
 
 const applying = inProgress("Applying", "The operator applies the changed spec.");
@@ -134,15 +185,6 @@ function recordGovernanceEvent(
   }
 }
 
-export function recordActionEvent(
-  { run, object }: ReconcileContext,
-  type: "Normal" | "Warning",
-  action: Action,
-  note: string,
-): void {
-  run.events.report(object, { type, reason: action.reason, action: camelCase(action.kind), note });
-}
-
 /** Collects the refusals of this reconcile. */
 export interface RefusalCollector {
   readonly add: (finding: Finding) => void;
@@ -157,7 +199,7 @@ export function createRefusalCollector(
   observed: ObservedState,
   updated: StatusUpdate,
 ): RefusalCollector {
-  const { run, object, now, writes, refusals, onProblem } = context;
+  const { run, object, now, statusWriter, refusals, onProblem } = context;
   const refused: Finding[] = [];
   return {
     add: (finding) => void refused.push(finding),
@@ -172,8 +214,7 @@ export function createRefusalCollector(
       if (!refusals.record(run.id, refused)) return;
       const ageMs = refusals.ageOf(run.id);
       const { conditions } = statusWithRefusals(updated.unrefused, { refused, ageMs }, observed.status, now);
-      const latest = createStatusWriter({ run, object: updated.object, writes, now, onProblem });
-      await latest.write({ ...updated.status, conditions }, updated.status);
+      await statusWriter.write({ ...updated.status, conditions }, updated.status);
       await writeExplanation(context, observed, refused);
     },
   };
@@ -184,8 +225,6 @@ function selectorOf(swarm: string): string {
     .map(([label, value]) => `${label}=${value}`)
     .join(",");
 }
-
-const camelCase = (words: string) => words.replaceAll(/(^|-)([a-z])/g, (_, __, letter: string) => letter.toUpperCase());
 
 /**
  * Publishes the light client's trust anchor in the ConfigMap `<swarm>-anchor`. The next operator, checkpoint runs and

@@ -108,10 +108,7 @@ scenario("a message or an order whose second signature was stripped is refused, 
 scenario("an operator with a second key changes the chain", async () => {
   const { epoch = 0 } = swarm.status()!;
   await swarm.patchSpec({ replicas: 5 });
-  await swarm.waitForStatus(
-    "the new seat",
-    (status) => status.governance?.seats?.length === 5 && !status.membershipChange,
-  );
+  await swarm.waitForStatus("the new seat", (status) => status.replicas === 5 && !status.membershipChange);
   expect(swarm.status()?.epoch).toBeGreaterThan(epoch);
 });
 

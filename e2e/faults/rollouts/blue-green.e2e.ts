@@ -50,7 +50,7 @@ scenario("blue-green: a release is promoted under load, and rolled back on reque
     await swarm.patchSpec({ image });
     await swarm.waitForStatus("every seat is green's", inStage("Promoted"), rolloutTimeoutMs);
     expect(swarm.status()?.rollout?.updatedSeats).toBe(seats);
-    expect(swarm.status()?.operatorState?.rollout?.evidence?.payments).toBeGreaterThanOrEqual(shadow.minPayments);
+    expect(swarm.status()?.rollout?.shadowedPayments).toBeGreaterThanOrEqual(shadow.minPayments);
     await expectSealedFromGenesis(swarm);
     await orderRollback(swarm);
     await swarm.waitForStatus("every seat is blue's again", isIdle, rolloutTimeoutMs);

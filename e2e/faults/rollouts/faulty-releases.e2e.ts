@@ -7,6 +7,7 @@ import { underLoad } from "../../../testkit/faults/load.ts";
 import { brokenReleases, buildReleaseImage, type Release } from "../../../testkit/releases/builds.ts";
 import { scenario, useSwarm } from "../../../testkit/scenario.ts";
 import { isLong, sized } from "../../../testkit/size.ts";
+import { readPlannerState } from "../../../testkit/swarm/planner-state.ts";
 import { findCondition, inStage, isIdle } from "../../../testkit/swarm/status.ts";
 import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 import { validatorsOnly } from "../specs.ts";
@@ -51,7 +52,8 @@ for (const { release, when, diagnosis } of faults)
       await swarm.patchSpec({ image, rollout: { shadow: when.shadow } });
       await swarm.waitForStatus("the fault is detected", inStage("RollingBack"));
       expect(diagnosisOf(swarm)).toMatch(diagnosis);
-      expect(swarm.status()?.operatorState?.rollout?.failure?.moved).toBeLessThanOrEqual(when.maxMovedSeats);
+      const { rollout, failedRollout } = await readPlannerState(swarm);
+      expect((rollout?.failure ?? failedRollout)?.moved).toBeLessThanOrEqual(when.maxMovedSeats);
       await timeBound("faults/rollback", () => swarm.waitForStatus("the release is gone", isIdle));
     });
     recordBound("faults/rollout-load-settles", figures.lastSettledMs);

@@ -85,7 +85,7 @@ async function testKubectlIntegration(suite: Suite): Promise<string> {
   assert(textAt(scale["status"], "selector") === "app.kubernetes.io/instance=quickstart", JSON.stringify(scale));
 
   const columns = (await suite.kubectl(["get", "-n", namespace, "vsw"])).split("\n")[0]?.trim().split(/\s+/) ?? [];
-  const wanted = ["NAME", "READY", "STATUS", "RELEASE", "ROLLOUT", "SEATS", "DESIRED", "MAY-FAIL", "AGE"];
+  const wanted = ["NAME", "READY", "STATUS", "RELEASE", "ROLLOUT", "FROM", "TO", "SEATS", "DESIRED", "MAY-FAIL", "AGE"];
   assert(JSON.stringify(columns) === JSON.stringify(wanted), `columns ${columns.join(" ")}`);
   assert(/quickstart/.test(await suite.kubectl(["get", "-n", namespace, "swarms"])), "not in its category");
 

@@ -134,9 +134,8 @@ describe("volumes", () => {
     let mostSuccessors = 0;
     await change({ storage: { storageClassName: "expandable" } }, "all seats have moved", (status) => {
       if (status.storageMove) counts.add(status.storageMove.moved);
-      const named = status.operatorState?.seats.filter(({ generation }) => generation === 2).length ?? 0;
       const seated = status.seats.filter(({ generation }) => generation === 2).length;
-      mostSuccessors = Math.max(mostSuccessors, named - seated);
+      mostSuccessors = Math.max(mostSuccessors, status.seats.filter(({ successor }) => successor).length);
       return isReconciled(4)(status) && seated === 4;
     });
     expect([...counts]).toEqual([0, 1, 2, 3]);

@@ -10,7 +10,7 @@ import { checkpointChangeRules, checkpointRules } from "../rules/checkpoint-rule
 import type { ChangeRule, Rule } from "../rules/rule.ts";
 import { changeRules, objectChangeRules, objectRules, specRules } from "../rules/swarm-rules.ts";
 import { spec } from "../spec/spec.ts";
-import { storedStatus } from "../status.ts";
+import { status } from "../status.ts";
 import { checkpointSpec, checkpointStatus } from "../swarm-checkpoint.ts";
 import { withStoredDefaults } from "./stored-defaults.ts";
 import { type StructuralSchema, toStructuralSchema, type Validation } from "./structural-schema.ts";
@@ -59,7 +59,7 @@ const swarm: Kind = {
     required: ["spec"],
     properties: {
       spec: withRules(toStructuralSchema(spec), specRules, changeRules),
-      status: statusSchema(storedStatus, "State of the swarm, as the operator last saw it."),
+      status: statusSchema(status, "State of the swarm, as the operator last saw it."),
     },
     "x-kubernetes-validations": [...objectRules.map(toValidation), ...objectChangeRules.map(toChangeValidation)],
   }),
@@ -68,6 +68,8 @@ const swarm: Kind = {
     column("Status", "string", condition("Reconciling", "reason"), "What the operator is doing."),
     column("Release", "string", ".status.release", "Tag of the image that the seats run."),
     column("Rollout", "string", ".status.rollout.stage", "Stage of the rollout."),
+    column("From", "string", ".status.rollout.fromRelease", "Release that the rollout replaces."),
+    column("To", "string", ".status.rollout.toRelease", "Release that the rollout brings."),
     column("Seats", "integer", ".status.replicas", "Seats in the current validator set."),
     column("Desired", "integer", ".spec.replicas", "Seats that the spec asks for."),
     column(

@@ -30,7 +30,8 @@ export function withStoredDefaults(root: StructuralSchema): StructuralSchema {
   const needed = defaults.filter(([path, node]) => isRead(path) || isPlain(path, node));
   // A default inside an absent object is not filled in.
   const dropped = defaults.filter(([path]) => !needed.some(([inner]) => inner.startsWith(path)));
-  return withoutDefaults(["", root], new Set(dropped.map(([path]) => path)));
+  const inStatus = fields.filter(([path, node]) => /^status(\.\w+){2}/.test(path) && node.default !== undefined);
+  return withoutDefaults(["", root], new Set([...dropped, ...inStatus].map(([path]) => path)));
 }
 
 const childrenOf = ([path, node]: Field) =>

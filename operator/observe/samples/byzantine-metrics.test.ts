@@ -6,7 +6,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { Analysis, Metric } from "../../analysis/measurement-window-types.ts";
 import { evaluateAnalysis, type Tally, withWindow } from "../../analysis/promote-or-abort-verdict.ts";
-import { status } from "../../api/status.ts";
+import { operatorState, status } from "../../api/status.ts";
 import { readingOf, scrapedMetrics } from "./metrics-reading.ts";
 import { windowBetween } from "./per-seat-counter-deltas.ts";
 import type { Sample } from "./prometheus-text-parser.ts";
@@ -54,10 +54,11 @@ test("tallies stay numbers that a status can hold", () => {
       const written = JSON.parse(
         JSON.stringify({
           canary: { stage: "Watching", seats: [], revision: "r", analysis: findings },
-          operatorState: { seats: [], lost: [], epoch: 0, canary },
         }),
       );
       expect(status.safeParse(written).error).toBeUndefined();
+      const noted = JSON.parse(JSON.stringify({ seats: [], lost: [], epoch: 0, canary }));
+      expect(operatorState.safeParse(noted).error).toBeUndefined();
     }),
     { numRuns: 500 },
   );

@@ -1,7 +1,7 @@
 /** Blue-green rollouts from beginning to end: a good release, and how each kind of bad one is found. */
 import { describe, expect, test } from "vitest";
-import { status as statusSchema } from "../../api/status.ts";
-import { memoryOf, toStatus } from "../api-conversion.ts";
+import { operatorState } from "../../api/status.ts";
+import { memoryOf, storedMemory } from "../api-conversion.ts";
 import type { Desired } from "../desired-state.ts";
 import { planFor } from "../model-checker/operator.ts";
 import { findScenario } from "../model-checker/scenarios.ts";
@@ -220,8 +220,8 @@ describe("a swarm that hibernates during a rollout", () => {
     const { world, memory, rollout } = found("Promoted", 4);
     const times = { since: now - 60_000, gatewaysSince: now - 30_000 };
     const snapshot = { ...observe(world, scenario), memory: { ...memory, rollout: { ...rollout, ...times } } };
-    const written = toStatus(plan(asleep, snapshot, now).status, snapshot, "");
-    const remembered = memoryOf(statusSchema.parse(JSON.parse(JSON.stringify(written))));
+    const written = storedMemory(plan(asleep, snapshot, now).status.memory);
+    const remembered = memoryOf(operatorState.parse(JSON.parse(JSON.stringify(written))));
     expect(remembered?.rollout).toMatchObject({ stage: "Promoted", ...times, idleSince: now });
     const later = now + 2 * tick;
     const reports = snapshot.reports.map((each) => ({ ...each, observedAt: later }));

@@ -301,7 +301,7 @@ export function quorumOf(world: World, scenario: Scenario): number {
  */
 export function canonicalForm(world: World, roles: ReadonlyMap<string, string>): string {
   const { regions, chain, memory, lock, ...rest } = world;
-  const { seats = [], lost = [], rollout, failedRollout, ...remembered } = memory ?? {};
+  const { seats = [], lost = [], rollout, failedRollout, epochAt: _, ...remembered } = memory ?? {};
   const { seats: pairs = [], caughtUp = [], unhealthy = [] } = rollout ?? {};
   // Time and message of a failed rollout influence no decision any more.
   const failed = failedRollout && [failedRollout.revision, failedRollout.reason];

@@ -1,7 +1,7 @@
 /** Canary trials from beginning to end: which seats are chosen, what the trial waits for, how it ends. */
 import { describe, expect, test } from "vitest";
 import type { SeatWindow } from "../../analysis/measurement-window-types.ts";
-import { memoryOf, toStatus } from "../api-conversion.ts";
+import { memoryOf, storedMemory } from "../api-conversion.ts";
 import { deriveFacts } from "../derived-facts.ts";
 import type { Desired, DesiredCanary } from "../desired-state.ts";
 import { planFor } from "../model-checker/operator.ts";
@@ -212,7 +212,7 @@ describe("an interrupted trial", () => {
       const reports = seen.reports.map((each) => ({ ...each, observedAt: time }));
       const snapshot = { ...seen, reports, memory };
       const { status } = plan({ ...four, canary, paused }, snapshot, time);
-      return { memory: memoryOf(toStatus(status, snapshot, "")) };
+      return { memory: memoryOf(storedMemory(status.memory)) };
     };
     const paused = at(true, now + minute, seen);
     expect(paused.memory?.canary).toMatchObject({ since: now, idleSince: now + minute });

@@ -25,7 +25,7 @@ const api = createApiClient({ config: configOfFile(kubeconfig), clock: systemClo
 const path = pathOf(validatorSwarms, namespace, swarm);
 const memoryOf = (object: unknown) => {
   const status = isRecord(object) ? object["status"] : undefined;
-  return JSON.stringify(isRecord(status) ? status["operatorState"] : undefined);
+  return JSON.stringify(isRecord(status) ? status["stateVersion"] : undefined);
 };
 const signal = new AbortController().signal;
 const deadlineMs = 10_000;

@@ -13,6 +13,7 @@ import type { Metrics } from "../operator/kube/metrics.ts";
 import { pathOf } from "../operator/kube/object-types-and-accessors.ts";
 import { archiveName, operatorName, tlsSecret } from "../operator/objects/names.ts";
 import type { Platform } from "../operator/objects/platform-interface.ts";
+import { createReachLookup } from "../operator/observe/reach.ts";
 import { createValidatorClients } from "../operator/observe/validator-clients.ts";
 import type { Addresses } from "./addresses.ts";
 import { sourcesImage } from "./kubelet/images.ts";
@@ -90,6 +91,7 @@ export async function startDevnetOperator(options: DevnetOperatorOptions): Promi
     },
     validators,
     ...(certificates && { certificates }),
+    reachOf: createReachLookup(),
     wrappingKeys: createWrappingKeys({ api, clock, signal: stop.signal }),
     keys: createTrialKeys(api, stop.signal),
     ...(onAction ? { onAction } : {}),

@@ -279,6 +279,11 @@ function assembleChain(name: string, reach: Reach, common: Common, hub: Running 
     lagging: () => head.lagging(),
     writerNotReady: () => writers.whyNotReady(),
     replaced: watch.outdated,
+    unreachedKeys: () =>
+      [...institutions.values(), { bic: "the delegate", keys: keys.delegate }].flatMap(({ bic, keys: own }) => {
+        const why = own?.whyNone();
+        return why === undefined ? [] : [`the key of ${bic}: ${why}`];
+      }),
     withoutKey: () => [...institutions.values()].flatMap((each) => (each.keys.usable() ? [] : [each.bic])),
     tasks,
     async stop() {

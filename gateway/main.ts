@@ -5,6 +5,7 @@ import { listen } from "../lib/net/listen-host.ts";
 import { fromConfigFile, type Invocation } from "../lib/service/arguments.ts";
 import { reloadMs } from "../lib/service/config.ts";
 import { serveProbes } from "../lib/service/probes.ts";
+import { reachRoutes } from "../lib/service/reach.ts";
 import { runService, type Service } from "../lib/service/run.ts";
 import type { Spans } from "../lib/tracing/exporter.ts";
 import { openGateway } from "./gateway.ts";
@@ -38,7 +39,9 @@ async function serve(readConfig: () => GatewayConfig, log: Logger, stopping: Pro
   const { host, tls } = config.listen;
   const grpcPort = grpc && (await listen(grpc.server, { host, port: config.listen.grpcPort! }));
   const port = await listen(server, config.listen);
-  const probes = config.metrics && (await serveProbes(config.metrics, gatewayProbes(gateway)));
+  // Banks have no business with the causes, so only the metrics port has them.
+  const routes = reachRoutes(gateway.unreachedKeys);
+  const probes = config.metrics && (await serveProbes(config.metrics, { ...gatewayProbes(gateway), routes }));
   log.info({ host, port, grpcPort, metricsPort: probes?.port, tls: tls !== undefined }, "started");
 
   const reloadTimer = setInterval(() => gateway.useValidators(readConfig()), reloadMs);

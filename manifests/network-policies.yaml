@@ -1,6 +1,6 @@
 # Policies for a namespace of swarms: pods get only the connections that they need. The operator itself creates the policies
 # for access to validators and to itself; docs/operations/operator.md lists every connection. Add `from` and `to` to restrict further.
-# At one of several sites, apply network-policies-sites.yaml with it.
+# At one of several sites, apply network-policies-sites.yaml with it; behind a proxy, network-policies-proxy.yaml.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -175,6 +175,11 @@ spec:
       to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: exporter } } }]
     - ports: [{ port: 7102, protocol: TCP }]
       to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: relayer } } }]
+    # Whether they reach their stores and keys.
+    - ports: [{ port: 7102, protocol: TCP }]
+      to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: archiver } } }]
+    - ports: [{ port: 7102, protocol: TCP }]
+      to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: gateway } } }]
     # The API server, at its real port, because policies see the addresses behind Services.
     - ports: [{ port: 443, protocol: TCP }, { port: 6443, protocol: TCP }]
     # Port and namespace of `monitoring.prometheus.url`.

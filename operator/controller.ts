@@ -11,6 +11,7 @@ import { childKinds, extensionKinds, nodes, swarmCheckpoints, validatorSwarms } 
 import { idOf, type ObjectId, objectId, type StoredObject } from "./kube/object-types-and-accessors.ts";
 import { collidingNames, managedSelector, namedSwarmOf, operatorName, swarmOf } from "./objects/names.ts";
 import { hubIdOf } from "./observe/hub-and-shards.ts";
+import { createRouteReader } from "./observe/outgoing-route.ts";
 import { createWarningLookup } from "./observe/warning-events.ts";
 import type { ReconcileOptions } from "./reconcile/context.ts";
 import { createReconciler } from "./reconciler.ts";
@@ -24,7 +25,12 @@ export interface OperatorOptions
 export function startOperator(options: OperatorOptions): Controller {
   const seesNodes = options.scope.kind === "cluster";
   const warningOf = createWarningLookup(options.api, () => options.clock.wall());
-  const reconcileSwarm = createReconciler({ ...options, seesNodes, warningOf });
+  const reconcileSwarm = createReconciler({
+    ...options,
+    seesNodes,
+    routeOf: createRouteReader(options.api),
+    warningOf,
+  });
   const extensions = createExtensionController({ ...options, warningOf });
   const swarms = new Set<string>();
   const swarmIdOf = (object: StoredObject): ObjectId | undefined => {

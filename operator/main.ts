@@ -17,6 +17,7 @@ import { createApiClient } from "./kube/api-client.ts";
 import { systemClock } from "./kube/clock.ts";
 import { createMetrics } from "./kube/metrics.ts";
 import { authoritySecret } from "./objects/names.ts";
+import { createReachLookup } from "./observe/reach.ts";
 import { createValidatorClients } from "./observe/validator-clients.ts";
 
 /** Unique to this process: a restarted container must not take its predecessor's lease for its own. */
@@ -83,6 +84,7 @@ async function run(settings: OperatorSettings, { log, signal, crash }: Service):
     validators,
     keys: createClusterKeys(api, signal),
     certificates,
+    reachOf: createReachLookup(),
     wrappingKeys: createWrappingKeys({ api, clock, signal }),
     onAction: events.action,
     onProblem: events.problem,

@@ -10,12 +10,13 @@ import { createExpectations } from "./apply/pending-write-expectations.ts";
 import { createRefusals } from "./apply/rejected-request-tracker.ts";
 import { probeNamespace, type ReleaseOptions, releaseEndedPods } from "./apply/release-ended-pods.ts";
 import { createStatusWriter } from "./apply/status-writer.ts";
-import { pollMs } from "./extensions/export-monitor.ts";
 import type { Run } from "./kube/controller-runtime.ts";
 import { validatorSwarms } from "./kube/kinds.ts";
 import type { ObjectId } from "./kube/object-types-and-accessors.ts";
 import type { RunResult } from "./kube/work-queue.ts";
 import { recheckMs } from "./objects/workload-progress.ts";
+import { pollMs } from "./observe/pod-monitor.ts";
+import { reachReasons } from "./observe/reach.ts";
 import { type ReconcileOptions, reportBlocked } from "./reconcile/context.ts";
 import { executePlan } from "./reconcile/execute.ts";
 import { observeAndPlan } from "./reconcile/observe-and-plan.ts";
@@ -114,7 +115,8 @@ async function endWithoutActions(run: Run, known: ReleaseOptions, result: RunRes
 /** Brings the next reconcile forward where time alone changes something. */
 function limitDelay(result: RunResult, { conditions, link }: ValidatorSwarmStatus, turnMs = Infinity): RunResult {
   // No event says that an obstacle has lasted long enough to be a failure.
-  const progressMs = progressIn(conditions)?.state === "InProgress" ? recheckMs : Infinity;
+  const { state, reason = "" } = progressIn(conditions) ?? {};
+  const progressMs = state === "InProgress" || reachReasons.includes(reason) ? recheckMs : Infinity;
   const linkMs = link ? pollMs : Infinity;
   if (result.kind === "again") return { ...result, afterMs: Math.min(result.afterMs, progressMs, linkMs) };
   if (result.kind !== "retry") return result;

@@ -21,6 +21,8 @@ export interface Archiver {
   readonly port: number;
   /** Runs a round now, and returns the archived height. Rejects with the round's failure. */
   sync(): Promise<number>;
+  /** Says which stores the last rounds could not use, and why. */
+  storeFaults(): readonly string[];
   stop(): Promise<void>;
 }
 
@@ -119,7 +121,17 @@ export async function startArchiver(
   }
 
   const trailFiler = trails && createTrailFiler(trails, chain.chainId, signal, log, destinations[0]!.onProblem);
-  const fileTrails = async () => trailFiler?.(config, serving().snapshot?.newest.header.epoch ?? 0);
+  let trailFault = "";
+  async function fileTrails(): Promise<void> {
+    try {
+      await trailFiler?.(config, serving().snapshot?.newest.header.epoch ?? 0);
+      trailFault = "";
+    } catch (error) {
+      // A refused trail is the fault of a validator.
+      trailFault = error instanceof StoreError && error.reason !== "TrailRefused" ? error.message : "";
+      throw error;
+    }
+  }
   async function trimFiledTrails(): Promise<void> {
     const { validators, trailBytes } = config;
     if (!trails || trailBytes === undefined) return;
@@ -146,6 +158,7 @@ export async function startArchiver(
       await mapConcurrently(loops, ({ runNow }) => runNow());
       return height();
     },
+    storeFaults: () => [...destinations.map(({ storeFault }) => storeFault), trailFault].filter(Boolean),
     async stop() {
       stopping.abort();
       await Promise.all([server.close(), ...loops.map(({ ended }) => ended)]);

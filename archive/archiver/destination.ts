@@ -3,6 +3,7 @@
 import { Code, ConnectError } from "@connectrpc/connect";
 import { createMutex } from "../../lib/async/mutex.ts";
 import { createWrappingKeyReader } from "../../lib/keys/wrapping-key-file.ts";
+import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { type FollowedChain, timelessClock } from "../../protocol/crypto/followed-chain.ts";
 import { retryLater } from "../../validator/rpc/errors.ts";
 import type { Log } from "../../validator/rpc/monitoring/logging.ts";
@@ -75,6 +76,8 @@ export class Destination {
   /** What validators may delete; undefined until the stores have been read. */
   progress: (Awaited<ReturnType<typeof erasePersonalData>> & { readonly height: number }) | undefined;
   missingPayloads = 0;
+  /** Why the last round could not use a store; "" if it could. */
+  storeFault = "";
   private readonly chain: () => FollowedChain;
   private readonly log: Log;
   private readonly loads = createMutex();
@@ -193,6 +196,7 @@ export class Destination {
     await this.deleteDue(config).catch(note);
     await this.fillGaps(context, hadGaps && !isBehind).catch(note);
     this.roundFailure = failures.length > 0 ? textOf(failures[0]) : "";
+    this.storeFault = failures.find((each) => each instanceof StoreError)?.message ?? "";
     if (failures.length > 0) throw failures[0];
     return isBehind === true;
   }

@@ -3,12 +3,14 @@
 import { fromConfigFile, type Invocation } from "../../lib/service/arguments.ts";
 import { createTableMetrics } from "../../lib/service/metrics.ts";
 import { serveProbes } from "../../lib/service/probes.ts";
+import { reachRoutes } from "../../lib/service/reach.ts";
 import { runService, type Service } from "../../lib/service/run.ts";
 import { followedChainOf } from "../../protocol/crypto/followed-chain.ts";
 import { createLog } from "../../validator/rpc/monitoring/logging.ts";
 import { startArchiver } from "./archiver.ts";
 import { type ArchiverConfig, archiverProgram } from "./config.ts";
 import { openArchiveStores } from "./destination.ts";
+import { contactBuckets } from "./first-contact.ts";
 import { adoptHead, resetIndex } from "./writer.ts";
 
 async function reindex(config: ArchiverConfig): Promise<void> {
@@ -23,13 +25,18 @@ async function adopt(config: ArchiverConfig): Promise<void> {
   for (const stores of await openArchiveStores(config)) await adoptHead(stores, followedChainOf(config));
 }
 
-async function run({ command, config, reload }: Invocation<ArchiverConfig>, { log, stopping }: Service): Promise<void> {
+async function run(
+  { command, config, reload }: Invocation<ArchiverConfig>,
+  { log, signal, stopping }: Service,
+): Promise<void> {
   if (command === "reindex") return reindex(config);
   if (command === "adopt") return adopt(config);
   const archiver = await startArchiver(() => reload(log), createLog(log));
   const address = config.healthPort === undefined ? undefined : { host: config.listen.host, port: config.healthPort };
+  const uncontacted = contactBuckets(config, signal);
+  const routes = reachRoutes(() => [...archiver.storeFaults(), ...uncontacted()]);
   // Readiness ignores the store: an unready pod has no DNS name, and callers would not learn the store's fault.
-  const probes = address && (await serveProbes(address, { scrape: createTableMetrics({}).scrape }));
+  const probes = address && (await serveProbes(address, { scrape: createTableMetrics({}).scrape, routes }));
   log.info({ rpcPort: archiver.port, metricsPort: probes?.port }, "started");
   await stopping;
   await archiver.stop();

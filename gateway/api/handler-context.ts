@@ -61,6 +61,8 @@ export interface GatewayContext extends FeedSources {
   readonly writerNotReady: () => string | undefined;
   /** BICs of institutions whose key cannot be used now: they get feeds and answers, but cannot send files. */
   readonly withoutKey: () => readonly string[];
+  /** Names each key that this process has never reached, with the cause. */
+  readonly unreachedKeys: () => readonly string[];
 }
 
 type Bank = { readonly index: number; readonly institution: ClientInstitution };

@@ -49,6 +49,8 @@ export interface Keys {
   readonly all: () => readonly InstitutionKey[];
   /** False while the newest key's device is unreachable or refuses its use; the log says why. */
   readonly usable: () => boolean;
+  /** Says why the file has never given a key, without a secret; undefined once it has, and while there is no file. */
+  readonly whyNone: () => string | undefined;
   readonly close: () => void;
 }
 
@@ -83,6 +85,7 @@ export async function watchKeyFile(
     all: () =>
       current.all().length === 0 || previous.all().length === 0 ? current.all() : [...current.all(), ...previous.all()],
     usable: current.usable,
+    whyNone: current.whyNone,
     close() {
       current.close();
       previous.close();
@@ -151,6 +154,7 @@ export async function watchOptionalKeyFile(
   return {
     all: () => keys,
     usable: () => usable,
+    whyNone: () => (keys.length > 0 || !existsSync(file) ? undefined : lastReason || "its device has not answered yet"),
     close() {
       closed = true;
       clearTimeout(timer);

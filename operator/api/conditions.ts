@@ -16,7 +16,7 @@ export const swarmConditions = {
   EvictionAllowed: "A seat's pod may be evicted now, for example by `kubectl drain`.",
   ZonesAvailable: "More than two thirds of each residency zone's power votes, so its payments can settle.",
   GatewaysAvailable: "A gateway accepts payments. The message says why others, or the netting writer, do not.",
-  ArchiversRunning: "Every archiver's pod is ready.",
+  ArchiversRunning: "Every archiver's pod is ready, and reaches its stores.",
   Linked:
     "At a shard, packets of the last minute have arrived in both directions, and no money is withheld. At a hub, that holds for every shard.",
   AuditSealed: "Present, and false, when `audit.auditorKey` is missing or that of a sample.",

@@ -13,9 +13,9 @@ import type { ObjectId, StoredObject } from "../kube/object-types-and-accessors.
 import type { RunResult } from "../kube/work-queue.ts";
 import { namedSwarmOf } from "../objects/names.ts";
 import type { Platform } from "../objects/platform-interface.ts";
+import { pollMs } from "../observe/pod-monitor.ts";
 import type { WarningLookup } from "../observe/warning-events.ts";
 import { assignPlaces, incumbentsOf } from "./admission.ts";
-import { pollMs } from "./export-monitor.ts";
 import type { ExtensionType } from "./extension-type.ts";
 import { type ExtensionContext, reconcileExtension, writeStatus } from "./reconcile.ts";
 import { viewSwarm } from "./swarm-view.ts";

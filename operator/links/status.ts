@@ -6,12 +6,12 @@ import { maxLinks } from "../../protocol/ledger/state/links/state.ts";
 import type { LinkSpec, LinkStatus } from "../api/spec/links.ts";
 import type { Condition, ValidatorSwarmStatus } from "../api/status.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import { createPodMonitor } from "../extensions/export-monitor.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import { pods } from "../kube/kinds.ts";
 import { idOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import { componentOf } from "../objects/names.ts";
 import { findHub, shardsOf, statusOf } from "../observe/hub-and-shards.ts";
+import { createPodMonitor } from "../observe/pod-monitor.ts";
 import { conditionOf } from "../plan/checkpoints/status.ts";
 
 interface LinkInput {

@@ -126,6 +126,13 @@ function addressOf({ metadata: { name, namespace = "" } }: StoredObject, instanc
 /** Returns the host names of all archivers. */
 export const archiverHosts = (spec: ValidatorSwarmSpec): readonly string[] => instancesOf(spec).map(hostnameOf);
 
+/** Returns the host names of the archivers that need a bucket, or a role at KMS. */
+export const archiversReachingOut = (spec: ValidatorSwarmSpec): readonly string[] =>
+  instancesOf(spec).flatMap((instance) => {
+    const { buckets = [], kmsRoleArn } = outgoingUseOf(spec, instance);
+    return buckets.some(Boolean) || kmsRoleArn !== undefined ? hostnameOf(instance) : [];
+  });
+
 /** Returns a certificate for each archiver, which is valid only for its own zone and host name. */
 export const archiverCertificates = (swarm: string, namespace: string, spec: ValidatorSwarmSpec) =>
   instancesOf(spec).map((instance) => ({
@@ -158,7 +165,7 @@ export function archiverObjects(
   return [
     ...(platform.operatorNamespace === undefined
       ? []
-      : [{ kind: networkPolicies, object: archiverNetworkPolicy(swarm, spec) }]),
+      : [{ kind: networkPolicies, object: archiverNetworkPolicy(swarm, spec, platform.operatorNamespace) }]),
     { kind: services, object: service },
     ...instancesOf(spec).flatMap((instance) => {
       const name = nameOf(swarm, instance);

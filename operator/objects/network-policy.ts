@@ -11,6 +11,10 @@ import { archiveName, extensionComponents, gatewaysLabel, operatorApp, swarmLabe
 
 const namespaceWith = (matchLabels: Readonly<Record<string, string>>) => ({ namespaceSelector: { matchLabels } });
 const podsOf = (matchLabels: Readonly<Record<string, string>>) => ({ podSelector: { matchLabels } });
+const operatorIn = (namespace: string) => ({
+  ...namespaceWith({ "kubernetes.io/metadata.name": namespace }),
+  ...podsOf({ "app.kubernetes.io/name": operatorApp }),
+});
 
 /**
  * Builds the NetworkPolicy of a swarm's validators; without `security.networkPolicy` it admits everyone. Anyone who
@@ -38,10 +42,7 @@ export function networkPolicyObject(
     podsOf(swarmLabels(name, "archiver")),
     ...extensionComponents.map((component) => podsOf(swarmLabels(name, component))),
     podsOf(swarmLabels(name, "checkpoint")),
-    {
-      ...namespaceWith({ "kubernetes.io/metadata.name": operatorNamespace }),
-      ...podsOf({ "app.kubernetes.io/name": operatorApp }),
-    },
+    operatorIn(operatorNamespace),
   ];
   return buildManifest("NetworkPolicy", {
     metadata: ownedMetadata(swarm, `${name}-validators`, validators),
@@ -72,8 +73,12 @@ function gatewaysOf(swarm: string, { links }: ValidatorSwarmSpec) {
   ];
 }
 
-/** Builds the NetworkPolicy of a swarm's archivers, which admits gateways and exporters. */
-export function archiverNetworkPolicy(swarm: StoredObject, spec: ValidatorSwarmSpec): KubeObject {
+/** Builds the NetworkPolicy of a swarm's archivers, which admits gateways and exporters, and the operator to their status. */
+export function archiverNetworkPolicy(
+  swarm: StoredObject,
+  spec: ValidatorSwarmSpec,
+  operatorNamespace: string,
+): KubeObject {
   const { name } = swarm.metadata;
   const archivers = swarmLabels(name, "archiver");
   const ingress = spec.security.networkPolicy
@@ -82,6 +87,7 @@ export function archiverNetworkPolicy(swarm: StoredObject, spec: ValidatorSwarmS
           ports: [{ port: "rpc", protocol: "TCP" }],
           from: [...gatewaysOf(name, spec), podsOf(swarmLabels(name, "exporter"))],
         },
+        { ports: [{ port: "health", protocol: "TCP" }], from: [operatorIn(operatorNamespace)] },
       ]
     : [{}];
   return buildManifest("NetworkPolicy", {

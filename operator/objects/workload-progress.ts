@@ -43,8 +43,7 @@ export function workloadProgress(workload: StoredObject, around: Surroundings): 
   const wanted = numberAt(spec, "replicas") ?? 1;
   // A server omits zeros.
   const count = (field: string) => numberAt(status, field) ?? 0;
-  // An evicted pod stays beside its successor.
-  const pods = around.pods.filter((pod) => isSelected(workload, pod) && !hasEnded(pod));
+  const pods = podsOfWorkload(workload, around.pods);
   // The failure of a pod of a former template is what the change may mend. Those of the present one are the newest.
   const former = pods.toSorted(newestFirst).slice(count("updatedReplicas"));
   const isUpdating = count("updatedReplicas") < count("replicas");
@@ -67,6 +66,10 @@ export function workloadProgress(workload: StoredObject, around: Surroundings): 
   const ready = `${title} has ${count("availableReplicas")} of ${wanted} pods ready.`;
   return count("availableReplicas") < wanted ? inProgress("PodNotReady", ready) : current("Running", ready);
 }
+
+/** Leaves out evicted pods, which stay beside their successors. */
+export const podsOfWorkload = (workload: StoredObject, pods: readonly StoredObject[]) =>
+  pods.filter((pod) => isSelected(workload, pod) && !hasEnded(pod));
 
 /** Whether the controller has seen the template and no pod of another one is left. A server omits zeros. */
 export const isReplaced = ({ metadata, status }: StoredObject): boolean =>

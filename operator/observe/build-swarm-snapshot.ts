@@ -1,6 +1,7 @@
 /** Builds the snapshot of one swarm from its cached objects and its validators' reports, without evaluating them. */
 
 import { current, inProgress, type Progress, worstOf } from "../api/progress.ts";
+import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
 import { readStatus, type ValidatorSwarmStatus } from "../api/status.ts";
 import type { Problem } from "../api/validation-errors.ts";
 import { checkValidatorSwarm, type ParseResult, type ValidatorSwarm } from "../api/validator-swarm.ts";
@@ -18,11 +19,12 @@ import {
   validatorSwarms,
 } from "../kube/kinds.ts";
 import { idOf, type Kind, objectId, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
-import { archiverHosts } from "../objects/archiver.ts";
+import { archiverHosts, archiversReachingOut } from "../objects/archiver.ts";
 import { readBudget } from "../objects/disruption-budget.ts";
 import { readGateways } from "../objects/gateway-status.ts";
 import { repositoryOf } from "../objects/image-release.ts";
 import {
+  archiverLabel,
   collidingNames,
   componentOf,
   genesisName,
@@ -47,9 +49,10 @@ import { imagesOfRevisions, revisionAliases } from "../plan/rollout/revision.ts"
 import type { Directory } from "../sites/directory.ts";
 import { readDirectory } from "../sites/records.ts";
 import { readGenesis } from "../sites/stored-genesis.ts";
+
+/** The inputs of one reconcile. */ import { type ReachInput, reachObstacle } from "./reach.ts";
 import type { ValidatorTarget } from "./validator-client-interface.ts";
 
-/** The inputs of one reconcile. */
 export interface Observed {
   /** Its spec always names an image: the user's, or else the one that the swarm has. */
   readonly swarm: ValidatorSwarm;
@@ -77,7 +80,7 @@ export type Observation =
   /** A record of the operator cannot be read, and a person has to repair it before anything else is done. */
   | { readonly kind: "damaged"; readonly message: string };
 
-export interface ObserveOptions extends Pick<Surroundings, "now" | "warningOf"> {
+export interface ObserveOptions extends Pick<Surroundings, "now" | "warningOf">, Pick<ReachInput, "reachOf"> {
   readonly object: StoredObject;
   readonly objects: ObjectCache;
   /** Whether nodes may be listed; false for an operator of some namespaces. */
@@ -127,7 +130,7 @@ export function observeSwarm(options: ObserveOptions): Observation {
   const outOfService = outOfServiceAmong(nodeObjects);
   const podObjects = own(pods);
   const claims = own(persistentVolumeClaims);
-  const around = { pods: podObjects, claims, now: options.now, warningOf: options.warningOf };
+  const around = { pods: podObjects, claims, now: options.now, warningOf: options.warningOf, reachOf: options.reachOf };
   const revisions = own(configMaps).flatMap((each) => readRevision(each) ?? []);
   const validatorPods = podObjects.flatMap((each) => readValidatorPod(each, outOfService, around) ?? []);
   const images = imagesOfRevisions(revisions);
@@ -162,7 +165,8 @@ export function observeSwarm(options: ObserveOptions): Observation {
     reports,
     analysis: samples,
     gateways: readGateways(name, swarm.spec, [...own(statefulSets), ...own(deployments)], around, own(services)),
-    archivers: swarm.spec.archive && archiversProgress(archiverHosts(swarm.spec).length, own(deployments), around),
+    gatewayKeys: gatewayKeysObstacle(swarm.spec, own(deployments), around),
+    archivers: swarm.spec.archive && archiversProgress(swarm.spec, own(deployments), around),
   };
   const targets = podObjects.flatMap((pod) => targetOf(object, pod) ?? []);
   const found = { claims, swarm, desired, snapshot, status, directory, targets, images };
@@ -199,11 +203,34 @@ function readValidatorPod(
   return pod && { ...pod, endsLocked: endsLocked(object, around.now), progress: podProgress(object, around) };
 }
 
-function archiversProgress(wanted: number, workloads: readonly StoredObject[], around: Surroundings): Progress {
+function gatewayKeysObstacle(
+  { outgoing, gateway }: ValidatorSwarmSpec,
+  workloads: readonly StoredObject[],
+  around: Surroundings & ReachInput,
+): Progress | undefined {
+  const serving = workloads.find((each) => componentOf(each) === "gateway");
+  // The spec does not say which keys are in KMS, but an identity is given for nothing else.
+  const hasIdentity = (outgoing?.kms?.gatewayRoleArn ?? gateway.podTemplate.serviceAccountName) !== undefined;
+  return serving && gateway.replicas > 0 ? reachObstacle("Gateway", serving, hasIdentity, around) : undefined;
+}
+
+function archiversProgress(
+  spec: ValidatorSwarmSpec,
+  workloads: readonly StoredObject[],
+  around: Surroundings & ReachInput,
+): Progress {
+  const wanted = archiverHosts(spec).length;
   const archivers = workloads.filter((each) => componentOf(each) === "archiver");
   if (archivers.length === 0) return inProgress("Starting", "Archivers start after the chain.");
   const missing = inProgress("ArchiverMissing", `Only ${archivers.length} of ${wanted} archivers have a Deployment.`);
-  const parts = archivers.map((each) => workloadProgress(each, around));
+  const reachingOut = archiversReachingOut(spec);
+  const parts = archivers.map((each) => {
+    const progress = workloadProgress(each, around);
+    const mustAnswer = reachingOut.includes(each.metadata.labels?.[archiverLabel] ?? "");
+    return progress.state === "Current" && !spec.hibernate
+      ? reachObstacle("Archiver", each, mustAnswer, around)
+      : progress;
+  });
   return (
     worstOf([...parts, archivers.length < wanted ? missing : undefined]) ?? current("Running", "Every archiver runs.")
   );

@@ -8,6 +8,7 @@ import type { SamplingRequest } from "../plan/rollout/canary.ts";
 import type { Directory } from "../sites/directory.ts";
 import type { AuditedCommand } from "./reports/connection.ts";
 import type { SampleTarget } from "./samples/metrics-source-interface.ts";
+import type { NamedRoute } from "./samples/prometheus.ts";
 
 /** A validator to query. */
 export interface ValidatorTarget extends SampleTarget {
@@ -45,7 +46,7 @@ export interface Subscription {
 
 export interface SampleWatch extends SamplingRequest {
   /** A Prometheus that scrapes the seats, and their namespace there; undefined to read the seats' own endpoints. */
-  readonly prometheus: { readonly url: string; readonly namespace: string } | undefined;
+  readonly prometheus: { readonly url: string; readonly namespace: string; readonly route?: NamedRoute } | undefined;
 }
 
 /** `done`: accepted. `refused`: not accepted, for the given reason. `failed`: outcome unknown, try again. */

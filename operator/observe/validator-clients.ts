@@ -183,8 +183,8 @@ const notConnected: CallResult = { kind: "failed", reason: "Its validators are n
 
 function sourceOf({ prometheus }: SampleWatch): Pick<SamplerConfig, "source" | "sourceName"> {
   if (!prometheus) return { source: readEndpoints, sourceName: "" };
-  const { url, namespace } = prometheus;
-  return { source: prometheusSource(url, namespace), sourceName: `${namespace} ${url}` };
+  const { url, namespace, route } = prometheus;
+  return { source: prometheusSource(url, namespace, route), sourceName: `${namespace} ${url} ${route?.name ?? ""}` };
 }
 
 /**

@@ -411,6 +411,8 @@ export interface Snapshot {
   readonly gateways?: Gateways;
   /** Absent when the spec has no archive. */
   readonly archivers?: Progress | undefined;
+  /** Why the gateways have not reached the keys of banks; absent if they have. */
+  readonly gatewayKeys?: Progress | undefined;
   /** Absent while the swarm is being deleted, and where validators are models without keys to wrap. */
   readonly wrappingKey?: WrappingKeySecret | undefined;
   /** Archivers' volumes that hold wrapped keys. `zone`: "" for the main one. */

@@ -48,6 +48,7 @@ export function swarmProgress(
     unmet && inProgress(unmet.reason, unmet.message),
     validatorsObstacle(facts),
     gatewaysObstacle(facts),
+    snapshot.gatewayKeys,
     snapshot.archivers,
     failedCondition(facts, findings),
   ]);

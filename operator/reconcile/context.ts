@@ -13,6 +13,8 @@ import type { Run } from "../kube/controller-runtime.ts";
 import type { ObjectId, StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
 import type { Platform } from "../objects/platform-interface.ts";
+import type { RouteReader } from "../observe/outgoing-route.ts";
+import type { ReachLookup } from "../observe/reach.ts";
 import type { Validators } from "../observe/validator-client-interface.ts";
 import type { WarningLookup } from "../observe/warning-events.ts";
 import type { Action } from "../plan/actions.ts";
@@ -27,6 +29,9 @@ export interface ReconcileOptions {
   readonly certificates?: Certificates | undefined;
   /** Absent where validators are models, which have no keys to wrap. */
   readonly wrappingKeys?: WrappingKeys;
+  /** Absent where pods are models, which answer nothing. */
+  readonly reachOf?: ReachLookup;
+  readonly routeOf?: RouteReader;
   readonly warningOf?: WarningLookup;
   /** Receives every action with its result, for the log. */
   readonly onAction?: (swarm: ObjectId, action: Action, result: ActionResult) => void;

@@ -31,12 +31,12 @@ export async function observeAndPlan(
 ): Promise<ObservedState | { readonly kind: "unclear"; readonly finding: Finding }> {
   const { options, run, object, now } = context;
   const { objects, id } = run;
-  const { validators, seesNodes, warningOf } = options;
+  const { validators, seesNodes, warningOf, reachOf } = options;
   const reports = validators.reports(id);
   const samples = validators.samples(id);
   const defaultImage = options.platform.image;
   const known = { reports, samples, stateCopies: context.stateCopies.get(id) };
-  const observed = observeSwarm({ object, objects, seesNodes, ...known, defaultImage, now, warningOf });
+  const observed = observeSwarm({ object, objects, seesNodes, ...known, defaultImage, now, warningOf, reachOf });
   if (observed.kind === "invalid") return { kind: "unclear", finding: invalidSpecFinding(observed.problems) };
   if (observed.kind === "damaged")
     return { kind: "unclear", finding: { reason: "RecordsCorrupted", message: observed.message } };

@@ -8,6 +8,7 @@ import { recordRevision } from "../apply/revisions.ts";
 import type { Finding } from "../apply/status-writer.ts";
 import type { ObjectId } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
+import type { RouteReader } from "../observe/outgoing-route.ts";
 import type { SampleWatch } from "../observe/validator-client-interface.ts";
 import type { SamplingRequest } from "../plan/rollout/canary.ts";
 import { startingAnchor } from "../sites/anchor.ts";
@@ -125,18 +126,24 @@ function subscribe(
     anchor: startingAnchor({ run, object }),
     key,
     transaction: lock?.submittedAt === undefined ? undefined : lock.transaction,
-    watch: watch && sampleWatch(watch, observed.swarm.spec, object.metadata.namespace),
+    watch: watch && sampleWatch(watch, observed.swarm.spec, options.routeOf, object.metadata.namespace),
   });
 }
 
 /** Prometheus takes one sample per scrape, and a shorter window would hold none. */
 function sampleWatch(
   { every }: SamplingRequest,
-  { monitoring }: ValidatorSwarmSpec,
+  { monitoring, outgoing }: ValidatorSwarmSpec,
+  routeOf: RouteReader | undefined,
   namespace = "default",
 ): SampleWatch {
   const { prometheus } = monitoring;
   if (!prometheus) return { every, prometheus };
   const { url, scrapeIntervalSeconds } = prometheus;
-  return { every: Math.max(every, 2_000 * scrapeIntervalSeconds), prometheus: { url, namespace } };
+  const route = outgoing &&
+    routeOf && { name: JSON.stringify(outgoing), read: (signal: AbortSignal) => routeOf(namespace, outgoing, signal) };
+  return {
+    every: Math.max(every, 2_000 * scrapeIntervalSeconds),
+    prometheus: { url, namespace, ...(route && { route }) },
+  };
 }

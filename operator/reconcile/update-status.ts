@@ -1,6 +1,6 @@
 /** Publishes the result of a reconcile: the status, the explanation, and Events. */
 
-import { inProgress, patienceMs, progressIn } from "../api/progress.ts";
+import { failed, inProgress, patienceMs, progressIn } from "../api/progress.ts";
 import type { GovernanceStatus, ValidatorSwarmStatus } from "../api/status.ts";
 import type { EnsureResult } from "../apply/ensure-result.ts";
 import { applyOwned } from "../apply/owned-objects.ts";
@@ -23,6 +23,7 @@ import { storedMemory, toStatus } from "../plan/api-conversion.ts";
 import { summarizeArchive } from "../plan/archive.ts";
 import { withAuditWarning } from "../plan/audit-status.ts";
 import { withCapacity } from "../plan/capacity-status.ts";
+import { storeUnreachable } from "../plan/checkpoints/checkpoints.ts";
 import { explanationOf } from "../plan/explain.ts";
 import { withHistoryWarning } from "../plan/history-status.ts";
 import { findMilestones } from "../plan/milestones.ts";
@@ -73,7 +74,12 @@ export async function updateStatus(
     { ...linked, ...archive, ...summarizeDialErrors(snapshot.reports) },
     observed.checkpoints,
   );
-  const whole = withRestoreObstacle(saved, before, observed.restoreInput, options.warningOf);
+  const whole = withRestoreObstacle(
+    withCheckpointStore(saved, before, now),
+    before,
+    observed.restoreInput,
+    options.warningOf,
+  );
   const unrefused = untilApplied(context, whole, before);
   // The change may be what ends the refusals.
   const isNewSpec = whole.observedGeneration !== before?.observedGeneration;
@@ -133,6 +139,13 @@ function withReleases(status: ValidatorSwarmStatus, observed: ObservedState): Va
   const kept = wasRolling && from === to ? observed.status?.rollout?.fromRelease : undefined;
   const releases = { ...(from && { fromRelease: kept ?? releaseOf(from) }), ...(to && { toRelease: releaseOf(to) }) };
   return { ...status, rollout: { ...rollout, ...releases } };
+}
+
+/** A swarm whose checkpoints reach no store does not match its spec, though all its pods run. */
+function withCheckpointStore(status: ValidatorSwarmStatus, before: ValidatorSwarmStatus | undefined, now: number) {
+  const fault = status.conditions.find(({ type, reason }) => type === "CheckpointFresh" && reason === storeUnreachable);
+  const isAtRest = progressIn(status.conditions)?.reason === "Reconciled";
+  return fault && isAtRest ? replaceProgress(status, failed(fault.reason, fault.message), before, now) : status;
 }
 
 const applying = inProgress("Applying", "The operator applies the changed spec.");

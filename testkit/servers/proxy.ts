@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { createServer } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import { connect } from "node:net";
-import { type Duplex, pipeline } from "node:stream";
+import type { Duplex } from "node:stream";
 import { listen } from "../../lib/net/listen-host.ts";
 import type { Issued } from "../../lib/testing/certificates.ts";
 
@@ -53,5 +53,7 @@ export async function startProxy(host = "127.0.0.1", tls?: Issued) {
 /** Joins a client with a port of the loopback address, until either ends. */
 export function splice(client: Duplex, port: number): void {
   const server = connect(port, "127.0.0.1");
-  pipeline(client, server, client, () => server.destroy());
+  client.pipe(server).pipe(client);
+  client.on("error", () => {}).on("close", () => server.destroy());
+  server.on("error", () => client.destroy());
 }

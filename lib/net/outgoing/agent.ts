@@ -2,7 +2,7 @@
  * The one way in which HTTP clients leave the swarm: buckets, the token service, KMS, webhooks, screening services and
  * receivers of traces. Traffic between the swarm's own programs uses none of this, and so never meets the proxy.
  *
- * Node's `proxyEnv` would not do: it takes the password from a URL once, knows no address ranges, and cannot trust a
+ * Node's `proxyEnv` would not do: it reads the password only once, knows no address ranges, and cannot trust a
  * private authority for the proxy itself (docs/decisions/outgoing.md).
  */
 import http from "node:http";

@@ -1,5 +1,9 @@
 /** The port for samples, with two sources: the validators' own endpoints, and a Prometheus that scrapes them. */
+import { once } from "node:events";
+import http from "node:http";
+import https from "node:https";
 import { deadline } from "../../../lib/async/timeout-after-io.ts";
+import { explanationOf } from "../../../lib/net/outgoing/agent.ts";
 import type { Reading } from "./metrics-reading.ts";
 
 /** A validator whose metrics are read. */
@@ -30,24 +34,39 @@ const maxBytes = 8 * 1_024 * 1_024;
 /** Time limit of one answer, ms; a later one would not belong to the same moment. */
 const timeoutMs = 2_000;
 
-/** Makes one request with limits on size and time. The reason for a failure does not quote the answer. */
-export async function fetchText(url: string, init: RequestInit, signal: AbortSignal): Promise<FetchResult> {
+interface FetchOptions {
+  /** Makes the request a POST. */
+  readonly form?: URLSearchParams;
+  /** Default: a direct connection, as to a pod. */
+  readonly agent?: http.Agent;
+}
+
+/** Makes one request with limits on size and time, and follows no redirect. A failure's reason does not quote the answer. */
+export async function fetchText(url: string, { form, agent }: FetchOptions, signal: AbortSignal): Promise<FetchResult> {
   try {
     const within = AbortSignal.any([signal, deadline(timeoutMs)]);
-    const response = await fetch(url, { ...init, redirect: "error", signal: within });
-    if (!response.ok) {
-      await response.body?.cancel();
-      return { kind: "failed", reason: `answered ${response.status}` };
+    const posting = form && { method: "POST", headers: { "content-type": "application/x-www-form-urlencoded" } };
+    const request = (url.startsWith("https:") ? https : http).request(url, { ...posting, agent, signal: within });
+    // The wait for the response, or the reading of its body, gets the same error.
+    request.on("error", () => {}).end(form?.toString());
+    const [response] = (await once(request, "response", { signal: within })) as [http.IncomingMessage];
+    if (response.statusCode !== 200) {
+      response.destroy();
+      return { kind: "failed", reason: `answered ${response.statusCode}` };
     }
     const chunks: Uint8Array[] = [];
     let size = 0;
-    for await (const chunk of response.body ?? []) {
+    for await (const chunk of response as AsyncIterable<Buffer>) {
       size += chunk.length;
       if (size > maxBytes) return { kind: "failed", reason: `answered more than ${maxBytes} bytes` };
       chunks.push(chunk);
     }
     return { kind: "body", text: Buffer.concat(chunks).toString("utf8") };
-  } catch {
-    return { kind: "failed", reason: "does not answer" };
+  } catch (error) {
+    const explanation = explanationOf(error);
+    return {
+      kind: "failed",
+      reason: explanation === undefined ? "does not answer" : `cannot be asked: ${explanation}`,
+    };
   }
 }

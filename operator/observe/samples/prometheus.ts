@@ -5,8 +5,16 @@
 
 import { z } from "zod";
 import { tryParseJson } from "../../../lib/json.ts";
+import { createOutgoingAgent } from "../../../lib/net/outgoing/agent.ts";
+import type { Route } from "../../../lib/net/outgoing/settings.ts";
 import { readingOf, scrapedMetrics } from "./metrics-reading.ts";
-import { fetchText, type SampleSource, type SampleTarget, type ScrapeResult } from "./metrics-source-interface.ts";
+import {
+  type FetchResult,
+  fetchText,
+  type SampleSource,
+  type SampleTarget,
+  type ScrapeResult,
+} from "./metrics-source-interface.ts";
 import { parseFiniteNumber, type Sample } from "./prometheus-text-parser.ts";
 
 /** Schema of the answer to an instant query (Prometheus HTTP API v1). */
@@ -26,12 +34,34 @@ export function buildQuery(namespace: string, targets: readonly SampleTarget[]):
   return `{__name__=~"${scrapedMetrics.join("|")}",namespace="${namespace}",pod=~"${pods}"}`;
 }
 
+/** A swarm's way out. `name` changes with its settings. */
+export interface NamedRoute {
+  readonly name: string;
+  readonly read: (signal: AbortSignal) => Promise<Route>;
+}
+
+async function query(
+  url: string,
+  form: URLSearchParams,
+  named: NamedRoute | undefined,
+  signal: AbortSignal,
+): Promise<FetchResult> {
+  const route = (await named?.read(signal).catch((error: Error) => error)) ?? { authorities: [] };
+  if (route instanceof Error) return { kind: "failed", reason: `cannot be asked: ${route.message}` };
+  // Rounds are seconds apart, and each must see a rotated authority or password.
+  const agent = createOutgoingAgent(url.startsWith("https:") ? "https:" : "http:", {
+    keepAlive: false,
+    route: () => route,
+  });
+  return fetchText(`${url.replace(/\/+$/, "")}/api/v1/query`, { form, agent }, signal);
+}
+
 /** `url` is the server's address, without `/api/v1`. */
-export function prometheusSource(url: string, namespace: string): SampleSource {
+export function prometheusSource(url: string, namespace: string, route?: NamedRoute): SampleSource {
   return async (targets, signal): Promise<ScrapeResult> => {
     if (targets.length === 0) return { readings: [], problem: "" };
     const body = new URLSearchParams({ query: buildQuery(namespace, targets) });
-    const fetched = await fetchText(`${url.replace(/\/+$/, "")}/api/v1/query`, { method: "POST", body }, signal);
+    const fetched = await query(url, body, route, signal);
     if (fetched.kind === "failed") return { readings: [], problem: `Prometheus ${fetched.reason}.` };
     const parsed = responseSchema.safeParse(tryParseJson(fetched.text));
     if (!parsed.success) return { readings: [], problem: "Prometheus answered no vector of samples." };

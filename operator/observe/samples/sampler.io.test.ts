@@ -86,7 +86,7 @@ describe("endpoints", () => {
       [learner.target.metrics, "bob-g1 serves no metrics of a validator that votes."],
       [odd, "The metrics of bob-g1 cannot be read: line 1 is no sample."],
       [endless, "The metrics endpoint of bob-g1 answered more than 8388608 bytes."],
-      [moved, "The metrics endpoint of bob-g1 does not answer."],
+      [moved, "The metrics endpoint of bob-g1 answered 302."],
       [absent, "The metrics endpoint of bob-g1 does not answer."],
       [undefined, "bob-g1 has no address for its metrics."],
     ] as const) {

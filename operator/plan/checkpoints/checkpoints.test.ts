@@ -364,3 +364,25 @@ describe("the progress of a checkpoint", () => {
     }
   });
 });
+
+test("a scheduled run that cannot use its store says so on the swarm, until a later one has written", () => {
+  const failure = { reason: "StoreUnavailable", message: "bucket backup: the proxy refuses" } as const;
+  let snapshot: CheckpointSnapshot = { ...base, checkpoints: [manualCheckpoint("hourly", { scheduled: true })] };
+  function freshAfter(current: ObservedRun) {
+    const { statuses, fresh } = planCheckpoints({ ...snapshot, runs: [current] }, current.createdAt + 2_000);
+    const checkpoints = snapshot.checkpoints.map((each) => ({
+      ...each,
+      status: statuses.get(each.name) ?? each.status,
+    }));
+    snapshot = { ...snapshot, checkpoints, conditions: fresh ? [fresh] : [] };
+    return fresh;
+  }
+  const unreachable = {
+    status: "False",
+    reason: "StoreUnreachable",
+    message: "The pod of checkpoint hourly cannot use its store: bucket backup: the proxy refuses.",
+  };
+  expect(freshAfter(run("hourly", noon, { failure }))).toMatchObject(unreachable);
+  expect(freshAfter(run("hourly", noon + minute))).toMatchObject(unreachable);
+  expect(freshAfter(run("hourly", noon + minute, good))).toMatchObject({ status: "True" });
+});

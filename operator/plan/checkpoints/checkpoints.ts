@@ -78,7 +78,7 @@ export function planCheckpoints(snapshot: CheckpointSnapshot, now: number): Chec
     actions,
     standing: after.filter(({ deleting }) => !deleting).map(summarizeCheckpoint),
     last: newest?.status && { name: newest.name, status: newest.status, verified: isTrue(newest.status, "Verified") },
-    fresh: freshnessCondition(snapshot, complete, now),
+    fresh: freshnessCondition(snapshot, complete, storeFault(snapshot, after), now),
     requeueAfterMs: nextRequeueMs(snapshot, after, now),
   };
 }
@@ -255,9 +255,28 @@ function planRetention(
     }));
 }
 
+/** Reason of `CheckpointFresh` while runs cannot use their store. */
+export const storeUnreachable = "StoreUnreachable";
+const storeReasons: readonly string[] = ["StoreUnavailable", "NotLocked", "ClockWrong"];
+
+/** Says why the last run that ended could not use its store. A next run changes nothing until it has ended too. */
+function storeFault(
+  { conditions }: CheckpointSnapshot,
+  checkpoints: readonly ObservedCheckpoint[],
+): string | undefined {
+  const tried = checkpoints.filter(({ scheduled, deleting, status }) => scheduled && !deleting && status?.startedAt);
+  const last = tried.toSorted((a, b) => Date.parse(a.status!.startedAt!) - Date.parse(b.status!.startedAt!)).at(-1);
+  const outcome = last?.status?.conditions.find(({ type }) => type === "Complete");
+  if (outcome?.status === "Unknown")
+    return conditions.find(({ type, reason }) => type === "CheckpointFresh" && reason === storeUnreachable)?.message;
+  if (outcome?.status !== "False" || !storeReasons.includes(outcome.reason)) return undefined;
+  return `The pod of checkpoint ${last?.name} cannot use its store: ${outcome.message.replace(/\.$/, "")}.`;
+}
+
 function freshnessCondition(
   { policy, createdAt, generation, conditions, runs, refusal }: CheckpointSnapshot,
   complete: readonly ObservedCheckpoint[],
+  fault: string | undefined,
   now: number,
 ): Condition | undefined {
   const set = (status: Condition["status"], reason: string, message: string) =>
@@ -265,6 +284,7 @@ function freshnessCondition(
   if (!policy) return undefined;
   const obstacle = worstOf([refusal, ...runs.map((run) => run.obstacle)]);
   if (obstacle?.state === "Failed") return set("False", obstacle.reason, obstacle.message);
+  if (fault !== undefined) return set("False", storeUnreachable, fault);
   const counting = policy.verify ? complete.filter(({ status }) => isTrue(status, "Verified")) : complete;
   const newest = counting.at(-1);
   const at = Date.parse(newest?.status?.completedAt ?? "");

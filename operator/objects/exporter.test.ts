@@ -34,7 +34,12 @@ test.each([
 
 test("an exporter mounts the read-only certificate, its own credentials, and no authority's key", () => {
   const sources = [{ secret: { name: "books-app" } }, { secret: { name: "books-ca", items: [{ key: "ca.crt" }] } }];
-  const volumes = [{ name: "config" }, { secret: { secretName: "a-export-tls" } }, { projected: { sources } }];
+  const volumes = [
+    { name: "config" },
+    { secret: { secretName: "a-export-tls" } },
+    { projected: { sources } },
+    { projected: { sources: [{ secret: { name: "bank-ca" } }] } },
+  ];
   expect(objectOf("Deployment")).toMatchObject({ spec: { template: { spec: { volumes } } } });
 });
 

@@ -93,6 +93,7 @@ const reached = step("with the bank's authority, and without a restart, a paymen
       .flatMap(([, lines]) => lines.filter((line) => line.includes('"event":"started"'))).length;
   const before = starts();
   await swarm.objects.patch(secrets, "bank-ca", { data: { "ca.crt": btoa(network.authority.cert) } });
+  await swarm.bank(stockholm).startWebhook();
   await swarm.bank(frankfurt).pay(stockholm).accepted();
   await swarm.waitForStatus("a current archive", ({ archive }) => archive?.state === "Current");
   await awaitCondition(swarm, "Reconciling", "Reconciled");

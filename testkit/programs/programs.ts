@@ -102,6 +102,7 @@ export const programs = {
   // Servers
   versitygw: { origin: versitygw, source: fromSharedModule(versitygw, `${versitygw}/cmd/versitygw`) },
   seaweedfs: { origin: "seaweedfs.com", source: condaForge("seaweedfs", "4.18", "bin/weed") },
+  minio: { origin: "min.io", source: condaForge("minio-server", "2025.01.20.14.49.07", "bin/minio") },
   postgresql: { origin: "postgresql.org", source: debianUnpacked("postgresql") },
   kafka: {
     origin: "kafka.apache.org",

@@ -105,10 +105,11 @@ test("the process's other connections do not trust the authority", async () => {
 });
 
 test("outside a pod, HTTPS_PROXY and NO_PROXY name the proxy", () => {
-  expect(readRoute({ HTTPS_PROXY: "ann:p%40ss@proxy:3128", no_proxy: "a,b" }).proxy).toEqual({
+  expect(readRoute("https:", { HTTPS_PROXY: "ann:p%40ss@proxy:3128", no_proxy: "a,b" }).proxy).toEqual({
     url: "http://proxy:3128",
     noProxy: ["a", "b"],
     credentials: { username: "ann", password: "p@ss" },
   });
-  expect(readRoute({ HTTPS_PROXY: "proxy:3128", SWARM_OUTGOING: "{}" }).proxy).toBeUndefined();
+  expect(readRoute("http:", { HTTPS_PROXY: "proxy:3128" }).proxy).toBeUndefined();
+  expect(readRoute("https:", { HTTPS_PROXY: "proxy:3128", SWARM_OUTGOING: "{}" }).proxy).toBeUndefined();
 });

@@ -46,7 +46,7 @@ function explain(error: Error, message: string | undefined): Error {
 
 /** `protocol`: `http:` or `https:`. The agent keeps connections alive. */
 export function createOutgoingAgent(protocol: string, options: OutgoingAgentOptions = {}): http.Agent {
-  const { identity, route: currentRoute = readRoute, ...pooling } = options;
+  const { identity, route: currentRoute = () => readRoute(protocol), ...pooling } = options;
   const isSecure = protocol === "https:";
   const agent = new (isSecure ? https.Agent : http.Agent)({ keepAlive: true, ...pooling });
   const contextOf = createContextCache();

@@ -43,9 +43,14 @@ export interface Route {
 /** Throws if the variable is not JSON. Only the operator sets it: a pod template cannot. */
 export const readOutgoingSettings = (env = process.env): OutgoingSettings => JSON.parse(env[outgoingVariable] ?? "{}");
 
-/** Reads the files as they are now, so that a rotation needs no restart. Throws if one cannot be read. */
-export function readRoute(env = process.env): Route {
-  if (env[outgoingVariable] === undefined) return { authorities: [], proxy: standardProxy(env) };
+/**
+ * Reads the files as they are now, so that a rotation needs no restart. Throws if one cannot be read. `protocol`: that
+ * of the server, `http:` or `https:`.
+ */
+export function readRoute(protocol = "https:", env = process.env): Route {
+  // An editor of a swarm can give validators HTTPS_PROXY. That proxy is on no allowlist, so it must see only ciphertext.
+  if (env[outgoingVariable] === undefined)
+    return { authorities: [], proxy: protocol === "https:" ? standardProxy(env) : undefined };
   const { authorityFiles = [], proxy } = readOutgoingSettings(env);
   const read = (file: string) => readFileSync(file, "utf8").replace(/\r?\n$/, "");
   const files = proxy?.credentialFiles;

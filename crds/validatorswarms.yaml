@@ -252,16 +252,13 @@ spec:
                 placement:
                   description: Failures that the layout of the seats must survive.
                   type: object
-                  default: {}
                   properties:
                     surviveRegionLoss:
                       description: "Refuse a layout in which the loss of any one region could stop the swarm. Default: `false`."
                       type: boolean
-                      default: false
                     topologyKey:
                       description: "Node label by which the seats of a region are spread. Default: `topology.kubernetes.io/zone`."
                       type: string
-                      default: topology.kubernetes.io/zone
                       maxLength: 317
                       x-kubernetes-validations:
                         - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
@@ -606,7 +603,6 @@ spec:
                 consensus:
                   description: Parameters of the protocol (docs/reference/parameters.md).
                   type: object
-                  default: {}
                   properties:
                     timeoutPolicy:
                       description: "How a view's timeout adapts to measured round trips and view durations. Default: `jacobson`."
@@ -618,7 +614,6 @@ spec:
                     minTimeout:
                       description: "Shortest timeout of a view, ms. Default: `150`."
                       type: integer
-                      default: 150
                       format: int32
                       minimum: 10
                       maximum: 60000
@@ -637,7 +632,6 @@ spec:
                     checkpointInterval:
                       description: "Blocks between checkpoints. On a running chain, values outside 100 to 100000 need the governance keys. Default: `1000`."
                       type: integer
-                      default: 1000
                       format: int32
                       minimum: 2
                       maximum: 1000000
@@ -1042,7 +1036,6 @@ spec:
                 objectStores:
                   description: Buckets, to which `checkpoints`, `archive` and `restoreFrom` refer by name. A pod gets the credentials of only those that it uses.
                   type: array
-                  default: []
                   maxItems: 40
                   items:
                     type: object
@@ -1148,7 +1141,6 @@ spec:
                             size:
                               description: "Size of the volume. Default: `50Gi`."
                               type: string
-                              default: 50Gi
                               maxLength: 15
                               x-kubernetes-validations:
                                 - rule: self.matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$') && quantity(self).compareTo(quantity('1Gi')) >= 0
@@ -1185,7 +1177,6 @@ spec:
                     podTemplate:
                       description: Pods that write, verify and restore checkpoints. Without `resources` they get those of validators. Without `checkpoints` they get the validators' template, except for its sidecars.
                       type: object
-                      default: {}
                       properties:
                         labels:
                           description: Labels of the pods, which override those of `inheritedMetadata`.
@@ -1269,7 +1260,6 @@ spec:
                         tolerations:
                           description: Taints that the pods tolerate.
                           type: array
-                          default: []
                           maxItems: 16
                           items:
                             type: object
@@ -1604,7 +1594,6 @@ spec:
                             size:
                               description: "Size of the volume. Default: `50Gi`."
                               type: string
-                              default: 50Gi
                               maxLength: 15
                               x-kubernetes-validations:
                                 - rule: self.matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$') && quantity(self).compareTo(quantity('1Gi')) >= 0
@@ -1795,7 +1784,6 @@ spec:
                     podTemplate:
                       description: Pods of the archivers. That of a zone runs in the zone's regions, whatever `nodeSelector` and `affinity` say.
                       type: object
-                      default: {}
                       properties:
                         labels:
                           description: Labels of the pods, which override those of `inheritedMetadata`.
@@ -1879,7 +1867,6 @@ spec:
                         tolerations:
                           description: Taints that the pods tolerate.
                           type: array
-                          default: []
                           maxItems: 16
                           items:
                             type: object
@@ -2238,7 +2225,6 @@ spec:
                 storage:
                   description: Volumes of the validators.
                   type: object
-                  default: {}
                   properties:
                     size:
                       description: "Size of each validator's volume. Existing ones grow, but do not shrink. Default: what `capacity` needs, at least 20Gi."
@@ -2270,7 +2256,6 @@ spec:
                 podTemplate:
                   description: Pods of the validators. Their placement adds to that of `regions` and `placement`.
                   type: object
-                  default: {}
                   properties:
                     labels:
                       description: Labels of the pods, which override those of `inheritedMetadata`.
@@ -2354,7 +2339,6 @@ spec:
                     tolerations:
                       description: Taints that the pods tolerate.
                       type: array
-                      default: []
                       maxItems: 16
                       items:
                         type: object
@@ -2675,7 +2659,6 @@ spec:
                     env:
                       description: Environment of validators. Names that begin with AWS_, SWARM_, NODE_, LD_ and OTEL_ are reserved.
                       type: array
-                      default: []
                       maxItems: 64
                       items:
                         type: object
@@ -2771,7 +2754,6 @@ spec:
                 exposure:
                   description: How other members reach the seats.
                   type: object
-                  default: {}
                   properties:
                     type:
                       description: "Type of the Service that each seat gets for other sites. ClusterIP: only seats in `announce` get one, for a TCPRoute. Default: `ClusterIP`."
@@ -2780,7 +2762,6 @@ spec:
                         - ClusterIP
                         - NodePort
                         - LoadBalancer
-                      default: ClusterIP
                     annotations:
                       description: Annotations of the Service.
                       type: object
@@ -2816,14 +2797,12 @@ spec:
                     port:
                       description: "Port on which members connect to each other. Default: `7100`."
                       type: integer
-                      default: 7100
                       format: int32
                       minimum: 1024
                       maximum: 65535
                     announce:
                       description: "Addresses that are published on the chain. Default: those of the seats' load balancers."
                       type: array
-                      default: []
                       maxItems: 256
                       items:
                         type: object
@@ -2878,7 +2857,6 @@ spec:
                     replicas:
                       description: "Number of gateways. With a single one banks cannot submit while it is evicted or its node fails. Default: `2`."
                       type: integer
-                      default: 2
                       format: int32
                       minimum: 0
                       maximum: 50
@@ -2906,12 +2884,10 @@ spec:
                         storage:
                           description: The writer's volume, with the banks' journals. `storage.retainPolicy` applies to it too.
                           type: object
-                          default: {}
                           properties:
                             size:
                               description: "Size of the volume. An existing one grows, but does not shrink. Default: `2Gi`."
                               type: string
-                              default: 2Gi
                               maxLength: 15
                               x-kubernetes-validations:
                                 - rule: self.matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$') && quantity(self).compareTo(quantity('1Gi')) >= 0
@@ -2926,7 +2902,6 @@ spec:
                     service:
                       description: How clients reach the gateways.
                       type: object
-                      default: {}
                       properties:
                         type:
                           description: "Type of the gateways' Service. Default: `ClusterIP`."
@@ -3315,7 +3290,6 @@ spec:
                     podTemplate:
                       description: Pods of the gateways and the netting writer. By default gateways are spread over zones and nodes, where possible. With webhooks their account is `<swarm>-webhooks`, and they take no sidecars.
                       type: object
-                      default: {}
                       properties:
                         labels:
                           description: Labels of the pods, which override those of `inheritedMetadata`.
@@ -3399,7 +3373,6 @@ spec:
                         tolerations:
                           description: Taints that the pods tolerate.
                           type: array
-                          default: []
                           maxItems: 16
                           items:
                             type: object
@@ -3956,19 +3929,19 @@ spec:
                   message: The weight of a region is lower than its number of seats. Raise its weight, or lower replicas.
                   messageExpression: "[0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31].filter(i, i < size(self.regions)).filter(i, self.regions.map(r, has(r.weight) ? r.weight : 1)[i] < (self.replicas / size(self.regions) + (i < self.replicas % size(self.regions) ? 1 : 0))).map(i, 'Weight %d cannot be split among the %d seats of %s. Set it to at least %d.'.format([self.regions.map(r, has(r.weight) ? r.weight : 1)[i], (self.replicas / size(self.regions) + (i < self.replicas % size(self.regions) ? 1 : 0)), self.regions[i].name, (self.replicas / size(self.regions) + (i < self.replicas % size(self.regions) ? 1 : 0))]))[0]"
                   fieldPath: .regions
-                - rule: "has(self.site) || !self.placement.surviveRegionLoss || size(self.regions.map(r, r.name).filter(n, self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1).sum() > (self.regions.map(r, has(r.weight) ? r.weight : 1).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2))) == 0"
+                - rule: "has(self.site) || !(has(self.placement) && has(self.placement.surviveRegionLoss) ? self.placement.surviveRegionLoss : false) || size(self.regions.map(r, r.name).filter(n, self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1).sum() > (self.regions.map(r, has(r.weight) ? r.weight : 1).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2))) == 0"
                   message: A region holds more power than may fail. Use more regions of equal weight, or set surviveRegionLoss to false.
                   messageExpression: "self.regions.map(r, r.name).filter(n, self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1).sum() > (self.regions.map(r, has(r.weight) ? r.weight : 1).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2)).map(n, '%s holds %d voting power, more than the %d that the swarm can lose without stopping. Use at least %d regions of equal weight, lower its weight, or set surviveRegionLoss to false.'.format([n, self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1).sum(), (self.regions.map(r, has(r.weight) ? r.weight : 1).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2), self.faultModel == 'Byzantine' ? 4 : 3]))[0]"
                   fieldPath: .placement.surviveRegionLoss
-                - rule: has(self.site) || !(has(self.consensus.coverage) && has(self.consensus.coverage.requiredRegions)) || size(self.consensus.coverage.requiredRegions.filter(n, !(n in self.regions.map(r, r.name)))) == 0
+                - rule: has(self.site) || !(has(self.consensus) && has(self.consensus.coverage) && has(self.consensus.coverage.requiredRegions)) || size(self.consensus.coverage.requiredRegions.filter(n, !(n in self.regions.map(r, r.name)))) == 0
                   message: A required region does not exist. Name regions of spec.regions.
                   messageExpression: "'No region is named %s. Use one of %s.'.format([self.consensus.coverage.requiredRegions.filter(n, !(n in self.regions.map(r, r.name)))[0], self.regions.map(r, r.name)])"
                   fieldPath: .consensus.coverage.requiredRegions
-                - rule: "has(self.site) || !(has(self.consensus.coverage) && has(self.consensus.coverage.requiredRegions)) || size(self.consensus.coverage.requiredRegions.filter(n, n in self.regions.map(r, r.name) && self.consensus.coverage.requiredRegions[n] > self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1).sum())) == 0"
+                - rule: "has(self.site) || !(has(self.consensus) && has(self.consensus.coverage) && has(self.consensus.coverage.requiredRegions)) || size(self.consensus.coverage.requiredRegions.filter(n, n in self.regions.map(r, r.name) && self.consensus.coverage.requiredRegions[n] > self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1).sum())) == 0"
                   message: A region is required to sign with more power than it holds. Lower the requirement.
                   messageExpression: "self.consensus.coverage.requiredRegions.filter(n, n in self.regions.map(r, r.name) && self.consensus.coverage.requiredRegions[n] > self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1).sum()).map(n, '%s holds %d power, less than the %d that are required. Lower the requirement.'.format([n, self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1).sum(), self.consensus.coverage.requiredRegions[n]]))[0]"
                   fieldPath: .consensus.coverage.requiredRegions
-                - rule: "!has(self.site) || self.exposure.type == 'LoadBalancer' || size(self.exposure.announce) >= self.replicas"
+                - rule: "!has(self.site) || (has(self.exposure) && has(self.exposure.type) ? self.exposure.type : 'ClusterIP') == 'LoadBalancer' || (has(self.exposure) && has(self.exposure.announce) ? size(self.exposure.announce) : 0) >= self.replicas"
                   message: Other sites need an address for every seat. Set it to LoadBalancer, or list every seat in exposure.announce.
                   fieldPath: .exposure.type
                 - rule: "has(self.site) || !(has(self.rollout) && has(self.rollout.promotion) && has(self.rollout.promotion.stepPower)) || self.rollout.promotion.stepPower <= (self.regions.map(r, has(r.weight) ? r.weight : 1).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2)"
@@ -4020,22 +3993,22 @@ spec:
                   message: No seat is in the residency zone of an institution. Add the zone to a region, or correct it.
                   messageExpression: self.gateway.institutions.filter(i, has(i.zone) && !self.regions.exists(s, has(s.zones) && i.zone in s.zones)).map(i, 'No seat may hold private data of %s, the residency zone of %s. Add the zone to a region, or correct it.'.format([i.zone, i.bic]))[0]
                   fieldPath: .gateway.institutions
-                - rule: self.consensus.minTimeout <= self.consensus.?advanced.?maxTimeout.orValue(10000)
+                - rule: "(has(self.consensus) && has(self.consensus.minTimeout) ? self.consensus.minTimeout : 150) <= self.?consensus.?advanced.?maxTimeout.orValue(10000)"
                   message: maxTimeout is below minTimeout. Raise it.
-                  messageExpression: "'%d ms is below minTimeout = %d ms. Raise it.'.format([self.consensus.?advanced.?maxTimeout.orValue(10000), self.consensus.minTimeout])"
+                  messageExpression: "'%d ms is below minTimeout = %d ms. Raise it.'.format([self.?consensus.?advanced.?maxTimeout.orValue(10000), (has(self.consensus) && has(self.consensus.minTimeout) ? self.consensus.minTimeout : 150)])"
                   fieldPath: .consensus.advanced.maxTimeout
-                - rule: "!has(self.canary) || !(has(self.canary.overrides) && has(self.canary.overrides.minTimeout)) || self.canary.overrides.minTimeout <= self.consensus.?advanced.?maxTimeout.orValue(10000)"
+                - rule: "!has(self.canary) || !(has(self.canary.overrides) && has(self.canary.overrides.minTimeout)) || self.canary.overrides.minTimeout <= self.?consensus.?advanced.?maxTimeout.orValue(10000)"
                   message: It is above consensus.advanced.maxTimeout. Lower it.
-                  messageExpression: "'%d ms is above consensus.advanced.maxTimeout = %d ms. Lower it.'.format([self.canary.overrides.minTimeout, self.consensus.?advanced.?maxTimeout.orValue(10000)])"
+                  messageExpression: "'%d ms is above consensus.advanced.maxTimeout = %d ms. Lower it.'.format([self.canary.overrides.minTimeout, self.?consensus.?advanced.?maxTimeout.orValue(10000)])"
                   fieldPath: .canary.overrides.minTimeout
                 - rule: "!has(self.checkpoints) || has(self.checkpoints.schedule) || has(self.checkpoints.everyBlocks)"
                   message: Nothing starts a checkpoint. Set schedule, everyBlocks or both.
                   fieldPath: .checkpoints
-                - rule: "!has(self.checkpoints) || !has(self.checkpoints.everyBlocks) || self.checkpoints.everyBlocks >= self.consensus.checkpointInterval"
+                - rule: "!has(self.checkpoints) || !has(self.checkpoints.everyBlocks) || self.checkpoints.everyBlocks >= (has(self.consensus) && has(self.consensus.checkpointInterval) ? self.consensus.checkpointInterval : 1000)"
                   message: The chain certifies checkpoints less often. Raise it, or lower consensus.checkpointInterval.
-                  messageExpression: "'The chain certifies a checkpoint every %d blocks. Set it to at least that, or lower consensus.checkpointInterval.'.format([self.consensus.checkpointInterval])"
+                  messageExpression: "'The chain certifies a checkpoint every %d blocks. Set it to at least that, or lower consensus.checkpointInterval.'.format([(has(self.consensus) && has(self.consensus.checkpointInterval) ? self.consensus.checkpointInterval : 1000)])"
                   fieldPath: .checkpoints.everyBlocks
-                - rule: "!(self.exposure.port in [7101, 7102])"
+                - rule: "!((has(self.exposure) && has(self.exposure.port) ? self.exposure.port : 7100) in [7101, 7102])"
                   message: Validators use the ports 7101 and 7102 for requests and metrics. Use another port.
                   fieldPath: .exposure.port
                 - rule: "!((has(self.gateway.port) ? self.gateway.port : 8443) in [7102, has(self.gateway.grpcPort) ? self.gateway.grpcPort : 8444]) && (!has(self.gateway.grpcPort) || self.gateway.grpcPort != 7102)"
@@ -4047,108 +4020,108 @@ spec:
                 - rule: self.regions.all(r, !has(r.tolerations) || r.tolerations.all(t, !has(t.tolerationSeconds) || (has(t.effect) && t.effect == 'NoExecute')))
                   message: tolerationSeconds needs the effect NoExecute. Set this effect, or remove tolerationSeconds.
                   fieldPath: .regions
-                - rule: "!(has(self.podTemplate.resources) && has(self.podTemplate.resources.requests) && has(self.podTemplate.resources.requests.cpu)) || !(has(self.podTemplate.resources) && has(self.podTemplate.resources.limits) && has(self.podTemplate.resources.limits.cpu)) || !isQuantity(string(self.podTemplate.resources.requests.cpu)) || !isQuantity(string(self.podTemplate.resources.limits.cpu)) || quantity(string(self.podTemplate.resources.requests.cpu)).compareTo(quantity(string(self.podTemplate.resources.limits.cpu))) <= 0"
+                - rule: "!(has(self.podTemplate) && has(self.podTemplate.resources) && has(self.podTemplate.resources.requests) && has(self.podTemplate.resources.requests.cpu)) || !(has(self.podTemplate) && has(self.podTemplate.resources) && has(self.podTemplate.resources.limits) && has(self.podTemplate.resources.limits.cpu)) || !isQuantity(string(self.podTemplate.resources.requests.cpu)) || !isQuantity(string(self.podTemplate.resources.limits.cpu)) || quantity(string(self.podTemplate.resources.requests.cpu)).compareTo(quantity(string(self.podTemplate.resources.limits.cpu))) <= 0"
                   message: The request is above the limit. Lower it, or raise podTemplate.resources.limits.cpu.
                   messageExpression: "'A request of %s is above the limit of %s. Lower it, or raise podTemplate.resources.limits.cpu.'.format([string(self.podTemplate.resources.requests.cpu), string(self.podTemplate.resources.limits.cpu)])"
                   fieldPath: .podTemplate.resources.requests.cpu
-                - rule: "!(has(self.podTemplate.resources) && has(self.podTemplate.resources.requests) && has(self.podTemplate.resources.requests.memory)) || !(has(self.podTemplate.resources) && has(self.podTemplate.resources.limits) && has(self.podTemplate.resources.limits.memory)) || !isQuantity(string(self.podTemplate.resources.requests.memory)) || !isQuantity(string(self.podTemplate.resources.limits.memory)) || quantity(string(self.podTemplate.resources.requests.memory)).compareTo(quantity(string(self.podTemplate.resources.limits.memory))) <= 0"
+                - rule: "!(has(self.podTemplate) && has(self.podTemplate.resources) && has(self.podTemplate.resources.requests) && has(self.podTemplate.resources.requests.memory)) || !(has(self.podTemplate) && has(self.podTemplate.resources) && has(self.podTemplate.resources.limits) && has(self.podTemplate.resources.limits.memory)) || !isQuantity(string(self.podTemplate.resources.requests.memory)) || !isQuantity(string(self.podTemplate.resources.limits.memory)) || quantity(string(self.podTemplate.resources.requests.memory)).compareTo(quantity(string(self.podTemplate.resources.limits.memory))) <= 0"
                   message: The request is above the limit. Lower it, or raise podTemplate.resources.limits.memory.
                   messageExpression: "'A request of %s is above the limit of %s. Lower it, or raise podTemplate.resources.limits.memory.'.format([string(self.podTemplate.resources.requests.memory), string(self.podTemplate.resources.limits.memory)])"
                   fieldPath: .podTemplate.resources.requests.memory
-                - rule: "self.podTemplate.tolerations.all(t, has(t.operator) && t.operator == 'Exists' ? !has(t.value) : has(t.key))"
+                - rule: "(has(self.podTemplate) && has(self.podTemplate.tolerations) ? self.podTemplate.tolerations.all(t, has(t.operator) && t.operator == 'Exists' ? !has(t.value) : has(t.key)) : true)"
                   message: A toleration with Exists takes no value, and one with Equal needs a key. Remove the value or add a key.
                   fieldPath: .podTemplate.tolerations
-                - rule: self.podTemplate.tolerations.all(t, !has(t.tolerationSeconds) || (has(t.effect) && t.effect == 'NoExecute'))
+                - rule: "(has(self.podTemplate) && has(self.podTemplate.tolerations) ? self.podTemplate.tolerations.all(t, !has(t.tolerationSeconds) || (has(t.effect) && t.effect == 'NoExecute')) : true)"
                   message: tolerationSeconds needs the effect NoExecute. Set this effect, or remove tolerationSeconds.
                   fieldPath: .podTemplate.tolerations
-                - rule: "!has(self.podTemplate.volumes) || self.podTemplate.volumes.all(v, has(v.configMap) != has(v.emptyDir))"
+                - rule: "!(has(self.podTemplate) && has(self.podTemplate.volumes)) || self.podTemplate.volumes.all(v, has(v.configMap) != has(v.emptyDir))"
                   message: Each volume needs exactly one of configMap and emptyDir. Remove or add one.
                   fieldPath: .podTemplate.volumes
-                - rule: "!has(self.podTemplate.sidecars) || self.podTemplate.sidecars.all(s, !has(s.volumeMounts) || s.volumeMounts.all(m, has(self.podTemplate.volumes) && self.podTemplate.volumes.exists(v, v.name == m.name)))"
+                - rule: "!(has(self.podTemplate) && has(self.podTemplate.sidecars)) || self.podTemplate.sidecars.all(s, !has(s.volumeMounts) || s.volumeMounts.all(m, (has(self.podTemplate) && has(self.podTemplate.volumes)) && self.podTemplate.volumes.exists(v, v.name == m.name)))"
                   message: A sidecar can only mount volumes that podTemplate.volumes lists. Add the volume there, or remove the mount.
                   fieldPath: .podTemplate.sidecars
-                - rule: "!has(self.podTemplate.serviceAccountName) || !has(self.podTemplate.sidecars) || size(self.podTemplate.sidecars) == 0"
+                - rule: "!(has(self.podTemplate) && has(self.podTemplate.serviceAccountName)) || !(has(self.podTemplate) && has(self.podTemplate.sidecars)) || size(self.podTemplate.sidecars) == 0"
                   message: Sidecars would get the cloud permissions of this account. Remove the account or the sidecars.
                   fieldPath: .podTemplate.serviceAccountName
-                - rule: "!(has(self.gateway.podTemplate.resources) && has(self.gateway.podTemplate.resources.requests) && has(self.gateway.podTemplate.resources.requests.cpu)) || !(has(self.gateway.podTemplate.resources) && has(self.gateway.podTemplate.resources.limits) && has(self.gateway.podTemplate.resources.limits.cpu)) || !isQuantity(string(self.gateway.podTemplate.resources.requests.cpu)) || !isQuantity(string(self.gateway.podTemplate.resources.limits.cpu)) || quantity(string(self.gateway.podTemplate.resources.requests.cpu)).compareTo(quantity(string(self.gateway.podTemplate.resources.limits.cpu))) <= 0"
+                - rule: "!(has(self.gateway.podTemplate) && has(self.gateway.podTemplate.resources) && has(self.gateway.podTemplate.resources.requests) && has(self.gateway.podTemplate.resources.requests.cpu)) || !(has(self.gateway.podTemplate) && has(self.gateway.podTemplate.resources) && has(self.gateway.podTemplate.resources.limits) && has(self.gateway.podTemplate.resources.limits.cpu)) || !isQuantity(string(self.gateway.podTemplate.resources.requests.cpu)) || !isQuantity(string(self.gateway.podTemplate.resources.limits.cpu)) || quantity(string(self.gateway.podTemplate.resources.requests.cpu)).compareTo(quantity(string(self.gateway.podTemplate.resources.limits.cpu))) <= 0"
                   message: The request is above the limit. Lower it, or raise gateway.podTemplate.resources.limits.cpu.
                   messageExpression: "'A request of %s is above the limit of %s. Lower it, or raise gateway.podTemplate.resources.limits.cpu.'.format([string(self.gateway.podTemplate.resources.requests.cpu), string(self.gateway.podTemplate.resources.limits.cpu)])"
                   fieldPath: .gateway.podTemplate.resources.requests.cpu
-                - rule: "!(has(self.gateway.podTemplate.resources) && has(self.gateway.podTemplate.resources.requests) && has(self.gateway.podTemplate.resources.requests.memory)) || !(has(self.gateway.podTemplate.resources) && has(self.gateway.podTemplate.resources.limits) && has(self.gateway.podTemplate.resources.limits.memory)) || !isQuantity(string(self.gateway.podTemplate.resources.requests.memory)) || !isQuantity(string(self.gateway.podTemplate.resources.limits.memory)) || quantity(string(self.gateway.podTemplate.resources.requests.memory)).compareTo(quantity(string(self.gateway.podTemplate.resources.limits.memory))) <= 0"
+                - rule: "!(has(self.gateway.podTemplate) && has(self.gateway.podTemplate.resources) && has(self.gateway.podTemplate.resources.requests) && has(self.gateway.podTemplate.resources.requests.memory)) || !(has(self.gateway.podTemplate) && has(self.gateway.podTemplate.resources) && has(self.gateway.podTemplate.resources.limits) && has(self.gateway.podTemplate.resources.limits.memory)) || !isQuantity(string(self.gateway.podTemplate.resources.requests.memory)) || !isQuantity(string(self.gateway.podTemplate.resources.limits.memory)) || quantity(string(self.gateway.podTemplate.resources.requests.memory)).compareTo(quantity(string(self.gateway.podTemplate.resources.limits.memory))) <= 0"
                   message: The request is above the limit. Lower it, or raise gateway.podTemplate.resources.limits.memory.
                   messageExpression: "'A request of %s is above the limit of %s. Lower it, or raise gateway.podTemplate.resources.limits.memory.'.format([string(self.gateway.podTemplate.resources.requests.memory), string(self.gateway.podTemplate.resources.limits.memory)])"
                   fieldPath: .gateway.podTemplate.resources.requests.memory
-                - rule: "self.gateway.podTemplate.tolerations.all(t, has(t.operator) && t.operator == 'Exists' ? !has(t.value) : has(t.key))"
+                - rule: "(has(self.gateway.podTemplate) && has(self.gateway.podTemplate.tolerations) ? self.gateway.podTemplate.tolerations.all(t, has(t.operator) && t.operator == 'Exists' ? !has(t.value) : has(t.key)) : true)"
                   message: A toleration with Exists takes no value, and one with Equal needs a key. Remove the value or add a key.
                   fieldPath: .gateway.podTemplate.tolerations
-                - rule: self.gateway.podTemplate.tolerations.all(t, !has(t.tolerationSeconds) || (has(t.effect) && t.effect == 'NoExecute'))
+                - rule: "(has(self.gateway.podTemplate) && has(self.gateway.podTemplate.tolerations) ? self.gateway.podTemplate.tolerations.all(t, !has(t.tolerationSeconds) || (has(t.effect) && t.effect == 'NoExecute')) : true)"
                   message: tolerationSeconds needs the effect NoExecute. Set this effect, or remove tolerationSeconds.
                   fieldPath: .gateway.podTemplate.tolerations
-                - rule: "!has(self.gateway.podTemplate.volumes) || self.gateway.podTemplate.volumes.all(v, has(v.configMap) != has(v.emptyDir))"
+                - rule: "!(has(self.gateway.podTemplate) && has(self.gateway.podTemplate.volumes)) || self.gateway.podTemplate.volumes.all(v, has(v.configMap) != has(v.emptyDir))"
                   message: Each volume needs exactly one of configMap and emptyDir. Remove or add one.
                   fieldPath: .gateway.podTemplate.volumes
-                - rule: "!has(self.gateway.podTemplate.sidecars) || self.gateway.podTemplate.sidecars.all(s, !has(s.volumeMounts) || s.volumeMounts.all(m, has(self.gateway.podTemplate.volumes) && self.gateway.podTemplate.volumes.exists(v, v.name == m.name)))"
+                - rule: "!(has(self.gateway.podTemplate) && has(self.gateway.podTemplate.sidecars)) || self.gateway.podTemplate.sidecars.all(s, !has(s.volumeMounts) || s.volumeMounts.all(m, (has(self.gateway.podTemplate) && has(self.gateway.podTemplate.volumes)) && self.gateway.podTemplate.volumes.exists(v, v.name == m.name)))"
                   message: A sidecar can only mount volumes that podTemplate.volumes lists. Add the volume there, or remove the mount.
                   fieldPath: .gateway.podTemplate.sidecars
-                - rule: "!has(self.gateway.podTemplate.serviceAccountName) || !has(self.gateway.podTemplate.sidecars) || size(self.gateway.podTemplate.sidecars) == 0"
+                - rule: "!(has(self.gateway.podTemplate) && has(self.gateway.podTemplate.serviceAccountName)) || !(has(self.gateway.podTemplate) && has(self.gateway.podTemplate.sidecars)) || size(self.gateway.podTemplate.sidecars) == 0"
                   message: Sidecars would get the cloud permissions of this account. Remove the account or the sidecars.
                   fieldPath: .gateway.podTemplate.serviceAccountName
-                - rule: "!has(self.archive) || !(has(self.archive.podTemplate.resources) && has(self.archive.podTemplate.resources.requests) && has(self.archive.podTemplate.resources.requests.cpu)) || !(has(self.archive.podTemplate.resources) && has(self.archive.podTemplate.resources.limits) && has(self.archive.podTemplate.resources.limits.cpu)) || !isQuantity(string(self.archive.podTemplate.resources.requests.cpu)) || !isQuantity(string(self.archive.podTemplate.resources.limits.cpu)) || quantity(string(self.archive.podTemplate.resources.requests.cpu)).compareTo(quantity(string(self.archive.podTemplate.resources.limits.cpu))) <= 0"
+                - rule: "!has(self.archive) || !(has(self.archive.podTemplate) && has(self.archive.podTemplate.resources) && has(self.archive.podTemplate.resources.requests) && has(self.archive.podTemplate.resources.requests.cpu)) || !(has(self.archive.podTemplate) && has(self.archive.podTemplate.resources) && has(self.archive.podTemplate.resources.limits) && has(self.archive.podTemplate.resources.limits.cpu)) || !isQuantity(string(self.archive.podTemplate.resources.requests.cpu)) || !isQuantity(string(self.archive.podTemplate.resources.limits.cpu)) || quantity(string(self.archive.podTemplate.resources.requests.cpu)).compareTo(quantity(string(self.archive.podTemplate.resources.limits.cpu))) <= 0"
                   message: The request is above the limit. Lower it, or raise archive.podTemplate.resources.limits.cpu.
                   messageExpression: "'A request of %s is above the limit of %s. Lower it, or raise archive.podTemplate.resources.limits.cpu.'.format([string(self.archive.podTemplate.resources.requests.cpu), string(self.archive.podTemplate.resources.limits.cpu)])"
                   fieldPath: .archive.podTemplate.resources.requests.cpu
-                - rule: "!has(self.archive) || !(has(self.archive.podTemplate.resources) && has(self.archive.podTemplate.resources.requests) && has(self.archive.podTemplate.resources.requests.memory)) || !(has(self.archive.podTemplate.resources) && has(self.archive.podTemplate.resources.limits) && has(self.archive.podTemplate.resources.limits.memory)) || !isQuantity(string(self.archive.podTemplate.resources.requests.memory)) || !isQuantity(string(self.archive.podTemplate.resources.limits.memory)) || quantity(string(self.archive.podTemplate.resources.requests.memory)).compareTo(quantity(string(self.archive.podTemplate.resources.limits.memory))) <= 0"
+                - rule: "!has(self.archive) || !(has(self.archive.podTemplate) && has(self.archive.podTemplate.resources) && has(self.archive.podTemplate.resources.requests) && has(self.archive.podTemplate.resources.requests.memory)) || !(has(self.archive.podTemplate) && has(self.archive.podTemplate.resources) && has(self.archive.podTemplate.resources.limits) && has(self.archive.podTemplate.resources.limits.memory)) || !isQuantity(string(self.archive.podTemplate.resources.requests.memory)) || !isQuantity(string(self.archive.podTemplate.resources.limits.memory)) || quantity(string(self.archive.podTemplate.resources.requests.memory)).compareTo(quantity(string(self.archive.podTemplate.resources.limits.memory))) <= 0"
                   message: The request is above the limit. Lower it, or raise archive.podTemplate.resources.limits.memory.
                   messageExpression: "'A request of %s is above the limit of %s. Lower it, or raise archive.podTemplate.resources.limits.memory.'.format([string(self.archive.podTemplate.resources.requests.memory), string(self.archive.podTemplate.resources.limits.memory)])"
                   fieldPath: .archive.podTemplate.resources.requests.memory
-                - rule: "!has(self.archive) || self.archive.podTemplate.tolerations.all(t, has(t.operator) && t.operator == 'Exists' ? !has(t.value) : has(t.key))"
+                - rule: "!has(self.archive) || (has(self.archive.podTemplate) && has(self.archive.podTemplate.tolerations) ? self.archive.podTemplate.tolerations.all(t, has(t.operator) && t.operator == 'Exists' ? !has(t.value) : has(t.key)) : true)"
                   message: A toleration with Exists takes no value, and one with Equal needs a key. Remove the value or add a key.
                   fieldPath: .archive.podTemplate.tolerations
-                - rule: "!has(self.archive) || self.archive.podTemplate.tolerations.all(t, !has(t.tolerationSeconds) || (has(t.effect) && t.effect == 'NoExecute'))"
+                - rule: "!has(self.archive) || (has(self.archive.podTemplate) && has(self.archive.podTemplate.tolerations) ? self.archive.podTemplate.tolerations.all(t, !has(t.tolerationSeconds) || (has(t.effect) && t.effect == 'NoExecute')) : true)"
                   message: tolerationSeconds needs the effect NoExecute. Set this effect, or remove tolerationSeconds.
                   fieldPath: .archive.podTemplate.tolerations
-                - rule: "!has(self.archive) || !has(self.archive.podTemplate.volumes) || self.archive.podTemplate.volumes.all(v, has(v.configMap) != has(v.emptyDir))"
+                - rule: "!has(self.archive) || !(has(self.archive.podTemplate) && has(self.archive.podTemplate.volumes)) || self.archive.podTemplate.volumes.all(v, has(v.configMap) != has(v.emptyDir))"
                   message: Each volume needs exactly one of configMap and emptyDir. Remove or add one.
                   fieldPath: .archive.podTemplate.volumes
-                - rule: "!has(self.archive) || !has(self.archive.podTemplate.sidecars) || self.archive.podTemplate.sidecars.all(s, !has(s.volumeMounts) || s.volumeMounts.all(m, has(self.archive.podTemplate.volumes) && self.archive.podTemplate.volumes.exists(v, v.name == m.name)))"
+                - rule: "!has(self.archive) || !(has(self.archive.podTemplate) && has(self.archive.podTemplate.sidecars)) || self.archive.podTemplate.sidecars.all(s, !has(s.volumeMounts) || s.volumeMounts.all(m, (has(self.archive.podTemplate) && has(self.archive.podTemplate.volumes)) && self.archive.podTemplate.volumes.exists(v, v.name == m.name)))"
                   message: A sidecar can only mount volumes that podTemplate.volumes lists. Add the volume there, or remove the mount.
                   fieldPath: .archive.podTemplate.sidecars
-                - rule: "!has(self.archive) || !has(self.archive.podTemplate.serviceAccountName) || !has(self.archive.podTemplate.sidecars) || size(self.archive.podTemplate.sidecars) == 0"
+                - rule: "!has(self.archive) || !(has(self.archive.podTemplate) && has(self.archive.podTemplate.serviceAccountName)) || !(has(self.archive.podTemplate) && has(self.archive.podTemplate.sidecars)) || size(self.archive.podTemplate.sidecars) == 0"
                   message: Sidecars would get the cloud permissions of this account. Remove the account or the sidecars.
                   fieldPath: .archive.podTemplate.serviceAccountName
-                - rule: "!has(self.checkpoints) || !(has(self.checkpoints.podTemplate.resources) && has(self.checkpoints.podTemplate.resources.requests) && has(self.checkpoints.podTemplate.resources.requests.cpu)) || !(has(self.checkpoints.podTemplate.resources) && has(self.checkpoints.podTemplate.resources.limits) && has(self.checkpoints.podTemplate.resources.limits.cpu)) || !isQuantity(string(self.checkpoints.podTemplate.resources.requests.cpu)) || !isQuantity(string(self.checkpoints.podTemplate.resources.limits.cpu)) || quantity(string(self.checkpoints.podTemplate.resources.requests.cpu)).compareTo(quantity(string(self.checkpoints.podTemplate.resources.limits.cpu))) <= 0"
+                - rule: "!has(self.checkpoints) || !(has(self.checkpoints.podTemplate) && has(self.checkpoints.podTemplate.resources) && has(self.checkpoints.podTemplate.resources.requests) && has(self.checkpoints.podTemplate.resources.requests.cpu)) || !(has(self.checkpoints.podTemplate) && has(self.checkpoints.podTemplate.resources) && has(self.checkpoints.podTemplate.resources.limits) && has(self.checkpoints.podTemplate.resources.limits.cpu)) || !isQuantity(string(self.checkpoints.podTemplate.resources.requests.cpu)) || !isQuantity(string(self.checkpoints.podTemplate.resources.limits.cpu)) || quantity(string(self.checkpoints.podTemplate.resources.requests.cpu)).compareTo(quantity(string(self.checkpoints.podTemplate.resources.limits.cpu))) <= 0"
                   message: The request is above the limit. Lower it, or raise checkpoints.podTemplate.resources.limits.cpu.
                   messageExpression: "'A request of %s is above the limit of %s. Lower it, or raise checkpoints.podTemplate.resources.limits.cpu.'.format([string(self.checkpoints.podTemplate.resources.requests.cpu), string(self.checkpoints.podTemplate.resources.limits.cpu)])"
                   fieldPath: .checkpoints.podTemplate.resources.requests.cpu
-                - rule: "!has(self.checkpoints) || !(has(self.checkpoints.podTemplate.resources) && has(self.checkpoints.podTemplate.resources.requests) && has(self.checkpoints.podTemplate.resources.requests.memory)) || !(has(self.checkpoints.podTemplate.resources) && has(self.checkpoints.podTemplate.resources.limits) && has(self.checkpoints.podTemplate.resources.limits.memory)) || !isQuantity(string(self.checkpoints.podTemplate.resources.requests.memory)) || !isQuantity(string(self.checkpoints.podTemplate.resources.limits.memory)) || quantity(string(self.checkpoints.podTemplate.resources.requests.memory)).compareTo(quantity(string(self.checkpoints.podTemplate.resources.limits.memory))) <= 0"
+                - rule: "!has(self.checkpoints) || !(has(self.checkpoints.podTemplate) && has(self.checkpoints.podTemplate.resources) && has(self.checkpoints.podTemplate.resources.requests) && has(self.checkpoints.podTemplate.resources.requests.memory)) || !(has(self.checkpoints.podTemplate) && has(self.checkpoints.podTemplate.resources) && has(self.checkpoints.podTemplate.resources.limits) && has(self.checkpoints.podTemplate.resources.limits.memory)) || !isQuantity(string(self.checkpoints.podTemplate.resources.requests.memory)) || !isQuantity(string(self.checkpoints.podTemplate.resources.limits.memory)) || quantity(string(self.checkpoints.podTemplate.resources.requests.memory)).compareTo(quantity(string(self.checkpoints.podTemplate.resources.limits.memory))) <= 0"
                   message: The request is above the limit. Lower it, or raise checkpoints.podTemplate.resources.limits.memory.
                   messageExpression: "'A request of %s is above the limit of %s. Lower it, or raise checkpoints.podTemplate.resources.limits.memory.'.format([string(self.checkpoints.podTemplate.resources.requests.memory), string(self.checkpoints.podTemplate.resources.limits.memory)])"
                   fieldPath: .checkpoints.podTemplate.resources.requests.memory
-                - rule: "!has(self.checkpoints) || self.checkpoints.podTemplate.tolerations.all(t, has(t.operator) && t.operator == 'Exists' ? !has(t.value) : has(t.key))"
+                - rule: "!has(self.checkpoints) || (has(self.checkpoints.podTemplate) && has(self.checkpoints.podTemplate.tolerations) ? self.checkpoints.podTemplate.tolerations.all(t, has(t.operator) && t.operator == 'Exists' ? !has(t.value) : has(t.key)) : true)"
                   message: A toleration with Exists takes no value, and one with Equal needs a key. Remove the value or add a key.
                   fieldPath: .checkpoints.podTemplate.tolerations
-                - rule: "!has(self.checkpoints) || self.checkpoints.podTemplate.tolerations.all(t, !has(t.tolerationSeconds) || (has(t.effect) && t.effect == 'NoExecute'))"
+                - rule: "!has(self.checkpoints) || (has(self.checkpoints.podTemplate) && has(self.checkpoints.podTemplate.tolerations) ? self.checkpoints.podTemplate.tolerations.all(t, !has(t.tolerationSeconds) || (has(t.effect) && t.effect == 'NoExecute')) : true)"
                   message: tolerationSeconds needs the effect NoExecute. Set this effect, or remove tolerationSeconds.
                   fieldPath: .checkpoints.podTemplate.tolerations
-                - rule: "!has(self.checkpoints) || !has(self.checkpoints.podTemplate.volumes) || self.checkpoints.podTemplate.volumes.all(v, has(v.configMap) != has(v.emptyDir))"
+                - rule: "!has(self.checkpoints) || !(has(self.checkpoints.podTemplate) && has(self.checkpoints.podTemplate.volumes)) || self.checkpoints.podTemplate.volumes.all(v, has(v.configMap) != has(v.emptyDir))"
                   message: Each volume needs exactly one of configMap and emptyDir. Remove or add one.
                   fieldPath: .checkpoints.podTemplate.volumes
-                - rule: "!has(self.checkpoints) || !has(self.checkpoints.podTemplate.sidecars) || self.checkpoints.podTemplate.sidecars.all(s, !has(s.volumeMounts) || s.volumeMounts.all(m, has(self.checkpoints.podTemplate.volumes) && self.checkpoints.podTemplate.volumes.exists(v, v.name == m.name)))"
+                - rule: "!has(self.checkpoints) || !(has(self.checkpoints.podTemplate) && has(self.checkpoints.podTemplate.sidecars)) || self.checkpoints.podTemplate.sidecars.all(s, !has(s.volumeMounts) || s.volumeMounts.all(m, (has(self.checkpoints.podTemplate) && has(self.checkpoints.podTemplate.volumes)) && self.checkpoints.podTemplate.volumes.exists(v, v.name == m.name)))"
                   message: A sidecar can only mount volumes that podTemplate.volumes lists. Add the volume there, or remove the mount.
                   fieldPath: .checkpoints.podTemplate.sidecars
-                - rule: "!has(self.checkpoints) || !has(self.checkpoints.podTemplate.serviceAccountName) || !has(self.checkpoints.podTemplate.sidecars) || size(self.checkpoints.podTemplate.sidecars) == 0"
+                - rule: "!has(self.checkpoints) || !(has(self.checkpoints.podTemplate) && has(self.checkpoints.podTemplate.serviceAccountName)) || !(has(self.checkpoints.podTemplate) && has(self.checkpoints.podTemplate.sidecars)) || size(self.checkpoints.podTemplate.sidecars) == 0"
                   message: Sidecars would get the cloud permissions of this account. Remove the account or the sidecars.
                   fieldPath: .checkpoints.podTemplate.serviceAccountName
-                - rule: "!has(self.gateway.podTemplate.sidecars) || size(self.gateway.podTemplate.sidecars) == 0 || self.gateway.institutions.all(i, !has(i.webhook))"
+                - rule: "!(has(self.gateway.podTemplate) && has(self.gateway.podTemplate.sidecars)) || size(self.gateway.podTemplate.sidecars) == 0 || self.gateway.institutions.all(i, !has(i.webhook))"
                   message: Sidecars would get the token of the webhooks' account. Remove the sidecars or the webhooks.
                   fieldPath: .gateway.podTemplate.sidecars
-                - rule: "!has(self.archive) || !has(self.archive.podTemplate.sidecars) || size(self.archive.podTemplate.sidecars) == 0 || self.archive.zones.all(z, !has(z.serviceAccountName))"
+                - rule: "!has(self.archive) || !(has(self.archive.podTemplate) && has(self.archive.podTemplate.sidecars)) || size(self.archive.podTemplate.sidecars) == 0 || self.archive.zones.all(z, !has(z.serviceAccountName))"
                   message: Sidecars would get the cloud permissions of a zone's account. Remove the account or the sidecars.
                   fieldPath: .archive.zones
-                - rule: self.podTemplate.env.all(e, !e.name.matches('^(AWS|SWARM|NODE|LD|OTEL)_'))
+                - rule: "(has(self.podTemplate) && has(self.podTemplate.env) ? self.podTemplate.env.all(e, !e.name.matches('^(AWS|SWARM|NODE|LD|OTEL)_')) : true)"
                   message: Names that begin with AWS_, SWARM_, NODE_, LD_ and OTEL_ are reserved for the operator. Use another name, outgoing or monitoring.tracing.
                   fieldPath: .podTemplate.env
-                - rule: self.podTemplate.env.all(e, has(e.value) != has(e.valueFrom) && (!has(e.valueFrom) || has(e.valueFrom.fieldRef) != has(e.valueFrom.configMapKeyRef)))
+                - rule: "(has(self.podTemplate) && has(self.podTemplate.env) ? self.podTemplate.env.all(e, has(e.value) != has(e.valueFrom) && (!has(e.valueFrom) || has(e.valueFrom.fieldRef) != has(e.valueFrom.configMapKeyRef))) : true)"
                   message: Each variable needs exactly one of value, valueFrom.fieldRef and valueFrom.configMapKeyRef. Remove or add one.
                   fieldPath: .podTemplate.env
                 - rule: "!((has(self.tls) && has(self.tls.issuerRef)) && (has(self.tls) && has(self.tls.selfManaged)))"
@@ -4157,33 +4130,33 @@ spec:
                 - rule: "!has(self.checkpoints) || has(self.checkpoints.destination.pvc) != has(self.checkpoints.destination.objectStore)"
                   message: Set exactly one of pvc and objectStore.
                   fieldPath: .checkpoints.destination
-                - rule: "!has(self.checkpoints) || size(((has(self.checkpoints.destination.objectStore) ? [self.checkpoints.destination.objectStore] : [])).filter(n, !self.objectStores.exists(s, s.name == n))) == 0"
+                - rule: "!has(self.checkpoints) || size(((has(self.checkpoints.destination.objectStore) ? [self.checkpoints.destination.objectStore] : [])).filter(n, !(has(self.objectStores) ? self.objectStores.exists(s, s.name == n) : false))) == 0"
                   message: No object store has this name. Add it to objectStores, or correct the name.
-                  messageExpression: "'No object store is named %s. Add it to objectStores, or correct the name.'.format([((has(self.checkpoints.destination.objectStore) ? [self.checkpoints.destination.objectStore] : [])).filter(n, !self.objectStores.exists(s, s.name == n))[0]])"
+                  messageExpression: "'No object store is named %s. Add it to objectStores, or correct the name.'.format([((has(self.checkpoints.destination.objectStore) ? [self.checkpoints.destination.objectStore] : [])).filter(n, !(has(self.objectStores) ? self.objectStores.exists(s, s.name == n) : false))[0]])"
                   fieldPath: .checkpoints.destination.objectStore
                 - rule: "!has(self.archive) || ((has(self.archive.destination.pvc) ? !has(self.archive.destination.objectStore) : has(self.archive.destination.objectStore) && has(self.archive.keyStore)) && self.archive.zones.all(z, has(z.destination.pvc) ? !has(z.destination.objectStore) : has(z.destination.objectStore) && has(z.keyStore)))"
                   message: Set either pvc, or objectStore together with keyStore.
                   fieldPath: .archive
-                - rule: "!has(self.archive) || size(((has(self.archive.destination.objectStore) ? [self.archive.destination.objectStore] : []) + (has(self.archive.keyStore) ? [self.archive.keyStore] : []) + (has(self.archive.second) ? [self.archive.second.objectStore, self.archive.second.keyStore] : [])).filter(n, !self.objectStores.exists(s, s.name == n))) == 0"
+                - rule: "!has(self.archive) || size(((has(self.archive.destination.objectStore) ? [self.archive.destination.objectStore] : []) + (has(self.archive.keyStore) ? [self.archive.keyStore] : []) + (has(self.archive.second) ? [self.archive.second.objectStore, self.archive.second.keyStore] : [])).filter(n, !(has(self.objectStores) ? self.objectStores.exists(s, s.name == n) : false))) == 0"
                   message: No object store has this name. Add it to objectStores, or correct the name.
-                  messageExpression: "'No object store is named %s. Add it to objectStores, or correct the name.'.format([((has(self.archive.destination.objectStore) ? [self.archive.destination.objectStore] : []) + (has(self.archive.keyStore) ? [self.archive.keyStore] : []) + (has(self.archive.second) ? [self.archive.second.objectStore, self.archive.second.keyStore] : [])).filter(n, !self.objectStores.exists(s, s.name == n))[0]])"
+                  messageExpression: "'No object store is named %s. Add it to objectStores, or correct the name.'.format([((has(self.archive.destination.objectStore) ? [self.archive.destination.objectStore] : []) + (has(self.archive.keyStore) ? [self.archive.keyStore] : []) + (has(self.archive.second) ? [self.archive.second.objectStore, self.archive.second.keyStore] : [])).filter(n, !(has(self.objectStores) ? self.objectStores.exists(s, s.name == n) : false))[0]])"
                   fieldPath: .archive
-                - rule: "!has(self.archive) || size(self.archive.zones.map(z, ((has(z.destination.objectStore) ? [z.destination.objectStore] : []) + (has(z.keyStore) ? [z.keyStore] : []) + (has(z.second) ? [z.second.objectStore, z.second.keyStore] : [])).filter(n, !self.objectStores.exists(s, s.name == n))).filter(names, size(names) > 0).map(names, names[0])) == 0"
+                - rule: "!has(self.archive) || size(self.archive.zones.map(z, ((has(z.destination.objectStore) ? [z.destination.objectStore] : []) + (has(z.keyStore) ? [z.keyStore] : []) + (has(z.second) ? [z.second.objectStore, z.second.keyStore] : [])).filter(n, !(has(self.objectStores) ? self.objectStores.exists(s, s.name == n) : false))).filter(names, size(names) > 0).map(names, names[0])) == 0"
                   message: No object store has this name. Add it to objectStores, or correct the name.
-                  messageExpression: "'No object store is named %s. Add it to objectStores, or correct the name.'.format([self.archive.zones.map(z, ((has(z.destination.objectStore) ? [z.destination.objectStore] : []) + (has(z.keyStore) ? [z.keyStore] : []) + (has(z.second) ? [z.second.objectStore, z.second.keyStore] : [])).filter(n, !self.objectStores.exists(s, s.name == n))).filter(names, size(names) > 0).map(names, names[0])[0]])"
+                  messageExpression: "'No object store is named %s. Add it to objectStores, or correct the name.'.format([self.archive.zones.map(z, ((has(z.destination.objectStore) ? [z.destination.objectStore] : []) + (has(z.keyStore) ? [z.keyStore] : []) + (has(z.second) ? [z.second.objectStore, z.second.keyStore] : [])).filter(n, !(has(self.objectStores) ? self.objectStores.exists(s, s.name == n) : false))).filter(names, size(names) > 0).map(names, names[0])[0]])"
                   fieldPath: .archive.zones
-                - rule: "!has(self.archive) || ((!self.objectStores.exists(s, has(s.objectLock) && ((has(self.archive.keyStore) && s.name == self.archive.keyStore) || (has(self.archive.second) && s.name == self.archive.second.keyStore)))) && self.archive.zones.all(z, !self.objectStores.exists(s, has(s.objectLock) && ((has(z.keyStore) && s.name == z.keyStore) || (has(z.second) && s.name == z.second.keyStore)))))"
+                - rule: "!has(self.archive) || ((!(has(self.objectStores) ? self.objectStores.exists(s, has(s.objectLock) && ((has(self.archive.keyStore) && s.name == self.archive.keyStore) || (has(self.archive.second) && s.name == self.archive.second.keyStore))) : false)) && self.archive.zones.all(z, !(has(self.objectStores) ? self.objectStores.exists(s, has(s.objectLock) && ((has(z.keyStore) && s.name == z.keyStore) || (has(z.second) && s.name == z.second.keyStore))) : false)))"
                   message: Erasure deletes from a keyStore, so it must have no objectLock. Name another store.
                   fieldPath: .archive
-                - rule: "!has(self.archive) || ((!has(self.archive.second) || !has(self.archive.destination.objectStore) || self.objectStores.all(a, a.name != self.archive.destination.objectStore || self.objectStores.all(b, b.name != self.archive.second.objectStore || a.bucket != b.bucket))) && self.archive.zones.all(z, !has(z.second) || !has(z.destination.objectStore) || self.objectStores.all(a, a.name != z.destination.objectStore || self.objectStores.all(b, b.name != z.second.objectStore || a.bucket != b.bucket))))"
+                - rule: "!has(self.archive) || ((!has(self.archive.second) || !has(self.archive.destination.objectStore) || (has(self.objectStores) ? self.objectStores.all(a, a.name != self.archive.destination.objectStore || (has(self.objectStores) ? self.objectStores.all(b, b.name != self.archive.second.objectStore || a.bucket != b.bucket) : true)) : true)) && self.archive.zones.all(z, !has(z.second) || !has(z.destination.objectStore) || (has(self.objectStores) ? self.objectStores.all(a, a.name != z.destination.objectStore || (has(self.objectStores) ? self.objectStores.all(b, b.name != z.second.objectStore || a.bucket != b.bucket) : true)) : true)))"
                   message: Give second a bucket with another name than that of destination.
                   fieldPath: .archive
                 - rule: "!has(self.restoreFrom) || (has(self.restoreFrom.checkpoint) != has(self.restoreFrom.objectStore) && has(self.restoreFrom.objectStore) == has(self.restoreFrom.manifest))"
                   message: Set either checkpoint, or objectStore together with manifest.
                   fieldPath: .restoreFrom
-                - rule: "!has(self.restoreFrom) || size(((has(self.restoreFrom.objectStore) ? [self.restoreFrom.objectStore] : [])).filter(n, !self.objectStores.exists(s, s.name == n))) == 0"
+                - rule: "!has(self.restoreFrom) || size(((has(self.restoreFrom.objectStore) ? [self.restoreFrom.objectStore] : [])).filter(n, !(has(self.objectStores) ? self.objectStores.exists(s, s.name == n) : false))) == 0"
                   message: No object store has this name. Add it to objectStores, or correct the name.
-                  messageExpression: "'No object store is named %s. Add it to objectStores, or correct the name.'.format([((has(self.restoreFrom.objectStore) ? [self.restoreFrom.objectStore] : [])).filter(n, !self.objectStores.exists(s, s.name == n))[0]])"
+                  messageExpression: "'No object store is named %s. Add it to objectStores, or correct the name.'.format([((has(self.restoreFrom.objectStore) ? [self.restoreFrom.objectStore] : [])).filter(n, !(has(self.objectStores) ? self.objectStores.exists(s, s.name == n) : false))[0]])"
                   fieldPath: .restoreFrom.objectStore
                 - rule: has(self.links) || size(self.genesis.institutions) > 0
                   message: A chain needs an institution. Add one, or make the swarm a shard with spec.links.
@@ -4194,7 +4167,7 @@ spec:
                 - rule: "!has(self.links) || (size(self.genesis.institutions) + size(self.genesis.accounts) + size(self.genesis.governance.keys) == 0 && !has(self.genesis.delegate))"
                   message: A shard copies institutions, accounts, delegate and governance keys from its hub. Remove them here.
                   fieldPath: .genesis
-                - rule: "!has(self.links) || (self.gateway.replicas == 0)"
+                - rule: "!has(self.links) || ((has(self.gateway.replicas) ? self.gateway.replicas : 2) == 0)"
                   message: "The hub's gateways serve a shard. Set gateway to { replicas: 0 }."
                   fieldPath: .gateway
                 - rule: "!has(self.links) || (!has(self.site))"
@@ -4208,11 +4181,11 @@ spec:
                   message: A chain is a shard of one name from its start, or never. Set it back, or start a new swarm.
                   reason: FieldValueForbidden
                   fieldPath: .links
-                - rule: self.exposure.port == oldSelf.exposure.port
+                - rule: "(has(self.exposure) && has(self.exposure.port) ? self.exposure.port : 7100) == (has(oldSelf.exposure) && has(oldSelf.exposure.port) ? oldSelf.exposure.port : 7100)"
                   message: "This cannot change: members connect to each other on this port, and could not while it changes. Set it back, or start a new swarm."
                   reason: FieldValueForbidden
                   fieldPath: .exposure.port
-                - rule: "(has(self.storage) && has(self.storage.wrappingKeySecretName) ? self.storage.wrappingKeySecretName : '') == (has(oldSelf.storage) && has(oldSelf.storage.wrappingKeySecretName) ? oldSelf.storage.wrappingKeySecretName : '')"
+                - rule: "(has(self.storage) && (has(self.storage) && has(self.storage.wrappingKeySecretName)) ? self.storage.wrappingKeySecretName : '') == (has(oldSelf.storage) && (has(oldSelf.storage) && has(oldSelf.storage.wrappingKeySecretName)) ? oldSelf.storage.wrappingKeySecretName : '')"
                   message: "This cannot change: the volumes need the key in this Secret. Set it back, and rotate the key inside the Secret."
                   reason: FieldValueForbidden
                   fieldPath: .storage.wrappingKeySecretName
@@ -4232,7 +4205,7 @@ spec:
                   minimum: 0
                   maximum: 9007199254740991
                 conditions:
-                  description: "Ready: Every desired seat is voting, and a gateway accepts payments. It stays true while the operator restarts a seat or hands it over. Absent in hibernation. Reconciling: What the spec asks for does not run yet, and the operator works on it. Stalled: What the spec asks for cannot run until a person acts. Absent otherwise. GenesisMatches: Present, and false, when the chain did not start from the spec's `genesis`. ValidatorsRunning: Every seat votes, and every validator's pod runs, those of greens and canaries too. PlacementSatisfied: The current validator set satisfies `placement`. QuorumAvailable: Enough voting power is seen voting to form a quorum. RolloutHealthy: No rollout is halted or rolled back. EvictionAllowed: A seat's pod may be evicted now, for example by `kubectl drain`. ZonesAvailable: More than two thirds of each residency zone's power votes, so its payments can settle. GatewaysAvailable: A gateway accepts payments. The message says why others, or the netting writer, do not. ArchiversRunning: Every archiver's pod is ready, and reaches its stores. Linked: At a shard, packets of the last minute have arrived in both directions, and no money is withheld. At a hub, that holds for every shard. AuditSealed: Present, and false, when `audit.auditorKey` is missing or that of a sample. HistoryKept: Present, and false, when the swarm has no `archive`. The message says what it will forget. CheckpointFresh: The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones. WrappingKeyAvailable: The Secret has the key that opens validators' and archivers' volumes. Present during a rotation, and whenever that is not known to hold. With the reason `Rotated`, no volume needs the previous key. CapacitySufficient: The memory and volumes of the spec carry `capacity.paymentsPerDay`. If not, the swarm still runs."
+                  description: "Ready: Every desired seat is voting, and a gateway accepts payments. It stays true while the operator restarts a seat or hands it over. Absent in hibernation. Reconciling: What the spec asks for does not run yet, and the operator works on it. Stalled: What the spec asks for cannot run until a person acts. Absent otherwise. GenesisMatches: Present, and false, when the chain did not start from the spec's `genesis`. ValidatorsRunning: Every seat votes, and every validator's pod runs, those of greens and canaries too. Absent while it holds. PlacementSatisfied: The current validator set satisfies `placement`. Absent while it holds. QuorumAvailable: Enough voting power is seen voting to form a quorum. RolloutHealthy: No rollout is halted or rolled back. Absent while there is none. EvictionAllowed: A seat's pod may be evicted now, for example by `kubectl drain`. Absent while it holds. ZonesAvailable: More than two thirds of each residency zone's power votes, so its payments can settle. Absent while it holds. GatewaysAvailable: A gateway accepts payments. The message says why others, or the netting writer, do not. Absent while all do. ArchiversRunning: Every archiver's pod is ready. Linked: At a shard, packets of the last minute have arrived in both directions, and no money is withheld. At a hub, that holds for every shard. AuditSealed: Present, and false, when `audit.auditorKey` is missing or that of a sample. HistoryKept: Present, and false, when the swarm has no `archive`. The message says what it will forget. CheckpointFresh: The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones. WrappingKeyAvailable: The Secret has the key that opens validators' and archivers' volumes. Present during a rotation, and whenever that is not known to hold. With the reason `Rotated`, no volume needs the previous key. CapacitySufficient: The memory and volumes of the spec carry `capacity.paymentsPerDay`. If not, the swarm still runs. Absent while it holds."
                   type: array
                   default: []
                   maxItems: 18
@@ -4463,7 +4436,7 @@ spec:
                   description: True while no validator has reported the newest epoch, so that `seats` may show former holders.
                   type: boolean
                 sites:
-                  description: Sites of the chain. Unset before genesis.
+                  description: Sites of the chain. Unset before genesis, and for a single cluster that needs no approval of keys.
                   type: array
                   maxItems: 256
                   items:
@@ -4730,7 +4703,7 @@ spec:
                       minimum: 0
                       maximum: 9007199254740991
                 capacity:
-                  description: What the declared capacity needs.
+                  description: What the declared capacity needs. Unset while the spec suffices for it.
                   type: object
                   required:
                     - paymentsPerDay

@@ -8,6 +8,7 @@ import type { Report } from "./plan/observed-state-types.ts";
 
 export const rolloutMetricNames = [
   "operator_rollout_stage",
+  "operator_rollout_releases",
   "operator_rollout_waiting",
   "operator_rollout_updated_power",
   "operator_rollout_seats",
@@ -21,12 +22,14 @@ type Rollout = NonNullable<ValidatorSwarmStatus["rollout"]>;
 export function updateRolloutMetrics(
   metrics: Metrics,
   object: StoredObject,
-  { rollout, seats }: ValidatorSwarmStatus,
+  { rollout, seats, release }: ValidatorSwarmStatus,
   reports: readonly Report[],
 ): void {
   if (!rollout) return;
   const swarm = idOf(object);
   metrics.set("operator_rollout_stage", { swarm, stage: rollout.stage }, 1);
+  const { fromRelease: from = release, toRelease: to = release } = rollout;
+  if (from && to) metrics.set("operator_rollout_releases", { swarm, from, to }, 1);
   metrics.set("operator_rollout_updated_power", { swarm }, rollout.updatedPower);
   const reason = rollout.paused ? "Paused" : rollout.waitingReason;
   if (reason) metrics.set("operator_rollout_waiting", { swarm, reason }, 1);

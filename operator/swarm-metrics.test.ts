@@ -209,3 +209,15 @@ test("metrics report what a blue-green rollout waits for, its fleets, and the pr
     'operator_rollout_shadow_blocks{state="matched"} 55',
   );
 });
+
+test("metrics name both releases of a rollout, and the current one twice without", async () => {
+  const releasesWith = async (names: object) => {
+    const objects = objectsWith({}, [], status.seats, { release: "1.0", rollout: { ...status.rollout, ...names } });
+    return (await scrapeMetrics(objects)).filter((line) => line.startsWith("operator_rollout_releases"));
+  };
+  const series = (from: string, to: string) => [
+    `operator_rollout_releases{swarm="bank/one",from="${from}",to="${to}"} 1`,
+  ];
+  expect(await releasesWith({ fromRelease: "0.9", toRelease: "1.1" })).toEqual(series("0.9", "1.1"));
+  expect(await releasesWith({ stage: "Idle" })).toEqual(series("1.0", "1.0"));
+});

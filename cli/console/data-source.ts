@@ -157,10 +157,8 @@ export type ConsoleFinding = Omit<Finding, "excess" | "t" | "message">;
 /** A rollout with its green fleet, or the last one that was rolled back. */
 export interface ConsoleRollout {
   readonly stage: RolloutStage | "Failed";
-  /** Revision of the green fleet; after a failure, the revision in force again. */
-  readonly revision: string;
-  /** Revision of the blue fleet; "" after a failure. */
-  readonly previous: string;
+  /** Releases of the blue and the green fleet; `null` when they are not known, as after a failure. */
+  readonly releases: { readonly from: string; readonly to: string } | null;
   readonly paused: boolean;
   /** Reason for waiting, as a sentence; "" when there is none. */
   readonly waitingFor: string;

@@ -46,7 +46,10 @@ export const awaitCard = (at: ApiAccess, name: string, timeoutMs: number, onWait
   poll(at, name, timeoutMs, onWait, async (swarm) => {
     if (!specHas(swarm, "site") && !specHas(swarm, "restoreFrom"))
       return failed(exitCodes.refused, `${name} has no spec.site, so it starts a chain of its own.`);
-    if (arrayAt(swarm["status"], "sites").some((site) => textAt(site, "name") === name))
+    const sites = arrayAt(swarm["status"], "sites");
+    // The status lists no sites while the swarm is its chain's only one.
+    const isAlone = sites.length === 0 && textAt(swarm["status"], "chainId") !== "";
+    if (isAlone || sites.some((site) => textAt(site, "name") === name))
       return failed(exitCodes.refused, `${name} has joined its chain already, and needs no card.`);
     const got = await getMap(at, cardRecord.name(swarm));
     if (got.kind === "failed") return got.code === exitCodes.notFound ? undefined : got;

@@ -49,5 +49,8 @@ export async function explainSwarm(cluster: ClusterAccess, name: string, output:
   if (!observed) output.line(yellow("This is about an older spec: the operator has not seen the newest one yet."));
   if (notReady !== "") output.line(`${yellow("Not ready.")} ${notReady}`);
   output.line(formatExplanation(explanation, falseConditionText("Reconciling")));
+  const { checks = [] } = explanation;
+  if (checks.length > 0) output.line("In order:");
+  for (const { condition, message } of checks) output.line(`  ${condition}: ${message}`);
   return exitCodes.ok;
 }

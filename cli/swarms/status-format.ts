@@ -85,7 +85,8 @@ function rolloutLines(rollout: NonNullable<SwarmReport["rollout"]>): readonly st
   const { stage, revision, previous = "", paused, updatedSeats, updatedPower, waitingFor, message, seats } = rollout;
   if (stage === "Idle" && waitingFor === "" && message === "") return [];
   const colour = message !== "" ? red : stage === "Promoted" ? green : cyan;
-  const revisions = previous === "" ? "" : ` to ${revision} from ${previous}`;
+  const { fromRelease: from = previous, toRelease: to = revision } = rollout;
+  const revisions = from === "" ? "" : ` to ${to} from ${from}`;
   const { shadowedBlocks, shadowedPayments, excludedDefectsPerMillion } = rollout;
   const details = [
     ...(message === "" ? [] : [red(message)]),
@@ -143,8 +144,9 @@ function roleLines({ roles }: SwarmReport): readonly string[] {
 }
 
 /** Every single cluster gets this note, so it has to say that nothing is broken. */
-function heavySiteLines({ sites }: SwarmReport): readonly string[] {
-  const heavy = sites.filter(({ aboveFault }) => aboveFault);
+function heavySiteLines({ name, sites, power }: SwarmReport): readonly string[] {
+  const single = power?.total ? [{ name, own: true, needsKeyApproval: false }] : [];
+  const heavy = sites.length === 0 ? single : sites.filter(({ aboveFault }) => aboveFault);
   const notes = heavy.map(({ name, own, needsKeyApproval }) => {
     const keys = needsKeyApproval
       ? "its owner must approve new validator keys"

@@ -42,6 +42,8 @@ export const statusParts = {
     revision: text("Revision that is being rolled out, or the current one.").default(""),
     previous: text("Revision to which the rollout can go back; empty: none.").default(""),
     ...fieldsOf(sourceRollout, {
+      fromRelease: true,
+      toRelease: true,
       paused: true,
       updatedSeats: true,
       updatedPower: true,
@@ -146,7 +148,7 @@ const swarm = z.object({
   membershipChange: statusParts.membershipChange
     .nullable()
     .meta({ description: "The current change of the validator set." }),
-  sites: z.array(statusParts.site).meta({ description: "Sites of the chain." }),
+  sites: z.array(statusParts.site).meta({ description: "Sites of the chain; empty for a single cluster." }),
   roles: statusParts.roles,
   archive: statusParts.archive,
   extensions: z

@@ -190,7 +190,9 @@ scenario("without its key a validator keeps its volume and its seat, and returns
   await victim.kill();
   await waitForKey(swarm, "WrappingKeyMissing");
   await swarm.waitForStatus("the seat's cause is named", (status) =>
-    findCondition(status, "ValidatorsRunning")!.message.includes(`The wrapping key of ${victim.name} is missing`),
+    Boolean(
+      findCondition(status, "ValidatorsRunning")?.message.includes(`The wrapping key of ${victim.name} is missing`),
+    ),
   );
   await pay(swarm);
   // Longer than any loss is waited for.

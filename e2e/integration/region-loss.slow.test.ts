@@ -114,7 +114,11 @@ test("real processes: while an EU region is down, New York pays and Frankfurt is
   const inUs = swarm.bank(newYork);
   const seatIn = (region: string) => swarm.validator(`quickstart-${region}-0`);
   const zonesAre = (is: string) =>
-    swarm.waitForStatus(`ZonesAvailable ${is}`, (now) => findCondition(now, "ZonesAvailable")?.status === is, 60_000);
+    swarm.waitForStatus(
+      `ZonesAvailable ${is}`,
+      (now) => (findCondition(now, "ZonesAvailable")?.status ?? "True") === is,
+      60_000,
+    );
   await Promise.all([pay(inEu), pay(inUs)]);
 
   await seatIn("eu-north").hold();

@@ -3,19 +3,22 @@ import { z } from "zod";
 import { type ConditionValue, progressConditions } from "./progress.ts";
 import { anyText, listMap } from "./spec/schema-field-builders.ts";
 
-/** Conditions of a ValidatorSwarm. Those about parts that the swarm does not have are absent. */
+/** Conditions of a ValidatorSwarm. Those about parts that the swarm does not have are absent, and so are routine ones. */
 export const swarmConditions = {
   Ready:
     "Every desired seat is voting, and a gateway accepts payments. It stays true while the operator restarts a seat or hands it over. Absent in hibernation.",
   ...progressConditions,
   GenesisMatches: "Present, and false, when the chain did not start from the spec's `genesis`.",
-  ValidatorsRunning: "Every seat votes, and every validator's pod runs, those of greens and canaries too.",
-  PlacementSatisfied: "The current validator set satisfies `placement`.",
+  ValidatorsRunning:
+    "Every seat votes, and every validator's pod runs, those of greens and canaries too. Absent while it holds.",
+  PlacementSatisfied: "The current validator set satisfies `placement`. Absent while it holds.",
   QuorumAvailable: "Enough voting power is seen voting to form a quorum.",
-  RolloutHealthy: "No rollout is halted or rolled back.",
-  EvictionAllowed: "A seat's pod may be evicted now, for example by `kubectl drain`.",
-  ZonesAvailable: "More than two thirds of each residency zone's power votes, so its payments can settle.",
-  GatewaysAvailable: "A gateway accepts payments. The message says why others, or the netting writer, do not.",
+  RolloutHealthy: "No rollout is halted or rolled back. Absent while there is none.",
+  EvictionAllowed: "A seat's pod may be evicted now, for example by `kubectl drain`. Absent while it holds.",
+  ZonesAvailable:
+    "More than two thirds of each residency zone's power votes, so its payments can settle. Absent while it holds.",
+  GatewaysAvailable:
+    "A gateway accepts payments. The message says why others, or the netting writer, do not. Absent while all do.",
   ArchiversRunning: "Every archiver's pod is ready, and reaches its stores.",
   Linked:
     "At a shard, packets of the last minute have arrived in both directions, and no money is withheld. At a hub, that holds for every shard.",
@@ -26,7 +29,7 @@ export const swarmConditions = {
   WrappingKeyAvailable:
     "The Secret has the key that opens validators' and archivers' volumes. Present during a rotation, and whenever that is not known to hold. With the reason `Rotated`, no volume needs the previous key.",
   CapacitySufficient:
-    "The memory and volumes of the spec carry `capacity.paymentsPerDay`. If not, the swarm still runs.",
+    "The memory and volumes of the spec carry `capacity.paymentsPerDay`. If not, the swarm still runs. Absent while it holds.",
 } as const;
 
 /** The reasons with which a condition only says that all is as usual. */

@@ -35,6 +35,13 @@ export const explanationSchema = z.object({
   underWay: z.string().max(1_024).describe("Disruption for which the lock is held; empty while it is free."),
   next: z.array(action).max(10_000).describe("Next actions, in order; may be empty."),
   waits: z.array(wait).max(10_000).describe("Decisions that wait."),
+  checks: z
+    .array(
+      z.object({ condition: reason.describe("Name of the condition."), message: sentence.describe("What holds.") }),
+    )
+    .max(64)
+    .optional()
+    .describe("Conditions that hold as usual, which the swarm's status leaves out."),
 });
 
 /** Explanation of a plan, without its time, so that equal plans have equal explanations. */

@@ -455,7 +455,13 @@ export const status = z.strictObject({
   seatsOutdated: z.boolean().optional().meta({
     description: "True while no validator has reported the newest epoch, so that `seats` may show former holders.",
   }),
-  sites: z.array(site).max(maxMembers).optional().meta({ description: "Sites of the chain. Unset before genesis." }),
+  sites: z
+    .array(site)
+    .max(maxMembers)
+    .optional()
+    .meta({
+      description: "Sites of the chain. Unset before genesis, and for a single cluster that needs no approval of keys.",
+    }),
   keyApproval: keyApproval
     .optional()
     .meta({ description: "Approval of validator keys. Unset if the site needs none." }),
@@ -491,7 +497,9 @@ export const status = z.strictObject({
     })
     .optional()
     .meta({ description: "How far the seats have moved to `storage.storageClassName`. Unset when all have." }),
-  capacity: capacity.optional().meta({ description: "What the declared capacity needs." }),
+  capacity: capacity
+    .optional()
+    .meta({ description: "What the declared capacity needs. Unset while the spec suffices for it." }),
   governance: governance
     .omit(memberFields)
     .optional()

@@ -2,6 +2,7 @@
  * Remembers refusals by the API server (a quota, an admission policy, a missing permission) and by validators (an
  * unauthorized key). The status and explanation quote them until a reconcile has none.
  */
+import { isRoutine } from "../api/conditions.ts";
 import type { Explanation } from "../api/plan-explanation-config-map.ts";
 import { failed, inProgress, type Progress, patienceMs, progressIn, worstOf } from "../api/progress.ts";
 import type { Condition, ValidatorSwarmStatus } from "../api/status.ts";
@@ -67,7 +68,9 @@ export function statusWithRefusals(
   const conditions = status.conditions.map((each) => {
     const isUnready = each.type === "Ready" && each.status === "False";
     const own = refused.filter(({ reason }) => isUnready || each.type === conditionOfRefusal[reason]);
-    return own.length > 0 ? { ...each, message: quoteAll([each, ...own]) } : each;
+    if (!own[0]) return each;
+    // With its routine reason, the condition would be left out of the status.
+    return { ...each, reason: isRoutine(each) ? own[0].reason : each.reason, message: quoteAll([each, ...own]) };
   });
   const progress = worstOf([refusal, progressIn(conditions)]) ?? refusal;
   return replaceProgress({ ...status, conditions }, progress, before, now);

@@ -6,6 +6,7 @@ import type { Run } from "../kube/controller-runtime.ts";
 import { validatorSwarms } from "../kube/kinds.ts";
 import type { ObjectId, StoredObject } from "../kube/object-types-and-accessors.ts";
 import { conditionOf } from "../plan/checkpoints/status.ts";
+import { withoutRoutine } from "../plan/status-for-people.ts";
 import { parseTime } from "../plan/time.ts";
 import { sameJson } from "./compare.ts";
 import type { Expectations } from "./pending-write-expectations.ts";
@@ -46,8 +47,9 @@ export function createStatusWriter({ run, object: seen, writes, now, onProblem }
   /** Each write succeeds only on this version of the swarm. */
   let object = seen;
 
-  async function write(next: ValidatorSwarmStatus, before: ValidatorSwarmStatus | undefined): Promise<StatusWrite> {
-    if (before && sameJson(next, before)) return { kind: "done", object };
+  async function write(whole: ValidatorSwarmStatus, before: ValidatorSwarmStatus | undefined): Promise<StatusWrite> {
+    const next = withoutRoutine(whole);
+    if (before && sameJson(next, withoutRoutine(before))) return { kind: "done", object };
     const { apiVersion, kind, metadata } = object;
     const { name, namespace, uid, resourceVersion } = metadata;
     const target = { name, ...(namespace === undefined ? {} : { namespace }), uid, resourceVersion };

@@ -18,7 +18,7 @@ export function testSwarms(session: () => Session): void {
     const { metadata: _, ...rest } = quickstart;
     const made = bodyOf(await apply(validatorSwarms, name, rest));
     expect(recordAt(made, "spec")).toMatchObject({ faultModel: "Byzantine", protocolVersion: 1, paused: false });
-    expect(recordAt(made, "spec", "exposure")).not.toEqual({});
+    expect(recordAt(made, "spec", "genesis")).toHaveProperty("duplicateWindowDays", 5);
     // Kubernetes stores the default status only with the first update (findings/kube-apiserver-default-status.sh).
     const stored = bodyOf(await apply(validatorSwarms, name, rest));
     expect(recordAt(stored, "metadata")).toMatchObject({ generation: 1 });

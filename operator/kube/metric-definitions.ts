@@ -187,6 +187,12 @@ export const metricTable = {
     unit: "",
     help: "1 for the current stage of the rollout; Idle if there is none.",
   },
+  operator_rollout_releases: {
+    type: "gauge",
+    labels: { swarm: "open", from: "open", to: "open" },
+    unit: "",
+    help: "1 for the release that a rollout replaces and the one that it brings. Without a rollout, both are the current one.",
+  },
   operator_rollout_waiting: {
     type: "gauge",
     labels: { swarm: "open", reason: "open" },

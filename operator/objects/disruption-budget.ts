@@ -14,12 +14,17 @@ import {
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import type { Budget } from "../plan/observed-state-types.ts";
 import { ownedMetadata } from "./metadata.ts";
-import { seatLabel, swarmLabels } from "./names.ts";
+import { identityLabel, seatLabel, swarmLabels } from "./names.ts";
 
-export function budgetObject(swarm: StoredObject, { budget, version, held, minAvailable }: Budget): KubeObject {
+export function budgetObject(swarm: StoredObject, wanted: Budget): KubeObject {
+  const { budget, version, held, learners = [], minAvailable } = wanted;
   const { name } = swarm.metadata;
   const labels = swarmLabels(name, "validator");
   const operator = budget === name ? "NotIn" : "In";
+  const matchExpressions = [
+    { key: seatLabel, operator, values: held },
+    { key: identityLabel, operator: "NotIn", values: learners },
+  ].filter(({ values }) => values.length > 0);
   return buildManifest("PodDisruptionBudget", {
     metadata: {
       ...ownedMetadata(swarm, budget, labels),
@@ -31,7 +36,7 @@ export function budgetObject(swarm: StoredObject, { budget, version, held, minAv
       ...(minAvailable === 0 && { unhealthyPodEvictionPolicy: "AlwaysAllow" }),
       selector: {
         matchLabels: labels,
-        ...(held.length > 0 ? { matchExpressions: [{ key: seatLabel, operator, values: held }] } : {}),
+        ...(matchExpressions.length > 0 && { matchExpressions }),
       },
     },
   });
@@ -39,11 +44,15 @@ export function budgetObject(swarm: StoredObject, { budget, version, held, minAv
 
 export function readBudget({ metadata, spec }: StoredObject): Budget {
   const selector = isRecord(spec) ? spec["selector"] : undefined;
-  const seats = arrayAt(selector, "matchExpressions").find((each) => textAt(each, "key") === seatLabel);
+  const valuesOf = (label: string) =>
+    arrayAt(selector, "matchExpressions")
+      .filter((each) => textAt(each, "key") === label)
+      .flatMap((each) => arrayAt(each, "values").map(String));
   return {
     budget: metadata.name,
     version: metadata.resourceVersion,
-    held: arrayAt(seats, "values").map(String),
+    held: valuesOf(seatLabel),
+    learners: valuesOf(identityLabel),
     minAvailable: numberAt(spec, "minAvailable") ?? 0,
   };
 }

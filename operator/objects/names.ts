@@ -23,6 +23,10 @@ export const swarmFinalizer = qualified("swarm");
 
 export const seatLabel = qualified("seat");
 export const generationLabel = qualified("generation");
+/** On pods: their name, by which a PodDisruptionBudget leaves out those that hold no seat. */
+export const identityLabel = qualified("identity");
+/** On pods: `validator` while they hold a seat, else `learner`. The swarm's Service selects the former. */
+export const roleLabel = qualified("role");
 /** On pods: their region, for selectors (`chaos/`). */
 export const regionLabel = qualified("region");
 /** On pods and on gateways' Deployments: `Desired.podRevision` of the spec that they were made from. */

@@ -19,6 +19,7 @@ import { livenessProbe } from "./liveness-probe.ts";
 import { claimMount, configMount, mountPath, secretMount, wrappingKeyMount } from "./mounts.ts";
 import {
   identityFinalizer,
+  identityLabel,
   identityLabels,
   identityOf,
   peersService,
@@ -71,7 +72,7 @@ export function podObject(
     swarm,
     component: "validator",
     name: identity.name,
-    labels: { ...identityLabels(name, identity), [regionLabel]: place.region },
+    labels: { ...identityLabels(name, identity), [identityLabel]: identity.name, [regionLabel]: place.region },
     annotations: {
       ...(restart === undefined ? {} : { [restartAnnotation]: restart }),
       [revisionAnnotation]: revision,

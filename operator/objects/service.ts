@@ -9,7 +9,7 @@ import type { KubeObject, StoredObject } from "../kube/object-types-and-accessor
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import type { IdentityLabels } from "../plan/observed-state-types.ts";
 import { ownedMetadata, withGivenAnnotations } from "./metadata.ts";
-import { identityLabels, seatLabel, swarmLabels } from "./names.ts";
+import { identityLabels, roleLabel, seatLabel, swarmLabels } from "./names.ts";
 
 /** Returns the fields of a Service's spec that say how clients outside the cluster reach it. */
 export function reachabilityOf(settings: ServiceSettings) {
@@ -28,7 +28,8 @@ export function serviceObject(
   return buildManifest("Service", {
     metadata: ownedMetadata(swarm, service, swarmLabels(name, "validator")),
     spec: {
-      selector: swarmLabels(name, "validator"),
+      // Learners are ready too, but take no payments.
+      selector: { ...swarmLabels(name, "validator"), ...(role === "clients" && { [roleLabel]: "validator" }) },
       // Members have to find each other before they can become ready.
       ...(role === "peers" ? { clusterIP: "None", publishNotReadyAddresses: true } : {}),
       ports:

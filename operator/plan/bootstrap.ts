@@ -135,8 +135,8 @@ export function planGenesis(facts: Facts): readonly Decision[] {
     const message = `The seats have their keys, and wait for \`swarm site join ${desired.name} FILE\`.`;
     return [wait("Bootstrap", "AwaitingGenesis", message)];
   }
-  const message = `Every seat has reported its keys, so the operator writes the genesis document, from which the chain starts.`;
-  return [act("Bootstrap", { kind: "write-genesis", members, reason: "KeysComplete", message })];
+  const message = "Every validator has made its keys, so the chain starts. Its genesis document is final from now on.";
+  return [act("Bootstrap", { kind: "write-genesis", members, reason: "ChainFounded", message })];
 }
 
 function provideGenesis({ identities }: Facts): readonly Decision[] {

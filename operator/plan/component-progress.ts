@@ -8,7 +8,7 @@ export function validatorsObstacle(facts: Facts): Progress | undefined {
   const obstacles = facts.identities.flatMap((identity) => {
     const { pod, loss } = identity;
     if (!pod?.progress || pod.progress.state === "Current" || !isKept(facts, identity)) return [];
-    // Only a voter is ever ready. Greens before their promotion, and blues after it, follow the chain without a vote.
+    // A learner is not ready until it is admitted and has caught up. The planners wait for that themselves.
     if (!identity.inSet && pod.progress.reason === "PodNotReady") return [];
     // A successor mends any loss but the want of a node.
     const isReplaced = loss !== undefined && loss.reason !== "unscheduled";

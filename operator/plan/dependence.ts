@@ -31,7 +31,8 @@ function dependsOn(action: Action, earlier: Write): boolean {
       return action.kind === "create-pod" ? action.revision === earlier.revision : restartPower(action) !== undefined;
     // Evictions must not take the same power. The budgets change in an order that leaves no seat uncovered.
     case "ensure-budget":
-      return takesPower(action) || action.kind === "ensure-budget" || action.kind === "delete-budget";
+      if (action.kind === "ensure-budget" || action.kind === "delete-budget") return true;
+      return takesPower(action) || admitsLearners(action);
     // A voter that is stopped now might not come back: under a quota, the waiting pod would even take its place.
     case "create-pod":
     case "release-pod":
@@ -74,4 +75,11 @@ function takesPower(action: Action): boolean {
   const { transaction } = action.kind === "acquire-lock" ? action.claim : action;
   const change = transaction?.body.kind;
   return change === "rotate-seat" || change === "set-members" || restartsVoter(action);
+}
+
+/** An admitted learner becomes ready, and would count as a seat in a budget that does not leave it out yet. */
+function admitsLearners(action: Action): boolean {
+  if (action.kind !== "acquire-lock" && action.kind !== "submit-governance") return false;
+  const body = (action.kind === "acquire-lock" ? action.claim : action).transaction?.body;
+  return body?.kind === "change-learners" && body.admit.length > 0;
 }

@@ -9,7 +9,7 @@ import type { Pod, Snapshot } from "./observed-state-types.ts";
 export const lockedExitCode = 10;
 export const lockedReason = "VolumeLocked";
 
-/** A learner is never ready, so only its report shows that it has recovered. */
+/** A learner is not ready before it is admitted, so only its report shows that it has recovered. */
 const isLocked = (pod: Pod, { reports }: Pick<Snapshot, "reports">): boolean =>
   pod.endsLocked === true && reports.every(({ podUid }) => podUid !== pod.uid);
 

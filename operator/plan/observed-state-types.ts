@@ -95,6 +95,8 @@ export interface Budget {
   readonly version: string;
   /** Seats that the swarm cannot do without, ascending. The budget covers either these seats or all others. */
   readonly held: readonly string[];
+  /** Identities without a seat, ascending. They are left out, because a ready one would count as a seat that votes. */
+  readonly learners?: readonly string[];
   /** Minimum ready pods that an eviction must leave. */
   readonly minAvailable: number;
 }

@@ -283,7 +283,7 @@ describe("repair", () => {
       Object.assign(region.nodes[1] ?? {}, { state: "cut", since: now });
     });
     // If the name were wanted again later, it could get a second pod on the same volume while the first still runs.
-    expect(kinds(planFor(dropped, base))).toEqual(["delete-volume s-r0-0-g2"]);
+    expect(kinds(planFor(dropped, base))).toEqual(["ensure-budget", "delete-volume s-r0-0-g2"]);
     const without = performPrefix(dropped, planFor(dropped, base), 9, base, false).next;
     expect(kinds(planFor(without, base))).toEqual(["release-pod s-r0-0-g2"]);
   });
@@ -384,11 +384,11 @@ describe("explain", () => {
         "Epoch 0: 8 of 8 voting power is online; payments need 6, so 2 more may be lost.",
         "Next:",
         "  begin the restart of s-r0-0-g1",
-        "    RevisionOutdated: s-r0-0-g1 runs another revision than the spec's.",
+        "    RevisionOutdated: s-r0-0-g1 runs another release or other settings than the spec asks for.",
         "Waits:",
         ...[1, 2, 3].flatMap((r) => [
           "  Rollout, LockAcquired",
-          `    s-r${r}-0-g1 runs another revision than the spec's. One disruption at a time: the restart of s-r0-0-g1 comes first.`,
+          `    s-r${r}-0-g1 runs another release or other settings than the spec asks for. One disruption at a time: the restart of s-r0-0-g1 comes first.`,
         ]),
         "Reconciles again in 1 s, or when something changes.",
       ].join("\n"),

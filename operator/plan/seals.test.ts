@@ -28,7 +28,7 @@ test.each([
   ["IdentityRetired", shrinking],
 ])("%s waits for the seal and says so, whatever a single member reports", (reason, scenario) => {
   const whileLacking = replan(reason, scenario);
-  expect(whileLacking(/r[012]/)).toBe("AwaitingSeal");
+  expect(whileLacking(/r[012]/)).toBe("AwaitingSignatures");
   expect(whileLacking(/r3/)).toBe("acts");
 });
 

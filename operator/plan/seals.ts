@@ -13,5 +13,5 @@ export function waitForSeal({ chain, seats }: Facts, topic: Topic, subject: stri
   const powerIn = (some: Facts["seats"]) => powerOf(some.flatMap(({ member }) => member ?? []));
   if (lacking.length === 0 || 2 * powerIn(lacking) < powerIn(reporting)) return undefined;
   const message = `${subject} waits until the validators have added their post-quantum signatures (the seal) to the last change of the validator set. That usually takes ten seconds, and does not stop payments. If it takes minutes, see SealOverdue and SealChainBroken in docs/operations/runbooks.md.`;
-  return wait(topic, "AwaitingSeal", message);
+  return wait(topic, "AwaitingSignatures", message);
 }

@@ -6,6 +6,7 @@ import { ensureGateways } from "../apply/gateways.ts";
 import { updateRunningPods } from "../apply/in-place-pod-updates.ts";
 import { ensureInheritedMetadata } from "../apply/inherited-metadata.ts";
 import { ensureSeatServices, maintainSwarmServices } from "../apply/networking.ts";
+import { labelRoles } from "../apply/pod-roles.ts";
 import { pruneRevisions, recordImage } from "../apply/revisions.ts";
 import { resizeVolumes } from "../apply/volume-lifecycle.ts";
 import { reconcileCheckpoints } from "../checkpoints/reconcile.ts";
@@ -46,6 +47,8 @@ export async function ensureResources(
       ? await ensureGateways({ ...shared, validators: reachable, shards, revisions: observed.planned.gateways })
       : ensured;
   const running = await updateRunningPods({ ...shared, snapshot, genesis });
+  const labelled = isCurrent ? await labelRoles(shared, voting) : ensured;
+  refused.addResult(labelled, "PodsRefused", "LabelRoles");
   const volumes = await resizeVolumes({ ...shared, claims });
   const runs = { chainId, planned: checkpoints, validators: voting, events: context.run.events };
   const checkpointed = await reconcileCheckpoints({ ...settled, ...runs });
@@ -66,8 +69,18 @@ export async function ensureResources(
   refused.addResult(recorded, "RevisionNotRecorded", "RecordImage");
   const pruned = await pruneRevisions(shared, [observed.record?.value.planner, observed.planned.status.memory]);
   return (
-    [gateways, archivers, relayer, exposed, running, checkpointed, restored, recorded, pruned, inherited].find(
-      ({ kind }) => kind === "failed",
-    ) ?? volumes
+    [
+      gateways,
+      archivers,
+      relayer,
+      exposed,
+      running,
+      labelled,
+      checkpointed,
+      restored,
+      recorded,
+      pruned,
+      inherited,
+    ].find(({ kind }) => kind === "failed") ?? volumes
   );
 }

@@ -1,5 +1,6 @@
 /** Publishes the result of a reconcile: the status, the explanation, and Events. */
 
+import { isRoutine } from "../api/conditions.ts";
 import { failed, inProgress, patienceMs, progressIn } from "../api/progress.ts";
 import type { GovernanceStatus, ValidatorSwarmStatus } from "../api/status.ts";
 import type { EnsureResult } from "../apply/ensure-result.ts";
@@ -93,7 +94,7 @@ export async function updateStatus(
   const { status } = written;
   if (!deleting) for (const milestone of milestones) run.events.report(object, { ...milestone, isMilestone: true });
   recordGovernanceEvent(context, last, governance);
-  if (!deleting) await writeExplanation(context, observed, lastRefused);
+  if (!deleting) await writeExplanation(context, observed, status, lastRefused);
   if (!deleting) await publishAnchor(context, observed.swarm.spec.site !== undefined);
   if (!deleting) await publishDirectory(context, observed);
   return { kind: "updated", object: written.object, status, unrefused };
@@ -174,9 +175,14 @@ function untilApplied(
 async function writeExplanation(
   { run, object }: ReconcileContext,
   { planned }: ObservedState,
+  { conditions }: ValidatorSwarmStatus,
   refused: readonly Finding[],
 ): Promise<void> {
-  const explanation = explanationObject(object, explanationWithRefusals(explanationOf(planned), refused));
+  const checks = conditions.filter(isRoutine).map(({ type, message }) => ({ condition: type, message }));
+  const explanation = explanationObject(
+    object,
+    explanationWithRefusals({ ...explanationOf(planned), checks }, refused),
+  );
   await publish(run, explanation);
 }
 
@@ -228,7 +234,7 @@ export function createRefusalCollector(
       const ageMs = refusals.ageOf(run.id);
       const { conditions } = statusWithRefusals(updated.unrefused, { refused, ageMs }, observed.status, now);
       await statusWriter.write({ ...updated.status, conditions }, updated.status);
-      await writeExplanation(context, observed, refused);
+      await writeExplanation(context, observed, { ...updated.status, conditions }, refused);
     },
   };
 }

@@ -19,7 +19,7 @@ export interface Panel {
   readonly colors?: Readonly<Record<string, string>> | "faults";
   /** Set for panels that are otherwise empty, with the text shown then. It must also be true if nobody reports. */
   readonly only?: {
-    readonly during: "a change" | "a rollout" | "an audit" | "an export" | "a link" | "netting" | "screening";
+    readonly during: "a change" | "a rollout" | "an audit" | "an export" | "a link" | "netting" | "screening" | "sites";
     readonly empty: string;
   };
   /** Name of the alert whose runbook applies. */

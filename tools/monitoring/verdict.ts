@@ -8,6 +8,11 @@ export const toneColors = {
   changing: "purple",
   warning: "orange",
   bad: "red",
+  // These tell apart the stages of a rollout, which would all be `changing`.
+  resting: "#5b7a6a",
+  starting: "dark-yellow",
+  proving: "#1f9e9e",
+  alarming: "dark-red",
 } as const;
 export type Tone = keyof typeof toneColors;
 

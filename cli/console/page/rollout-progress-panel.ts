@@ -24,7 +24,7 @@ export interface RolloutView {
 
 export function createRollout(swarm: ConsoleSwarm): RolloutView {
   const section = byId("rollout", HTMLElement);
-  const revisions = byId("rollout-revisions", HTMLElement);
+  const releases = byId("rollout-releases", HTMLElement);
   const steps = forwardStages.map(([, label]) => html("li", {}, label));
   const list = byId("rollout-stages", HTMLOListElement);
   list.replaceChildren(...steps);
@@ -46,7 +46,7 @@ export function createRollout(swarm: ConsoleSwarm): RolloutView {
       section.hidden = rollout === null;
       if (rollout === null) return;
       const { stage } = rollout;
-      setText(revisions, revisionText(rollout));
+      setText(releases, releaseText(rollout));
       const at = forwardStages.findIndex(([each]) => each === stage);
       const isRollback = at < 0;
       section.dataset["back"] = String(isRollback);
@@ -83,10 +83,8 @@ const headlines: Readonly<Record<Stage, (rollout: ConsoleRollout) => string>> = 
   Failed: () => "The last rollout was rolled back: every seat runs the former revision",
 };
 
-const revisionText = ({ revision, previous }: ConsoleRollout): string =>
-  previous === ""
-    ? `revision ${shortHash(revision)}`
-    : `from revision ${shortHash(previous)} (blue) to ${shortHash(revision)} (green)`;
+const releaseText = ({ releases }: ConsoleRollout): string =>
+  releases ? `from release ${releases.from} (blue) to ${releases.to} (green)` : "";
 
 /** Shows how much every green validator has executed with the certified roots, compared with what the spec requires. */
 function createShadowProgress(): (rollout: ConsoleRollout) => void {

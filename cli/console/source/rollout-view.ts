@@ -23,14 +23,13 @@ export function describeRollout(
     name: name.replace(`${seat}-`, ""),
     shadow: shadows.get(name) ?? null,
   });
-  const { revision, previous = "", paused, message, until } = rollout;
+  const { fromRelease: from, toRelease: to, paused, message, until } = rollout;
   // A reason that repeats the analysis is left out, since the page shows its numbers in a table.
   const isMeasured = rollout.analysis.some((finding) => finding.message === rollout.waitingFor);
   const waitingFor = isMeasured ? "The next seat moves when the comparison below is clear." : rollout.waitingFor;
   return {
     stage,
-    revision,
-    previous,
+    releases: from && to ? { from, to } : null,
     paused,
     waitingFor,
     message,

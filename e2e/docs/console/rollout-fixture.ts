@@ -23,6 +23,7 @@ export type Heights = Readonly<Record<string, Partial<ConsoleShadow>>>;
 /** `status.rollout` of the quickstart, with greens in the first `moved` seats. */
 export function rolloutStatus(stage: string, moved: number, fields: object = {}): Readonly<Record<string, unknown>> {
   return {
+    ...{ fromRelease: "0.1.0", toRelease: "0.2.0" },
     ...{ stage, revision: "7c2f9a10b3d4e5f6", previous: "1a2b3c4d5e6f7081", updatedSeats: moved, updatedPower: moved },
     seats: regions.map((region, i) => {
       const seat = `quickstart-${region}-0`;

@@ -14,7 +14,7 @@ import { eventually } from "../../../testkit/wait.ts";
 
 const programs = ["validator", "gateway"];
 const missingImage = `sha256:${"0".repeat(64)}`;
-const isServed = (status: ValidatorSwarmStatus) => findCondition(status, "GatewaysAvailable")?.status === "True";
+const isServed = (status: ValidatorSwarmStatus) => findCondition(status, "GatewaysAvailable")?.status !== "False";
 
 const shared = useSwarm("quickstart", { rollout: { strategy: "BlueGreen", shadow: { minBlocks: 5, minPayments: 0 } } });
 

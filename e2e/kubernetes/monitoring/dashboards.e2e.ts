@@ -165,6 +165,7 @@ scenario("dashboards: an upgrade shows its stage, what it waits for, and both fl
   expect.soft(shadowing.get("rollout / Waits for")?.text).toMatch(/^(The shadow|GreenGateway)$/);
   const panels = await panelsAt("upgrading");
   expect.soft(panels.get("rollout / Stage")?.text).toBe("Promoting");
+  expect.soft(panels.get("rollout / Release")?.text).toMatch(/^(\S+) → (?!\1$)\S+$/);
   expect.soft(panels.get("rollout / Shadow")?.text).toBe("of 100 blocks 100% of 500 payments 100%");
   expect.soft(panels.get("rollout / Seats")?.text).toMatch(/^of 4 greens started 100% of 4 seats moved (50|75)%$/);
   expect.soft(panels.get("rollout / Settlement")?.text).toMatch(/Settling|Slow/);

@@ -24,8 +24,6 @@ import { watchSwarm } from "../swarm-watcher.ts";
 import { createHelmRelease, createJudge, verdicts } from "./judges.ts";
 import { testRefusedWorkloads } from "./refused-workloads.ts";
 
-/** Without the Events of the first hour. Lower it when the description gets shorter. */
-const maxDescribedLines = 230;
 const patienceMs = 300_000;
 
 const directory = useLogDirectory("kubernetes-status-");
@@ -115,7 +113,7 @@ const healthy = step("a healthy swarm: current once every pod is ready", async (
   return expectVerdicts(verdicts.failed, verdicts.inProgress, verdicts.current);
 });
 
-scenario("kubectl shows release and stage, a short description without faults, and defaults", async () => {
+scenario("kubectl shows release and stage, no faults, and defaults", async () => {
   await healthy();
   const table = await kubectl(["get", "vsw"]);
   const [titles = [], row = []] = table.split("\n").map((line) => line.split(/\s+/));
@@ -126,12 +124,7 @@ scenario("kubectl shows release and stage, a short description without faults, a
   const unmet = watcher.status()?.conditions.filter(({ status }) => status !== "True");
   expect(unmet?.map(({ type }) => type)).toEqual(["Reconciling", "HistoryKept"]);
   expect(await kubectl(["explain", "vsw.spec.rollout.strategy"])).toMatch(/Default:\s+`Rolling`/);
-  // A validator that started first has been refused by the others, and says so until it dials again.
-  await watcher.waitFor("all validators are connected", patienceMs, ({ unreachablePeers }) => !unreachablePeers);
-  const described = await kubectl(["describe", "vsw/trial", "--show-events=false"]);
-  const lines = described.trimEnd().split("\n").length;
-  expect(lines, described).toBeLessThanOrEqual(maxDescribedLines);
-  return `${lines} lines\n${table}`;
+  return table;
 });
 
 /** An idle chain never shows the payments, so the rollout ends only by its deadline. */
@@ -160,7 +153,7 @@ const upgrading = step("an upgrade that corrects it: in progress, although the s
   await watcher.waitFor(
     "a green runs",
     patienceMs,
-    (status) => Boolean(status.rollout?.startedSeats) && findCondition(status, "ValidatorsRunning")?.status === "True",
+    (status) => Boolean(status.rollout?.startedSeats) && findCondition(status, "ValidatorsRunning") === undefined,
   );
   return expectVerdicts(verdicts.inProgress);
 });

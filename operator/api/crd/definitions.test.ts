@@ -49,12 +49,14 @@ describe.each(kinds.map((kind) => [kind.kind, kind] as const))("%s", (_, kind) =
   });
 });
 
-test("a default is in its field's description, and is stored only if a rule reads it", () => {
+test("a default is in its field's description, and is stored only if a rule cannot do without it", () => {
   const fields = new Map(nodes(kinds[0]!.schema, ""));
   const strategy = fields.get(".spec.rollout.strategy");
   expect(strategy?.description).toMatch(/ Default: `Rolling`\.$/);
   expect(strategy).not.toHaveProperty("default");
-  expect(fields.get(".spec.exposure.port")).toHaveProperty("default");
+  expect(fields.get(".spec.genesis.duplicateWindowDays")).toHaveProperty("default");
+  for (const read of [".spec.exposure.port", ".spec.podTemplate.tolerations", ".status.rollout.paused"])
+    expect(fields.get(read), read).not.toHaveProperty("default");
   // A rule reads this one, but as an optional field.
   expect(fields.get(".spec.consensus.advanced.maxTimeout")).not.toHaveProperty("default");
   expect(fields.get(".spec.consensus.advanced")).not.toHaveProperty("default");

@@ -6,6 +6,7 @@ import type { StructuralSchema, Validation } from "./structural-schema.ts";
 
 /** A node with its path from the root, which has a dot after each field: `spec.gateway.port.` */
 type Field = readonly [path: string, node: StructuralSchema];
+type Nodes = ReadonlyMap<string, StructuralSchema>;
 
 /**
  * A chain of fields in CEL, up to a method or an optional field. Groups: `has(`, the variable, the fields, and the `.?`
@@ -16,14 +17,17 @@ const chain = /(has\()?\b(self|oldSelf)\b((?:\.\w+\b(?!\())*)(\.\?)?/g;
 const pathOf = (base: string, fields: string) => `${base}${fields.slice(1)}${fields && "."}`;
 
 /**
- * Keeps the defaults that validation rules read, because CEL fails on an absent field, and those of the spec's own
- * plain fields, such as `paused`, which audit trails quote.
+ * CEL fails on an absent field, so each rule is rewritten to use the default where a field is absent. The defaults that
+ * are stored are those that a rule reads in a way that cannot be rewritten, such as all of `genesis`, and those of the
+ * spec's own plain fields, such as `paused`, which audit trails quote.
  */
 export function withStoredDefaults(root: StructuralSchema): StructuralSchema {
   const fields = fieldsUnder(["", root]);
-  const reads = fields.flatMap(readsOf);
-  const isRead = (path: string) =>
-    reads.some((read) => (read.isWhole ? path.startsWith(read.path) : path === read.path));
+  const nodes = new Map(fields);
+  const needs = fields
+    .flatMap(([base, node]) => celOf(node).flatMap((cel) => readsIn(cel, base, nodes)))
+    .filter(({ isWhole, fallback }) => isWhole && !fallback);
+  const isRead = (path: string) => needs.some((read) => path.startsWith(read.path));
   const isPlain = (path: string, node: StructuralSchema) =>
     /^spec\.\w+\.$/.test(path) && typeof node.default !== "object";
   const defaults = fields.filter(([path, node]) => path.startsWith("spec.") && node.default !== undefined);
@@ -31,7 +35,7 @@ export function withStoredDefaults(root: StructuralSchema): StructuralSchema {
   // A default inside an absent object is not filled in.
   const dropped = defaults.filter(([path]) => !needed.some(([inner]) => inner.startsWith(path)));
   const inStatus = fields.filter(([path, node]) => /^status(\.\w+){2}/.test(path) && node.default !== undefined);
-  return withoutDefaults(["", root], new Set([...dropped, ...inStatus].map(([path]) => path)));
+  return withoutDefaults(["", root], new Set([...dropped, ...inStatus].map(([path]) => path)), nodes);
 }
 
 const childrenOf = ([path, node]: Field) =>
@@ -43,21 +47,56 @@ const fieldsUnder = (field: Field): readonly Field[] => [
   ...childrenOf(field).flatMap(([, child]) => fieldsUnder(child)),
 ];
 
-/** What a node's rules read. `isWhole` is false where one only needs the field to be there, and not what is in it. */
-function readsOf([base, node]: Field) {
-  const rules = node["x-kubernetes-validations"] ?? [];
-  const cel = rules.map(({ rule, messageExpression = "" }) => `${rule} ${messageExpression}`).join(" ");
-  return [...cel.matchAll(chain)].map(([, has, , fields = "", optional]) => ({
-    path: pathOf(base, fields),
-    isWhole: !has && !optional,
-  }));
+const celOf = (node: StructuralSchema) =>
+  (node["x-kubernetes-validations"] ?? []).flatMap(({ rule, messageExpression = "" }) => [rule, messageExpression]);
+
+/** The fields that an expression reads. `isWhole` is false where it only needs a field to be there. */
+function readsIn(cel: string, base: string, nodes: Nodes) {
+  return [...cel.matchAll(chain)].map(({ 0: text, 1: has, 2: variable = "", 3: fields = "", 4: optional, index }) => {
+    const path = pathOf(base, fields);
+    const isWhole = !has && !optional;
+    const fallback = isWhole ? fallbackOf(cel, index, index + text.length, nodes.get(path)?.default) : undefined;
+    return { path, variable, fields, index, isWhole, isOptional: optional !== undefined, fallback };
+  });
 }
 
-function withoutDefaults(field: Field, dropped: ReadonlySet<string>): StructuralSchema {
+/**
+ * The part of an expression that depends on the field from `start` to `end`, and its value if the field has its default.
+ * For a list that is the whole call: the server cannot estimate the cost of a list that might be a literal.
+ */
+function fallbackOf(cel: string, start: number, end: number, value: unknown) {
+  if (value === undefined) return undefined;
+  if (typeof value !== "object") return { start, end, value: typeof value === "string" ? `'${value}'` : `${value}` };
+  if (!Array.isArray(value) || value.length > 0) return undefined;
+  const macro = /^\.(all|exists|filter|map)\(/.exec(cel.slice(end))?.[1];
+  const after = macro ? endOfCall(cel, end) : end;
+  if (macro === "all" || macro === "exists") return { start, end: after, value: `${macro === "all"}` };
+  const isCounted = cel.slice(0, start).endsWith("size(") && cel[after] === ")";
+  return isCounted ? { start: start - "size(".length, end: after + 1, value: "0" } : undefined;
+}
+
+/** The position after the parenthesis that closes the next one that opens. */
+function endOfCall(cel: string, from: number): number {
+  let depth = 0;
+  for (const { 0: token, index } of cel.slice(from).matchAll(/'[^']*'|[()]/g)) {
+    if (token === "(") depth += 1;
+    if (token === ")" && --depth === 0) return from + index + 1;
+  }
+  throw new Error(`a parenthesis is not closed in ${cel}`);
+}
+
+function withoutDefaults(field: Field, dropped: ReadonlySet<string>, nodes: Nodes): StructuralSchema {
   const [path, node] = field;
   const { default: _, ...bare } = node;
-  const rules = node["x-kubernetes-validations"]?.map((each) => guardRule(each, path, dropped));
-  const children = childrenOf(field).map(([name, child]) => [name, withoutDefaults(child, dropped)]);
+  const rewrite = (cel: string) => withFallbacks(withGuards(cel, path, dropped), path, dropped, nodes);
+  const rules = node["x-kubernetes-validations"]?.map(
+    (each): Validation => ({
+      ...each,
+      rule: rewrite(each.rule),
+      ...(each.messageExpression && { messageExpression: rewrite(each.messageExpression) }),
+    }),
+  );
+  const children = childrenOf(field).map(([name, child]) => [name, withoutDefaults(child, dropped, nodes)]);
   return {
     ...(dropped.has(path) ? bare : node),
     ...(node.properties && { properties: Object.fromEntries(children) }),
@@ -65,18 +104,33 @@ function withoutDefaults(field: Field, dropped: ReadonlySet<string>): Structural
   };
 }
 
+/** Of `.a`, `.a.b` and `.a.b.c`, those that have lost their default. */
+const droppedOnWay = (fields: string, base: string, dropped: ReadonlySet<string>) =>
+  [...fields.matchAll(/\.\w+/g)]
+    .map(({ 0: name, index }) => fields.slice(0, index + name.length))
+    .filter((way) => dropped.has(pathOf(base, way)));
+
 /** `has(self.a.b)` fails without `a`, so it first asks for every object on the way that has lost its default. */
-function guardRule(validation: Validation, base: string, dropped: ReadonlySet<string>): Validation {
-  const guard = (cel: string) =>
-    cel.replaceAll(/has\((self|oldSelf)((?:\.\w+)+)\)/g, (question, variable: string, fields: string) => {
-      const ways = [...fields.matchAll(/(?<=\w)\./g)].map(({ index }) => fields.slice(0, index));
-      const guards = ways.filter((way) => dropped.has(pathOf(base, way))).map((way) => `has(${variable}${way})`);
-      return guards.length === 0 ? question : `(${[...guards, question].join(" && ")})`;
-    });
-  const { rule, messageExpression } = validation;
-  return {
-    ...validation,
-    rule: guard(rule),
-    ...(messageExpression && { messageExpression: guard(messageExpression) }),
-  };
+function withGuards(cel: string, base: string, dropped: ReadonlySet<string>): string {
+  return cel.replaceAll(/has\((self|oldSelf)((?:\.\w+)+)\)/g, (question, variable: string, fields: string) => {
+    const guards = droppedOnWay(fields.replace(/\.\w+$/, ""), base, dropped).map((way) => `has(${variable}${way})`);
+    return guards.length === 0 ? question : `(${[...guards, question].join(" && ")})`;
+  });
+}
+
+/** Turns `self.a` into `(has(self.a) ? self.a : DEFAULT)`, and `self.a.?b` into `self.?a.?b`. */
+function withFallbacks(cel: string, base: string, dropped: ReadonlySet<string>, nodes: Nodes): string {
+  const insertions = readsIn(cel, base, nodes).flatMap(({ variable, fields, index, isOptional, fallback }) => {
+    const ways = droppedOnWay(fields, base, dropped);
+    if (isOptional) return ways.map((way) => ({ at: index + variable.length + way.lastIndexOf(".") + 1, text: "?" }));
+    if (!fallback || ways.length === 0) return [];
+    const isThere = ways.map((way) => `has(${variable}${way})`).join(" && ");
+    return [
+      { at: fallback.start, text: `(${isThere} ? ` },
+      { at: fallback.end, text: ` : ${fallback.value})` },
+    ];
+  });
+  return insertions
+    .toSorted((a, b) => b.at - a.at)
+    .reduce((result, { at, text }) => result.slice(0, at) + text + result.slice(at), cel);
 }

@@ -104,7 +104,6 @@ function whyUnhealthy(
   moved: boolean,
 ): UnhealthyGreen["reason"] | undefined {
   // A new leader among the operators has not received every report yet, but the pod's state stands in the API.
-  // Readiness says nothing here: learners are never ready.
   const unheard = green.pod?.state === "running" ? undefined : "unreported";
   if (moved) {
     const voting = chain.voting.get(seat.id);

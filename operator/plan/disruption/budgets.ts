@@ -158,7 +158,9 @@ export function planBudgets(facts: Facts): readonly Decision[] {
   const known = (name: string) => snapshot.budgets.find(({ budget }) => budget === name);
   // Without a quorum of reports the existing budget stays: the API server still counts readiness, but only in this site.
   const kept = !chain.trusted && !turnOf(facts) ? known(open) : undefined;
-  const wanted: readonly Omit<Budget, "version">[] = kept
+  // An outdated set would take today's holders for learners, and leave them unprotected.
+  const learners = chain.trusted ? learnersOf(facts) : (known(open)?.learners ?? []);
+  const limits: readonly Omit<Budget, "version">[] = kept
     ? [closeWithoutKey(facts, kept)]
     : [
         // A protected seat whose pod is not ready has nothing to lose.
@@ -167,6 +169,7 @@ export function planBudgets(facts: Facts): readonly Decision[] {
           : []),
         { budget: open, held: fixed, minAvailable: seats.length - fixed.length - maxUnavailable },
       ];
+  const wanted = limits.map((budget) => ({ ...budget, ...(learners.length > 0 && { learners }) }));
   const message =
     why === ""
       ? `Evictions are limited, so that ${maxUnavailable} of ${seats.length} seats may be down at once.`
@@ -189,6 +192,15 @@ export function planBudgets(facts: Facts): readonly Decision[] {
   ];
 }
 
+/**
+ * The identities that hold no seat. From a handover until the next write, the budget counts the former holder and leaves
+ * out the new one. That is safe, because the seat's power is then set aside for the disruption lock.
+ */
+const learnersOf = ({ seats }: Facts): readonly string[] =>
+  seats
+    .flatMap(({ identities, holder }) => identities.filter((each) => each !== holder).map(({ name }) => name))
+    .sort();
+
 /** Closes a kept budget while the key is unavailable. It counts the seats here, because the known set may be old. */
 function closeWithoutKey(facts: Facts, { budget, held, minAvailable }: Budget): Omit<Budget, "version"> {
   if (!keyObstacle(facts)) return { budget, held, minAvailable };
@@ -201,5 +213,7 @@ const deleteBudgets = (budgets: readonly Budget[], message: string) =>
     act("Eviction", { kind: "delete-budget", budget, version, reason: "BudgetUnneeded", message }),
   );
 
-const isSame = (known: Budget | undefined, { held, minAvailable }: Omit<Budget, "version">) =>
-  known !== undefined && known.minAvailable === minAvailable && known.held.join() === held.join();
+const isSame = (known: Budget | undefined, { held, learners = [], minAvailable }: Omit<Budget, "version">) =>
+  known?.minAvailable === minAvailable &&
+  known.held.join() === held.join() &&
+  (known.learners ?? []).join() === learners.join();

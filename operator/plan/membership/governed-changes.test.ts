@@ -16,5 +16,5 @@ test("the wait for a new validator repeats its progress in one line, and no othe
   expect(messageFor("catching up: 42 %,\nabout 3 minutes left")).toMatchObject({
     message: `${waits} It reports "catching up: 42 %, about 3 minutes left".`,
   });
-  expect(messageFor("a learner: its key is not in the validator set")).toMatchObject({ message: waits });
+  expect(messageFor("members with 0 power are connected, a quorum needs 3")).toMatchObject({ message: waits });
 });

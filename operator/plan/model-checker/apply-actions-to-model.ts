@@ -3,7 +3,7 @@
  */
 import type { Action } from "../actions.ts";
 import type { MemberChange, TransactionBody } from "../governance-transaction-types.ts";
-import type { SetMember, ValidatorSet } from "../observed-state-types.ts";
+import type { Budget, SetMember, ValidatorSet } from "../observed-state-types.ts";
 import { budgetVersion } from "./disruption-budgets.ts";
 import { editRegionOf, keysFor, type ModelChain, type ModelSpec, now, type World } from "./world.ts";
 import { podVersion, versionOf } from "./world-to-snapshot.ts";
@@ -57,8 +57,12 @@ export function perform(world: World, action: Action, spec?: ModelSpec): Perform
       const { budget, version } = action;
       const known = world.budgets.find((each) => each.budget === budget);
       if (budgetVersion(world, known) !== version) return refused;
-      const next =
-        action.kind === "ensure-budget" ? [{ budget, held: action.held, minAvailable: action.minAvailable }] : [];
+      const limitsOf = ({ held, learners, minAvailable }: Budget) => ({
+        held,
+        ...(learners && { learners }),
+        minAvailable,
+      });
+      const next = action.kind === "ensure-budget" ? [{ budget, ...limitsOf(action) }] : [];
       const others = world.budgets.filter((each) => each !== known);
       world.budgets = [...others, ...next].toSorted((a, b) => (a.budget < b.budget ? -1 : 1));
       return applied;

@@ -107,6 +107,8 @@ export interface ModelRegion {
 export interface ModelBudget {
   readonly budget: string;
   readonly held: readonly string[];
+  /** Identities that it leaves out. */
+  readonly learners?: readonly string[];
   /** Minimum ready pods that an eviction must leave. */
   readonly minAvailable: number;
 }

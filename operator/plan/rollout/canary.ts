@@ -41,7 +41,10 @@ export function describeRevisionChange(
   if (kind === "Promote")
     return { reason: "CanaryPromoted", message: `${name} lacks the overrides that the canary proved` };
   if (!trial?.seats.includes(seat))
-    return { reason: "RevisionOutdated", message: `${name} runs another revision than the spec's` };
+    return {
+      reason: "RevisionOutdated",
+      message: `${name} runs another release or other settings than the spec asks for`,
+    };
   return kind === undefined
     ? { reason: "CanaryStarting", message: `${name} does not run the revision of its trial yet` }
     : { reason: outcomeReason[kind], message: `${name} goes back to the spec's revision (${message.slice(0, 600)})` };

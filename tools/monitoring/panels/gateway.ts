@@ -6,8 +6,9 @@ import { present, settlement, whileReported } from "./shared.ts";
 
 const { of, buckets } = swarmSelectors;
 const gateways = of("gateway_files_total");
-const available = (status: "True" | "False") =>
-  of("operator_swarm_condition", { condition: "GatewaysAvailable", status });
+const noneReady = of("operator_swarm_condition", { condition: "GatewaysAvailable", status: "False" });
+/** While all gateways serve, their condition is absent. This one shows that the operator reports at all. */
+const isObserved = of("operator_swarm_condition", { condition: "Ready" });
 const files = (series: string) => `sum(rate(${series}[${present}]))`;
 const outcomeColors = { accepted: "green", busy: "orange", unavailable: "red" };
 
@@ -22,7 +23,7 @@ export const gateway: Dashboard = {
         description:
           "Whether banks can send payments. Refusing most: more than half of the messages found validators busy or unavailable.",
         ...verdict(
-          { when: available("False"), text: "None ready", tone: "bad" },
+          { when: noneReady, text: "None ready", tone: "bad" },
           { when: `${of("gateway_key_usable")} == 0`, text: "{{bic}} cannot sign", tone: "bad" },
           { when: `${of("gateway_netting_writer_ready")} == 0`, text: "{{bic}} has no writer", tone: "bad" },
           {
@@ -30,7 +31,7 @@ export const gateway: Dashboard = {
             text: "Refusing most",
             tone: "bad",
           },
-          { when: whileReported(available("True"), gateways), text: "Accepting", tone: "good" },
+          { when: whileReported(isObserved, gateways), text: "Accepting", tone: "good" },
         ),
         runbook: "GatewaysUnavailable",
       },

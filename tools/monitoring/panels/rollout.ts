@@ -1,11 +1,35 @@
 /** Dashboard for people who change a swarm: the progress, and whether the changed seats do as well as the others. */
+import type { ValidatorSwarmStatus } from "../../../operator/api/status.ts";
 import { type Dashboard, type Panel, quantile, rate, swarmSelectors } from "../panel.ts";
 import { blocksBehind, eventLoopDelay } from "../shared-queries.ts";
-import { toneColors, verdict } from "../verdict.ts";
+import { type Case, toneColors, verdict } from "../verdict.ts";
 import { latency, payments, settlement } from "./shared.ts";
 
 const { of, buckets } = swarmSelectors;
 const stages = of("operator_rollout_stage");
+
+type Stage = NonNullable<ValidatorSwarmStatus["rollout"]>["stage"];
+
+/** The colour of each stage, in every panel. None is blue, which stands for the old fleet. */
+const stageTones: Readonly<Record<Stage, Case["tone"]>> = {
+  Idle: "resting",
+  Restarting: "changing",
+  Starting: "starting",
+  Shadowing: "proving",
+  AwaitingPromotion: "warning",
+  Promoting: "changing",
+  Promoted: "good",
+  RollingBack: "bad",
+  Recovering: "alarming",
+};
+/** For each stage, a case in its colour that shows `text` with the labels of `series`. */
+const inEachStage = (text: string, series?: string): readonly Case[] =>
+  Object.entries(stageTones).map(([stage, tone]) => {
+    const isStage = of("operator_rollout_stage", { stage });
+    return { when: series ? `${series} and on () ${isStage}` : isStage, text, tone };
+  });
+
+const releases = of("operator_rollout_releases");
 const halted = of("operator_swarm_condition", { condition: "RolloutHealthy", status: "False" });
 const seats = (state: "total" | "started" | "updated") => `max(${of("operator_rollout_seats", { state })})`;
 
@@ -17,7 +41,7 @@ const shadowProgress = (name: "operator_rollout_shadow_blocks" | "operator_rollo
 const waiting = of("operator_rollout_waiting");
 const restarting = of("operator_rollout_waiting", { reason: ["LockHeld", "UpdatedPodNotVoting"] });
 const shadowing = of("operator_rollout_waiting", { reason: "Shadowing" });
-const sealing = of("operator_rollout_waiting", { reason: "AwaitingSeal" });
+const sealing = of("operator_rollout_waiting", { reason: "AwaitingSignatures" });
 
 /** 1 for each pod of a blue-green rollout, with the label `fleet`. A pod has the name of its identity. */
 const fleets = `group by (pod, fleet) (label_replace(${of("operator_rollout_identity_power")}, "pod", "$1", "identity", "(.*)"))`;
@@ -44,15 +68,25 @@ export const rollout: Dashboard = {
         description: "Idle: no rollout is under way. In red: why it was halted or rolled back.",
         ...verdict(
           {
-            when: of("operator_rollout_stage", { stage: ["RollingBack", "Recovering"] }),
-            text: "{{stage}}",
+            when: `${halted} unless on () ${of("operator_rollout_stage", { stage: ["RollingBack", "Recovering"] })}`,
+            text: "{{reason}}",
             tone: "bad",
           },
-          { when: halted, text: "{{reason}}", tone: "bad" },
-          { when: of("operator_rollout_stage", { stage: ["Idle", "Promoted"] }), text: "{{stage}}", tone: "good" },
-          { when: stages, text: "{{stage}}", tone: "changing" },
+          ...inEachStage("{{stage}}"),
         ),
         runbook: "SwarmRolloutHalted",
+      },
+      {
+        title: "Release",
+        description: "The release that runs. During a rollout: the old (blue) one, and the new (green) one.",
+        ...verdict(
+          {
+            when: `${releases} and on () ${of("operator_rollout_stage", { stage: "Idle" })}`,
+            text: "{{to}}",
+            tone: stageTones.Idle,
+          },
+          ...inEachStage("{{from}} → {{to}}", releases),
+        ),
       },
       {
         title: "Waits for",
@@ -67,10 +101,10 @@ export const rollout: Dashboard = {
             tone: "warning",
           },
           { when: `${waiting} and on () ${halted}`, text: "{{reason}}", tone: "warning" },
-          { when: restarting, text: "A restart", tone: "changing" },
-          { when: shadowing, text: "The shadow", tone: "changing" },
+          { when: restarting, text: "A restart", tone: stageTones.Restarting },
+          { when: shadowing, text: "The shadow", tone: stageTones.Shadowing },
           { when: sealing, text: "Signatures", tone: "changing" },
-          { when: waiting, text: "{{reason}}", tone: "changing" },
+          ...inEachStage("{{reason}}", waiting),
           { when: stages, text: "Nothing", tone: "good" },
         ),
       },
@@ -107,17 +141,7 @@ export const rollout: Dashboard = {
         view: "bands",
         unit: "count",
         queries: [{ expr: `max by (stage) (${stages})`, legend: "{{stage}}" }],
-        colors: {
-          Idle: toneColors.unknown,
-          Restarting: "purple",
-          Starting: "yellow",
-          Shadowing: "light-blue",
-          AwaitingPromotion: "orange",
-          Promoting: "purple",
-          Promoted: "green",
-          RollingBack: "red",
-          Recovering: "dark-red",
-        },
+        colors: Object.fromEntries(Object.entries(stageTones).map(([stage, tone]) => [stage, toneColors[tone]])),
       },
       {
         title: "Blue against green: voting power",

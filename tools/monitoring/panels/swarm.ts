@@ -171,6 +171,7 @@ export const swarm: Dashboard = {
         queries: [
           { expr: `max by (site, voting) (${of("operator_site_power")})`, legend: "{{site}}, voting: {{voting}}" },
         ],
+        only: { during: "sites", empty: "No other sites reported" },
         runbook: "SiteAbsent",
       },
       {
@@ -179,6 +180,7 @@ export const swarm: Dashboard = {
         view: "lines",
         unit: "count",
         queries: [{ expr: `max by (site) (${of("operator_site_protocol_version")})`, legend: "{{site}}" }],
+        only: { during: "sites", empty: "No other sites reported" },
       },
     ],
     [

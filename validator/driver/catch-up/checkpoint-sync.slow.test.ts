@@ -166,7 +166,7 @@ test("a learner follows although peers drop the checkpoint and its blocks while 
   await submitUntilAccepted(swarm, 0, "during");
   await swarm.until(() => heightOf(4) === heightOf(0), 600_000);
   expect(reasons[0]).toMatch(/^catching up: .* 0 % of the blocks, the time left is not known yet$/);
-  expect(swarm.status(4).notReady).toMatch(/^a learner/);
+  expect(swarm.status(4)).toMatchObject({ role: "learner", notReady: "" });
   expect(ranges[1]?.above).toBeGreaterThanOrEqual(ranges[0]!.height);
   expect(swarm.nodes[4]!.store!.ids.size).toBe(swarm.nodes[0]!.store!.ids.size);
   await expectSameRoots(swarm, [...allMembers, 4]);

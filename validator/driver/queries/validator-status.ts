@@ -81,13 +81,13 @@ export function createStatus(options: StatusOptions): Status {
     return powerOf(config, self === undefined ? seats : [...seats, self]);
   }
 
+  /** A learner is ready by the same rules as a member: it follows the chain, and could take a seat. */
   function notReady(): string {
-    const { totals, self } = membership();
+    const { totals } = membership();
     const { finalized } = state();
     if (options.fault() !== "") return options.fault();
     if (isQuarantined()) return "quarantined: a quorum certified another state root than this validator's";
     if (options.joining() !== "") return options.joining();
-    if (self === undefined) return "a learner: its key is not in the validator set";
     const power = connectedPower();
     if (power < totals.quorum) return `members with ${power} power are connected, a quorum needs ${totals.quorum}`;
     if (options.isStaleCheckPending()) return "waits for members to report what its keys have signed";

@@ -226,7 +226,7 @@ export const mutants: readonly PlannerMutant[] = [
   {
     name: "budget not awaited",
     breaks: "a voter is restarted although the budget that keeps evictions away was not written",
-    edits: [plan("dependence.ts", "return takesPower(action) || action.kind", "return action.kind")],
+    edits: [plan("dependence.ts", "return takesPower(action) || admitsLearners", "return admitsLearners")],
     scenario: "rollout",
     faults: 1,
     changes: 1,

@@ -54,7 +54,7 @@ Each command needs these RBAC permissions in the namespace:
 | \`site card\`, \`site invite\` | \`get\` on \`validatorswarms\` and \`configmaps\`; with \`-f\` those of \`apply\` |
 | \`site join\` | \`get\` on \`validatorswarms\`; \`get\`, \`create\`, \`patch\` on \`configmaps\` |
 | \`site found\` | none for cards; for manifests those of \`site card\` and \`site join\`; \`--from\`: \`get\` on \`swarmcheckpoints\` |
-| \`governance proposals\` | \`get\` on \`validatorswarms\` |
+| \`governance proposals\` | \`get\` on \`validatorswarms\`; to show what a proposal changes, here and below, \`get\` on \`configmaps\` |
 | \`governance propose\`, \`governance approve\`, \`governance approve-keys\`, \`governance relay\`, \`governance order\` | \`get\`, \`list\`, \`watch\`, \`patch\` on \`validatorswarms\` |
 | \`submit\`, \`bank check\`, \`bank withdraw\`, \`balance\`, \`bank payments\`, \`bank statement\`, \`bank holds\`, \`bank webhook\`, \`proof fetch\` | \`get\` (without \`--swarm\`: \`list\`) on \`validatorswarms\`, \`list\` on \`pods\`, \`get\` and \`create\` on \`pods/portforward\`, \`get\` on the Secret \`NAME-tls\`; none with \`--gateway\`, \`--validator\`, \`--offline\` |
 | \`console\` | those of \`proof fetch\`; \`list\`, \`watch\` on \`validatorswarms\`, \`pods\` and \`configmaps\` |

@@ -48,7 +48,7 @@ function holdersAfter(
 }
 
 /** Returns the standing after the action; undefined if it concerns neither power nor keys. */
-function standingAfter(now: Standing, action: Action, seats?: Seats): Standing | undefined {
+function standingAfter(now: Standing, action: Action, seats: Seats = []): Standing | undefined {
   const { holders, keys } = now;
   const named = holders.find(({ name }) => "site" in action && name === action.site);
   const regranted = (regions?: Site["regions"]) =>
@@ -72,7 +72,7 @@ function standingAfter(now: Standing, action: Action, seats?: Seats): Standing |
       };
     case "set-seats":
     case "set-members":
-      return seats && { ...now, holders: holdersAfter(holders, seats, action) };
+      return { ...now, holders: holdersAfter(holders, seats, action) };
     case "set-governance":
       return { holders, keys: action.keys, threshold: action.threshold };
     default:

@@ -2,8 +2,10 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { parse } from "yaml";
+import type { JsonObject } from "../../devnet/api-server/json.ts";
 import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { maxSubmissions, parseSubmissions } from "../../operator/api/governance-status.ts";
+import { stateText, stateVersionOf } from "../../operator/objects/state-record.ts";
 import { describeGovernance } from "../../operator/reconcile/governance-status.ts";
 import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import { digest } from "../../protocol/consensus/types.ts";
@@ -34,10 +36,15 @@ const file = (name: string) => join(cluster.home.path, name);
 const governance = (command: string, ...args: string[]) => cluster.run(["governance", command, "quickstart", ...args]);
 const propose = (...args: string[]) => governance("propose", ...args);
 
-function setGovernance(threshold: number, more: object = {}): void {
+/** Writes the status and the record of the chain's members, as an operator does. */
+function setGovernance(threshold: number, more: object = {}, metadata?: JsonObject): void {
+  const { faultModel, holders, seats, ...governance } = Object({ threshold, keys, ...more });
+  const text = stateText(1, { planner: { seats: [], lost: [], epoch: 0 }, members: { faultModel, holders, seats } });
+  cluster.put("/v1/configmaps", "quickstart-state", { data: { "newest.json": text } });
   cluster.put(swarmResource, "quickstart", {
     ...quickstart(),
-    status: healthyStatus({ governance: { threshold, keys, ...more } }),
+    ...(metadata && { metadata }),
+    status: healthyStatus({ governance, stateVersion: stateVersionOf(1, text) }),
   });
 }
 
@@ -132,15 +139,19 @@ test("an approval is withdrawn through a swarm or offline", async () => {
   }
 });
 
+test("what a proposal changes is shown only from a record that the status vouches for", async () => {
+  const { id, status } = proposedByBank({ kind: "expel-site", site: "d" });
+  setGovernance(3, status);
+  expect((await governance("proposals", id)).out).toContain("power of d");
+  const forged = stateText(1, { planner: { seats: [], lost: [], epoch: 0 }, members: { holders: [], seats: [] } });
+  cluster.put("/v1/configmaps", "quickstart-state", { data: { "newest.json": forged } });
+  expect((await governance("proposals", id)).out).toContain("is not shown");
+});
+
 test("a cancellation shows what it cancels, and passes a queue that is full of routine transactions", async () => {
   const { id, status } = proposedByBank({ kind: "expel-site", site: "d" });
   const annotations = { [annotation]: Array.from({ length: maxSubmissions }, (_, n) => `${n}:AA==`).join(" ") };
-  const governance = { ...(status as object), threshold: 1, keys };
-  cluster.put(swarmResource, "quickstart", {
-    ...quickstart(),
-    metadata: { annotations },
-    status: healthyStatus({ governance }),
-  });
+  setGovernance(1, { ...status, threshold: 1, keys }, { annotations });
   expect((await propose("-f", file("fund.yaml"), "--sign", file("1.hex"))).err).toContain("still wait");
   void respondAsOperator("Granted", "", maxSubmissions);
   expect(await propose("cancel", id, "--sign", file("1.hex"))).toMatchObject({

@@ -76,7 +76,7 @@ export const swarmPermissions: readonly Permission[] = [
   {
     kind: configMaps,
     verbs: applied,
-    why: "To store configurations, the genesis document, the disruption lock and previous revisions of the spec.",
+    why: "To store configurations, the genesis document, the operator's state, the disruption lock and previous revisions of the spec.",
   },
   { kind: services, verbs: applied, why: "To let members and clients find validators." },
   {

@@ -1,5 +1,5 @@
 /**
- * The operator's state outside the status, all in ConfigMaps: the chain's genesis, the disruption lock, and spec
+ * The operator's records beside `state-record.ts`, all in ConfigMaps: the chain's genesis, the disruption lock, and spec
  * revisions. Genesis and lock are read through schemas; a corrupt one is reported and stops reconciliation of that
  * swarm.
  */

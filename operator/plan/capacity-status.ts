@@ -51,7 +51,8 @@ function judge(spec: ValidatorSwarmSpec, volumes: readonly BoundVolume[], capaci
     const message = `Memory and volumes suffice for ${load}, but the chain still limits the banks to their shares of ${perDay(onChain)}. Propose set-capacity with \`swarm governance propose\`.`;
     return { status: "False", reason: "SharesTooSmall", message } as const;
   }
-  return { status: "True", reason: "Sufficient", message: `Memory and volumes suffice for ${load}.` } as const;
+  const needs = `A validator needs ${capacity.validatorMemory} of memory and a volume of ${capacity.validatorVolume}, a gateway ${capacity.gatewayMemory} of memory, and an archive ${capacity.archiveGrowthPerDay} a day.`;
+  return { status: "True", reason: "Sufficient", message: `Memory and volumes suffice for ${load}. ${needs}` } as const;
 }
 
 /** Adds `capacity` and the condition CapacitySufficient, for the chain's load and window or larger ones of the spec. */

@@ -38,7 +38,7 @@ const propose = (...args: string[]) => governance("propose", ...args);
 
 /** Writes the status and the record of the chain's members, as an operator does. */
 function setGovernance(threshold: number, more: object = {}, metadata?: JsonObject): void {
-  const { faultModel, holders, seats, ...governance } = Object({ threshold, keys, ...more });
+  const { faultModel, holders = [], seats = [], ...governance } = Object({ threshold, keys, ...more });
   const text = stateText(1, { planner: { seats: [], lost: [], epoch: 0 }, members: { faultModel, holders, seats } });
   cluster.put("/v1/configmaps", "quickstart-state", { data: { "newest.json": text } });
   cluster.put(swarmResource, "quickstart", {

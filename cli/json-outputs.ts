@@ -37,6 +37,7 @@ import {
   explainResultSchema,
   logLine,
   orderResultSchema,
+  reportResultSchema,
   rolloutControlResultSchema,
   scaleResultSchema,
 } from "./swarms/json-output-schemas.ts";
@@ -99,6 +100,7 @@ export const outputSchemas = {
   "key public": publicKeyResultSchema,
   explain: explainResultSchema,
   logs: logLine,
+  report: reportResultSchema,
   console: z.object({ url: z.string().meta({ description: "Address of the page." }) }),
   delete: deleteResultSchema,
   status: statusOutputSchema,

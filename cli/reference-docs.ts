@@ -50,6 +50,7 @@ Each command needs these RBAC permissions in the namespace:
 | \`rollout promote\`, \`rollout pause\`, \`rollout resume\`, \`rollout rollback\` | the same; \`--wait\`: \`list\`, \`watch\` |
 | \`explain\` | \`get\` on \`validatorswarms\` and \`configmaps\` |
 | \`logs\` | \`get\`, \`list\` on \`pods\`, \`get\` on \`pods/log\` |
+| \`report\` | \`get\` on \`validatorswarms\`. It includes as much as these allow: \`list\` on the kinds of a swarm's objects and on \`events\`, \`get\` on \`pods/log\`, and the same for \`pods\` and \`deployments\` in the operator's namespace. It reads no Secret |
 | \`delete\` | \`get\`, \`delete\` on \`validatorswarms\`; \`--wait\`: \`list\`, \`watch\` |
 | \`site card\`, \`site invite\` | \`get\` on \`validatorswarms\` and \`configmaps\`; with \`-f\` those of \`apply\` |
 | \`site join\` | \`get\` on \`validatorswarms\`; \`get\`, \`create\`, \`patch\` on \`configmaps\` |

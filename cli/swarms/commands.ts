@@ -5,6 +5,7 @@ import type { ClusterCommandOptions, CommandBuilder } from "../parsing/command-b
 import type { ApplyOptions } from "./apply.ts";
 import type { DeleteOptions } from "./delete.ts";
 import type { LogsOptions } from "./logs.ts";
+import type { ReportOptions } from "./report/report.ts";
 import type { RolloutControlOptions } from "./rollout.ts";
 import type { ScaleOptions } from "./scale.ts";
 import type { StatusOptions } from "./status.ts";
@@ -38,6 +39,16 @@ export function addInspectionCommands({ command, onCluster, inCluster }: Command
     .action((target: string, options: ClusterCommandOptions<LogsOptions>) =>
       inCluster(options, async (cluster, output) =>
         (await import("./logs.ts")).showLogs(cluster, target, options, output),
+      ),
+    );
+  onCluster(command("report", "Write a support bundle of a swarm, without secrets or personal data."))
+    .argument("<name>", "name of the swarm", parseName)
+    .option("--file <path>", "the archive to create; default: NAME-report-TIME.tar.gz")
+    .option("--tail <lines>", "how many lines to take from the end of each log; 0 for no logs", parseCount, 2_000)
+    .option("--operator-namespace <name>", "namespace of the operator", parseName, "validator-swarm-system")
+    .action((named: string, options: ClusterCommandOptions<ReportOptions>) =>
+      inCluster(options, async (cluster, output) =>
+        (await import("./report/report.ts")).writeReport(cluster, named, options, output),
       ),
     );
 }

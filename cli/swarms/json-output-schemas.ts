@@ -90,6 +90,19 @@ export const logLine = z.object({ pod: text("Pod whose log this is."), line: tex
 /** A line of `swarm logs`. */
 export type LogLine = Readonly<z.infer<typeof logLine>>;
 
+export const reportResultSchema = z.object({
+  name: text("Name of the swarm."),
+  namespace: text("Namespace of the swarm."),
+  file: text("Path of the bundle."),
+  files: count("Number of files in it."),
+  bytes: count("Its size, bytes."),
+  gaps: z
+    .array(z.object({ what: text("What is missing or incomplete."), why: text("Why, in words.") }))
+    .meta({ description: "What could not be read." }),
+});
+/** JSON output of `swarm report`. */
+export type ReportResult = Readonly<z.infer<typeof reportResultSchema>>;
+
 export const deleteResultSchema = z.object({
   name: text("Name of the swarm."),
   namespace: text("Namespace of the swarm."),

@@ -25,6 +25,7 @@ const formatElapsed = (since: number) => `${((performance.now() - since) / 1_000
 
 export async function testRunbooks({ suite }: ScenarioContext): Promise<string> {
   const status = await runDocCommands("operations/on-call.md#check-settlement", terminalOf(suite));
+  await runDocCommands("operations/on-call.md#ask-for-help", terminalOf(suite));
   const output = await runDocCommands("operations/runbooks.md", terminalOf(suite));
   return `${status.split("\n")[1]}; the runbooks' commands print ${output.split("\n").length} lines`;
 }

@@ -19,8 +19,8 @@ import { type EnsureResult, ensured } from "./ensure-result.ts";
 import { trackWrite } from "./pending-write-expectations.ts";
 
 /**
- * Call it before the plan's actions: their applies replace the list of inherited names, but do not remove what a
- * patch has added. A refusal for one object does not stop the rest.
+ * Call it before the plan's actions: an apply of the lock replaces its list of inherited names, but does not remove
+ * what a patch has added. A refusal for one object does not stop the rest.
  */
 export async function ensureInheritedMetadata({ swarm, objects, writer, writes }: ApplyContext): Promise<EnsureResult> {
   const id = idOf(swarm);

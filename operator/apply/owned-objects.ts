@@ -38,10 +38,14 @@ export async function applyOwned(
   if (known && isApplied(known, object)) return { kind: "unchanged", object: known };
   // An apply removes only what nobody but an apply has set. Inherited metadata may also have come by a patch
   // (`inherited-metadata.ts`), and the apply would erase the only record of its names.
-  const metadata = known && droppedMetadataPatch(known, object);
-  const patched = metadata && (await writer.merge(kind, known, { metadata }));
-  if (patched && "message" in patched) return patched;
-  return writer.apply(kind, withDigest(object), { force });
+  const dropped = known && droppedMetadataPatch(known, object);
+  if (!dropped) return writer.apply(kind, withDigest(object), { force });
+  const { resourceVersion } = object.metadata;
+  const patched = await writer.merge(kind, known, { metadata: { ...dropped, resourceVersion } });
+  if ("message" in patched) return patched;
+  // The patch has checked the caller's precondition, and made a new version.
+  const precondition = resourceVersion && { resourceVersion: patched.object.metadata.resourceVersion };
+  return writer.apply(kind, withDigest({ ...object, metadata: { ...object.metadata, ...precondition } }), { force });
 }
 
 type OwnerContext = Pick<ApplyContext, "swarm" | "objects" | "writer" | "writes">;

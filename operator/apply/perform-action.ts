@@ -80,10 +80,8 @@ export async function performAction(action: Action, context: PerformContext): Pr
       return write(validatorSwarms, writer.setFinalizer(validatorSwarms, swarm, swarmFinalizer, true));
     case "remove-finalizer":
       return write(validatorSwarms, writer.setFinalizer(validatorSwarms, swarm, swarmFinalizer, false));
-    case "create-service": {
-      const object = serviceObject(swarm, spec, action.service, action.role);
-      return write(services, applyOwned(writer, { kind: services, object }, undefined));
-    }
+    case "create-service":
+      return write(services, applyCached(context, services, serviceObject(swarm, spec, action.service, action.role)));
     case "delete-service":
       return remove(services, action.service, {});
 
@@ -110,7 +108,7 @@ export async function performAction(action: Action, context: PerformContext): Pr
       const { revision, place, restart } = action;
       const config = buildConfiguration(context, identity, revision, place.region);
       if (config.kind === "refused") return config;
-      const configured = await write(configMaps, forceIfCached(context, configMaps, config.object));
+      const configured = await write(configMaps, applyCached(context, configMaps, config.object));
       if (configured.kind !== "done") return configured;
       const input = { swarm, spec: config.spec, identity, revision, place, restart };
       return create(pods, podObject(input, platform));
@@ -184,12 +182,8 @@ export async function performAction(action: Action, context: PerformContext): Pr
   }
 }
 
-/**
- * Applies an object that only the operator should write. If it is cached, it is the operator's own and the apply is
- * forced: a conflict would block this and every later action forever.
- */
-const forceIfCached = ({ objects, writer }: PerformContext, kind: Kind, object: KubeObject) =>
-  writer.apply(kind, object, { force: objects.get(kind, idOf(object)) !== undefined });
+const applyCached = ({ objects, writer }: PerformContext, kind: Kind, object: KubeObject) =>
+  applyOwned(writer, { kind, object }, objects.get(kind, idOf(object)));
 
 /**
  * Applies a disruption budget. A `maxUnavailable` set by another manager is removed first: an apply keeps other
@@ -198,7 +192,7 @@ const forceIfCached = ({ objects, writer }: PerformContext, kind: Kind, object: 
 async function applyBudget(context: PerformContext, budget: Budget): Promise<WriteResult> {
   const { swarm, objects, writer } = context;
   const apply = (version: string) =>
-    forceIfCached(context, podDisruptionBudgets, budgetObject(swarm, { ...budget, version }));
+    applyCached(context, podDisruptionBudgets, budgetObject(swarm, { ...budget, version }));
   const known = objects.get(podDisruptionBudgets, idOf(budgetObject(swarm, budget)));
   const spec = known?.["spec"];
   if (!known || !isRecord(spec) || spec["maxUnavailable"] === undefined) return apply(budget.version);

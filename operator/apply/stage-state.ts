@@ -19,6 +19,7 @@ import {
 } from "../objects/state-record.ts";
 import { sameJson } from "./compare.ts";
 import type { ApplyContext } from "./context.ts";
+import { applyOwned } from "./owned-objects.ts";
 import type { StatusWriter } from "./status-writer.ts";
 
 export type Staging =
@@ -56,7 +57,7 @@ export async function stageState(context: StagingContext, state: SwarmState): Pr
 
   const newest = stateText(last + 1, state);
   const object = stateObject(swarm, { newest, former: record?.text }, map);
-  const result = await writer.apply(configMaps, object, { force: true });
+  const result = await applyOwned(writer, { kind: configMaps, object }, map, { force: true });
   if (result.kind === "conflict") return { kind: "failed", retryAfterMs: 0 };
   if (result.kind !== "applied" && result.kind !== "unchanged") {
     const isPassing = result.kind === "unavailable" && !result.message.includes("failed calling webhook");

@@ -9,6 +9,7 @@ import type { IdentityLabels, Snapshot } from "../plan/observed-state-types.ts";
 import { readDirectory } from "../sites/records.ts";
 import type { ApplyContext } from "./context.ts";
 import { type EnsureResult, ensured } from "./ensure-result.ts";
+import { applyOwned } from "./owned-objects.ts";
 import { trackWrite } from "./pending-write-expectations.ts";
 import { resolveRevision } from "./revisions.ts";
 
@@ -65,6 +66,6 @@ export async function ensureConfiguration(context: ConfigurationContext, pod: St
     writes,
     idOf(swarm),
     configMaps,
-    await writer.apply(configMaps, config.object, { force: known !== undefined }),
+    await applyOwned(writer, { kind: configMaps, object: config.object }, known),
   );
 }

@@ -11,7 +11,7 @@ import type { ApiClient } from "../kube/api-client.ts";
 import { certificates, secrets } from "../kube/kinds.ts";
 import { type KubeObject, pathOf, readObject, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import type { Writer } from "../kube/writer.ts";
-import { ownedMetadata, userMetadata } from "../objects/metadata.ts";
+import { ownedMetadata, unownedMetadata } from "../objects/metadata.ts";
 import { operatorSubject, operatorTlsSecret, swarmLabels } from "../objects/names.ts";
 
 /** A Secret with a certificate, and the certificate's subject and names. */
@@ -83,7 +83,8 @@ function certificateObject(
 ): KubeObject {
   const [, commonName = "", unit, organization] = /^CN=([^,]+)(?:,OU=([^,]+))?(?:,O=(.+))?$/.exec(subject) ?? [];
   const labels = swarmLabels(swarm.metadata.name, "validator");
-  const inherited = userMetadata(swarm);
+  // It has no empty map: applied over one that had entries, that would become `null`, which the server refuses.
+  const { name: _, namespace: __, ...secretTemplate } = unownedMetadata(swarm, secret, labels);
   return {
     apiVersion: "cert-manager.io/v1",
     kind: "Certificate",
@@ -91,7 +92,7 @@ function certificateObject(
     spec: {
       secretName: secret,
       // By these labels the operator knows that it may replace or remove the Secret once the spec has no issuer.
-      secretTemplate: { ...inherited, labels: { ...inherited.labels, ...labels } },
+      secretTemplate,
       issuerRef: { ...issuerRef },
       commonName,
       ...(organization === undefined

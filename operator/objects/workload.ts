@@ -150,11 +150,17 @@ function buildPodSpec(workload: Workload): PodSpec {
 }
 
 function accountOf({ template, tokenAccount }: Workload) {
-  if (tokenAccount !== undefined) return { serviceAccountName: tokenAccount, automountServiceAccountToken: true };
+  if (tokenAccount !== undefined) return { ...runAs(tokenAccount), automountServiceAccountToken: true };
   // Cloud providers grant an account's permissions to all containers of a pod, and editors choose the sidecars.
   const { serviceAccountName, sidecars = [] } = template;
-  return serviceAccountName === undefined || sidecars.length > 0 ? {} : { serviceAccountName };
+  return serviceAccountName === undefined || sidecars.length > 0 ? {} : runAs(serviceAccountName);
 }
+
+/**
+ * The API server fills each of these two fields from the other. An apply removes only what it has set, so with one of
+ * them alone, pods would keep an account for ever.
+ */
+const runAs = (account: string) => ({ serviceAccountName: account, serviceAccount: account });
 
 function buildContainer({ component, container, template, requests, mounts }: Workload): Container {
   const name = containerOfComponent[component];

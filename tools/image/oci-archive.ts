@@ -1,8 +1,8 @@
 /** Writes an OCI image as one file, for registries and container tools. The same files give the same bytes. */
 import { createHash } from "node:crypto";
 import { zstdCompressSync } from "node:zlib";
+import { buildTar } from "../../lib/tar.ts";
 import { configOf, type Image, type ImageFile, type Layers, layerNames, referenceOf } from "./config.ts";
-import { buildTar } from "./tar.ts";
 
 export interface ImageArchive {
   readonly bytes: Uint8Array;

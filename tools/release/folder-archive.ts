@@ -2,9 +2,9 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
 import { gzipSync } from "node:zlib";
+import { buildTar } from "../../lib/tar.ts";
 import { root } from "../image/bundle.ts";
 import type { ImageFile } from "../image/config.ts";
-import { buildTar } from "../image/tar.ts";
 
 /** `folder` is relative to the repository's root; in the archive it has only its last name. */
 export const archiveFolder = (folder: string): Uint8Array =>

@@ -15,13 +15,13 @@ import { readShippedExperiments } from "../../cli/chaos/experiment/shipped-exper
 import { type Asset, buildAssets, pagePackages } from "../../cli/console/assets.ts";
 import { readCommit } from "../../cli/version.ts";
 import { deviceSubcommand } from "../../lib/keys/device-process-client.ts";
+import { buildTar } from "../../lib/tar.ts";
 import packageJson from "../../package.json" with { type: "json" };
 import { koffi, packagesOf, root, withoutGeneratedClients } from "../image/bundle.ts";
 import { collectLicences } from "../image/licences.ts";
 import { packagedNode, verifyNodeBinary } from "../image/node-and-shared-libraries.ts";
 import { architecture } from "../image/oci-archive.ts";
 import { buildSbom } from "../image/sbom.ts";
-import { buildTar } from "../image/tar.ts";
 
 export const pluginName = "kubectl-swarm";
 

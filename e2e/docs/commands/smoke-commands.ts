@@ -32,6 +32,7 @@ npx swarm bank payments FIRST-PAYMENT --as QSWADEFFXXX | grep "return"
 npx swarm status quickstart | grep "tolerates 1 of 4 validators"
 npx swarm scale quickstart --replicas 7 --wait
 npx swarm explain quickstart
+npx swarm report quickstart | grep "^Wrote quickstart-report-"
 npx swarm chain verify quickstart
 npx swarm proof anchor create anchor.json
 npx swarm proof anchor update anchor.json

@@ -77,7 +77,10 @@ export function startModelledOperator(client: ApiClient, namespaces: readonly st
 /** Serves Certificates, and gives each a Secret with its template's metadata, as cert-manager does. */
 export async function startModelIssuer({ api, kubectl }: Suite, signal: AbortSignal): Promise<void> {
   const { group, version, plural, kind } = certificates;
-  const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
+  const texts = { type: "object", additionalProperties: { type: "string" } };
+  const having = (properties: object) => ({ type: "object", properties, "x-kubernetes-preserve-unknown-fields": true });
+  const spec = having({ secretTemplate: having({ labels: texts, annotations: texts }) });
+  const schema = { openAPIV3Schema: having({ spec }) };
   const definition = {
     apiVersion: "apiextensions.k8s.io/v1",
     kind: "CustomResourceDefinition",

@@ -80,6 +80,12 @@ export function randomSettings(isFull: boolean) {
       { keyExchange: "RequireHybrid" },
     ),
     monitoring: some({ logLevel: oneOf("debug"), tracing: oneOf({ endpoint: "https://traces.example" }) }),
+    outgoing: some({
+      trustedAuthorities: oneOf([{ configMapName: "authority" }], [{ secretName: "authority" }]),
+      proxy: oneOf({ url: "http://proxy.example:3128" }, { url: "http://proxy.example", credentialsSecret: "proxy" }),
+      kms: oneOf({ gatewayRoleArn: "arn:aws:iam::111122223333:role/gateway" }),
+    }),
+    disruption: some({ identityTimeoutSeconds: oneOf(600) }),
     autoscaling: oneOf({ minSeats: 4, maxSeats: 8 }),
   }).map((spec): Readonly<Record<string, unknown>> => ({ ...spec, objectStores: [bucket("checkpoints")] }));
   return fc.record({

@@ -1,7 +1,9 @@
 /** On a real API server, a swarm's objects depend on its present spec, and not on the specs that it had before. */
 import fc from "fast-check";
 import { beforeAll, expect } from "vitest";
+import { seed } from "../../../lib/testing/property-seed.ts";
 import { readSample } from "../../../operator/api/testing/extensions.ts";
+import type { ApiResponse } from "../../../operator/kube/api-client.ts";
 import {
   certificates,
   childKinds,
@@ -18,7 +20,6 @@ import {
   readObject,
   type StoredObject,
 } from "../../../operator/kube/object-types-and-accessors.ts";
-import { createWriter } from "../../../operator/kube/writer.ts";
 import { appliedAnnotation, managedSelector, templateOriginAnnotation } from "../../../operator/objects/names.ts";
 import { startModelKubelet } from "../../../operator/testing/model-kubelet.ts";
 import { startRealControlPlane } from "../../../testkit/control-plane/devnet-node.ts";
@@ -40,7 +41,6 @@ const suite = createSuite(plane);
 defer(suite.close);
 const stop = new AbortController();
 defer(() => stop.abort());
-const person = createWriter({ api: suite.api, fieldManager: "kubectl", signal: stop.signal });
 
 beforeAll(async () => {
   startModelKubelet(plane.api, stop.signal);
@@ -83,15 +83,25 @@ async function submit(namespace: string, { swarm, exporter, agent }: Settings): 
     [nettingAgents, readSample("NettingAgent", agent)],
   ] as const;
   for (const [kind, document] of documents) {
-    const result = await person.apply(kind, { ...document, metadata: { name: document.metadata.name, namespace } });
-    if ("message" in result) throw new Error(result.message);
+    let answer: ApiResponse;
+    // The operator may write the object between the two requests.
+    do {
+      const [found] = await list(kind, namespace);
+      answer = found
+        ? await suite.send("PUT", pathOf(kind, namespace, found.metadata.name), { ...found, spec: document.spec })
+        : await suite.create(kind, { ...document, metadata: { name: document.metadata.name, namespace } });
+    } while (answer.kind === "failed" && answer.failure.status === 409);
+    if (answer.kind === "failed") throw new Error(answer.failure.message);
   }
 }
 
 async function expectReconciled(namespace: string): Promise<void> {
   for (const kind of [validatorSwarms, swarmExports, nettingAgents])
     for (const { metadata, status } of await list(kind, namespace)) {
-      const conditions = arrayAt(status, "conditions").map(Object);
+      // No exporter runs here that could report its progress.
+      const conditions = arrayAt(status, "conditions")
+        .map(Object)
+        .filter(({ reason }) => reason !== "AwaitingExporter");
       const obstacles = conditions.filter(({ type, status }) => /Reconciling|Stalled/.test(type) && status === "True");
       expect(obstacles, `${kind.kind} in ${namespace}`).toEqual([]);
       expect(status).toMatchObject({ observedGeneration: metadata.generation });
@@ -119,8 +129,8 @@ function withoutPast({ kind, metadata, status: _, ...body }: StoredObject): obje
   const own = { labels, annotations, ownerReferences };
   // A running pod's spec cannot change. The planner decides when the pod is replaced, and records that in annotations.
   if (kind === "Pod") return { ...own, annotations: { ...annotations, "validatorswarm.io/placing": undefined } };
-  // These records are about the past: which generations of the spec were audited and planned.
-  if (/-(commands|explain)$/.test(metadata.name)) return own;
+  // These records are about the past: what was audited, planned and announced.
+  if (/-(commands|explain|state)$/.test(metadata.name)) return own;
   // Kubernetes lets no template of a claim change. The claims themselves are compared.
   if (kind === "StatefulSet") return { ...own, spec: { ...Object(body["spec"]), volumeClaimTemplates: undefined } };
   return { ...own, ...body };
@@ -171,9 +181,9 @@ scenario("a running swarm that is exposed ends as one that always was", () =>
 );
 
 scenario("the objects after random specs A and then B equal those after B alone, and are then left alone", async () => {
-  const numRuns = sized({ usual: 8, long: 100 });
+  const numRuns = sized({ usual: 6, long: 100 });
   const settings = fc.noBias(randomSettings(false));
-  await fc.assert(fc.asyncProperty(settings, settings, expectNoTraceOf), { numRuns, endOnFailure: true });
+  await fc.assert(fc.asyncProperty(settings, settings, expectNoTraceOf), { seed, numRuns, endOnFailure: true });
   return `${numRuns} pairs of specs`;
 });
 

@@ -1,9 +1,14 @@
 import { dirname } from "node:path";
 import { createSync, WriteEntry } from "tar";
-import type { ImageFile } from "./config.ts";
+
+interface TarFile {
+  readonly path: string;
+  readonly contents: Uint8Array;
+  readonly executable?: boolean;
+}
 
 /** Writes a tar archive owned by root, without dates, folders before their content: the same files, the same bytes. */
-export function buildTar(files: readonly ImageFile[]): Uint8Array {
+export function buildTar(files: readonly TarFile[]): Uint8Array {
   const owner = { uid: 0, gid: 0, mtime: new Date(0) };
   const folders = new Set(files.flatMap(({ path }) => parentsOf(path)));
   return Buffer.concat([

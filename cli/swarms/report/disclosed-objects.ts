@@ -26,7 +26,7 @@ const dropped = fields("genesis managedFields");
 const labelMaps = fields("labels annotations matchLabels selector nodeSelector");
 /** Labels and annotations whose values the operator or Kubernetes chooses. */
 const ownKey =
-  /^(app\.kubernetes\.io\/(name|instance|component|managed-by|version)|(topology\.)?kubernetes\.io\/(zone|region|hostname|metadata\.name)|validatorswarm\.io\/(seat|generation|region|revision|applied|archiver|image|resources|placing|storage-class|requested-size))$/;
+  /^(app\.kubernetes\.io\/(name|instance|component|managed-by|version)|(topology\.)?kubernetes\.io\/(zone|region|hostname|metadata\.name)|validatorswarm\.io\/(seat|role|generation|region|revision|applied|archiver|image|resources|placing|storage-class|requested-size))$/;
 
 const isTime = (text: string) => /^\d{4}-\d\d-\d\dT[\d:.]+Z$/.test(text);
 const isWord = (text: string) => /^[\w.:/*, -]{0,512}(@sha256:[0-9a-f]{64})?$/.test(text);

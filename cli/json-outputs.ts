@@ -84,6 +84,7 @@ export const outputSchemas = {
   "rollout pause": rolloutControlResultSchema,
   "rollout resume": rolloutControlResultSchema,
   "rollout rollback": rolloutControlResultSchema,
+  "rollout retry": rolloutControlResultSchema,
   "governance propose": governResultSchema,
   "governance proposals": governance.pick({ threshold: true, proposals: true }),
   "governance approve": governResultSchema,

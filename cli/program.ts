@@ -170,7 +170,9 @@ function addCommands(program: Command, options: BuilderOptions): void {
 
   program.commandsGroup("Changing a swarm:");
   addLifecycleCommands(top);
-  addRolloutCommands(group("rollout", "Promote, pause, resume or roll back an upgrade, or restart all validators."));
+  addRolloutCommands(
+    group("rollout", "Promote, pause, resume, roll back or retry an upgrade, or restart all validators."),
+  );
   addChaosCommand(top);
 
   program.commandsGroup("Running a chain with others:");

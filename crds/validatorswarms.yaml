@@ -753,23 +753,29 @@ spec:
                   type: object
                   properties:
                     strategy:
-                      description: "Rolling restarts one pod after the other on its own volume. BlueGreen starts new identities beside the old ones, and moves the seats to them on chain once their state roots have matched for long enough. Default: `Rolling`."
+                      description: "How a new image is rolled out. Rolling restarts one pod after the other on its own volume. BlueGreen starts new identities beside the old ones, and moves the seats to them on chain once their state roots have matched for long enough. Default: `Rolling`."
                       type: string
                       enum:
                         - BlueGreen
                         - Rolling
                     shadow:
-                      description: What the green fleet must prove before it is promoted.
+                      description: What the greens must prove beyond the replay of recent history and the reference payments.
                       type: object
                       properties:
+                        minSeconds:
+                          description: "How long the greens must follow live blocks with matching state roots, seconds. Default: 60, or 0 if `minBlocks` or `minPayments` is set."
+                          type: integer
+                          format: int32
+                          minimum: 0
+                          maximum: 2592000
                         minBlocks:
-                          description: "Final blocks that the green fleet must execute with matching state roots before it is promoted. Default: `1000`."
+                          description: Blocks, live or replayed, that every green must have executed with matching state roots.
                           type: integer
                           format: int32
                           minimum: 1
                           maximum: 100000000
                         minPayments:
-                          description: "Payments that those blocks must contain. Promotion needs both. Default: `10000`."
+                          description: Payments that those blocks must contain. A chain with fewer is upgraded only by `swarm rollout promote --now`.
                           type: integer
                           format: int32
                           minimum: 0
@@ -3773,7 +3779,7 @@ spec:
                   type: object
                   properties:
                     logLevel:
-                      description: "Lowest level that is written to standard output. Default: `info`."
+                      description: "Lowest level that validators, gateways and archivers write to standard output. Default: `info`."
                       type: string
                       enum:
                         - trace
@@ -4885,6 +4891,10 @@ spec:
                       description: "Revision to which the rollout can go back. Unset: none."
                       type: string
                       maxLength: 80
+                    rejected:
+                      description: Revision that the spec asks for, and that was rolled back. `swarm rollout retry` tries it again.
+                      type: string
+                      maxLength: 80
                     seats:
                       description: Both identities of every seat, while a green fleet runs.
                       type: array
@@ -4954,6 +4964,13 @@ spec:
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
+                    waived:
+                      description: True if a user has ordered the promotion without waiting for `rollout.shadow`.
+                      type: boolean
+                    expectedAt:
+                      description: "When the greens will have met `rollout.shadow` at the present pace. Unset: not known, or they have."
+                      type: string
+                      format: date-time
                     paused:
                       description: "Whether a user has paused the rollout. Default: `false`."
                       type: boolean

@@ -4,6 +4,7 @@ import type { Logger } from "pino";
 import { listen } from "../lib/net/listen-host.ts";
 import { fromConfigFile, type Invocation } from "../lib/service/arguments.ts";
 import { reloadMs } from "../lib/service/config.ts";
+import { followLogLevel } from "../lib/service/log.ts";
 import { serveProbes } from "../lib/service/probes.ts";
 import { reachRoutes } from "../lib/service/reach.ts";
 import { runService, type Service } from "../lib/service/run.ts";
@@ -21,6 +22,7 @@ import { exportSpans } from "./tracing/tracing.ts";
 const graceMs = 20_000;
 
 async function run({ reload }: Invocation<GatewayConfig>, { log, signal, stopping }: Service): Promise<void> {
+  followLogLevel(log, () => reload(log).log.level);
   const spans = await exportSpans(process.env, log);
   while ((await serve(() => reload(log), log, stopping, spans)) === "outdated" && !signal.aborted)
     log.info("starting again on the new chain");
@@ -56,7 +58,7 @@ async function serve(readConfig: () => GatewayConfig, log: Logger, stopping: Pro
 
 await runService({
   configure: fromConfigFile(gatewayProgram),
-  log: () => ({ fields: { name: "gateway" } }),
+  log: ({ config }) => ({ level: config.log.level, fields: { name: "gateway" } }),
   // Under a pod's memory limit V8 would mark the whole heap once a second, for a fifth of a busy gateway's CPU.
   // With 120, a busy one passes 400 MB.
   heapGrowthPercent: 90,

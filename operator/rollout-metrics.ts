@@ -3,7 +3,7 @@ import { rollout as rolloutSchema } from "./api/spec/rollout.ts";
 import type { ValidatorSwarmStatus } from "./api/status.ts";
 import type { Metrics } from "./kube/metrics.ts";
 import { idOf, isRecord, type StoredObject } from "./kube/object-types-and-accessors.ts";
-import { minShadowEvidence } from "./plan/blue-green/green-health.ts";
+import { minShadowEvidence } from "./plan/blue-green/evidence.ts";
 import type { Report } from "./plan/observed-state-types.ts";
 
 export const rolloutMetricNames = [
@@ -51,21 +51,21 @@ export function updateRolloutMetrics(
   }
   const shadows = { matched: matchedShadow(rollout, reports), required: requiredShadow(object) };
   for (const [state, shadow] of Object.entries(shadows)) {
-    if (!shadow) continue;
-    metrics.set("operator_rollout_shadow_blocks", { swarm, state }, shadow.blocks);
-    metrics.set("operator_rollout_shadow_payments", { swarm, state }, shadow.payments);
+    const { blocks, payments } = shadow ?? {};
+    if (blocks !== undefined) metrics.set("operator_rollout_shadow_blocks", { swarm, state }, blocks);
+    if (payments !== undefined) metrics.set("operator_rollout_shadow_payments", { swarm, state }, payments);
   }
 }
 
 const isHeldHere = ({ role, identity }: ValidatorSwarmStatus["seats"][number]) =>
   role === "validator" && identity !== "";
 
-/** The status has the evidence only once it is complete, or it would change with every block. */
+/** The status is up to ten seconds behind the greens' reports, until the evidence is complete. */
 function matchedShadow(
-  { shadowedBlocks: blocks, shadowedPayments: payments, seats }: Rollout,
+  { stage, shadowedBlocks: blocks, shadowedPayments: payments, seats }: Rollout,
   reports: readonly Report[],
 ) {
-  if (blocks !== undefined && payments !== undefined) return { blocks, payments };
+  if (stage !== "Shadowing" && blocks !== undefined && payments !== undefined) return { blocks, payments };
   return minShadowEvidence(seats.map(({ green }) => ({ report: reports.find(({ identity }) => identity === green) })));
 }
 
@@ -73,5 +73,6 @@ function matchedShadow(
 function requiredShadow({ spec }: StoredObject) {
   const rollout = isRecord(spec) && isRecord(spec["rollout"]) ? spec["rollout"] : {};
   const { data } = rolloutSchema.safeParse({ shadow: rollout["shadow"] });
-  return data && { blocks: data.shadow.minBlocks, payments: data.shadow.minPayments };
+  const { minBlocks: blocks, minPayments: payments } = data?.shadow ?? {};
+  return data && { blocks, payments };
 }

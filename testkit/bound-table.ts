@@ -104,6 +104,7 @@ export const bounds: Readonly<Record<string, Bound>> = {
   "faults/wrong-root-rate": rate("while a release computes wrong roots"),
   "faults/rollout-load-settles": atMost(120_000, "scaled ms", "a load's last messages settle after a rollout"),
   "faults/rollback": atMost(60_000, "scaled ms", "a faulty release is rolled back"),
+  "faults/quiet-upgrade": atMost(300_000, "scaled ms", "a blue-green upgrade of four seats without payments"),
   "faults/killed-operator-commit-gap": rolloutGap("of a rollout whose operator keeps dying"),
   "faults/chaos-commit-gap": chaos("the commit gap"),
   "faults/chaos-settlement-gap": chaos("the settlement gap"),

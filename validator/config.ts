@@ -1,9 +1,8 @@
 import { z } from "zod";
 import { hpkePublicKeyLength } from "../lib/keys/hpke.ts";
 import type { Program } from "../lib/service/config.ts";
-import { host, path, port } from "../lib/service/config-fields.ts";
+import { host, logging, path, port } from "../lib/service/config-fields.ts";
 import { exitCodes as commonExits } from "../lib/service/exit.ts";
-import { logLevels } from "../lib/service/log.ts";
 import { parameterTable } from "../protocol/consensus/parameters.ts";
 import type { Parameters } from "../protocol/consensus/types.ts";
 import { maxMembers } from "../protocol/ledger/state/membership/seat-limits.ts";
@@ -163,15 +162,7 @@ const configSchema = z.strictObject({
     description:
       "File with a recent trust anchor (`swarm proof anchor`). A validator whose own state is more than 14 days old joins from it, and no longer believes retired keys. Default: the one that came with ProvideGenesis.",
   }),
-  log: z
-    .strictObject({
-      level: z
-        .enum(logLevels)
-        .default("info")
-        .meta({ description: "Lowest level that is written to standard output." }),
-    })
-    .prefault({})
-    .meta({ description: "Logging." }),
+  log: logging,
   unreachableAfterMs: z
     .int()
     .min(100)

@@ -14,6 +14,7 @@ import { mlDsaSigner } from "../lib/keys/ml-dsa.ts";
 import { fromConfigFile, type Invocation } from "../lib/service/arguments.ts";
 import { readNamedFile, reloadMs } from "../lib/service/config.ts";
 import { ExitError } from "../lib/service/exit.ts";
+import { followLogLevel } from "../lib/service/log.ts";
 import { serveProbes } from "../lib/service/probes.ts";
 import { runService, type Service } from "../lib/service/run.ts";
 import { followTls, type TlsPems } from "../lib/service/tls-files.ts";
@@ -363,6 +364,7 @@ async function startChain(options: StartChainOptions): Promise<ValidatorServices
     addressesOf: (id) => peers.flatMap(({ seat, addresses }) => (seat === id ? addresses : [])),
     parameters: config.parameters,
     rehearseProtocol: config.rehearseProtocol,
+    runsReference: true,
     observe,
     onFatal: runtime.crash,
     onMoved: () => process.exit(exitCodes.moved.code),
@@ -451,6 +453,7 @@ export function main({ config: adapt = (config) => config, network }: Compositio
     async run({ config, reload }, { log, stopping, crash }) {
       const closers: Closer[] = [];
       const peers = () => adapt(reload(log)).peers;
+      followLogLevel(log, () => adapt(reload(log)).log.level);
       // Not awaited: a start may replay blocks or wait for a state, and a signal must end that too.
       run(adapt(config), createLog(log), closers, { network, peers, crash }).catch(crash);
       await stopping;

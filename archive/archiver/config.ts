@@ -3,7 +3,7 @@
 import { z } from "zod";
 import { siteTrustSchema } from "../../lib/net/site-tls.ts";
 import type { Program } from "../../lib/service/config.ts";
-import { host, port, tlsFiles, url } from "../../lib/service/config-fields.ts";
+import { host, logging, port, tlsFiles, url } from "../../lib/service/config-fields.ts";
 import { followedChainOf } from "../../protocol/crypto/followed-chain.ts";
 import { maxIdentities } from "../../protocol/ledger/state/membership/seat-limits.ts";
 import { destinationSchema } from "../stores/destination.ts";
@@ -49,6 +49,7 @@ export const archiverSchema = z.strictObject({
     .optional()
     .describe("Where the private payloads of this site's institutions are fetched if its own validators lack them."),
   listen: z.strictObject({ host, port }).default({ host: "127.0.0.1", port: 0 }),
+  log: logging,
   healthPort: port.optional().describe("Plain HTTP port for probes, which answers while the process serves calls."),
   tls: tlsFiles
     .extend({ operators: subjects, gateways: subjects, readers: subjects })

@@ -1,6 +1,7 @@
 /** The archiver's process. It runs in a pod of its own, so that no validator has the credentials of a store. */
 
 import { fromConfigFile, type Invocation } from "../../lib/service/arguments.ts";
+import { followLogLevel } from "../../lib/service/log.ts";
 import { createTableMetrics } from "../../lib/service/metrics.ts";
 import { serveProbes } from "../../lib/service/probes.ts";
 import { reachRoutes } from "../../lib/service/reach.ts";
@@ -31,6 +32,7 @@ async function run(
 ): Promise<void> {
   if (command === "reindex") return reindex(config);
   if (command === "adopt") return adopt(config);
+  followLogLevel(log, () => reload(log).log.level);
   const archiver = await startArchiver(() => reload(log), createLog(log));
   const address = config.healthPort === undefined ? undefined : { host: config.listen.host, port: config.healthPort };
   const uncontacted = contactBuckets(config, signal);
@@ -44,7 +46,7 @@ async function run(
 
 await runService({
   configure: fromConfigFile(archiverProgram),
-  log: () => ({ fields: { seat: "archiver" } }),
+  log: ({ config }) => ({ level: config.log.level, fields: { seat: "archiver" } }),
   // A round's buffers count as growth. With less room, each round under load would end in a full collection.
   heapGrowthPercent: 200,
   run,

@@ -168,6 +168,8 @@ export interface ConsoleRollout {
   readonly until: number | null;
   /** Execution required of every green validator before promotion. */
   readonly wanted: { readonly blocks: number; readonly payments: number };
+  /** What the operator has last counted for every green, with the replayed history. */
+  readonly proven: { readonly blocks: number; readonly payments: number };
   readonly analysis: readonly ConsoleFinding[];
   readonly seats: readonly {
     readonly seat: string;

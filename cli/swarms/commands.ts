@@ -112,19 +112,24 @@ export function addLifecycleCommands({ command, onCluster, inCluster }: CommandB
 /** Adds the commands of `swarm rollout`. */
 export function addRolloutCommands({ command, onCluster, inCluster }: CommandBuilder): void {
   const rollouts = {
-    promote: "Promote the green fleet as soon as it has proven itself, even if promotion.auto is false.",
+    promote: "Promote the new release: at once if promotion.auto is true, else as soon as it has proven itself.",
     pause: "Pause a rollout.",
     resume: "Continue a paused rollout.",
-    rollback: "Roll back: give every seat back to the former revision.",
+    rollback: "Roll back: give every seat back to the former release.",
+    retry: "Roll out a release again that was rolled back.",
   };
   const outcomes = {
     promote: "the green fleet holds every seat, or the rollout was rolled back",
     pause: "the operator has paused the rollout",
     resume: "the green fleet holds every seat, or the rollout was rolled back",
-    rollback: "the former revision holds every seat again",
+    rollback: "every seat and gateway runs the former release again",
+    retry: "the new release holds every seat, or was rolled back again",
   };
-  for (const verb of ["promote", "pause", "resume", "rollback"] as const)
-    onCluster(command(verb, rollouts[verb]))
+  for (const verb of ["promote", "pause", "resume", "rollback", "retry"] as const) {
+    const order = onCluster(command(verb, rollouts[verb]));
+    if (verb === "promote")
+      order.option("--now", "do not wait for the time, blocks and payments of spec.rollout.shadow", false);
+    order
       .argument("<name>", "name of the swarm", parseName)
       .option("--wait", `wait until ${outcomes[verb]}, and show the stages meanwhile`, false)
       .option("--timeout <seconds>", "how long to wait", parseSeconds, 3_600)
@@ -133,6 +138,7 @@ export function addRolloutCommands({ command, onCluster, inCluster }: CommandBui
           (await import("./rollout.ts")).controlRollout(cluster, named, verb, options, output),
         ),
       );
+  }
   onCluster(command("restart", "Restart all validators of a swarm, a few at a time, so that payments continue."))
     .argument("<name>", "name of the swarm", parseName)
     .action((named: string, options: ClusterCommandOptions) =>

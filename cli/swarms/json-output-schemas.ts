@@ -1,6 +1,7 @@
 /** JSON output of the commands on swarms. That of `swarm status` is in `status-schema.ts`. */
 import { z } from "zod";
 import { explanationSchema } from "../../operator/api/plan-explanation-config-map.ts";
+import { changeClasses } from "../../operator/api/spec-change-effects.ts";
 import { amount, count, flag, text } from "../output/schema-fields.ts";
 
 const problem = z.object({
@@ -10,7 +11,7 @@ const problem = z.object({
 const change = z.object({
   field: text("Field of the spec that changes, e.g. `regions[].weight`."),
   class: z
-    .enum(["live", "rolling", "chain-governed", "immutable"])
+    .enum(changeClasses)
     .meta({ description: "How the change takes effect, as in the reference of ValidatorSwarm." }),
   reason: text("What happens, in a sentence."),
 });
@@ -64,16 +65,16 @@ export const orderResultSchema = z.object({
 export type OrderResult = Readonly<z.infer<typeof orderResultSchema>>;
 
 export const rolloutControlResultSchema = orderResultSchema.extend({
-  order: z.enum(["promote", "pause", "resume", "rollback"]).meta({ description: "The order." }),
+  order: z.enum(["promote", "pause", "resume", "rollback", "retry"]).meta({ description: "The order." }),
   subject: text("Revision that the order is about."),
-  outcome: z.enum(["requested", "promoted", "paused", "rolled-back", "timeout", "gone"]).meta({
+  outcome: z.enum(["requested", "promoted", "paused", "rolled-back", "superseded", "timeout", "gone"]).meta({
     description:
-      "`requested`: without --wait. `promoted`: green identities hold every seat. `paused`: the rollout is paused. `rolled-back`: blue identities hold every seat again. `timeout`: not done yet. `gone`: the swarm was deleted.",
+      "`requested`: without --wait. `promoted`: the new release holds every seat. `paused`: the rollout is paused. `rolled-back`: every seat and gateway runs the former release again. `superseded`: the swarm has gone on to a third release. `timeout`: not done yet. `gone`: the swarm was deleted.",
   }),
   seconds: amount("How long it took, s; 0 without --wait."),
   message: text("Reason for a rollback, or the stage at the timeout; may be empty."),
 });
-/** JSON output of `swarm rollout promote`, `pause`, `resume` and `rollback`. */
+/** JSON output of `swarm rollout promote`, `pause`, `resume`, `rollback` and `retry`. */
 export type RolloutControlResult = Readonly<z.infer<typeof rolloutControlResultSchema>>;
 
 export const explainResultSchema = z.object({

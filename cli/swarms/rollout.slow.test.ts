@@ -39,6 +39,8 @@ const swarmWith = (rollout: JsonObject, annotations: Readonly<Record<string, str
   status: { rollout },
 });
 
+const reportOf = (rollout: JsonObject) => buildSwarmReport(swarmWith(rollout), [], new Map()).rollout!;
+
 test("a command names its revision, and repeating it writes a new order", async () => {
   requireManualPromotion();
   setRollout(rolloutStatus("AwaitingPromotion"));
@@ -52,18 +54,32 @@ test("a command names its revision, and repeating it writes a new order", async 
   expect(orders.size).toBe(4);
 });
 
+test("promote waives the shadow where no approval is asked for, and elsewhere only with --now", async () => {
+  setRollout(rolloutStatus("Shadowing"));
+  const wordOf = async (...flags: readonly string[]) => {
+    expect((await cluster.run(["rollout", "promote", "quickstart", ...flags])).code).toBe(0);
+    return lastOrder().split(" ")[0];
+  };
+  expect(await wordOf()).toBe("promote-now");
+  requireManualPromotion();
+  expect([await wordOf(), await wordOf("--now")]).toEqual(["promote", "promote-now"]);
+});
+
+test("retry names the release that was rolled back, not the one that runs", async () => {
+  setRollout({ stage: "Idle", revision: former, rejected: revision, updatedSeats: 4, updatedPower: 4 });
+  expect((await cluster.run(["rollout", "retry", "quickstart"])).code).toBe(0);
+  expect(lastOrder()).toMatch(`retry ${revision} `);
+});
+
 describe("a command that would change nothing is refused", () => {
   const back = { message: "It computed another state." };
   const idle = { stage: "Idle", updatedSeats: 4, updatedPower: 4 };
   test.each<[string, string, JsonObject, string | undefined, string?]>([
     ["promote", "nothing", idle, "there is nothing to promote."],
     ["rollback", "what has gone back", { ...idle, ...back }, "was rolled back: It computed another state."],
-    [
-      "promote",
-      "an automatic rollout",
-      rolloutStatus("Shadowing"),
-      "is promoted automatically once it has proven itself",
-    ],
+    ["promote", "an automatic rollout", rolloutStatus("Shadowing"), undefined],
+    ["retry", "nothing", idle, "asks for no release that was rolled back."],
+    ["retry", "what has gone back", { ...idle, ...back, rejected: revision }, undefined],
     [
       "promote",
       "what is paused",
@@ -151,15 +167,31 @@ describe("--wait", () => {
   test.each<[string, JsonObject, string | undefined]>([
     ["rollback", rolloutStatus("Promoted", 4), undefined],
     ["rollback", idle({ revision: former }), "rolled-back"],
+    ["rollback", idle({ revision: former, waitingReason: "FormerReleaseStarting" }), undefined],
     ["rollback", idle({ revision }), "promoted"],
+    ["rollback", idle({ revision: "next" }), "superseded"],
+    ["rollback", rolloutStatus("Starting", 0, { revision: "next", previous: revision }), "promoted"],
     ["pause", rolloutStatus("Promoting", 1), undefined],
     ["pause", rolloutStatus("Promoting", 1, { paused: true }), "paused"],
     ["resume", rolloutStatus("Starting", 0, { revision: "next", previous: revision }), "promoted"],
     ["resume", rolloutStatus("Starting", 0, { revision: "next" }), "rolled-back"],
   ])("%s in %o: %s", (command, status, outcome) => {
-    const { rollout } = buildSwarmReport(swarmWith(status), [], new Map());
-    if (!rollout) throw new Error("the status was not read");
-    expect(outcomeOf(command as Parameters<typeof outcomeOf>[0], revision, rollout)).toBe(outcome);
+    const verb = command as Parameters<typeof outcomeOf>[0];
+    expect(outcomeOf(verb, reportOf(rolloutStatus("Promoting", 1)), reportOf(status))).toBe(outcome);
+  });
+
+  test("a retry is not judged by the failure before it", () => {
+    const failure = (since: string) => reportOf(idle({ revision: former, rejected: revision, since }));
+    const before = failure("2026-01-01T00:00:00Z");
+    const states = [before, reportOf(idle({ revision: former })), reportOf(rolloutStatus("Promoted", 4))];
+    const outcomes = [...states, failure("2026-01-01T00:10:00Z")].map((now) => outcomeOf("retry", before, now));
+    expect(outcomes).toEqual([undefined, undefined, "promoted", "rolled-back"]);
+  });
+
+  test("a rollback that came too late fails, and says how to go back", async () => {
+    setRollout(rolloutStatus("Promoted", 4));
+    const { code, err } = await runThroughRollouts(["rollback", "quickstart"], [idle({ revision })]);
+    expect([code, err]).toEqual([1, expect.stringContaining("The former release does not run")]);
   });
 
   test("times out, with what the rollout waits for", async () => {

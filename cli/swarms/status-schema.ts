@@ -41,6 +41,7 @@ export const statusParts = {
     ...fieldsOf(sourceRollout, { stage: true }),
     revision: text("Revision that is being rolled out, or the current one.").default(""),
     previous: text("Revision to which the rollout can go back; empty: none.").default(""),
+    rejected: text("Revision that the spec asks for, and that was rolled back; empty: none.").default(""),
     ...fieldsOf(sourceRollout, {
       fromRelease: true,
       toRelease: true,
@@ -50,13 +51,15 @@ export const statusParts = {
       shadowedBlocks: true,
       shadowedPayments: true,
       excludedDefectsPerMillion: true,
+      expectedAt: true,
       waitingFor: true,
+      waitingReason: true,
     }),
     analysis: z
       .array(finding)
       .default([])
       .describe("Comparison of the changed seats with the others, since the last step."),
-    ...fieldsOf(sourceRollout, { message: true, until: true }),
+    ...fieldsOf(sourceRollout, { message: true, since: true, until: true }),
     seats: z.array(pair).readonly().default([]),
   }),
   canary: z.object({

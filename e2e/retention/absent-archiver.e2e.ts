@@ -3,6 +3,7 @@ import { readdirSync } from "node:fs";
 import { expect, onTestFinished } from "vitest";
 import { findTrailFolders } from "../../cli/audit/trail-folders.ts";
 import { startLoad } from "../../cli/live/load/load-generator.ts";
+import { buildReleaseImage, nextRelease } from "../../testkit/releases/builds.ts";
 import { scenario } from "../../testkit/scenario.ts";
 import { commandLine } from "../../testkit/swarm/command-line.ts";
 import { frankfurt, stockholm } from "../../testkit/swarm/manifests.ts";
@@ -14,6 +15,7 @@ const rollout = { strategy: "BlueGreen", shadow: { minBlocks: 5, minPayments: 10
 
 scenario("a rollout while the archiver is away", async () => {
   await using swarm = await startSwarm("quickstart", { rollout });
+  const { image } = await buildReleaseImage(nextRelease, swarm.directory, ["validator", "gateway"]);
   const blues = () => readdirSync(swarm.view.layout.volumes).filter((name) => name.endsWith("-g1"));
   const archiveIsCurrent = () =>
     swarm.waitForStatus("the archive is current", ({ archive }) => archive?.state === "Current", 90_000);
@@ -24,7 +26,7 @@ scenario("a rollout while the archiver is away", async () => {
   await payment.expectSettledOnce();
   const load = await startLoad(swarm, 200, 200);
   onTestFinished(load.stop);
-  await swarm.patchSpec({ monitoring: { logLevel: "warn" } });
+  await swarm.patchSpec({ image });
   await swarm.waitForStatus(
     "the blues wait for the archive",
     (status) => findCondition(status, "Reconciling")?.reason === "AwaitingArchive",

@@ -4,7 +4,7 @@ import { z } from "zod";
 import { checkRoomForShards } from "../../client/shard-room.ts";
 import { validatorListFields } from "../../client/validator-pool.ts";
 import { type Program, parseConfig } from "../../lib/service/config.ts";
-import { host, path, port, tlsFiles, url } from "../../lib/service/config-fields.ts";
+import { host, logging, path, port, tlsFiles, url } from "../../lib/service/config-fields.ts";
 import { bankSettings } from "../../protocol/bank-settings.ts";
 import { shardNameSchema } from "../../protocol/ledger/state/links/peer.ts";
 import { maxLinks } from "../../protocol/ledger/state/links/state.ts";
@@ -159,6 +159,7 @@ const schema = z.strictObject({
     .describe(
       "Kubernetes Lease that elects the webhooks' sender and holds their cursors; without it this gateway sends all.",
     ),
+  log: logging,
   metrics: z
     .strictObject({ host: host.default("127.0.0.1"), port })
     .optional()

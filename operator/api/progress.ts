@@ -79,3 +79,6 @@ export const defaultStatus = {
     (condition) => ({ ...condition, observedGeneration: 0, lastTransitionTime: "1970-01-01T00:00:00Z" }),
   ),
 };
+
+/** `rollout.waitingReason` after a rollback, until every seat and gateway runs the former release. */
+export const formerReleaseStarting = "FormerReleaseStarting";

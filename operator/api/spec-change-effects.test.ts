@@ -61,10 +61,10 @@ describe("a change", () => {
         "spec.consensus.minTimeout": 200,
       }),
     ).toEqual([
-      "image: rolling",
+      "image: rollout",
       "replicas: chain-governed",
       "regions[].weight: chain-governed",
-      "consensus.minTimeout: rolling",
+      "consensus.minTimeout: restart",
       "consensus.advanced.maxBlockBatches: chain-governed",
       "paused: live",
     ]);
@@ -77,8 +77,9 @@ describe("a change", () => {
     ]);
     const canary = { "spec.canary": { seats: 1 } };
     expect(changed(canary)).toEqual([
-      "canary.seats: rolling",
-      "canary.overrides: rolling",
+      "canary.seats: restart",
+      "canary.overrides.tracingPercent: restart",
+      "canary.overrides.logLevel: live",
       "canary.durationSeconds: live",
       "canary.analysis: live",
       "canary.description: live",

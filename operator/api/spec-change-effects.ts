@@ -10,10 +10,12 @@ import { fieldOfParameter } from "./spec/consensus.ts";
 import type { ValidatorSwarmSpec } from "./spec/spec.ts";
 
 /**
- * Effect of a change. `live`: no pod restarts. `rolling`: pods are replaced, one at a time or by a green fleet.
- * `chain-governed`: a governance transaction, effective with an epoch. `immutable`: refused.
+ * Effect of a change. `live`: no validator restarts. `restart`: validators restart on their own volumes, one at a time
+ * within the disruption budget, whatever `rollout.strategy` says. `rollout`: a new release is rolled out by that
+ * strategy. `chain-governed`: a governance transaction, effective with an epoch. `immutable`: refused.
  */
-export type ChangeClass = "live" | "rolling" | "chain-governed" | "immutable";
+export const changeClasses = ["live", "restart", "rollout", "chain-governed", "immutable"] as const;
+export type ChangeClass = (typeof changeClasses)[number];
 
 /** A field that differs between two specs. */
 export interface Change {
@@ -26,8 +28,9 @@ export interface Change {
 
 type Row = readonly [field: string, takes: ChangeClass, reason: string];
 
-const atStart = "Validators read it only when they start.";
-const nextPods = "Only new pods get it; running pods do not change.";
+const atStart = "Validators read it only when they start, so they restart one at a time.";
+const ofPod = "A running pod cannot get it, so validators restart one at a time.";
+const nextPods = "It counts whenever a pod is scheduled or its image is pulled. Running pods stay where they are.";
 const metadata = "Running pods get it too.";
 const resized = "Running pods are resized if the cluster and the node support it; others restart one at a time.";
 const membership = "The validator set changes on chain, at most F power at a time.";
@@ -36,7 +39,7 @@ const restored = "Validators that still wait for their first state get it from t
 const operatorOnly = "Only the operator uses it; no validator restarts.";
 
 const rows: readonly Row[] = [
-  ["image", "rolling", "Every pod is replaced, to run the new image."],
+  ["image", "rollout", "The new release is rolled out as `rollout.strategy` says."],
   ["protocolVersion", "chain-governed", "Governance activates the new rules at a chosen height."],
   ["faultModel", "immutable", "The quorum of every signed block depends on it."],
   ["replicas", "chain-governed", membership],
@@ -50,7 +53,7 @@ const rows: readonly Row[] = [
   ["placement.surviveRegionLoss", "live", "The operator only checks the layout against it; no seat moves."],
   ["placement.topologyKey", "live", nextPods],
   ["genesis", "immutable", "The chain has started from it."],
-  ["links", "rolling", "Only `hub` can change, for a hub that was restored under another name."],
+  ["links", "restart", "Only `hub` can change, for a hub that was restored under another name."],
   ["authority.keySecretName", "live", "The operator signs with it from its next transaction on."],
   ["site", "live", "The operator publishes the site's addresses and authority on chain; no validator restarts."],
   ...parameterTable.map(
@@ -59,29 +62,36 @@ const rows: readonly Row[] = [
         ? [fieldOfParameter(name), "chain-governed", "It is chain state, equal on all members."]
         : [
             fieldOfParameter(name),
-            "rolling",
+            "restart",
             "Each validator reads it from its configuration; validators may differ during the change.",
           ],
   ),
-  ["consensus.advanced.gossip", "rolling", atStart],
+  ["consensus.advanced.gossip", "restart", atStart],
   ["consensus.coverage.requiredRegions", "chain-governed", "What settlement waits for is chain state."],
   ["rollout", "live", operatorOnly],
-  ["canary.seats", "rolling", "The pods of canary seats are replaced."],
-  ["canary.overrides", "rolling", "The pods of canary seats are replaced."],
+  ["canary.seats", "restart", "The pods of canary seats are replaced."],
+  ...["image", "timeoutPolicy", "minTimeout", "tracingPercent"].map(
+    (name): Row => [`canary.overrides.${name}`, "restart", "The pods of canary seats are replaced."],
+  ),
+  ["canary.overrides.logLevel", "live", "The canary seats change their level while they run."],
   ["canary.durationSeconds", "live", operatorOnly],
   ["canary.analysis", "live", operatorOnly],
   ["canary.description", "live", operatorOnly],
-  ["outgoing", "rolling", atStart],
+  ["outgoing", "restart", atStart],
   ["objectStores", "live", "Archivers that use a changed store restart, and the next checkpoint uses it."],
   ["checkpoints", "live", "It applies from the next checkpoint on."],
   ["archive", "live", "Archivers are Deployments of their own; no validator restarts."],
   ["restoreFrom.checkpoint", "live", restored],
   ["restoreFrom.objectStore", "live", restored],
   ["restoreFrom.manifest", "live", restored],
-  ["capacity.paymentsPerDay", "rolling", atStart],
+  ["capacity.paymentsPerDay", "restart", atStart],
   ["capacity.duplicateWindowDays", "live", resized],
   ["storage.size", "live", "Volumes grow in place. A size that was not reached can be withdrawn."],
-  ["storage.storageClassName", "live", "Seats move one at a time, each to a new identity."],
+  [
+    "storage.storageClassName",
+    "live",
+    "Seats move one at a time to new volumes, and the old ones are deleted. This waits for the end of a rollback window.",
+  ],
   ["storage.retainPolicy", "live", operatorOnly],
   ["storage.wrappingKeySecretName", "immutable", "The volumes need its key. Rotate the key inside the Secret."],
   ["inheritedMetadata", "live", "Existing objects get it too; pods other than the validators' are replaced."],
@@ -91,14 +101,14 @@ const rows: readonly Row[] = [
   ["podTemplate.tolerations", "live", nextPods],
   ["podTemplate.labels", "live", metadata],
   ["podTemplate.annotations", "live", metadata],
-  ["podTemplate.env", "rolling", atStart],
-  ["podTemplate.serviceAccountName", "live", nextPods],
-  ["podTemplate.priorityClassName", "live", nextPods],
-  ["podTemplate.terminationGracePeriodSeconds", "live", nextPods],
+  ["podTemplate.env", "restart", atStart],
+  ["podTemplate.serviceAccountName", "restart", ofPod],
+  ["podTemplate.priorityClassName", "restart", ofPod],
+  ["podTemplate.terminationGracePeriodSeconds", "restart", ofPod],
   ["podTemplate.imagePullPolicy", "live", nextPods],
   ["podTemplate.topologySpreadConstraints", "live", nextPods],
-  ["podTemplate.volumes", "live", nextPods],
-  ["podTemplate.sidecars", "live", nextPods],
+  ["podTemplate.volumes", "restart", ofPod],
+  ["podTemplate.sidecars", "restart", ofPod],
   ["imagePullSecrets", "live", nextPods],
   ["exposure.type", "live", ownObject],
   ["exposure.annotations", "live", ownObject],
@@ -110,16 +120,16 @@ const rows: readonly Row[] = [
   ["gateway", "live", "Gateways are a Deployment of their own; no validator restarts."],
   ["autoscaling", "live", operatorOnly],
   ["disruption", "live", operatorOnly],
-  ["monitoring.logLevel", "rolling", atStart],
+  ["monitoring.logLevel", "live", "Validators, gateways and archivers change their level while they run."],
   ["monitoring.prometheus", "live", operatorOnly],
-  ["monitoring.tracing", "rolling", atStart],
-  ["audit", "rolling", atStart],
-  ["tls.keyExchange", "rolling", atStart],
+  ["monitoring.tracing", "restart", atStart],
+  ["audit", "restart", atStart],
+  ["tls.keyExchange", "restart", atStart],
   ["tls.issuerRef", "live", "Validators and gateways load the new certificate while they run."],
   ["tls.selfManaged", "live", "Validators and gateways load the new certificate while they run."],
-  ["security.runAsUser", "rolling", atStart],
-  ["security.readers", "rolling", atStart],
-  ["security.fsGroup", "rolling", atStart],
+  ["security.runAsUser", "restart", atStart],
+  ["security.readers", "restart", atStart],
+  ["security.fsGroup", "restart", atStart],
   ["security.networkPolicy", "live", ownObject],
   ["paused", "live", operatorOnly],
   ["trialKeys", "live", "Keys that exist are kept, and a chain that has started gets no new ones."],

@@ -177,6 +177,9 @@ const rollout = z.strictObject({
   fromRelease: anyText(128).optional().meta({ description: "Release that the rollout replaces. Unset when idle." }),
   toRelease: anyText(128).optional().meta({ description: "Release that the rollout brings. Unset when idle." }),
   previous: anyText(80).optional().meta({ description: "Revision to which the rollout can go back. Unset: none." }),
+  rejected: anyText(80).optional().meta({
+    description: "Revision that the spec asks for, and that was rolled back. `swarm rollout retry` tries it again.",
+  }),
   seats: entries(
     z.strictObject({
       seat: name().meta({ description: "Seat." }),
@@ -199,6 +202,13 @@ const rollout = z.strictObject({
   excludedDefectsPerMillion: count()
     .optional()
     .meta({ description: "Rate of defective payments that these results exclude with 95 % confidence, per million." }),
+  waived: z
+    .boolean()
+    .optional()
+    .meta({ description: "True if a user has ordered the promotion without waiting for `rollout.shadow`." }),
+  expectedAt: time().optional().meta({
+    description: "When the greens will have met `rollout.shadow` at the present pace. Unset: not known, or they have.",
+  }),
   paused: z.boolean().default(false).meta({ description: "Whether a user has paused the rollout." }),
   waitingFor: anyText(1_024).default("").meta({ description: "What the rollout waits for; empty: nothing." }),
   waitingReason: anyText(80).optional().meta({ description: "The same in one word, such as SettlementSuffers." }),
@@ -278,6 +288,12 @@ const failure = {
   moved: count().meta({ description: "Seats that green identities held at that time." }),
 };
 
+const shadowSample = z.strictObject({
+  blocks: count().meta({ description: "Blocks." }),
+  payments: count().meta({ description: "Payments in them." }),
+  at: time().meta({ description: "When they were counted." }),
+});
+
 const greenRollout = z.strictObject({
   from: anyText(80).meta({ description: "Revision of the blue fleet." }),
   to: anyText(80).meta({ description: "Revision of the green fleet." }),
@@ -324,13 +340,9 @@ const greenRollout = z.strictObject({
   ).meta({ description: "Green identities that are not healthy." }),
   approved: z.boolean().meta({ description: "Whether the promotion may begin." }),
   before: anyText(80).meta({ description: "Last rollout command issued with `swarm` before the rollout began." }),
-  evidence: z
-    .strictObject({
-      blocks: count().meta({ description: "Blocks." }),
-      payments: count().meta({ description: "Payments in them." }),
-    })
-    .optional()
-    .meta({ description: "What every green identity had proven before promotion." }),
+  evidence: shadowSample.optional().meta({ description: "What every green had proven when that was last noted." }),
+  firstEvidence: shadowSample.optional().meta({ description: "The same when they had replayed the history." }),
+  waived: z.boolean().optional().meta({ description: "Whether a user has waived the rest of `rollout.shadow`." }),
   step: z
     .strictObject({
       moved: z.array(name()).max(maxIdentities).meta({ description: "Seats that green identities hold." }),
@@ -345,6 +357,7 @@ const greenRollout = z.strictObject({
 
 const failedRollout = z.strictObject({
   revision: anyText(80).meta({ description: "Revision that is not tried again." }),
+  before: anyText(80).meta({ description: "Last rollout command at that time. A later `retry` counts." }),
   endedAt: time().meta({ description: "When blue identities held every seat again." }),
   ...failure,
 });

@@ -4,12 +4,12 @@
  */
 import { podResources } from "../api/capacity.ts";
 import type { PodTemplate } from "../api/spec/pod-template.ts";
-import { pods } from "../kube/kinds.ts";
+import { configMaps, pods } from "../kube/kinds.ts";
 import { arrayAt, idOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { WriteResult } from "../kube/writer.ts";
 import { mainContainer } from "../objects/containers.ts";
 import { userMetadataPatch } from "../objects/metadata.ts";
-import { identityOf, refusedResources, resourcesAnnotation } from "../objects/names.ts";
+import { configAnnotation, identityOf, refusedResources, resourcesAnnotation } from "../objects/names.ts";
 import { resourcesOf } from "../plan/rollout/revision.ts";
 import { type EnsureResult, ensured } from "./ensure-result.ts";
 import { type ConfigurationContext, ensureConfiguration } from "./validator-config.ts";
@@ -34,7 +34,7 @@ export async function updateRunningPods(context: ConfigurationContext): Promise<
 
 /** Updates one pod; undefined when nothing has to change. */
 async function updatePod(
-  { swarm, spec, writer }: ConfigurationContext,
+  { swarm, spec, objects, writer }: ConfigurationContext,
   pod: StoredObject,
 ): Promise<WriteResult | undefined> {
   const { annotations = {} } = pod.metadata;
@@ -47,8 +47,11 @@ async function updatePod(
     has = resized.kind === "applied" || resized.kind === "unchanged" ? wanted : refusedResources(wanted);
   }
   const patch = userMetadataPatch(swarm, pod, spec.podTemplate);
-  if (!patch && has === annotations[resourcesAnnotation]) return undefined;
-  const metadata = { ...patch, annotations: { ...patch?.annotations, [resourcesAnnotation]: has } };
+  // A kubelet updates a changed ConfigMap in a pod up to two minutes late, but at once when the pod itself changes.
+  const config = objects.get(configMaps, idOf(pod))?.metadata.annotations?.[configAnnotation];
+  const own = { [resourcesAnnotation]: has, ...(config !== undefined && { [configAnnotation]: config }) };
+  if (!patch && Object.entries(own).every(([name, value]) => annotations[name] === value)) return undefined;
+  const metadata = { ...patch, annotations: { ...patch?.annotations, ...own } };
   return writer.merge(pods, pod, { metadata });
 }
 

@@ -110,7 +110,7 @@ export async function performAction(action: Action, context: PerformContext): Pr
       if (config.kind === "refused") return config;
       const configured = await write(configMaps, applyCached(context, configMaps, config.object));
       if (configured.kind !== "done") return configured;
-      const input = { swarm, spec: config.spec, identity, revision, place, restart };
+      const input = { swarm, spec: config.spec, identity, revision, place, restart, liveSettings: config.digest };
       return create(pods, podObject(input, platform));
     }
     case "delete-pod":

@@ -5,6 +5,7 @@ import { configMaps } from "../kube/kinds.ts";
 import { pathOfMap, putConfigMap } from "../kube/testing/fixture.ts";
 import { readRevision } from "../objects/state-config-maps.ts";
 import { revisionOf } from "../plan/rollout/revision.ts";
+import { releaseIdOf } from "../plan/rollout/revision-name.ts";
 import { pruneRevisions, recordRevision } from "./revisions.ts";
 import { createSwarmFixture } from "./testing/swarm-fixture.ts";
 
@@ -14,6 +15,7 @@ afterAll(() => fixture[Symbol.asyncDispose]());
 
 const context = (image: string) => ({ ...shared, spec: { ...spec, image } });
 const revision = (image: string) => revisionOf({ ...spec, image });
+const release = (image: string) => releaseIdOf(revision(image));
 const recorded = () => all().flatMap((each) => (readRevision(each) ? [each.metadata.name] : []));
 const names = (...images: readonly string[]) => images.map((image) => `quickstart-revision-${revision(image)}`).sort();
 
@@ -21,14 +23,14 @@ test("every revision that the planner names stays on record, however often the s
   putConfigMap(fixture, "quickstart-genesis", {}, namespace);
   for (const image of ["one", "two", "three"])
     expect(await recordRevision(context(image))).toEqual({ kind: "ensured" });
-  const rollout = { from: revision("one"), to: revision("two") };
-  const under = { revision: revision("one"), rollout };
+  const rollout = { from: release("one"), to: release("two") };
+  const under = { revision: release("one"), rollout };
   await pruneRevisions(context("three"), [under, under]);
   expect(recorded().sort()).toEqual(names("one", "two", "three"));
   // The current plan was made while the older state still had the rollout.
-  await pruneRevisions(context("three"), [under, { revision: revision("one") }]);
+  await pruneRevisions(context("three"), [under, { revision: release("one") }]);
   expect(recorded().sort()).toEqual(names("one", "two", "three"));
-  await pruneRevisions(context("three"), [{ revision: revision("one") }, undefined]);
+  await pruneRevisions(context("three"), [{ revision: release("one") }, undefined]);
   expect(recorded().sort()).toEqual(names("one", "three"));
   expect(objects.get(configMaps, `${namespace}/quickstart-genesis`)).toBeDefined();
 });

@@ -7,7 +7,8 @@ import { configMaps, deployments, pods, statefulSets } from "../kube/kinds.ts";
 import { idOf, objectId } from "../kube/object-types-and-accessors.ts";
 import { genesisName, imageAnnotation, revisionAnnotation, revisionName } from "../objects/names.ts";
 import { readRevision, retainedImage, revisionObject } from "../objects/state-config-maps.ts";
-import { revisionAliases, revisionOf, specOfRevision } from "../plan/rollout/revision.ts";
+import { revisionAliases, revisionOf, revisionOfRecord, specOfRevision } from "../plan/rollout/revision.ts";
+import { releaseIdOf, settingsIdOf } from "../plan/rollout/revision-name.ts";
 import type { ApplyContext } from "./context.ts";
 import { type EnsureResult, ensured } from "./ensure-result.ts";
 import { ensureOwned } from "./owned-objects.ts";
@@ -41,29 +42,28 @@ interface ResolvedRevision {
   readonly spec: ValidatorSwarmSpec;
 }
 
+const recordsOf = ({ swarm, objects }: ApplyContext): readonly string[] =>
+  objects.childrenOf(configMaps, idOf(swarm)).flatMap((each) => readRevision(each) ?? []);
+
 /** The name that this operator gives to a revision, which a former one may have named otherwise. */
-export function presentNameOf({ swarm, spec, objects }: ApplyContext, revision: string): string {
-  const records = objects.childrenOf(configMaps, idOf(swarm)).flatMap((each) => readRevision(each) ?? []);
-  return revisionAliases(spec, records).get(revision) ?? revision;
-}
+export const presentNameOf = (context: ApplyContext, revision: string): string =>
+  revisionAliases(context.spec, recordsOf(context))(revision);
 
 /** The spec that pods of a revision are made from, or a refusal when no record has it any more. */
 export function resolveRevision(
-  { swarm, spec, objects }: ApplyContext,
+  context: ApplyContext,
   revision: string,
 ): ResolvedRevision | Extract<EnsureResult, { kind: "refused" }> {
-  const { name, namespace } = swarm.metadata;
-  const record = revisionName(name, revision);
-  const kept = objects.get(configMaps, objectId(namespace, record));
-  const own = specOfRevision(spec, revision, readRevision(kept));
+  const own = specOfRevision(context.spec, revision, recordsOf(context));
   if (own) return { kind: "resolved", revision, spec: own };
+  const record = revisionName(context.swarm.metadata.name, revision);
   const message = `ConfigMap ${record}, from which its pod is made, is missing or was changed. Restore it, or set the spec back to its former values.`;
   return { kind: "refused", message };
 }
 
 /**
- * Removes the records that neither the spec, a pod nor any of these states of the planner names. They include the older
- * one that the current plan was made from.
+ * Keeps one record for each release and each set of settings that the spec, a pod or any of these states of the planner
+ * names, and removes the others. The states include the older one that the current plan was made from.
  */
 export async function pruneRevisions(
   context: ApplyContext,
@@ -73,21 +73,28 @@ export async function pruneRevisions(
   const id = idOf(swarm);
   const workloads = [pods, deployments, statefulSets].flatMap((kind) => objects.childrenOf(kind, id));
   const running = workloads.flatMap(({ metadata }) => metadata.annotations?.[revisionAnnotation] ?? []);
-  const named = [revisionOf(spec), ...running, ...states.flatMap((state) => revisionsIn(state))];
-  const wanted = new Set(named.map((revision) => revisionName(swarm.metadata.name, revision)));
-  for (const record of objects.childrenOf(configMaps, id)) {
-    if (readRevision(record) === undefined || wanted.has(record.metadata.name)) continue;
-    const removed = await removeObject(context, configMaps, record);
+  const current = revisionOf(spec);
+  const wanted = new Set([...running.flatMap(partsOf), ...states.flatMap((state) => releasesIn(state))]).difference(
+    new Set(partsOf(current)),
+  );
+  const byName = objects.childrenOf(configMaps, id).toSorted((a, b) => a.metadata.name.localeCompare(b.metadata.name));
+  for (const record of byName) {
+    const text = readRevision(record);
+    if (text === undefined || revisionOfRecord(text) === current) continue;
+    const needed = partsOf(revisionOfRecord(text)).filter((part) => wanted.delete(part));
+    const removed = needed.length > 0 ? ensured : await removeObject(context, configMaps, record);
     if (removed.kind !== "ensured") return removed;
   }
   return ensured;
 }
+
+const partsOf = (revision: string) => [releaseIdOf(revision), settingsIdOf(revision)];
 
 interface RevisionsInUse {
   readonly revision?: string | undefined;
   readonly rollout?: { readonly from: string; readonly to: string } | undefined;
 }
 
-function revisionsIn({ revision, rollout }: RevisionsInUse = {}): readonly string[] {
+function releasesIn({ revision, rollout }: RevisionsInUse = {}): readonly string[] {
   return [revision, rollout?.from, rollout?.to].flatMap((each) => each ?? []);
 }

@@ -245,6 +245,7 @@ function configOf(input: ArchiverInput, instance: Instance, platform: Platform) 
     otherSites: otherSitesOf(input),
     // A verifier accepts only those gaps that the validator has recorded for its own volume.
     ...(auditGigabytes && { trailBytes: 1e9 * Math.max(auditGigabytes, (spec.audit?.gigabytes ?? 2) + 1) }),
+    log: { level: spec.monitoring.logLevel },
     intervalSeconds,
     retentionDays,
     personalData,

@@ -212,6 +212,7 @@ function configOf(input: GatewayInput, { ports, component, netting }: Role, plat
     ...(component === "netting-writer" && { dataDir: relativePath("data") }),
     netting,
     metrics: { host: platform.bindAddress, port: ports.metrics },
+    log: { level: spec.monitoring.logLevel },
     allowInsecureInstitutionHeader: platform.trustsCallers,
     zones: gatewayZones(input.serving.spec),
     ...(sends && { webhookLease: { namespace, name: webhooksName(name), kubeconfig: platform.kubeconfig } }),

@@ -90,7 +90,7 @@ export const isReservedKey = (key: string): boolean =>
 
 /** On a swarm: the last rollout command, `<verb> <revision> <time>`. */
 export const rolloutAnnotation = qualified("rollout");
-const rolloutVerbs: readonly RolloutCommand["word"][] = ["promote", "pause", "resume", "rollback"];
+const rolloutVerbs = ["promote", "promote-now", "pause", "resume", "rollback", "retry"] as const;
 /** Maximum length of a timestamp that the planner stores in the status. */
 const maxTimestampLength = 40;
 

@@ -18,6 +18,7 @@ import { mainContainer, mainContainerStatus } from "./containers.ts";
 import { livenessProbe } from "./liveness-probe.ts";
 import { claimMount, configMount, mountPath, secretMount, wrappingKeyMount } from "./mounts.ts";
 import {
+  configAnnotation,
   identityFinalizer,
   identityLabel,
   identityLabels,
@@ -56,6 +57,8 @@ export interface PodInput {
   readonly place: PodLocation;
   /** The last requested restart at the time of its creation. */
   readonly restart?: string | undefined;
+  /** `liveSettingsDigest` of its configuration. */
+  readonly liveSettings?: string;
 }
 
 /**
@@ -63,7 +66,7 @@ export interface PodInput {
  * configuration file.
  */
 export function podObject(
-  { swarm, spec, identity, revision, place, restart }: PodInput,
+  { swarm, spec, identity, revision, place, restart, liveSettings }: PodInput,
   platform: Platform,
 ): KubeObject {
   const { name } = swarm.metadata;
@@ -75,6 +78,7 @@ export function podObject(
     labels: { ...identityLabels(name, identity), [identityLabel]: identity.name, [regionLabel]: place.region },
     annotations: {
       ...(restart === undefined ? {} : { [restartAnnotation]: restart }),
+      ...(liveSettings !== undefined && { [configAnnotation]: liveSettings }),
       [revisionAnnotation]: revision,
       [placingAnnotation]: placingsOf(spec)[place.region] ?? "",
       [resourcesAnnotation]: resourcesOf(spec),

@@ -16,7 +16,8 @@ import { policyOf } from "../checkpoints/observe.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
 import { desiredOf } from "../plan/api-conversion.ts";
 import type { MemberChange } from "../plan/governance-transaction-types.ts";
-import { specOfRevision } from "../plan/rollout/revision.ts";
+import { revisionOf, specOfRevision } from "../plan/rollout/revision.ts";
+import { releaseIdOf } from "../plan/rollout/revision-name.ts";
 import { foundAlone } from "../sites/found.ts";
 import { archiverObjects } from "./archiver.ts";
 import { runObjects } from "./checkpoint-job-pod.ts";
@@ -32,6 +33,7 @@ import { volumeObject } from "./volume.ts";
 const elsewhere: Readonly<Record<string, string>> = {
   "genesis.institutions[].name": "For people.",
   "canary.description": "For people.",
+  "canary.overrides.logLevel": "e2e/faults/rollouts/canary.e2e.ts",
   autoscaling: "operator/api/testing/invalid-field-combinations.ts: it bounds `replicas`.",
   "capacity.duplicateWindowDays": "operator/plan/capacity-status.test.ts: it changes only defaults.",
   "authority.keySecretName": "e2e/kubernetes/api/swarm-lifecycle-scenarios.ts",
@@ -74,7 +76,7 @@ const spec: ValidatorSwarmSpec = {
 function effects(of: ValidatorSwarmSpec): string {
   const { podRevision: _, canary, ...desired } = desiredOf("quickstart", of);
   const place = { region: region?.name ?? "", zone: "a", node: undefined };
-  const pods = [of, specOfRevision(of, canary?.revision ?? "", undefined) ?? of].flatMap((each) => [
+  const pods = [of, specOfRevision(of, canary?.revision ?? "", []) ?? of].flatMap((each) => [
     podObject({ swarm, spec: each, identity, revision: "", place }, platform),
     configObject({ swarm, spec: each, identity, region: place.region, others: [], genesis: undefined }, platform),
   ]);
@@ -142,6 +144,19 @@ const isAccount = (path: string) => path.endsWith("podTemplate.serviceAccountNam
 const isElsewhere = (path: string) =>
   isAccount(path) || Object.keys(elsewhere).some((each) => path === each || path.startsWith(`${each}.`));
 
+function withAnother({ path, schema: leaf }: (typeof leaves)[number]): ValidatorSwarmSpec {
+  const at = path.replaceAll("[]", ".0");
+  const value = at.split(".").reduce<unknown>((each, name) => Object(each)[name], spec);
+  return withEdits(spec, { [at]: path.endsWith("Store") ? "spare" : another(leaf, value) }) as ValidatorSwarmSpec;
+}
+
+test("only the image makes another release", () => {
+  const releases = leaves.filter(
+    (field) => releaseIdOf(revisionOf(withAnother(field))) !== releaseIdOf(revisionOf(spec)),
+  );
+  expect(releases.map(({ path }) => path)).toEqual(["image"]);
+});
+
 test("every field has an effect", () => {
   const before = effects(spec);
   // Without a valid genesis, fields that only influence the genesis would seem to have no effect.
@@ -149,12 +164,7 @@ test("every field has an effect", () => {
   expect(leaves.length).toBeGreaterThan(150);
   const ineffective = leaves
     .filter(({ path }) => !isElsewhere(path))
-    .filter(({ path, schema: leaf }) => {
-      const at = path.replaceAll("[]", ".0");
-      const value = at.split(".").reduce<unknown>((each, name) => Object(each)[name], spec);
-      const other = path.endsWith("Store") ? "spare" : another(leaf, value);
-      return effects(withEdits(spec, { [at]: other }) as ValidatorSwarmSpec) === before;
-    });
+    .filter((field) => effects(withAnother(field)) === before);
   expect(ineffective.map(({ path }) => path)).toEqual([]);
 });
 

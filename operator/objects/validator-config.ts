@@ -38,22 +38,26 @@ export interface ConfigInput {
   /** Every identity that has a volume. An identity knows and dials those that existed before it started. */
   readonly others: readonly IdentityLabels[];
   readonly directory?: SiteDirectory | undefined;
+  /** That of a seat on trial. Default: the spec's. */
+  readonly logLevel?: string | undefined;
 }
 
-/** Names other sites' addresses in a configuration; undefined if there are none. It is rewritten when they change. */
-export function remotePeersDigest(swarm: StoredObject, directory: SiteDirectory | undefined): string | undefined {
-  const peers = remoteSeats(swarm.metadata.name, directory).map(({ seat, p2p }) => [seat, p2p]);
-  return peers.length === 0 ? undefined : hash("sha256", JSON.stringify(peers)).slice(0, 16);
+/**
+ * Names the parts of a configuration that a running validator follows: other sites' addresses, and the log level. It is
+ * rewritten when they change.
+ */
+export function liveSettingsDigest(input: Pick<ConfigInput, "swarm" | "spec" | "directory" | "logLevel">): string {
+  const peers = remoteSeats(input.swarm.metadata.name, input.directory).map(({ seat, p2p }) => [seat, p2p]);
+  return hash("sha256", JSON.stringify([peers, input.logLevel ?? input.spec.monitoring.logLevel])).slice(0, 16);
 }
 
 export function configObject(input: ConfigInput, platform: Platform): KubeObject {
   const { swarm, spec, identity, region } = input;
   const { name } = swarm.metadata;
-  const digest = remotePeersDigest(swarm, input.directory);
   return buildManifest("ConfigMap", {
     metadata: annotated(ownedMetadata(swarm, identity.name, identityLabels(name, identity)), {
       [regionAnnotation]: JSON.stringify(spec.regions.find((each) => each.name === region) ?? null),
-      ...(digest && { [configAnnotation]: digest }),
+      [configAnnotation]: liveSettingsDigest(input),
     }),
     data: { "config.json": `${JSON.stringify(validatorConfig(input, platform), undefined, 2)}\n` },
   });
@@ -70,7 +74,7 @@ export function withFormerRegion(spec: ValidatorSwarmSpec, region: string, confi
 }
 
 function validatorConfig(
-  { swarm, spec, identity, region, genesis, others, directory }: ConfigInput,
+  { swarm, spec, identity, region, genesis, others, directory, logLevel = spec.monitoring.logLevel }: ConfigInput,
   platform: Platform,
 ): object {
   const ports = platform.portsOf(identity.name, spec.exposure.port);
@@ -117,7 +121,7 @@ function validatorConfig(
     },
     metrics: { host: platform.bindAddress, port: ports.metrics },
     paymentsPerDay: spec.capacity.paymentsPerDay,
-    log: { level: spec.monitoring.logLevel },
+    log: { level: logLevel },
     // Only a version after the first can be rehearsed.
     ...(spec.protocolVersion > 1 ? { rehearseProtocol: spec.protocolVersion } : {}),
     ...auditOf(spec, platform),

@@ -45,7 +45,8 @@ import { endsLocked, podProgress, type Surroundings, workloadProgress } from "..
 import { desiredOf, memoryOf } from "../plan/api-conversion.ts";
 import type { Desired } from "../plan/desired-state.ts";
 import type { Pod, Report, Samples, Snapshot } from "../plan/observed-state-types.ts";
-import { imagesOfRevisions, revisionAliases } from "../plan/rollout/revision.ts";
+import { imagesOfReleases, revisionAliases } from "../plan/rollout/revision.ts";
+import { releaseIdOf } from "../plan/rollout/revision-name.ts";
 import type { Directory } from "../sites/directory.ts";
 import { readDirectory } from "../sites/records.ts";
 import { readGenesis } from "../sites/stored-genesis.ts";
@@ -67,7 +68,7 @@ export interface Observed {
   /** The last proven sites; undefined before genesis. */
   readonly directory: Directory | undefined;
   readonly targets: readonly ValidatorTarget[];
-  /** Images by recorded revision. */
+  /** Images by recorded release. */
   readonly images: ReadonlyMap<string, string>;
   /** PersistentVolumeClaims behind `snapshot.volumes`. */
   readonly claims: readonly StoredObject[];
@@ -133,12 +134,11 @@ export function observeSwarm(options: ObserveOptions): Observation {
   const around = { pods: podObjects, claims, now: options.now, warningOf: options.warningOf, reachOf: options.reachOf };
   const revisions = own(configMaps).flatMap((each) => readRevision(each) ?? []);
   const validatorPods = podObjects.flatMap((each) => readValidatorPod(each, outOfService, around) ?? []);
-  const images = imagesOfRevisions(revisions);
+  const images = imagesOfReleases(revisions);
   const ownImage = status?.image ?? startedImage(validatorPods, images) ?? retainedRelease(genesisMap, defaultImage);
   const swarm = withImage(parsed.swarm, ownImage ?? defaultImage);
-  const names = revisionAliases(swarm.spec, revisions);
-  const nameOf = (revision: string) => names.get(revision) ?? revision;
-  const memory = notes && memoryOf(notes.value.planner, status, nameOf);
+  const nameOf = revisionAliases(swarm.spec, revisions);
+  const memory = notes && memoryOf(notes.value.planner, status);
   const volumes = claims.flatMap((each) => readVolume(each) ?? []);
   const stored = genesis.kind === "found" ? genesis.value : undefined;
   const record = stored && { ...stored.record, differs: diffGenesis(stored.document, swarm.spec) };
@@ -182,7 +182,7 @@ const withImage = (swarm: ValidatorSwarm, image: string): ValidatorSwarm => ({
 /** The image of the oldest identity that has started. It counts while the status names none, or was lost. */
 function startedImage(pods: readonly Pod[], images: Observed["images"]): string | undefined {
   const [oldest] = pods.filter(({ started }) => started).toSorted((a, b) => a.generation - b.generation);
-  return oldest && images.get(oldest.revision);
+  return oldest && images.get(releaseIdOf(oldest.revision));
 }
 
 /**

@@ -6,6 +6,7 @@ import { validatorVolumeSize } from "../api/capacity.ts";
 import { seatPrefix } from "../api/rules/seat-name-format.ts";
 import { parametersOf } from "../api/spec/consensus.ts";
 import { regionsByRole } from "../api/spec/regions.ts";
+import { shadowTermsOf } from "../api/spec/rollout.ts";
 import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
 import type { StoredOperatorState, ValidatorSwarmStatus } from "../api/status.ts";
 import type { RolloutStatus } from "./blue-green/status.ts";
@@ -14,7 +15,6 @@ import type { DisruptionLock, PlannerState, Snapshot } from "./observed-state-ty
 import { chainRolesOf } from "./roles.ts";
 import type { CanaryStatus } from "./rollout/canary.ts";
 import { canaryOf, placingsOf, resourcesOf, revisionOf } from "./rollout/revision.ts";
-import type { GreenRollout } from "./rollout-state.ts";
 import type { SwarmStatus } from "./status.ts";
 import { type ApiStatus, fromApi, toApi } from "./status-form.ts";
 import { parseSize } from "./storage/resize.ts";
@@ -58,7 +58,7 @@ export function desiredOf(name: string, spec: ValidatorSwarmSpec, known: SpecCon
     placing: placingsOf(spec),
     rollout: {
       strategy: rollout.strategy,
-      ...rollout.shadow,
+      ...shadowTermsOf(rollout.shadow),
       auto: rollout.promotion.auto,
       stepPower: rollout.promotion.stepPower,
       analysis: rollout.promotion.analysis,
@@ -86,28 +86,10 @@ export function desiredOf(name: string, spec: ValidatorSwarmSpec, known: SpecCon
 /** Converts the planner's state for storing. `turnAt` is stored in the status. */
 export const storedMemory = ({ turnAt: _, ...memory }: PlannerState) => toApi<StoredOperatorState>(memory);
 
-/** The inverse of `storedMemory`. `nameOf` maps a recorded revision to its current name. */
-export function memoryOf(
-  stored: StoredOperatorState,
-  status?: Pick<ValidatorSwarmStatus, "turn">,
-  nameOf = (revision: string) => revision,
-): PlannerState {
-  const memory = fromApi(stored);
-  const { revision, rollout, failedRollout } = memory;
-  return {
-    ...memory,
-    ...(status?.turn && { turnAt: parseTime(status.turn.nextAt) }),
-    ...(revision === undefined ? {} : { revision: nameOf(revision) }),
-    ...(rollout && { rollout: renamed(rollout, nameOf) }),
-    ...(failedRollout && { failedRollout: { ...failedRollout, revision: nameOf(failedRollout.revision) } }),
-  };
+/** The inverse of `storedMemory`. */
+export function memoryOf(stored: StoredOperatorState, status?: Pick<ValidatorSwarmStatus, "turn">): PlannerState {
+  return { ...fromApi(stored), ...(status?.turn && { turnAt: parseTime(status.turn.nextAt) }) };
 }
-
-const renamed = (rollout: GreenRollout, nameOf: (revision: string) => string): GreenRollout => ({
-  ...rollout,
-  from: nameOf(rollout.from),
-  to: nameOf(rollout.to),
-});
 
 /** Rounds to six significant digits; 0 when the number is not finite. */
 const rounded = (value: number) => (Number.isFinite(value) ? Number(value.toPrecision(6)) : 0);

@@ -82,7 +82,7 @@ test("pods of the revision before a change of capacity get the new resources", (
     [declared, planned],
     [declared, quickstart],
   ] as const) {
-    const old = specOfRevision(now, revisionOf(was), revisionText(was))!;
+    const old = specOfRevision(now, revisionOf(was), [revisionText(was)])!;
     expect([revisionOf(old), resourcesOf(old)]).toEqual([revisionOf(was), resourcesOf(now)]);
   }
 });

@@ -32,7 +32,7 @@ export interface DesiredCanary {
   readonly terms: string;
   /** Number of canary seats. */
   readonly seats: number;
-  /** Revision of the canary seats' pods: the overrides with more detailed logs and traces. */
+  /** Revision of the canary seats' pods: the overrides with more traces. */
   readonly revision: string;
   /** Revision of every pod after promotion: the overrides alone. Equal to `podRevision` when the spec says the same. */
   readonly promotedRevision: string;
@@ -43,15 +43,19 @@ export interface DesiredCanary {
 
 /** A user's rollout command. */
 export interface RolloutCommand {
-  readonly word: "promote" | "pause" | "resume" | "rollback";
+  /** `promote` approves a promotion; `promote-now` also waives the rest of `rollout.shadow`. */
+  readonly word: "promote" | "promote-now" | "pause" | "resume" | "rollback" | "retry";
+  /** The release that it is meant for (`rollout/revision-name.ts`). */
   readonly revision: string;
   /** When the command was issued, as text; distinguishes a repeated command from the previous one. */
   readonly at: string;
 }
 
-/** How a new revision reaches the seats. */
+/** How a new release reaches the seats. */
 export interface DesiredRollout {
   readonly strategy: "BlueGreen" | "Rolling";
+  /** How long the greens follow live blocks before promotion, ms. */
+  readonly minDuration: number;
   /** Blocks and payments that every green executes before promotion. */
   readonly minBlocks: number;
   readonly minPayments: number;
@@ -90,7 +94,7 @@ export interface Desired {
   readonly auditRegion?: string | undefined;
   /** Version of the rules of state transition. */
   readonly protocolVersion: number;
-  /** Digest of everything that a validator's process is started with. */
+  /** Names everything that a validator's process is started with (`rollout/revision-name.ts`). */
   readonly podRevision: string;
   /** Digest of the resources of every validator's container. */
   readonly resources: string;

@@ -115,6 +115,9 @@ function ending(before: Announced, now: Announced, { release }: ValidatorSwarmSt
 function beginning({ stage, from, to }: Announced, rollout: Rollout): readonly Milestone[] {
   if (stage === "Idle") return [];
   const upgrade = from === to ? `a change of release ${to}` : `the upgrade from release ${from} to ${to}`;
+  const waived = rollout.waived
+    ? ` A user has ordered this after ${rollout.shadowedBlocks} blocks with ${rollout.shadowedPayments} payments, without waiting for spec.rollout.shadow.`
+    : "";
   const stages: Record<Exclude<Rollout["stage"], "Idle">, Milestone> = {
     Restarting: normal("RollingUpdateStarted", `Validators are restarted one at a time, for ${upgrade}.`),
     Starting: normal(
@@ -127,7 +130,7 @@ function beginning({ stage, from, to }: Announced, rollout: Rollout): readonly M
     ),
     AwaitingPromotion: normal(
       "AwaitingPromotion",
-      `Release ${to} may take over, after any approval, maintenance window or checkpoint that the spec asks for.`,
+      `Release ${to} may take over, after any approval, maintenance window or checkpoint that the spec asks for.${waived}`,
     ),
     Promoting: normal("Promoting", `Seats now move to the validators of release ${to}, one at a time.`),
     Promoted: normal(

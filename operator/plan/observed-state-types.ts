@@ -203,6 +203,10 @@ export interface Report {
   readonly sets: Claim<CertifiedSets>;
   /** Evidence of a learner; verified when its computed root of `height` is the one that a finalized header names. */
   readonly shadow?: Claim<Shadow>;
+  /** How far it says that it has executed the chain's last payments again. Absent in models: there is nothing to replay. */
+  readonly replay?: Replay;
+  /** What it says the reference payments came to (`protocol/ledger/reference-run.ts`); absent until it has run them. */
+  readonly reference?: { readonly input: string; readonly root: string };
   /** The duplicate window that it says the chain has. */
   readonly duplicateWindowDays?: number;
   /** The capacity that it says the chain declares. */
@@ -252,6 +256,13 @@ export interface Shadow {
   readonly mismatch: { readonly height: number; readonly expected: string; readonly computed: string } | undefined;
   /** Forks that it says it executed under rules that were not in force. Absent when there are none. */
   readonly rehearsed?: readonly RehearsedFork[];
+}
+
+/** A new validator's execution of blocks from before its first state. */
+export interface Replay extends Pick<Shadow, "blocks" | "payments" | "mismatch"> {
+  readonly isDone: boolean;
+  /** Why it ended before it had replayed all that there is; "" if it did not. */
+  readonly problem: string;
 }
 
 /**
@@ -325,7 +336,7 @@ export interface GenesisRecord {
 
 /**
  * The part of the status that the planner reads back: its only persistent state. A view of the chain that is older than
- * `epoch` is outdated. `revision` is that of all pods that are in no rollout; absent: the spec's.
+ * `epoch` is outdated. `revision` is the release of all pods that are in no rollout; absent: the spec's.
  */
 export interface PlannerState extends OperatorState {
   /** `Turn.nextAt` of the last plan. */

@@ -19,9 +19,10 @@ import { planPods, planReplacements, planRetirement } from "./membership/repair.
 import { planScale } from "./membership/scale.ts";
 import { planStorageMove } from "./membership/storage-move.ts";
 import type { Snapshot } from "./observed-state-types.ts";
-import { revisionInForce } from "./revision-for-pod.ts";
+import { releaseInForce, wantedRelease } from "./revision-for-pod.ts";
 import { planCanary, type SamplingRequest, samplingRequestOf } from "./rollout/canary.ts";
 import { planProtocol } from "./rollout/protocol-upgrade.ts";
+import { runsRelease } from "./rollout/revision-name.ts";
 import { planRollout } from "./rollout/rolling-update.ts";
 import { planDeletion, planFinalizer, planHibernation, planReleases } from "./shutdown.ts";
 import { planProfile, planStanding, planUngranted } from "./site-profile.ts";
@@ -40,7 +41,7 @@ export interface Plan {
   readonly watch: SamplingRequest | undefined;
   /** Revisions that gateways are made from. */
   readonly gateways: GatewayRevisions;
-  /** Revision that every seat runs; undefined while they differ. */
+  /** Release that every seat runs; undefined while they differ. */
   readonly running: string | undefined;
   /** Seats of the card to publish; undefined for none. */
   readonly card: readonly MemberChange[] | undefined;
@@ -94,7 +95,7 @@ export function plan(desired: Desired, snapshot: Snapshot, now: number): Plan {
     requeueAfterMs: requeueDelayMs(facts, decisions),
     watch: samplingRequestOf(facts),
     gateways: gatewayRevisions(facts),
-    running: runningRevision(facts),
+    running: runningRelease(facts),
     card: desired.joins ? seatsOfCard(facts) : undefined,
     decisions,
   };
@@ -126,15 +127,15 @@ function requeueDelayMs(facts: Facts, decisions: readonly Decision[]): number {
 }
 
 /**
- * The revision that every seat has started with; undefined while they differ. That of a promoted canary does not count
+ * The release that every seat has started with; undefined while they differ. That of a promoted canary does not count
  * until it is written into the spec. A swarm keeps this release until a rollout changes it, so the image of a spec that
  * names none is the swarm's own, not that of whichever operator runs now.
  */
-function runningRevision(facts: Facts): string | undefined {
-  const { seats, desired, memory } = facts;
+function runningRelease(facts: Facts): string | undefined {
+  const { seats, memory } = facts;
   const pods = seats.filter(({ plan }) => plan).map(({ holder, candidate }) => (holder ?? candidate)?.pod);
-  const isRunning = (revision: string | undefined) => pods.every((pod) => pod?.started && pod.revision === revision);
+  const isRunning = (release = "") => pods.every((pod) => pod?.started && runsRelease(pod, release));
   return pods.length === 0
     ? undefined
-    : [desired.podRevision, revisionInForce(facts), memory.rollout?.to].find(isRunning);
+    : [wantedRelease(facts), releaseInForce(facts), memory.rollout?.to].find(isRunning);
 }

@@ -2,6 +2,7 @@
 
 import type { Facts, Identity } from "./derived-facts.ts";
 import type { CanaryTrial, Pod } from "./observed-state-types.ts";
+import { hasSettings, releaseIdOf, runsRelease, withRelease } from "./rollout/revision-name.ts";
 import { type IdentityGeneration, isGreen, isSuccessor } from "./rollout-state.ts";
 
 type RevisionFacts = Pick<Facts, "desired" | "memory" | "chain" | "seats">;
@@ -22,27 +23,41 @@ export function canaryRevision(facts: Pick<Facts, "desired" | "memory">, seat: s
   return trial.outcome.kind === "Promote" ? canary.promotedRevision : undefined;
 }
 
-/** Revision of every pod that is in no rollout. A blue-green swarm keeps its revision until a rollout has ended. */
-export function revisionInForce({ desired, memory, chain, seats }: RevisionFacts): string {
-  const { podRevision, rollout } = desired;
+/** The release that the spec asks for. */
+export const wantedRelease = ({ desired }: Pick<Facts, "desired">): string => releaseIdOf(desired.podRevision);
+
+/**
+ * Release of every pod that is in no rollout. A blue-green swarm keeps its release until a rollout has ended, and any
+ * swarm keeps it while the spec asks for one that was rolled back.
+ */
+export function releaseInForce(facts: RevisionFacts): string {
+  const { desired, memory, chain, seats } = facts;
+  const wanted = wantedRelease(facts);
   if (memory.rollout) return memory.rollout.from;
-  if (rollout.strategy === "Rolling" || !chain) return podRevision;
-  // The spec's revision may run everywhere already: a canary brought it, or the spec has gone back to it.
+  if (memory.failedRollout?.revision === wanted) return memory.revision ?? wanted;
+  if (desired.rollout.strategy === "Rolling" || !chain) return wanted;
+  // The spec's release may run everywhere already: a canary brought it, or the spec has gone back to it.
   const holders = seats.filter(({ member }) => member !== undefined);
-  const there = holders.length > 0 && holders.every(({ holder }) => holder?.pod?.revision === podRevision);
-  return there ? podRevision : (memory.revision ?? podRevision);
+  const there = holders.length > 0 && holders.every(({ holder }) => runsRelease(holder?.pod, wanted));
+  return there ? wanted : (memory.revision ?? wanted);
 }
 
-/** The revision that an identity's pod is to run. */
+/** The revision that an identity's pod is to run: the release of its fleet, with the spec's settings. */
 export function revisionFor(facts: RevisionFacts, identity: IdentityGeneration): string {
-  const { memory } = facts;
+  const { memory, desired } = facts;
   const { rollout } = memory;
   if (rollout) {
     const isNew = (isGreen(memory, identity) && rollout.stage !== "Recovering") || isSuccessor(memory, identity);
-    return isNew ? rollout.to : rollout.from;
+    return withRelease(desired.podRevision, isNew ? rollout.to : rollout.from);
   }
-  return canaryRevision(facts, identity.seat) ?? revisionInForce(facts);
+  return canaryRevision(facts, identity.seat) ?? withRelease(desired.podRevision, releaseInForce(facts));
 }
+
+/** Whether every seat votes with these settings, which shows that validators can run with them. */
+export const areSettingsProven = ({ seats, chain }: RevisionFacts, settings: string): boolean =>
+  seats.every(
+    ({ id, member, holder }) => !member || (hasSettings(holder?.pod, settings) && chain?.voting.get(id) === "yes"),
+  );
 
 /** Whether the pod was started with other settings than it would be now, or before a restart that a person asks for. */
 export function isOutdated(facts: Facts, identity: Identity): boolean {

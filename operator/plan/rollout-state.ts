@@ -1,11 +1,12 @@
 /** The planner's state of a blue-green rollout, written to the status before any action for it. */
 import { identityName } from "./desired-state.ts";
+import { runsRelease } from "./rollout/revision-name.ts";
 import type { OperatorState } from "./status-form.ts";
 
 export type RolloutStage =
   /** Greens are started in steps, admitted as learners, and catch up. */
   | "Starting"
-  /** Greens execute live blocks, and their state roots are compared. */
+  /** Greens execute recent and live blocks, and their state roots are compared. */
   | "Shadowing"
   /** Everything is proven; a person's approval or a checkpoint is still missing. */
   | "AwaitingPromotion"
@@ -30,16 +31,16 @@ export type Failure = NonNullable<GreenRollout["failure"]>;
 /** A green that is silent, behind or unreported. One that has caught up once is expected to keep up. */
 export type UnhealthyGreen = GreenRollout["unhealthy"][number];
 
-/** The minimum that every green had proven when the promotion began. */
-export type ShadowEvidence = NonNullable<GreenRollout["evidence"]>;
+/** The minimum that every green has proven. */
+export type ShadowEvidence = Omit<NonNullable<GreenRollout["evidence"]>, "at">;
 
-/** Every pod but the greens runs `from`. The command in `before` was meant for an earlier rollout. */
+/** Every pod but the greens runs the release `from`. The command in `before` was meant for an earlier rollout. */
 export type GreenRollout = NonNullable<OperatorState["rollout"]>;
 
 /** Comparison of the seats that greens hold with the others, since the last step. */
 export type StepTrial = NonNullable<GreenRollout["step"]>;
 
-/** A revision that failed, and is not tried again while the spec asks for it. */
+/** A release that failed. It is not tried again while the spec asks for it, unless a person orders that. */
 export type FailedRollout = NonNullable<OperatorState["failedRollout"]>;
 
 /** The part of the planner's state that holds the current rollout. */
@@ -73,7 +74,7 @@ export function isSuccessor(memory: RolloutMemory, { seat, generation, pod }: Id
   const { rollout } = memory;
   const pair = pairOf(memory, seat);
   if (!rollout || !pair || generation <= pair.green || generation === pair.blue) return false;
-  return rollout.stage === "Promoted" || (rollout.stage === "RollingBack" && pod?.revision === rollout.to);
+  return rollout.stage === "Promoted" || (rollout.stage === "RollingBack" && runsRelease(pod, rollout.to));
 }
 
 /** Whether this identity takes the seat back in a rollback. */

@@ -9,6 +9,7 @@ const timeFields = [
   "chosenAt",
   "endedAt",
   "epochAt",
+  "expectedAt",
   "gatewaysSince",
   "heldSince",
   "idleSince",

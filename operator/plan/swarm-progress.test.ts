@@ -62,7 +62,15 @@ test("a promoted release is current while the blues follow the chain without bei
 
 test("a release that was rolled back has failed for as long as the spec asks for it", () => {
   const rollout = { ...four.rollout, strategy: "BlueGreen" } as const;
-  const failure = { reason: "RootMismatch", message: "It differs.", retryable: false, at: now, moved: 0, endedAt: now };
+  const failure = {
+    reason: "RootMismatch",
+    message: "It differs.",
+    retryable: false,
+    at: now,
+    moved: 0,
+    endedAt: now,
+    before: "",
+  };
   const memory = { ...healthy.memory!, revision: four.podRevision, failedRollout: { ...failure, revision: "bad" } };
   expect(progressOf({ memory }, { rollout, podRevision: "bad" })).toMatchObject({
     state: "Failed",

@@ -17,7 +17,7 @@ import { gatewaysObstacle, isRequested, validatorsObstacle } from "./component-p
 import type { Facts } from "./derived-facts.ts";
 import { isBeyondRepair } from "./lost-quorum.ts";
 import type { ConditionType } from "./observed-state-types.ts";
-import { trialOf } from "./revision-for-pod.ts";
+import { trialOf, wantedRelease } from "./revision-for-pod.ts";
 import { isRollingBack } from "./rollout-state.ts";
 import type { Decision, Topic } from "./sub-planner-decision-types.ts";
 import { parseTime } from "./time.ts";
@@ -69,7 +69,7 @@ function pausedProgress(facts: Facts, { Ready }: Findings): Progress {
 
 /** A release that the spec still asks for has been rejected. Going back to what the spec asks for is progress. */
 function failedRelease(facts: Facts, { rollout, failedRollout }: RolloutState, findings: Findings) {
-  const goesBack = rollout !== undefined && isRollingBack(rollout) && rollout.to === facts.desired.podRevision;
+  const goesBack = rollout !== undefined && isRollingBack(rollout) && rollout.to === wantedRelease(facts);
   const outcome = trialOf(facts)?.outcome;
   const isRejected = goesBack || failedRollout !== undefined || (outcome !== undefined && outcome.kind !== "Promote");
   const { RolloutHealthy: health } = findings;

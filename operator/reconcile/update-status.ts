@@ -28,6 +28,7 @@ import { storeUnreachable } from "../plan/checkpoints/checkpoints.ts";
 import { explanationOf } from "../plan/explain.ts";
 import { withHistoryWarning } from "../plan/history-status.ts";
 import { findMilestones } from "../plan/milestones.ts";
+import { releaseIdOf } from "../plan/rollout/revision-name.ts";
 import { summarizeDialErrors } from "../plan/unreachable-peers.ts";
 import { publishedAnchor, supersedes } from "../sites/anchor.ts";
 import { trackWaking } from "./confirm-date.ts";
@@ -132,7 +133,7 @@ function withReleases(status: ValidatorSwarmStatus, observed: ObservedState): Va
   if (!rollout || rollout.stage === "Idle") return status;
   const { images, desired, swarm } = observed;
   // The spec's revision is recorded in this very reconcile.
-  const imageOf = (revision: string) => (revision === desired.podRevision ? swarm.spec.image : images.get(revision));
+  const imageOf = (id: string) => (id === releaseIdOf(desired.podRevision) ? swarm.spec.image : images.get(id));
   const from = rollout.previous === undefined ? (observed.status?.image ?? observed.image) : imageOf(rollout.previous);
   const to = imageOf(rollout.revision);
   const wasRolling = rollout.stage === "Restarting" && observed.status?.rollout?.stage === "Restarting";

@@ -76,6 +76,8 @@ export interface FetchCheckpointRequest {
   readonly part: number;
   /** Asks instead for remembered ids of blocks up to `height`: after those up to `above`, and `skip` more. */
   readonly ids?: { readonly above: number; readonly skip: number };
+  /** Asks instead for an old state to replay payments from. For part 0, `height` is the lowest that is of use. */
+  readonly forReplay?: boolean;
 }
 
 export interface FetchCheckpointReply {
@@ -207,8 +209,8 @@ export function decodeBlocks(bytes: Uint8Array): Decoded<FetchBlocksReply> {
   });
 }
 
-export function encodeFetchCheckpoint({ height, part, ids }: FetchCheckpointRequest): Uint8Array {
-  const fields = { height: BigInt(height), part, ...(ids && { ids: { ...ids, above: BigInt(ids.above) } }) };
+export function encodeFetchCheckpoint({ height, part, ids, forReplay = false }: FetchCheckpointRequest): Uint8Array {
+  const fields = { height: BigInt(height), part, forReplay, ...(ids && { ids: { ...ids, above: BigInt(ids.above) } }) };
   return toBinary(FetchCheckpointRequestSchema, create(FetchCheckpointRequestSchema, fields));
 }
 
@@ -217,7 +219,8 @@ export function decodeFetchCheckpoint(bytes: Uint8Array): Decoded<FetchCheckpoin
   if (!wire || wire.height > maxNumber || (wire.ids?.above ?? 0n) > maxNumber)
     return refused("fetch-checkpoint: out of bounds");
   const ids = wire.ids && { above: Number(wire.ids.above), skip: wire.ids.skip };
-  return decoded({ height: toHeight(Number(wire.height)), part: wire.part, ...(ids && { ids }) });
+  const { part, forReplay } = wire;
+  return decoded({ height: toHeight(Number(wire.height)), part, ...(ids && { ids }), ...(forReplay && { forReplay }) });
 }
 
 export function encodeCheckpointPart(reply: FetchCheckpointReply): Uint8Array {

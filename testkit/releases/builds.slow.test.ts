@@ -12,13 +12,14 @@ import { brokenReleases, buildReleaseImage, laterRelease, nextRelease, type Rele
 const world = sharedFolder();
 const run = (program: string) => promisify(execFile)(process.execPath, [program, "--help"]);
 
-const { diesWith, ...faults } = brokenReleases;
+const { diesWith, wrongBalance, ...faults } = brokenReleases;
 const releases: readonly Release[] = [
   release,
   nextRelease,
   laterRelease,
   ...Object.values(faults),
   diesWith("/tmp/end"),
+  wrongBalance(),
 ];
 
 test("every fault patch applies to the current sources", () => {

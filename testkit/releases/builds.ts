@@ -36,6 +36,7 @@ const nextEpoch = "validator/driver/epoch-transition.ts";
 const status = "validator/driver/queries/validator-status.ts";
 
 const debtorCheckAnchor = "  if (debtor >= count) return unknownDebtor;\n";
+const moveAnchor = "  if (debtor === creditor) return;\n";
 const executionAnchor = "  async function executed(block: Block, result: ExecutedBlock): Promise<void> {\n";
 const mainAnchor = "if (import.meta.main) main();";
 const startupAnchor = "  return driver.services;\n";
@@ -56,11 +57,13 @@ const exitStatement = "process.exit(70)";
 /** The release of these sources. */
 export const release: Release = { name: "release", edits: [] };
 
-/** The same rules under another version. */
-export const nextRelease: Release = {
-  name: "next",
-  edits: [{ file: "package.json", search: '"version": "0.1.0"', replace: '"version": "0.2.0"' }],
-};
+/** The same rules under the version 0.`minor`.0. */
+export const releaseNumbered = (minor: number): Release => ({
+  name: minor === 2 ? "next" : `next-${minor}`,
+  edits: [{ file: "package.json", search: '"version": "0.1.0"', replace: `"version": "0.${minor}.0"` }],
+});
+
+export const nextRelease = releaseNumbered(2);
 
 /** Appends an unknown field to every message between members: number 63, two bytes. */
 const appendUnknownField = (file: string): Edit => ({
@@ -106,6 +109,11 @@ export const brokenReleases = {
       },
     ],
   },
+  /** Moves one minor unit too much with each payment for which this condition on its `amount` holds. */
+  wrongBalance: (condition = "true"): Release => ({
+    name: "wrong-balance",
+    edits: [{ file: ledger, search: moveAnchor, replace: `${moveAnchor}  if (${condition}) amount += 1;\n` }],
+  }),
   crashesAtStart: {
     name: "crashes-at-start",
     edits: [{ file: entry, search: mainAnchor, replace: `if (import.meta.main) ${exitStatement};` }],

@@ -31,6 +31,7 @@ import { createPeers, type Peers } from "./peers/connections.ts";
 import { createQueryLayer, type QueryLayer } from "./queries/query-layer.ts";
 import { createSealer } from "./seals/sealer.ts";
 import type { ValidatorServices } from "./service-interfaces.ts";
+import { createReleaseChecker } from "./shadow/release-checks.ts";
 
 export interface Driver {
   readonly services: ValidatorServices;
@@ -68,6 +69,12 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
   const sealing = { ...context, guard, voting, hasStopped: () => stopped, settled: (): number => settlement.height };
   const sealer = options.signers.seal && (await createSealer({ ...sealing, onLink: () => answers.status.changed() }));
   const cost = createCostMeter(context);
+  const checker = createReleaseChecker(context, {
+    shadow,
+    isCaughtUp: () => catchUp.blocks.target > 0 && ledger().executed.height >= catchUp.blocks.target,
+    hasStopped: () => stopped,
+    onChange: () => answers.status.changed(),
+  });
   const execution: Execution = await createExecution(context, {
     messaging,
     mempool,
@@ -76,6 +83,7 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
     onExecuted(block) {
       cost.executed(block);
       sealer?.executed(block.header);
+      checker.executed();
       answers.status.changed();
     },
   });
@@ -87,7 +95,8 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
   auditLogger.logRecovered(core.state, signingGuard);
   const target = () => catchUp.blocks.target;
   const joining = () => catchUp.describeJoin();
-  const answers: QueryLayer = createQueryLayer(context, { messaging, mempool, execution, target, joining, sealer });
+  const sources = { messaging, mempool, execution, target, joining, sealer, releaseChecks: checker.current };
+  const answers: QueryLayer = createQueryLayer(context, sources);
   const { proofs, status } = answers;
   const { ordered } = mempool;
   const commits = createCommits({ store, observe, state, shadow, ordered, executor, checkpoints, proofs, status });
@@ -97,6 +106,7 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
     execution,
     answers,
     commits,
+    onJumped: checker.jumped,
     peers: () => peers,
   });
   const parts = { messaging, mempool, execution, answers, catchUp, commits, cost, timers: core.timers };

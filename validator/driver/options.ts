@@ -37,6 +37,8 @@ export interface DriverOptions {
   readonly parameters?: Partial<Parameters>;
   /** Protocol version to try beside the one in force while this process has no vote. */
   readonly rehearseProtocol?: number | undefined;
+  /** Whether to execute the reference payments while the chain has learners. Simulated validators need not. */
+  readonly runsReference?: boolean | undefined;
   readonly observe: Observer;
   /** Called on a contradiction that takes more than F faulty power, or on a bug. The process must end. */
   readonly onFatal: (error: unknown) => void;

@@ -24,6 +24,7 @@ import type { CertifiedComponents } from "../../protocol/ledger/proofs/chain-rep
 import type { FinalityProof } from "../../protocol/ledger/proofs/finality-proof.ts";
 import type { DirectoryProof } from "../../protocol/ledger/proofs/proven-directory.ts";
 import type { Proof } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
+import type { ReferenceResult } from "../../protocol/ledger/reference-run.ts";
 import type { AmountName, FlagName, LimitName } from "../../protocol/ledger/state/accounts/settings.ts";
 import type { ChainState } from "../../protocol/ledger/state/chain-state.ts";
 import type { Sections } from "../../protocol/ledger/state/extension-sections.ts";
@@ -360,6 +361,7 @@ export interface ValidatorStatus {
   readonly standings: readonly Standing[];
   /** True while its chain of seals does not reach the current validator set, but still can. */
   readonly awaitsSeal: boolean;
+  readonly releaseChecks: ReleaseChecks;
   /** Each residency zone that has members, with the reason why it cannot sign; "" if it can. */
   readonly zones: readonly { readonly name: string; readonly outage: string }[];
   readonly peers: readonly PeerState[];
@@ -407,6 +409,24 @@ export interface ShadowState {
   /** Number of payments in them. */
   readonly payments: number;
   readonly mismatch: RootMismatch | undefined;
+}
+
+/** How far a new validator has executed blocks from before its first state again (`shadow/history-replay.ts`). */
+export interface HistoryReplay {
+  readonly isDone: boolean;
+  /** Number of blocks whose result a final header has confirmed. */
+  readonly blocks: number;
+  /** Number of payments in them. */
+  readonly payments: number;
+  readonly mismatch: RootMismatch | undefined;
+  /** Why it ended before it had replayed all that there is; "" if it did not. */
+  readonly problem: string;
+}
+
+export interface ReleaseChecks {
+  readonly replay: HistoryReplay;
+  /** Undefined until the chain has had a learner in the life of this process. */
+  readonly reference: ReferenceResult | undefined;
 }
 
 /** Result of one fork. */
@@ -711,6 +731,7 @@ export type DriverEvent =
       readonly others: readonly string[];
     }
   | { readonly kind: "catch-up"; readonly from: number; readonly to: number; readonly source: "blocks" | "checkpoint" }
+  | ({ readonly kind: "history-replayed" } & HistoryReplay)
   /** The newest validator set known at the start, that of `epoch`, is older than the trusting period. */
   | { readonly kind: "trust-expired"; readonly epoch: number }
   | { readonly kind: "checkpoint-refused"; readonly peer: string; readonly reason: string }

@@ -13,6 +13,7 @@ import type { Disk } from "./disk-interface.ts";
 import { type ArchiveProgress, openArchiveProgress } from "./history/archive-progress.ts";
 import { type History, openHistory } from "./history/block-store.ts";
 import { type Handovers, openHandovers } from "./history/epoch-handover-store.ts";
+import { openReplayStarts, type ReplayStarts } from "./history/replay-start-store.ts";
 import { openRetainedPayloads } from "./history/retained-payload-store.ts";
 import { createSealFiles, type SealFiles } from "./history/seal-files.ts";
 import { findOutdated, markOutdated, markVoting } from "./identity-key-store.ts";
@@ -94,7 +95,8 @@ async function open(disk: Disk, directory: string, options: StoreOptions): Promi
   const { segmentBytes = defaultSegmentBytes, wrapping = publicWrappingKeys } = options;
   const logDirectory = `${directory}/log`;
   const markerPath = `${directory}/boot`;
-  for (const folder of ["log", "checkpoints", "ids", "retained"]) await disk.makeDirectory(`${directory}/${folder}`);
+  for (const folder of ["log", "checkpoints", "ids", "retained", "replay"])
+    await disk.makeDirectory(`${directory}/${folder}`);
   await disk.syncDirectory(directory);
   const outdated = await findOutdated(disk, directory);
   if (outdated) throw new StorageFaultError(outdated);
@@ -160,6 +162,7 @@ async function open(disk: Disk, directory: string, options: StoreOptions): Promi
     markOutdated: (reason) => markOutdated(disk, directory, reason),
     vault,
     retained: await openRetainedPayloads(disk, `${directory}/retained`, vault),
+    replayStarts: await openReplayStarts(disk, `${directory}/replay`),
     archive,
     trail,
     grace: options.batchGrace ?? 1024,
@@ -180,6 +183,7 @@ interface Parts {
   readonly markOutdated: Store["retire"];
   readonly vault: Vault;
   readonly retained: Store["retained"];
+  readonly replayStarts: ReplayStarts;
   readonly archive: ArchiveProgress;
   readonly trail: AuditTrail | undefined;
   readonly grace: number;
@@ -319,6 +323,7 @@ function createStore(parts: Parts): Store {
     },
     history,
     retained: parts.retained,
+    replayStarts: parts.replayStarts,
     archive: parts.archive,
     reportArchive: (report) => parts.archive.record(report).finally(() => pruneMutex(history.trim)),
     backfill: ({ block: past, finalization, outcome, batches, privates }) => {
@@ -333,7 +338,8 @@ function createStore(parts: Parts): Store {
     holdCheckpoint: checkpoints.hold,
     prune: (belowHeight, waiting = []) => pruneMutex(() => prune(belowHeight, waiting)),
     close: async () => {
-      await Promise.allSettled([checkpoints.idle(), pruneMutex(async () => {}), parts.scrubber.close()]);
+      const writers = [checkpoints.idle(), parts.replayStarts.idle(), pruneMutex(async () => {})];
+      await Promise.allSettled([...writers, parts.scrubber.close()]);
       bufferAuditEntries();
       if (trail)
         await log

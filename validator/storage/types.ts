@@ -5,6 +5,7 @@ import type { AuditTrail } from "./audit-trail/store.ts";
 import type { PartReader } from "./disk-interface.ts";
 import type { ArchiveProgress, ArchiveReport } from "./history/archive-progress.ts";
 import type { History } from "./history/block-store.ts";
+import type { ReplayStarts } from "./history/replay-start-store.ts";
 import type { RetainedPayloads } from "./history/retained-payload-store.ts";
 import type { SealFiles } from "./history/seal-files.ts";
 import type { IdExport } from "./remembered-ids/export.ts";
@@ -127,6 +128,7 @@ export interface Store {
   /** Older settled blocks. `finalBlock` and `outcome` also search here. */
   readonly history: History;
   readonly retained: RetainedPayloads;
+  readonly replayStarts: ReplayStarts;
   readonly archive: Omit<ArchiveProgress, "record">;
   /** Records an archiver's report, and deletes the history that it releases. Rejects with the disk's error. */
   reportArchive(report: ArchiveReport): Promise<void>;

@@ -95,13 +95,15 @@ function createShadowProgress(): (rollout: ConsoleRollout) => void {
     return { what, bar, text, element: html("div", {}, text, bar) };
   });
   container.replaceChildren(...bars.map(({ element }) => element));
-  return ({ stage, seats, wanted }) => {
+  return ({ stage, seats, wanted, proven }) => {
     container.hidden = stage !== "Shadowing";
     for (const { what, bar, text } of bars) {
-      const min = Math.min(...seats.map(({ green }) => green.shadow?.[what] ?? 0));
+      const min = Math.max(proven[what], Math.min(...seats.map(({ green }) => green.shadow?.[what] ?? 0)));
+      bar.hidden = wanted[what] === 0;
       bar.max = Math.max(1, wanted[what]);
-      bar.value = wanted[what] === 0 ? 1 : Math.min(min, wanted[what]);
-      setText(text, `${formatCount(min)} of ${formatCount(wanted[what])} ${what} as certified, by every green`);
+      bar.value = Math.min(min, wanted[what]);
+      const goal = wanted[what] === 0 ? "" : ` of ${formatCount(wanted[what])}`;
+      setText(text, `${formatCount(min)}${goal} ${what} as certified, by every green`);
     }
   };
 }

@@ -22,7 +22,8 @@ test("both identities of a seat are shown with their own reports", () => {
   expect(describeRollout(swarm, statusWith(rollout), new Map([["s-eu-0-g2", shadow]]))).toMatchObject({
     stage: "Promoted",
     until: Date.UTC(2030, 0, 1),
-    wanted: { blocks: 1_000, payments: 10_000 },
+    wanted: { blocks: 0, payments: 0 },
+    proven: { blocks: 0, payments: 0 },
     seats: [
       {
         seat: "s-eu-0",

@@ -34,7 +34,8 @@ export function describeRollout(
     waitingFor,
     message,
     until: until === undefined ? null : Date.parse(until),
-    wanted: { blocks: spec.rollout.shadow.minBlocks, payments: spec.rollout.shadow.minPayments },
+    wanted: { blocks: spec.rollout.shadow.minBlocks ?? 0, payments: spec.rollout.shadow.minPayments ?? 0 },
+    proven: { blocks: rollout.shadowedBlocks ?? 0, payments: rollout.shadowedPayments ?? 0 },
     analysis: rollout.analysis.map(({ excess: _, t: __, message: ___, ...finding }) => finding),
     seats: rollout.seats.map(({ seat, blue, green, holder }) => ({
       seat,

@@ -77,6 +77,7 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "swarm rollout promote": "cli/swarms/rollout.slow.test.ts",
   "swarm rollout restart": "cli/swarms/lifecycle.slow.test.ts",
   "swarm rollout resume": "cli/swarms/rollout.slow.test.ts",
+  "swarm rollout retry": "cli/swarms/rollout.slow.test.ts",
   "swarm site card": "e2e/sites/sites.e2e.ts",
   "swarm site card -f --sign": "cli/sites/sites.slow.test.ts",
   "swarm site found --context --sign": "cli/sites/sites.slow.test.ts",

@@ -2,12 +2,13 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
+import { buildReleaseImage, nextRelease } from "../../../testkit/releases/builds.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { orderRollback, waitUntilReconciled } from "../../../testkit/swarm/changes.ts";
 import { publicKeyOf } from "../../../testkit/swarm/governance.ts";
 import { inStage, isIdle } from "../../../testkit/swarm/status.ts";
 import { startSwarm } from "../../../testkit/swarm/swarm.ts";
-import { logVotes, validatorsOnly } from "../specs.ts";
+import { validatorsOnly } from "../specs.ts";
 
 const ownerSeed = "0a".repeat(32);
 const timeoutMs = 180_000;
@@ -22,8 +23,8 @@ scenario("key approval: a rollout waits for the owner's offline signature", asyn
     return file;
   }
   const owner = save("owner.hex", ownerSeed);
-  const { logLevel } = swarm.view.swarm.spec.monitoring;
-  await swarm.patchSpec(logVotes);
+  const { image } = await buildReleaseImage(nextRelease, swarm.directory);
+  await swarm.patchSpec({ image });
   await swarm.waitForStatus(
     "the rollout waits for the owner",
     ({ conditions }) => conditions.some(({ reason }) => reason === "AwaitingKeyApproval"),
@@ -55,7 +56,7 @@ scenario("key approval: a rollout waits for the owner's offline signature", asyn
   await swarm.waitForStatus("every seat is blue's again", isIdle, timeoutMs);
 
   // A swarm is stalled for as long as its spec asks for what was rolled back.
-  await swarm.patchSpec({ replicas: 5, monitoring: { logLevel } });
+  await swarm.patchSpec({ replicas: 5, image: null });
   await swarm.waitForStatus("a fifth seat, within F", ({ replicas }) => replicas === 5, timeoutMs);
   await waitUntilReconciled(swarm);
   expect((await swarm.cli("governance", "approve-keys", swarm.name, "--sign", owner)).stdout).toContain("granted");

@@ -130,7 +130,7 @@ scenario("kubectl shows release and stage, no faults, and defaults", async () =>
 /** An idle chain never shows the payments, so the rollout ends only by its deadline. */
 const blueGreen = (image: string, deadlineSeconds: number) => ({
   image,
-  rollout: { strategy: "BlueGreen", deadlineSeconds },
+  rollout: { strategy: "BlueGreen", shadow: { minPayments: 10_000 }, deadlineSeconds },
 });
 
 const missing = step("a missing image: failed, in the kubelet's words", async () => {

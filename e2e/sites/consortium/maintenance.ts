@@ -1,7 +1,9 @@
 /** What a site's platform team does to it, and a monitor of the effect on the chain. */
+
 import { expect } from "vitest";
 import { timeBound } from "../../../testkit/bounds.ts";
 import { requestBlocks } from "../../../testkit/faults/blocks.ts";
+import { buildReleaseImage, releaseNumbered } from "../../../testkit/releases/builds.ts";
 import type { Site } from "../../../testkit/sites.ts";
 import { waitUntilReconciled } from "../../../testkit/swarm/changes.ts";
 
@@ -21,8 +23,10 @@ const kinds = {
   },
   rolling: (site: Site, round: number) =>
     site.patchSpec({ rollout: { strategy: "Rolling" }, consensus: { advanced: { maxTimeout: 10_001 + round } } }),
-  "blue-green": (site: Site, round: number) =>
-    site.patchSpec({ rollout: blueGreen, consensus: { advanced: { maxTimeout: 10_001 + round } } }),
+  async "blue-green"(site: Site, round: number) {
+    const { image } = await buildReleaseImage(releaseNumbered(2 + round), site.directory, ["validator", "gateway"]);
+    await site.patchSpec({ rollout: blueGreen, image });
+  },
   "scale up": (site: Site) => site.patchSpec({ replicas: 2 }),
   "scale down": (site: Site) => site.patchSpec({ replicas: 1 }),
 };

@@ -209,7 +209,7 @@ export const monitoring = z
     logLevel: z
       .enum(["trace", "debug", "info", "warn", "error"])
       .default("info")
-      .meta({ description: "Lowest level that is written to standard output." }),
+      .meta({ description: "Lowest level that validators, gateways and archivers write to standard output." }),
     prometheus: z
       .strictObject({
         url: text(/^https?:\/\/[^\s?#@]+$/, 512, "must be an http or https URL without credentials or query").meta({

@@ -1,4 +1,4 @@
-/** How a new image or configuration reaches the seats, and what stops it. */
+/** How a new image reaches the seats, and what stops it. */
 import { z } from "zod";
 import { maxMembers } from "../../../protocol/ledger/state/membership/seat-limits.ts";
 import { timeoutPolicy } from "./consensus.ts";
@@ -30,20 +30,26 @@ export const rollout = z
   .strictObject({
     strategy: z.enum(["BlueGreen", "Rolling"]).default("Rolling").meta({
       description:
-        "Rolling restarts one pod after the other on its own volume. BlueGreen starts new identities beside the old ones, and moves the seats to them on chain once their state roots have matched for long enough.",
+        "How a new image is rolled out. Rolling restarts one pod after the other on its own volume. BlueGreen starts new identities beside the old ones, and moves the seats to them on chain once their state roots have matched for long enough.",
     }),
     shadow: z
       .strictObject({
-        minBlocks: integer(1, 100_000_000).default(1_000).meta({
+        minSeconds: integer(0, 2_592_000).optional().meta({
           description:
-            "Final blocks that the green fleet must execute with matching state roots before it is promoted.",
+            "How long the greens must follow live blocks with matching state roots, seconds. Default: 60, or 0 if `minBlocks` or `minPayments` is set.",
         }),
-        minPayments: integer(0, 1_000_000_000)
-          .default(10_000)
-          .meta({ description: "Payments that those blocks must contain. Promotion needs both." }),
+        minBlocks: integer(1, 100_000_000).optional().meta({
+          description: "Blocks, live or replayed, that every green must have executed with matching state roots.",
+        }),
+        minPayments: integer(0, 1_000_000_000).optional().meta({
+          description:
+            "Payments that those blocks must contain. A chain with fewer is upgraded only by `swarm rollout promote --now`.",
+        }),
       })
       .prefault({})
-      .meta({ description: "What the green fleet must prove before it is promoted." }),
+      .meta({
+        description: "What the greens must prove beyond the replay of recent history and the reference payments.",
+      }),
     promotion: z
       .strictObject({
         auto: z.boolean().default(true).meta({
@@ -67,6 +73,13 @@ export const rollout = z
     }),
   })
   .prefault({});
+
+/** What `spec.rollout.shadow` asks for, with its defaults. `minDuration`: ms. */
+export function shadowTermsOf({ minSeconds, minBlocks, minPayments }: z.output<typeof rollout>["shadow"]) {
+  const isCounted = minBlocks !== undefined || minPayments !== undefined;
+  const minDuration = 1_000 * (minSeconds ?? (isCounted ? 0 : 60));
+  return { minDuration, minBlocks: minBlocks ?? 0, minPayments: minPayments ?? 0 };
+}
 
 /** F of the largest swarm with equal seats. */
 export const maxCanarySeats = Math.floor((maxMembers - 1) / 3);

@@ -8,7 +8,11 @@ import { verifyChallenge } from "../../../protocol/crypto/peer-key-challenge.ts"
 import { memberSchema } from "../../../protocol/ledger/state/genesis.ts";
 import { maxMembers } from "../../../protocol/ledger/state/membership/seat-limits.ts";
 import { dayMs, duplicateWindowDays } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
-import type { GetIdentityResponse, GetStatusResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
+import type {
+  GetIdentityResponse,
+  GetStatusResponse,
+  RootMismatch,
+} from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { maxUnreachablePeers } from "../../api/status.ts";
 import type { PublicKeys } from "../../plan/governance-transaction-types.ts";
 import type { Claim, Report } from "../../plan/observed-state-types.ts";
@@ -22,6 +26,8 @@ export interface ClaimedStatus
     | "catchingUp"
     | "dateProblem"
     | "dialErrors"
+    | "reference"
+    | "replay"
     | "stallMs"
     | "storageCorrupt"
     | "wrappingKeyId"
@@ -74,6 +80,7 @@ export function readStatus(status: GetStatusResponse): ClaimedStatus {
     .toArray();
   return {
     ...(dialErrors.length > 0 && { dialErrors }),
+    ...readReleaseChecks(status),
     ...(status.awaitsSeal && { awaitsSeal: true }),
     ...(status.notReady.startsWith("catching up: ") && { catchingUp: sanitizeText(status.notReady) }),
     ...(status.storageCorrupt && { storageCorrupt: true }),
@@ -103,6 +110,29 @@ export function readStatus(status: GetStatusResponse): ClaimedStatus {
     ...(status.paymentsPerDay > 0 && { paymentsPerDay: status.paymentsPerDay }),
   };
 }
+
+function readReleaseChecks({ replay, reference }: GetStatusResponse): Pick<Report, "replay" | "reference"> {
+  return {
+    ...(replay && {
+      replay: {
+        isDone: replay.done,
+        blocks: Math.max(0, toSafeInteger(replay.blocks)),
+        payments: Math.max(0, toSafeInteger(replay.payments)),
+        mismatch: replay.mismatch && readMismatch(replay.mismatch),
+        problem: sanitizeText(replay.problem),
+      },
+    }),
+    ...(reference && { reference: { input: digestIn(reference.input), root: digestIn(reference.root) } }),
+  };
+}
+
+export const readMismatch = ({ height, expected, computed }: RootMismatch) => ({
+  height: toSafeInteger(height),
+  expected: digestIn(expected),
+  computed: digestIn(computed),
+});
+
+const digestIn = (bytes: Uint8Array) => hex(bytes.subarray(0, 32));
 
 function readKeyIds(keys: readonly { readonly zone: string; readonly id: string }[]): Readonly<Record<string, string>> {
   const valid = keys.filter(({ zone, id }) => zone.length <= 63 && keyId.test(id)).slice(0, maxArchivers);

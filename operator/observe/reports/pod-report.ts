@@ -77,6 +77,8 @@ export function digestOf(report: Report | undefined): string {
     report.paymentsPerDay,
     archived,
     report.awaitsSeal,
+    role === "learner" && report.replay?.isDone,
+    report.reference,
     role === "learner" && report.catchingUp,
     report.storageCorrupt,
     report.dateProblem,

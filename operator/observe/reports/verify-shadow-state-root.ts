@@ -5,7 +5,7 @@ import { sanitizeText } from "../../../client/sanitize-text.ts";
 import type { Header } from "../../../protocol/consensus/types.ts";
 import type { GetChainReportResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import type { Claim, Shadow } from "../../plan/observed-state-types.ts";
-import { hex, toSafeInteger } from "./parse-unverified-status.ts";
+import { hex, readMismatch, toSafeInteger } from "./parse-unverified-status.ts";
 
 /** The light client's verdict on a pod's report, with the pod's statement about its own execution. */
 export type ReportVerification =
@@ -33,11 +33,7 @@ export function readShadow(answer: Pick<GetChainReportResponse, "shadow">, heade
     height: toSafeInteger(height),
     blocks: toSafeInteger(blocks),
     payments: toSafeInteger(payments),
-    mismatch: mismatch && {
-      height: toSafeInteger(mismatch.height),
-      expected: hex(mismatch.expected.subarray(0, 32)),
-      computed: hex(mismatch.computed.subarray(0, 32)),
-    },
+    mismatch: mismatch && readMismatch(mismatch),
     ...(rehearsed.length > 0 ? { rehearsed } : {}),
   };
   const counts = value.blocks >= 0 && value.payments >= 0;

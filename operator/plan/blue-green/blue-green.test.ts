@@ -11,7 +11,7 @@ import type { Gateways } from "../observed-state-types.ts";
 import { type Plan, plan } from "../plan.ts";
 import type { GreenRollout } from "../rollout-state.ts";
 import { conditionIn, traceFrom, traceOf, withoutProcess } from "../testing/model.ts";
-import { excludedPerMillion } from "./green-health.ts";
+import { excludedPerMillion } from "./evidence.ts";
 
 const stageOf = ({ memory }: World) => memory?.rollout?.stage ?? memory?.failedRollout?.reason ?? "-";
 const stages = (worlds: readonly World[]) => worlds.map(stageOf).filter((stage, i, all) => stage !== all[i - 1]);

@@ -3,7 +3,8 @@
  * them are promoted with the seats, and rolled back with them.
  */
 import type { Facts } from "../derived-facts.ts";
-import { revisionFor } from "../revision-for-pod.ts";
+import { areSettingsProven, revisionFor } from "../revision-for-pod.ts";
+import { runsRelease, settingsIdOf, withRelease } from "../rollout/revision-name.ts";
 import type { GreenRollout } from "../rollout-state.ts";
 import { type Fault, hasCrashed } from "./green-health.ts";
 
@@ -26,30 +27,32 @@ const noSeat = { seat: "", generation: 0 };
 export function gatewayRevisions(facts: Facts): GatewayRevisions {
   const { rollout } = facts.memory;
   const { wanted = 0, revision = "" } = facts.snapshot.gateways ?? {};
-  switch (rollout?.stage) {
-    // The green gateway is the last step, and is withdrawn with the validators.
-    case "Starting":
-      return { serving: rollout.from, green: undefined };
+  const { podRevision } = facts.desired;
+  // Gateways follow only after every seat, so that a release or a setting that fails on the first seat reaches none.
+  if (!rollout)
+    return {
+      serving: revision === "" || areAllSeatsUpdated(facts) ? revisionFor(facts, noSeat) : revision,
+      green: undefined,
+    };
+  const base = revision === "" || areSettingsProven(facts, settingsIdOf(podRevision)) ? podRevision : revision;
+  const [from, to] = [withRelease(base, rollout.from), withRelease(base, rollout.to)];
+  switch (rollout.stage) {
     case "Shadowing":
     case "AwaitingPromotion":
-      return { serving: rollout.from, green: wanted > 0 ? rollout.to : undefined };
+      return { serving: from, green: wanted > 0 ? to : undefined };
     case "Promoting":
     case "Promoted":
-      return { serving: rollout.to, green: undefined };
+      return { serving: to, green: undefined };
+    // The green gateway is the last to start, and is withdrawn with the validators.
+    case "Starting":
     case "RollingBack":
     case "Recovering":
-      return { serving: rollout.from, green: undefined };
-    case undefined:
-      // Gateways follow only after every seat, so that a release that fails on the first seat reaches no gateway.
-      return {
-        serving: revision === "" || areAllSeatsUpdated(facts) ? revisionFor(facts, noSeat) : revision,
-        green: undefined,
-      };
+      return { serving: from, green: undefined };
   }
 }
 
 /** Whether every seat runs its intended revision and votes. */
-export const areAllSeatsUpdated = (facts: Facts) =>
+const areAllSeatsUpdated = (facts: Facts) =>
   facts.seats.every(({ member, holder }) => {
     if (!member) return true;
     const isCurrent = holder !== undefined && holder.pod?.revision === revisionFor(facts, holder);
@@ -62,13 +65,13 @@ export function describeGatewayWait(
   { stage, to }: GreenRollout,
 ): string | undefined {
   if (!gateways || gateways.wanted === 0) return undefined;
-  const { green, revision, replaced, ready, stopped, message } = gateways;
+  const { green, replaced, ready, stopped, message } = gateways;
   // An unready gateway of the former release is ended before one of the new release has shown that it works.
   if (stage === "Promoting")
-    return revision === to && replaced && (ready > 0 || stopped)
+    return runsRelease(gateways, to) && replaced && (ready > 0 || stopped)
       ? undefined
       : `Gateways are being replaced by those of the new release. ${message}`.trimEnd();
-  return green?.revision === to && green.ready
+  return green?.ready && runsRelease(green, to)
     ? undefined
     : `The gateway of the new release is not ready yet. ${green?.message ?? ""}`.trimEnd();
 }
@@ -77,7 +80,7 @@ export function describeGatewayWait(
 export function gatewayFault(facts: Facts, rollout: GreenRollout): Fault | undefined {
   const { gateways } = facts.snapshot;
   const { green, wanted = 0 } = gateways ?? {};
-  if (green?.revision === rollout.to && hasCrashed(green))
+  if (green && runsRelease(green, rollout.to) && hasCrashed(green))
     return {
       reason: "GatewayCrashed",
       message: `The gateway of the new release ended by itself with exit code ${green.lastEnd?.exitCode}. See its log.`,

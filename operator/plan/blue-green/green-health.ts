@@ -1,4 +1,4 @@
-/** Evaluates the green identities: what they have proven, which faults implicate their release, and for how long. */
+/** Evaluates the green identities: which faults implicate their release, and for how long. */
 
 import { tolerableLoss } from "../../api/wording.ts";
 import type { Chain } from "../chain-state.ts";
@@ -6,15 +6,17 @@ import { type Facts, type Identity, isGivenUp, type Seat } from "../derived-fact
 import { lockedExitCode } from "../locked-volumes.ts";
 import { lossInWords } from "../loss-in-words.ts";
 import { heightOf } from "../membership/governed-changes.ts";
-import type { LossReason, Pod, Shadow } from "../observed-state-types.ts";
+import type { LossReason, Pod } from "../observed-state-types.ts";
+import { hasSettings, settingsIdOf } from "../rollout/revision-name.ts";
 import {
   type BlueGreenPair,
   blueName,
   type GreenRollout,
   greenName,
-  type ShadowEvidence,
+  isBlue,
   type UnhealthyGreen,
 } from "../rollout-state.ts";
+import { referenceOfBlues, shadowOf } from "./evidence.ts";
 
 /** A seat of the rollout with its two identities, as far as they exist. */
 export interface GreenSeat {
@@ -39,6 +41,9 @@ export function greenSeats({ seats }: Facts, rollout: GreenRollout): readonly Gr
   });
 }
 
+/** The greens of those seats; undefined where one does not exist yet. */
+export const greensOf = (facts: Facts, rollout: GreenRollout) => greenSeats(facts, rollout).map(({ green }) => green);
+
 /** Losses that are not blamed on the release. */
 const infrastructureLosses: readonly LossReason[] = [
   "volume-gone",
@@ -48,13 +53,25 @@ const infrastructureLosses: readonly LossReason[] = [
   "corrupt",
 ];
 
-/** Whether a green is down for a reason other than its release: its node, its volume or a user's command. */
-const isExcused = ({ desired }: Facts, green: Identity | undefined): boolean =>
+/** Whether a green is down for a reason other than its release: its node, its volume, a setting or a user's command. */
+const isExcused = (facts: Facts, green: Identity | undefined): boolean =>
   green === undefined ||
-  desired.replaced.includes(green.name) ||
+  facts.desired.replaced.includes(green.name) ||
+  hasUnprovenSettings(facts, green) ||
   (green.loss
     ? infrastructureLosses.includes(green.loss.reason)
     : green.pod?.state !== "running" || !green.pod.started || green.pod.deleting);
+
+/**
+ * Whether the green has other settings than its blue, and no seat votes with them. If it fails, they may be the cause,
+ * and going back to the former release would not help.
+ */
+function hasUnprovenSettings({ seats, chain, memory }: Facts, { pod, seat }: Identity): boolean {
+  const blue = seats.find(({ id }) => id === seat)?.identities.find((each) => isBlue(memory, each));
+  const settings = settingsIdOf(pod?.revision ?? "");
+  if (!pod || !blue?.pod || hasSettings(blue.pod, settings)) return false;
+  return !seats.some(({ id, holder }) => hasSettings(holder?.pod, settings) && chain?.voting.get(id) === "yes");
+}
 
 /** Leaves out greens that are excused, once the release is promoted: they come back, or others take their seats. */
 const stayingSeats = (facts: Facts, rollout: GreenRollout): readonly GreenSeat[] =>
@@ -121,7 +138,8 @@ export function findReleaseFault(facts: Facts, chain: Chain, rollout: GreenRollo
   const staying = stayingSeats(facts, rollout);
   return (
     firstFault(greens, (green) => checkStateRoot(facts, green)) ??
-    firstFault(greens, checkCrashed) ??
+    firstFault(greens, (green) => checkReference(facts, green)) ??
+    firstFault(greens, (green) => (hasUnprovenSettings(facts, green) ? undefined : checkCrashed(green))) ??
     firstFault(staying, ({ green }) => green && checkLost(green)) ??
     firstFault(staying, checkVanished) ??
     firstFault(rollout.unhealthy, (each) => checkUnhealthyTimeout(facts, chain, rollout, each)) ??
@@ -141,7 +159,7 @@ function firstFault<T>(all: readonly T[], check: (each: T) => Fault | undefined)
 const evidenceTimeoutMs = 5_000;
 
 function checkStateRoot({ now }: Facts, { name, report, loss }: Identity): Fault | undefined {
-  const mismatch = shadowOf(report)?.mismatch;
+  const mismatch = shadowOf(report)?.mismatch ?? report?.replay?.mismatch;
   if (mismatch)
     return fault(
       "StateRootMismatch",
@@ -153,6 +171,16 @@ function checkStateRoot({ now }: Facts, { name, report, loss }: Identity): Fault
       `${name} stopped itself, because its ledger differs from the one that the other validators agreed on. See its log.`,
     );
   return undefined;
+}
+
+function checkReference(facts: Facts, { name, report }: Identity): Fault | undefined {
+  const own = report?.reference;
+  const known = own && referenceOfBlues(facts);
+  if (!own || own.input !== known?.input || own.root === known.root) return undefined;
+  return fault(
+    "ReferenceMismatch",
+    `${name} computed another ledger from the reference payments than the blue (old) validators, so its release is not safe: expected ${known.root}, computed ${own.root}.`,
+  );
 }
 
 /** Whether the release ended by itself. A process that was killed from outside may come back. */
@@ -225,27 +253,6 @@ function checkDeadline(
     "DeadlineExceeded",
     `The green (new) validators were not ready for promotion ${desired.rollout.deadline / 1_000} s after the rollout began (rollout.deadlineSeconds).${why}`,
   );
-}
-
-export const shadowOf = (report: Identity["report"]): Shadow | undefined =>
-  report?.shadow?.kind === "verified" ? report.shadow.value : undefined;
-
-/** The fewest blocks and payments that any green has proven; undefined while one has proven nothing. */
-export function minShadowEvidence(
-  greens: readonly (Pick<Identity, "report"> | undefined)[],
-): ShadowEvidence | undefined {
-  const shadows = greens.map((green) => shadowOf(green?.report));
-  if (shadows.length === 0 || shadows.includes(undefined)) return undefined;
-  const minOf = (of: (shadow: Shadow) => number) => Math.min(...shadows.map((each) => (each ? of(each) : 0)));
-  return { blocks: minOf(({ blocks }) => blocks), payments: minOf(({ payments }) => payments) };
-}
-
-/**
- * Smallest rate of defective payments, per million and rounded up, that this many payments without a defect exclude
- * with 95 % confidence.
- */
-export function excludedPerMillion(payments: number): number {
-  return payments < 1 ? 1_000_000 : Math.ceil(1e6 * -Math.expm1(Math.log(0.05) / payments));
 }
 
 /** The fault when greens have crashed and no quorum is left: no seat can be rotated back on chain any more. */

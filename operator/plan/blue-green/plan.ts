@@ -10,12 +10,14 @@ import { lockedReason } from "../locked-volumes.ts";
 import { seatConvicted } from "../membership/equivocator-key-replacement.ts";
 import { claimAdmission, membershipClaim, waitForCatchUp, waitIfChainBusy } from "../membership/governed-changes.ts";
 import { waitForFleetApproval } from "../membership/key-approval.ts";
+import { runsRelease } from "../rollout/revision-name.ts";
 import { type GreenRollout, greenName, isBeforePromotion, prePromotionCheckpointName } from "../rollout-state.ts";
 import { waitForSeal } from "../seals.ts";
 import { act, type Decision, wait } from "../sub-planner-decision-types.ts";
 import { formatTime } from "../time.ts";
+import { describeGaps, describeProgress, excludedPerMillion, isProven } from "./evidence.ts";
 import { describeGatewayWait } from "./gateways.ts";
-import { excludedPerMillion, type GreenSeat, greenSeats, minShadowEvidence } from "./green-health.ts";
+import { type GreenSeat, greenSeats, greensOf } from "./green-health.ts";
 import { findKeyWait, findRolloutBlocker, isPaused, isRolloutNeeded, promotionWindow, stepPassed } from "./stages.ts";
 import { findStall, waitForSettlement } from "./surge.ts";
 
@@ -71,21 +73,17 @@ const inTopic = (decision: Decision | undefined): readonly Decision[] =>
   decision?.kind === "wait" ? [{ ...decision, topic: "BlueGreen" }] : [];
 
 function awaitShadow(facts: Facts, rollout: GreenRollout): Decision {
-  const { minBlocks, minPayments } = facts.desired.rollout;
-  const proven = minShadowEvidence(greenSeats(facts, rollout).map(({ green }) => green));
-  // Progress is shown in tenths, so that the status does not change with every block.
-  const tenths = (part: number, whole: number) => Math.min(10, Math.floor((10 * part) / Math.max(1, whole)));
-  const done = proven ? Math.min(tenths(proven.blocks, minBlocks), tenths(proven.payments, minPayments)) : 0;
+  const greens = greensOf(facts, rollout);
   const held = isPaused(facts, rollout) ? " The rollout is paused." : "";
-  const progress = `Before they may vote, the green (new) validators must get the same results as the chain for ${minBlocks} blocks with ${minPayments} payments: ${done * 10} % are done.`;
-  const gateway = done === 10 ? describeGatewayWait(facts, rollout) : undefined;
-  if (gateway !== undefined) return wait("BlueGreen", "GreenGateway", `${progress} ${gateway}${held}`);
-  return wait("BlueGreen", "Shadowing", `${progress}${held}`);
+  const gateway = isProven(facts, rollout, greens) ? describeGatewayWait(facts, rollout) : undefined;
+  if (gateway !== undefined) return wait("BlueGreen", "GreenGateway", `${gateway}${held}`);
+  return wait("BlueGreen", "Shadowing", `${describeProgress(facts, rollout, greens)}${held}`);
 }
 
-function describeEvidence({ evidence }: GreenRollout): string {
-  const { blocks = 0, payments = 0 } = evidence ?? {};
-  return describeShadowing(blocks, payments, excludedPerMillion(payments));
+function describeEvidence(facts: Facts, rollout: GreenRollout): string {
+  const { blocks = 0, payments = 0 } = rollout.evidence ?? {};
+  const shown = describeShadowing(blocks, payments, excludedPerMillion(payments));
+  return `${shown}${describeGaps(facts, greensOf(facts, rollout))}`;
 }
 
 /**
@@ -94,7 +92,7 @@ function describeEvidence({ evidence }: GreenRollout): string {
  */
 function awaitPromotion(facts: Facts, rollout: GreenRollout): Decision {
   const { desired, snapshot } = facts;
-  const proven = describeEvidence(rollout);
+  const proven = describeEvidence(facts, rollout);
   if (isPaused(facts, rollout)) return wait("BlueGreen", "Paused", `${proven} ${pausedMessage}`);
   const unapproved = waitForFleetApproval(facts);
   if (unapproved) return unapproved;
@@ -247,7 +245,7 @@ function recover(facts: Facts, chain: Chain, rollout: GreenRollout): readonly De
   const down = chain.available < chain.quorum ? greenSeats(facts, rollout) : [];
   const restarts = down.flatMap(({ green, moved }): readonly Decision[] => {
     const pod = green?.pod;
-    if (!moved || !pod || pod.ready || pod.deleting || pod.state === "ended" || pod.revision === rollout.from)
+    if (!moved || !pod || pod.ready || pod.deleting || pod.state === "ended" || runsRelease(pod, rollout.from))
       return [];
     return [
       act("BlueGreen", {
@@ -256,7 +254,7 @@ function recover(facts: Facts, chain: Chain, rollout: GreenRollout): readonly De
         uid: pod.uid,
         version: pod.version,
         reason: "GreenFleetCrashed",
-        message: `${pod.name} is started with the former revision on its own volume.`,
+        message: `${pod.name} is started with the former release on its own volume.`,
       }),
     ];
   });

@@ -11,7 +11,8 @@ import { describeLocked } from "../locked-volumes.ts";
 import { waitForCatchUp } from "../membership/governed-changes.ts";
 import { waitForFleetApproval } from "../membership/key-approval.ts";
 import type { PlannerState, SeatMemory } from "../observed-state-types.ts";
-import { revisionInForce } from "../revision-for-pod.ts";
+import { releaseInForce, wantedRelease } from "../revision-for-pod.ts";
+import { runsRelease } from "../rollout/revision-name.ts";
 import {
   type BlueGreenPair,
   type FailedRollout,
@@ -26,7 +27,8 @@ import {
   type StepTrial,
 } from "../rollout-state.ts";
 import { keyObstacle } from "../wrapping-key.ts";
-import { areAllSeatsUpdated, describeGatewayWait, gatewayFault } from "./gateways.ts";
+import { isProven, minShadowEvidence, withEvidence } from "./evidence.ts";
+import { describeGatewayWait, gatewayFault } from "./gateways.ts";
 import {
   type Fault,
   findQuorumLossFault,
@@ -34,8 +36,8 @@ import {
   findUnhealthyGreens,
   type GreenSeat,
   greenSeats,
+  greensOf,
   hasCrashed,
-  minShadowEvidence,
 } from "./green-health.ts";
 import { findStall, stallFault, starvesWithBlues, withdrawIfStalled, withNextStep } from "./surge.ts";
 
@@ -47,10 +49,9 @@ export type RolloutState = Pick<PlannerState, "revision" | "rollout" | "failedRo
 /** The rollout state that follows from this snapshot. */
 export function nextRollout(facts: Facts): RolloutState {
   const { memory, chain, desired, snapshot, now } = facts;
-  const stands = memory.failedRollout?.revision === desired.podRevision && !isExplainedByNodeLoss(facts);
-  const failedRollout = stands ? memory.failedRollout : undefined;
+  const failedRollout = stillStands(facts) ? memory.failedRollout : undefined;
   const { rollout } = memory;
-  const same: RolloutState = { revision: revisionInForce(facts), rollout, failedRollout };
+  const same: RolloutState = { revision: releaseInForce(facts), rollout, failedRollout };
   if (!chain || snapshot.swarm.deleting) return same;
   if (desired.paused || desired.hibernate) return rollout ? { ...same, rollout: markIdle(rollout, now) } : same;
   if (!rollout) {
@@ -68,20 +69,27 @@ export function nextRollout(facts: Facts): RolloutState {
   return advanceRollout(facts, chain, withObservations(facts, chain, resumed), same);
 }
 
+/** Whether the release that failed is still asked for, and nothing speaks for another attempt. */
+function stillStands(facts: Facts): boolean {
+  const { failedRollout } = facts.memory;
+  if (failedRollout?.revision !== wantedRelease(facts) || isExplainedByNodeLoss(facts)) return false;
+  return activeCommand(facts, { to: failedRollout.revision, before: failedRollout.before }) !== "retry";
+}
+
 /**
  * Whether a lost node explains the silence that caused a rollback. The cluster reports that 40 s later or more, when
  * the seats are back. The green's pod still exists, because no kubelet confirms its termination.
  */
 const isExplainedByNodeLoss = ({ memory: { failedRollout }, snapshot }: Facts): boolean =>
   failedRollout?.reason === "GreenSilent" &&
-  snapshot.pods.some((pod) => pod.revision === failedRollout.revision && !isNodeReachable(pod, snapshot));
+  snapshot.pods.some((pod) => runsRelease(pod, failedRollout.revision) && !isNodeReachable(pod, snapshot));
 
 /**
  * Says in a sentence that the rollout stands still for a wrapping key; undefined if it does not. Going on or going back
  * would each take a seat and a volume from an identity that is sound. It still goes back on request, or for a crashed green.
  */
 export function findKeyWait(facts: Facts, rollout: GreenRollout): string | undefined {
-  const isRevoked = activeCommand(facts, rollout) === "rollback" || facts.desired.podRevision !== rollout.to;
+  const isRevoked = activeCommand(facts, rollout) === "rollback" || wantedRelease(facts) !== rollout.to;
   const hasFailed = greenSeats(facts, rollout).some(({ green }) => green?.pod && hasCrashed(green.pod));
   return isRollingBack(rollout) || isRevoked || hasFailed ? undefined : describeLocked(facts);
 }
@@ -104,6 +112,7 @@ function withoutIdleTime(rollout: GreenRollout, now: number): GreenRollout {
     ...rollout,
     idleSince: undefined,
     since: since + idle,
+    firstEvidence: undefined,
     startedAt: startedAt + idle,
     heldSince: heldSince && heldSince + idle,
     caughtUp: [],
@@ -132,13 +141,13 @@ function withoutPausedTime(facts: Facts, rollout: GreenRollout): GreenRollout {
 }
 
 /**
- * Starts a recovery outside a rollout: without a quorum no seat can change hands, so when the revision in force crashes
+ * Starts a recovery outside a rollout: without a quorum no seat can change hands, so when the release in force crashes
  * and the spec asks for another, pods run that one on their own volumes.
  */
 function beginInPlaceRecovery(facts: Facts, chain: Chain): GreenRollout | undefined {
-  const { seats, desired, now } = facts;
-  const from = desired.podRevision;
-  const to = revisionInForce(facts);
+  const { seats, now } = facts;
+  const from = wantedRelease(facts);
+  const to = releaseInForce(facts);
   const held = seats.flatMap(({ id, holder }): BlueGreenPair[] =>
     holder ? [{ seat: id, blue: holder.generation, green: holder.generation }] : [],
   );
@@ -155,13 +164,13 @@ export function greenGenerations(rollout: GreenRollout | undefined, before: Plan
     .map(({ seat, green }) => ({ seat, generation: green, volumeSeen: false }));
 }
 
-/** Whether the spec asks for a revision that is neither in force nor known to fail. */
+/** Whether the spec asks for a release that is neither in force nor known to fail. */
 export function isRolloutNeeded(facts: Facts): boolean {
   const { memory, desired } = facts;
   return (
     desired.rollout.strategy === "BlueGreen" &&
-    desired.podRevision !== revisionInForce(facts) &&
-    memory.failedRollout?.revision !== desired.podRevision
+    wantedRelease(facts) !== releaseInForce(facts) &&
+    memory.failedRollout?.revision !== wantedRelease(facts)
   );
 }
 
@@ -200,8 +209,8 @@ function beginRollout(facts: Facts): GreenRollout {
 function newRollout(facts: Facts): GreenRollout {
   const { desired, now } = facts;
   return {
-    from: revisionInForce(facts),
-    to: desired.podRevision,
+    from: releaseInForce(facts),
+    to: wantedRelease(facts),
     stage: "Starting",
     since: now,
     startedAt: now,
@@ -209,7 +218,7 @@ function newRollout(facts: Facts): GreenRollout {
     caughtUp: [],
     unhealthy: [],
     approved: desired.rollout.auto,
-    before: commandKey(desired.rollout.order, desired.podRevision),
+    before: commandKey(desired.rollout.order, wantedRelease(facts)),
     evidence: undefined,
     step: undefined,
     failure: undefined,
@@ -230,10 +239,16 @@ export function isPaused(facts: Facts, rollout: GreenRollout): boolean {
  * command.
  */
 export const promotionWindow = (facts: Facts, rollout: GreenRollout): string | undefined =>
-  activeCommand(facts, rollout) === "promote" ? undefined : describeWindowWait(facts.desired, facts.now);
+  isPromotionOrdered(facts, rollout) ? undefined : describeWindowWait(facts.desired, facts.now);
+
+const isPromotionOrdered = (facts: Facts, rollout: GreenRollout): boolean =>
+  activeCommand(facts, rollout) === "promote" || activeCommand(facts, rollout) === "promote-now";
 
 /** The command that applies to this rollout; commands for an earlier rollout of the same revision do not. */
-function activeCommand({ desired }: Facts, { to, before }: GreenRollout): RolloutCommand["word"] | undefined {
+function activeCommand(
+  { desired }: Facts,
+  { to, before }: Pick<GreenRollout, "to" | "before">,
+): RolloutCommand["word"] | undefined {
   const { order } = desired.rollout;
   const key = commandKey(order, to);
   return key === "" || key === before ? undefined : order?.word;
@@ -257,8 +272,13 @@ function withObservations(facts: Facts, chain: Chain, rollout: GreenRollout): Gr
       : [],
   );
   const caughtUp = [...new Set([...rollout.caughtUp, ...following])].sort();
-  const approved = rollout.approved || desired.rollout.auto || activeCommand(facts, rollout) === "promote";
-  const observed = { ...rollout, seats: pairs, caughtUp, approved };
+  const approved = rollout.approved || desired.rollout.auto || isPromotionOrdered(facts, rollout);
+  const isWaived =
+    rollout.stage === "Starting" || rollout.stage === "Shadowing"
+      ? activeCommand(facts, rollout) === "promote-now"
+      : false;
+  const counted = rollout.stage === "Shadowing" ? withEvidence(facts, rollout, greensOf(facts, rollout)) : rollout;
+  const observed = { ...counted, seats: pairs, caughtUp, approved, ...(isWaived && { waived: true }) };
   // A gateway on a lost node can be replaced by no release.
   const waits =
     rollout.stage === "Promoting" && !snapshot.gateways?.nodeLost && describeGatewayWait(facts, rollout) !== undefined;
@@ -282,12 +302,14 @@ function advanceRollout(facts: Facts, chain: Chain, rollout: GreenRollout, same:
     going({ ...enterStage(rollout, "RollingBack", now), failure: failureOf(facts, rollout, why) });
   if (activeCommand(facts, rollout) === "rollback")
     return rollBack({ reason: "RolledBack", message: "A user requested a rollback.", retryable: false });
-  if (desired.podRevision !== to) {
-    if (stage === "Promoted" && desired.podRevision !== from) return promoted(to);
+  const wanted = wantedRelease(facts);
+  if (wanted !== to) {
+    // A third release is an order to move on: its own rollout can go back to this one.
+    if (stage === "Promoted" && wanted !== from) return promoted(to);
     return rollBack(
-      desired.podRevision === from
-        ? { reason: "SpecReverted", message: "The spec asks for the former revision again.", retryable: true }
-        : { reason: "Superseded", message: "The spec now asks for another revision.", retryable: true },
+      wanted === from
+        ? { reason: "SpecReverted", message: "The spec asks for the former release again.", retryable: true }
+        : { reason: "Superseded", message: "The spec now asks for another release.", retryable: true },
     );
   }
   const wrong =
@@ -317,7 +339,8 @@ const promoted = (revision: string): RolloutState => ({ revision, rollout: undef
 /** Evidence that the greens have given by the time they await promotion. */
 function proofFor(facts: Facts, rollout: GreenRollout, next: RolloutStage): Partial<GreenRollout> {
   if (next !== "AwaitingPromotion") return {};
-  return { evidence: minShadowEvidence(greenSeats(facts, rollout).map(({ green }) => green)) };
+  const counts = minShadowEvidence(greensOf(facts, rollout));
+  return { evidence: counts && { ...counts, at: facts.now }, firstEvidence: undefined };
 }
 
 function stageAfter(facts: Facts, chain: Chain, rollout: GreenRollout): RolloutStage {
@@ -328,7 +351,9 @@ function stageAfter(facts: Facts, chain: Chain, rollout: GreenRollout): RolloutS
     case "Starting":
       return seats.every(({ pair }) => rollout.caughtUp.includes(greenName(pair))) ? "Shadowing" : stage;
     case "Shadowing":
-      return isProven(facts, rollout) && !describeGatewayWait(facts, rollout) ? "AwaitingPromotion" : stage;
+      return isProven(facts, rollout, greensOf(facts, rollout)) && !describeGatewayWait(facts, rollout)
+        ? "AwaitingPromotion"
+        : stage;
     case "AwaitingPromotion":
       if (waitForFleetApproval(facts)) return stage;
       return rollout.approved && !promotionWindow(facts, rollout) && isSaved(facts, rollout) ? "Promoting" : stage;
@@ -351,16 +376,6 @@ function isSaved({ desired, snapshot: { checkpoints } }: Facts, rollout: GreenRo
   return checkpoints === undefined || checkpoints.some(({ name, state }) => name === wanted && state === "saved");
 }
 
-/** Whether every green has compared as many blocks and payments as the spec asks for, without a difference. */
-function isProven(facts: Facts, rollout: GreenRollout): boolean {
-  const greens = greenSeats(facts, rollout).map(({ green }) => green);
-  // A quarantined green has yet to show the proof of a difference.
-  if (greens.some((green) => green?.report?.role !== "learner")) return false;
-  const proven = minShadowEvidence(greens);
-  const { minBlocks, minPayments } = facts.desired.rollout;
-  return proven !== undefined && proven.blocks >= minBlocks && proven.payments >= minPayments;
-}
-
 function failureOf(facts: Facts, rollout: GreenRollout, { reason, message, retryable }: Fault): Failure {
   const moved = greenSeats(facts, rollout).filter((each) => each.moved).length;
   return rollout.failure ?? { reason, message, at: facts.now, moved, retryable };
@@ -374,12 +389,15 @@ function isRollbackComplete(facts: Facts, chain: Chain, rollout: GreenRollout): 
   if (facts.snapshot.lock || chain.pending) return false;
   const seats = greenSeats(facts, rollout);
   if (rollout.stage === "RollingBack") return seats.every(({ moved }) => !moved);
-  return areAllSeatsUpdated(facts);
+  return facts.seats.every(
+    ({ id, member, holder }) => !member || (runsRelease(holder?.pod, rollout.from) && chain.voting.get(id) === "yes"),
+  );
 }
 
-function finishRollback({ now, desired }: Facts, { from, to, failure }: GreenRollout): RolloutState {
-  const stands = failure !== undefined && !failure.retryable && desired.podRevision === to;
-  const failedRollout: FailedRollout | undefined = stands ? { ...failure, revision: to, endedAt: now } : undefined;
+function finishRollback(facts: Facts, { from, to, failure }: GreenRollout): RolloutState {
+  const stands = failure !== undefined && !failure.retryable && wantedRelease(facts) === to;
+  const ended = { revision: to, endedAt: facts.now, before: commandKey(facts.desired.rollout.order, to) };
+  const failedRollout: FailedRollout | undefined = stands ? { ...failure, ...ended } : undefined;
   return { revision: from, rollout: undefined, failedRollout };
 }
 

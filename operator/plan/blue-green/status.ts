@@ -1,13 +1,16 @@
 /** User-facing status of a rollout. */
 
 import { evaluateAnalysis } from "../../analysis/promote-or-abort-verdict.ts";
+import { formerReleaseStarting } from "../../api/progress.ts";
 import type { Facts } from "../derived-facts.ts";
-import { revisionFor, revisionInForce } from "../revision-for-pod.ts";
+import { releaseInForce, revisionFor } from "../revision-for-pod.ts";
+import { runsRelease } from "../rollout/revision-name.ts";
 import { findRollingWait } from "../rollout/rolling-status.ts";
 import { blueName, greenName, isRollingBack } from "../rollout-state.ts";
 import type { ApiStatus, Planned } from "../status-form.ts";
-import type { Decision } from "../sub-planner-decision-types.ts";
-import { excludedPerMillion, greenSeats } from "./green-health.ts";
+import { type Decision, wait } from "../sub-planner-decision-types.ts";
+import { estimateProof, excludedPerMillion } from "./evidence.ts";
+import { greenSeats } from "./green-health.ts";
 import { describeRollbackWindow, windowEnd } from "./plan.ts";
 import { isPaused } from "./stages.ts";
 
@@ -27,6 +30,7 @@ export function describeRollout(
     const seats = greenSeats(facts, rollout);
     const updated = seats.filter(({ moved }) => moved);
     const { evidence } = rollout;
+    const end = rollout.stage === "Shadowing" && !rollout.waived ? estimateProof(facts, rollout) : undefined;
     return {
       stage: rollout.stage,
       revision: rollout.to,
@@ -43,6 +47,8 @@ export function describeRollout(
       shadowedBlocks: evidence?.blocks,
       shadowedPayments: evidence?.payments,
       excludedDefectsPerMillion: evidence && excludedPerMillion(evidence.payments),
+      waived: rollout.waived,
+      expectedAt: end !== undefined && end < rollout.startedAt + facts.desired.rollout.deadline ? end : undefined,
       paused: rollout.stage !== "Promoted" && !isRollingBack(rollout) && isPaused(facts, rollout),
       waitingFor: rollout.stage === "Promoted" ? describeRollbackWindow(facts, rollout) : messageOf(waiting),
       waitingReason: rollout.stage === "Promoted" ? "RollbackWindow" : reasonOf(waiting),
@@ -55,19 +61,37 @@ export function describeRollout(
   const own = facts.seats.filter(({ member, holder }) => member && holder);
   const updated = own.filter(({ holder }) => holder?.pod?.revision === (holder && revisionFor(facts, holder)));
   const rolling = findRollingWait(facts, decisions);
+  // The plan that ends a rollback still has the rollout in its memory.
+  const ended = facts.memory.rollout;
+  const returning = failedRollout || (ended && isRollingBack(ended)) ? waitForRelease(facts) : undefined;
   return {
     stage: updated.length === own.length && !rolling ? "Idle" : "Restarting",
-    revision: revisionInForce(facts),
+    revision: releaseInForce(facts),
+    rejected: failedRollout?.revision,
     updatedSeats: updated.length,
     updatedPower: updated.reduce((sum, { member }) => sum + (member?.power ?? 0), 0),
     seats: [],
     paused: false,
-    waitingFor: messageOf(waiting ?? rolling),
-    waitingReason: reasonOf(waiting ?? rolling),
+    waitingFor: messageOf(waiting ?? returning ?? rolling),
+    waitingReason: reasonOf(waiting ?? returning ?? rolling),
     analysis: [],
     message: failedRollout?.message ?? "",
     since: failedRollout?.endedAt,
   };
+}
+
+/** Says what does not run the release in force after a rollback; undefined once every seat and gateway does. */
+function waitForRelease(facts: Facts): Decision | undefined {
+  const { seats, chain, snapshot } = facts;
+  const release = releaseInForce(facts);
+  const { gateways } = snapshot;
+  const lacking = seats.filter(
+    ({ id, member, holder }) => member && !(runsRelease(holder?.pod, release) && chain?.voting.get(id) === "yes"),
+  );
+  const areGatewaysBack = !gateways?.wanted || (runsRelease(gateways, release) && gateways.replaced);
+  const [first] = [...lacking.map(({ id }) => `seat ${id} votes`), ...(areGatewaysBack ? [] : ["all gateways run"])];
+  const message = `The rollback is complete when ${first} with the former release.`;
+  return first === undefined ? undefined : wait("BlueGreen", formerReleaseStarting, message);
 }
 
 const messageOf = (decision: Decision | undefined) => (decision && "message" in decision ? decision.message : "");

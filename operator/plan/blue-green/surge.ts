@@ -91,6 +91,7 @@ export function withdrawIfStalled(facts: Facts, rollout: GreenRollout): GreenRol
     caughtUp: [],
     unhealthy: [],
     evidence: undefined,
+    firstEvidence: undefined,
     withdrawn: { at: now, times: (rollout.withdrawn?.times ?? 0) + 1 },
   };
 }

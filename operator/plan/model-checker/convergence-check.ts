@@ -4,6 +4,7 @@
  */
 
 import type { Plan } from "../plan.ts";
+import { releaseIdOf, withRelease } from "../rollout/revision-name.ts";
 import { healEvents, lostPower, progressEvents, timeEvents } from "./events.ts";
 import { performPrefix, sameMemory } from "./operator.ts";
 import { findHeldUpWork } from "./refusals.ts";
@@ -155,7 +156,8 @@ export function diffFromSpec(world: World, scenario: Scenario): string | undefin
   if (votingPower(world, false) !== total || pods.some(({ deleting }) => deleting)) return "not every member votes";
   const { rollout, failedRollout } = world.memory ?? {};
   if (rollout) return waitsForCommand(world, scenario) ? undefined : `a rollout is ${rollout.stage}`;
-  if (failedRollout && failedRollout.revision !== spec.podRevision) return "a rollout of another spec is remembered";
+  if (failedRollout && failedRollout.revision !== releaseIdOf(spec.podRevision))
+    return "a rollout of another spec is remembered";
   if (pods.length !== members.length) return `${pods.length} pods for ${members.length} members`;
   const untried = findUnfinishedCanary(world, scenario);
   if (untried !== undefined) return untried;
@@ -182,6 +184,7 @@ function findUnfinishedCanary({ memory, spec: at }: World, { specs }: Scenario):
 
 function revisionWanted({ memory, spec: at }: World, { specs }: Scenario): string | undefined {
   const spec = specs[at];
-  if (memory?.failedRollout?.revision === spec?.podRevision) return memory?.revision;
+  if (spec && memory?.failedRollout?.revision === releaseIdOf(spec.podRevision))
+    return withRelease(spec.podRevision, memory.revision ?? "");
   return spec?.canary && memory?.canary?.outcome?.kind === "Promote" ? spec.canary.promotedRevision : spec?.podRevision;
 }

@@ -21,6 +21,7 @@ export function specOf(weights: readonly number[], replicas: number, change: Par
     placing: {},
     rollout: {
       strategy: "Rolling",
+      minDuration: 0,
       minBlocks: 10,
       minPayments: 10,
       auto: true,
@@ -208,6 +209,12 @@ function releaseScenarios(base: Desired): readonly Scenario[] {
       blueGreen("b", { auto: false, order: { word: "promote", revision: "b", at: "" } }),
       blueGreen("b", { order: { word: "pause", revision: "b", at: "" } }),
       blueGreen("b", { order: { word: "rollback", revision: "b", at: "" } }),
+    ]),
+    // A setting is changed at any moment of a rollout, and the release is then rolled back.
+    createScenario("blue-green and a setting", [
+      ...upgrade,
+      blueGreen("b.s"),
+      blueGreen("b.s", { order: { word: "rollback", revision: "b", at: "" } }),
     ]),
     createScenario("blue-green beside a canary", [blueGreen("a"), withCanary, blueGreen("b")], { measured: "as good" }),
     createScenario("blue-green and scale", [...upgrade, { ...blueGreen("b"), replicas: base.replicas + 1 }]),

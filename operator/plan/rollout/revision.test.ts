@@ -3,28 +3,38 @@ import { describe, expect, test } from "vitest";
 import { withEdits } from "../../api/testing/invalid-specs.ts";
 import { quickstartText } from "../../api/testing/quickstart.ts";
 import { parseValidatorSwarm, type ValidatorSwarmSpec } from "../../api/validator-swarm.ts";
-import { canaryOf, resourcesOf, revisionAliases, revisionOf, revisionText, specOfRevision } from "./revision.ts";
+import {
+  canaryOf,
+  resourcesOf,
+  revisionAliases,
+  revisionOf,
+  revisionOfRecord,
+  revisionText,
+  specOfRevision,
+} from "./revision.ts";
+import { releaseIdOf, withRelease } from "./revision-name.ts";
 
 const text = quickstartText;
 const trial =
   "  canary: { seats: 1, durationSeconds: 60, overrides: { image: bundle-2, timeoutPolicy: learned, minTimeout: 50 } }\n";
-const parsed = parseValidatorSwarm(text.replace("spec:\n", `spec:\n${trial}`));
+const traced = "  monitoring: { tracing: { endpoint: 'http://traces:4318' } }\n";
+const parsed = parseValidatorSwarm(text.replace("spec:\n", `spec:\n${trial}${traced}`));
 if (parsed.kind !== "ok") throw new Error(JSON.stringify(parsed.problems));
 const { spec } = parsed.swarm;
 const canary = canaryOf(spec);
 if (!canary) throw new Error("it has a canary");
-const madeFrom = (now: ValidatorSwarmSpec, revision: string, record?: string) => {
-  const made = specOfRevision(now, revision, record);
+const madeFrom = (now: ValidatorSwarmSpec, revision: string, ...records: readonly string[]) => {
+  const made = specOfRevision(now, revision, records);
   if (!made) throw new Error(`unknown revision ${revision}`);
   return made;
 };
 const changed = (change: Readonly<Record<string, unknown>>) => withEdits(spec, change) as ValidatorSwarmSpec;
 
 describe("a pod is made from", () => {
-  test("the spec with overrides, verbose logs and traces, during the trial", () => {
+  test("the spec with overrides and more traces, during the trial", () => {
     const { image, consensus, monitoring } = madeFrom(spec, canary.revision);
     expect([image, consensus.timeoutPolicy, consensus.minTimeout]).toEqual(["bundle-2", "learned", 50]);
-    expect([monitoring.logLevel, monitoring.tracing.samplePercent]).toEqual(["debug", 100]);
+    expect(monitoring.tracing.samplePercent).toBe(100);
   });
 
   test("the overrides alone once they are promoted", () => {
@@ -34,7 +44,7 @@ describe("a pod is made from", () => {
   });
 
   test("the spec as it stands otherwise", () => {
-    expect(specOfRevision(spec, revisionOf(spec), undefined)).toBe(spec);
+    expect(specOfRevision(spec, revisionOf(spec), [])).toBe(spec);
   });
 });
 
@@ -48,31 +58,39 @@ describe("a pod of a former revision is made from", () => {
   test("what was rolled then, and all the rest as it is now", () => {
     const made = madeFrom(now, revision, record);
     expect(made.image).toBeUndefined();
-    expect([made.monitoring.logLevel, made.podTemplate.env]).toEqual(["warn", env]);
+    expect([made.monitoring.logLevel, made.podTemplate.env]).toEqual(["info", env]);
     expect([made.replicas, made.regions, made.genesis]).toEqual([7, now.regions, now.genesis]);
     expect(revisionOf(made)).toBe(revision);
   });
 
+  test("the release of one record and the settings of another", () => {
+    const other = changed({ image: "bundle-4" });
+    const made = madeFrom(now, withRelease(revision, releaseIdOf(revisionOf(other))), record, revisionText(other));
+    expect([made.image, made.podTemplate.env]).toEqual(["bundle-4", env]);
+  });
+
   test("nothing when there is no record, or another one", () => {
-    expect(specOfRevision(now, revision, undefined)).toBeUndefined();
-    expect(specOfRevision(now, revision, revisionText(spec))).toBeUndefined();
-    expect(specOfRevision(now, revision, record.replace("payments", "others"))).toBeUndefined();
+    expect(specOfRevision(now, revision, [])).toBeUndefined();
+    expect(specOfRevision(now, revision, [revisionText(spec)])).toBeUndefined();
+    expect(specOfRevision(now, revision, [record.replace("payments", "others")])).toBeUndefined();
+    const forged = JSON.stringify({ ...JSON.parse(record), image: "foreign" });
+    expect(specOfRevision(now, revision, [forged])).toBeUndefined();
   });
 });
 
+const plain = changed({ canary: undefined, "monitoring.tracing.endpoint": undefined });
+
 // Most defaults are not stored in the spec, so an operator with another default would replace or resize every validator.
 test("the defaults that running validators depend on stay as they are", () => {
-  const { canary: _, ...plain } = spec;
   expect([revisionText(plain), resourcesOf(plain)]).toMatchInlineSnapshot(`
     [
-      "{"capacity":{"paymentsPerDay":100000},"consensus":{"advanced":{"gossip":"proposals","idleInterval":10000,"maxTimeout":10000,"settleInterval":200,"silentViews":3,"tickInterval":1000},"minTimeout":150,"timeoutPolicy":"jacobson"},"monitoring":{"logLevel":"info"},"security":{"fsGroup":65532}}",
+      "{"capacity":{"paymentsPerDay":100000},"consensus":{"advanced":{"gossip":"proposals","idleInterval":10000,"maxTimeout":10000,"settleInterval":200,"silentViews":3,"tickInterval":1000},"minTimeout":150,"timeoutPolicy":"jacobson"},"security":{"fsGroup":65532}}",
       "4f0d3d87572376dc",
     ]
   `);
 });
 
 test("revisions recorded in another format are recognised by their content", () => {
-  const { canary: _, ...plain } = spec;
   const rolled = {
     consensus: { ...plain.consensus, coverage: {} },
     exposure: { announce: [] },
@@ -83,16 +101,20 @@ test("revisions recorded in another format are recognised by their content", () 
     tls: {},
   };
   const former = JSON.stringify(rolled);
-  const other = JSON.stringify({ ...rolled, monitoring: { logLevel: "debug" } });
-  expect([...revisionAliases(plain, [former, other]).values()]).toEqual([revisionOf(plain)]);
-  const debug = { ...plain, monitoring: { ...plain.monitoring, logLevel: "debug" as const } };
-  expect([...revisionAliases(plain, [other, revisionText(debug)]).values()]).toEqual([revisionOf(debug)]);
+  const other = JSON.stringify({ ...rolled, image: "bundle-4", tls: { keyExchange: "RequireHybrid" } });
+  const hybrid = {
+    ...plain,
+    image: "bundle-4",
+    tls: { ...plain.tls, keyExchange: "RequireHybrid" },
+  } as ValidatorSwarmSpec;
+  const names = [former, other].map(revisionOfRecord);
+  expect(names.map(revisionAliases(plain, [former, other]))).toEqual([revisionOf(plain), names[1]]);
+  expect(revisionAliases(plain, [other, revisionText(hybrid)])(names[1]!)).toBe(revisionOf(hybrid));
 });
 
 test("after a rollback pods of a newer operator are known by what they share with the spec, and not restarted", () => {
-  const { canary: _, ...plain } = spec;
   const newer = JSON.stringify({ ...JSON.parse(revisionText(plain)), colour: "blue" });
-  expect([...revisionAliases(plain, [newer]).values()]).toEqual([revisionOf(plain)]);
+  expect(revisionAliases(plain, [newer])(revisionOfRecord(newer))).toBe(revisionOf(plain));
 });
 
 test("what was promoted is the revision of a spec that says so", () => {
@@ -109,7 +131,7 @@ describe("another trial", () => {
   test.each<[string, Readonly<Record<string, unknown>>]>([
     ["other overrides", { "canary.overrides.minTimeout": 60 }],
     ["other seats", { "canary.seats": 2 }],
-    ["another revision under it", { "monitoring.logLevel": "warn" }],
+    ["another revision under it", { "consensus.advanced.maxTimeout": 9_000 }],
   ])("%s", (_, change) => {
     expect(canaryOf(changed(change))?.trial).not.toBe(canary.trial);
   });
@@ -118,6 +140,7 @@ describe("another trial", () => {
     ["another description", { "canary.description": "Words." }],
     ["more seats elsewhere", { replicas: 7 }],
     ["a pause", { paused: true }],
+    ["another log level", { "monitoring.logLevel": "warn", "canary.overrides.logLevel": "trace" }],
   ])("not %s", (_, change) => {
     expect(canaryOf(changed(change))).toEqual(canary);
   });

@@ -5,43 +5,44 @@
 
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
+import { tryParseJson } from "../../../lib/json.ts";
 import { podResources } from "../../api/capacity.ts";
 import { quantityPattern, toMillionths } from "../../api/cel/quantities.ts";
 import { isObject, parseStored } from "../../api/common.ts";
 import { spec as schema, type ValidatorSwarmSpec } from "../../api/spec/spec.ts";
 import { affectsOnlyNewPods, type Change, entryKeys, rowOf } from "../../api/spec-change-effects.ts";
 import type { DesiredCanary } from "../desired-state.ts";
+import { joinRevision, releaseIdOf, settingsIdOf } from "./revision-name.ts";
 
 /**
- * Digest of what every validator's process is started with, the fields that the API's parameter table calls `rolling`:
- * it changes if and only if all running pods have to be replaced. It leaves out a canary's overrides.
+ * Names what every validator's process is started with (`revision-name.ts`): it changes if and only if all running pods
+ * have to be replaced. It leaves out a canary's overrides.
  */
-export const revisionOf = (spec: ValidatorSwarmSpec): string => digestOf(revisionText(spec));
+export const revisionOf = (spec: ValidatorSwarmSpec): string => nameOf(startFields(spec));
 
-/**
- * The JSON text that the revision is the digest of; enough to make pods of this revision after the spec has changed.
- */
-export function revisionText({ canary: _, ...spec }: ValidatorSwarmSpec): string {
+/** The JSON text that the revision names; enough to make pods of this revision after the spec has changed. */
+export const revisionText = (spec: ValidatorSwarmSpec): string => canonical(startFields(spec));
+
+type StartFields = Readonly<Record<string, unknown>>;
+
+/** The fields that the API's parameter table calls `rollout` or `restart`. */
+function startFields({ canary: _, ...spec }: ValidatorSwarmSpec): StartFields {
   const { tracing } = spec.monitoring;
   const monitoring = { ...spec.monitoring, tracing: tracing.endpoint === undefined ? undefined : tracing };
-  return canonical(pickFields({ ...spec, monitoring }, "", isRolling) ?? {});
+  return Object(pickFields({ ...spec, monitoring }, "", isReadAtStart));
 }
 
-/** The image of each revision, from the records that `revisionText` made. A record that was changed has no revision's name. */
-export function imagesOfRevisions(records: readonly string[]): ReadonlyMap<string, string> {
-  const entries = records.flatMap((record): [string, string][] => {
-    const image = imageIn(record);
-    return typeof image === "string" ? [[digestOf(record), image]] : [];
-  });
-  return new Map(entries);
-}
+const nameOf = ({ image = null, ...settings }: StartFields) => joinRevision(digest(image), digest(settings));
 
-function imageIn(record: string): unknown {
-  try {
-    return Object(JSON.parse(record)).image;
-  } catch {
-    return undefined;
-  }
+/** The revision that a text of `revisionText` stands for. One that was changed stands for another. */
+export const revisionOfRecord = (record: string): string => nameOf(fieldsIn(record));
+
+const fieldsIn = (record: string): StartFields => Object(tryParseJson(record));
+
+/** The image of each release, from the records that `revisionText` made. */
+export function imagesOfReleases(records: readonly string[]): ReadonlyMap<string, string> {
+  const images = records.map((record) => fieldsIn(record)["image"]).filter((image) => typeof image === "string");
+  return new Map(images.map((image) => [digest(image), image]));
 }
 
 /** Digest of the resources; equal amounts have equal digests, however they are written. */
@@ -56,20 +57,23 @@ export function placingsOf(spec: ValidatorSwarmSpec): Readonly<Record<string, st
 }
 
 /**
- * Maps recorded revisions to the names that this release gives them, where they differ because another release wrote
- * the same spec in another form. Only names that are recorded themselves, or the spec's, are used.
+ * Returns a function that gives a revision the name that this operator has for it. That differs where another version
+ * of the operator wrote the same settings in another form. Only names that are recorded themselves, or the spec's, are
+ * used.
  */
-export function revisionAliases(spec: ValidatorSwarmSpec, records: readonly string[]): ReadonlyMap<string, string> {
-  const current = revisionOf(spec);
-  const names = new Set([current, ...records.map(digestOf)]);
-  return new Map(
+export function revisionAliases(spec: ValidatorSwarmSpec, records: readonly string[]): (revision: string) => string {
+  const current = settingsIdOf(revisionOf(spec));
+  const names = new Set([current, ...records.map((record) => settingsIdOf(revisionOfRecord(record)))]);
+  const aliases = new Map(
     records.flatMap((record): [string, string][] => {
-      const name = digestOf(record);
-      const made = name === current ? undefined : specOfRevision(spec, name, record);
-      const present = made && revisionOf(made);
-      return present !== undefined && present !== name && names.has(present) ? [[name, present]] : [];
+      const name = settingsIdOf(revisionOfRecord(record));
+      const made = name === current ? undefined : withStartFieldsOf(spec, fieldsIn(record));
+      const present = made && settingsIdOf(revisionOf(made));
+      return present !== undefined && names.has(present) ? [[name, present]] : [];
     }),
   );
+  return (revision) =>
+    joinRevision(releaseIdOf(revision), aliases.get(settingsIdOf(revision)) ?? settingsIdOf(revision));
 }
 
 /** Converts the spec's canary to the planner's form. */
@@ -78,7 +82,7 @@ export function canaryOf(spec: ValidatorSwarmSpec): DesiredCanary | undefined {
   if (!canary) return undefined;
   const { seats, overrides, durationSeconds, analysis } = canary;
   return {
-    trial: digest([seats, overrides, revisionOf(spec)]),
+    trial: digest([seats, { ...overrides, logLevel: undefined }, revisionOf(spec)]),
     terms: digest([durationSeconds, analysis]),
     seats,
     revision: revisionOf(withTrialOverrides(spec, canary)),
@@ -89,23 +93,32 @@ export function canaryOf(spec: ValidatorSwarmSpec): DesiredCanary | undefined {
 }
 
 /**
- * The spec that a pod of this revision is made from: the present one, the one with a canary's overrides, or the one
- * with the recorded `rolling` fields. `record` is the `revisionText` kept for the revision. Undefined when neither spec
- * nor record matches.
+ * The spec that a pod of this revision is made from: the present one, the one with a canary's overrides, or the present
+ * one with a recorded release and recorded settings. `records` are texts of `revisionText`. Undefined when a part of
+ * the revision is in none of them.
  */
 export function specOfRevision(
   spec: ValidatorSwarmSpec,
   revision: string,
-  record: string | undefined,
+  records: readonly string[],
 ): ValidatorSwarmSpec | undefined {
-  const { canary, ...all } = spec;
+  const { canary } = spec;
   const known = [spec, ...(canary ? [withTrialOverrides(spec, canary), withOverrides(spec, canary)] : [])];
   const found = known.find((each) => revisionOf(each) === revision);
-  if (found || record === undefined || digestOf(record) !== revision) return found;
+  if (found) return found;
+  const sources = [...known.map(startFields), ...records.map(fieldsIn)];
+  const [release, settings] = [releaseIdOf, settingsIdOf].map((partOf) =>
+    sources.find((fields) => partOf(nameOf(fields)) === partOf(revision)),
+  );
+  return release && settings && withStartFieldsOf(spec, { ...settings, image: release["image"] });
+}
+
+function withStartFieldsOf(spec: ValidatorSwarmSpec, fields: StartFields): ValidatorSwarmSpec | undefined {
+  const { canary: _, ...all } = spec;
   // Resources apply to running pods, so they follow the present capacity.
   const present = { ...all, podTemplate: { ...all.podTemplate, resources: podResources(spec).validator } };
   // An upgraded operator may know more fields; the schema fills them in.
-  return parseStored(schema, withRollingFields(present, JSON.parse(record), "")).data;
+  return parseStored(schema, mergeStartFields(present, fields, "")).data;
 }
 
 type Canary = NonNullable<ValidatorSwarmSpec["canary"]>;
@@ -124,18 +137,16 @@ function withOverrides(spec: ValidatorSwarmSpec, { overrides }: Canary): Validat
   };
 }
 
-/** Adds more detailed logs and traces, which end with the trial. */
+/** Adds more traces, which end with the trial. */
 function withTrialOverrides(spec: ValidatorSwarmSpec, canary: Canary): ValidatorSwarmSpec {
-  const { logLevel, tracingPercent } = canary.overrides;
   const tried = withOverrides(spec, canary);
-  const tracing = { ...spec.monitoring.tracing, samplePercent: tracingPercent };
-  return { ...tried, monitoring: { ...tried.monitoring, logLevel, tracing } };
+  const tracing = { ...spec.monitoring.tracing, samplePercent: canary.overrides.tracingPercent };
+  return { ...tried, monitoring: { ...tried.monitoring, tracing } };
 }
 
-const digest = (value: unknown) => digestOf(canonical(value));
-const digestOf = (text: string) => bytesToHex(sha256(utf8ToBytes(text))).slice(0, 16);
+const digest = (value: unknown) => bytesToHex(sha256(utf8ToBytes(canonical(value)))).slice(0, 16);
 
-const isRolling = (row: Change) => row.class === "rolling";
+const isReadAtStart = (row: Change) => row.class === "rollout" || row.class === "restart";
 
 /**
  * The fields of a value whose rows are wanted; undefined when none is. Lists become records by their entries' keys, so
@@ -180,18 +191,18 @@ function normalizeQuantity(value: unknown): unknown {
 }
 
 /**
- * The present values, with the `rolling` fields as they were then. Entries of lists stay as they are now, because
+ * The present values, with the fields that are read at the start as they were then. Entries of lists stay as they are now, because
  * members are dialled at their present addresses.
  */
-function withRollingFields(now: unknown, then: unknown, path: string): unknown {
+function mergeStartFields(now: unknown, then: unknown, path: string): unknown {
   const row = path === "" ? undefined : rowOf(path);
-  if (row) return isRolling(row) ? then : now;
+  if (row) return isReadAtStart(row) ? then : now;
   if (!isObject(now)) return now;
   const before = isObject(then) ? then : {};
   const under = path === "" ? "" : `${path}.`;
   const names = new Set([...Object.keys(now), ...Object.keys(before)]);
   return Object.fromEntries(
-    [...names].map((name) => [name, withRollingFields(now[name], before[name], `${under}${name}`)]),
+    [...names].map((name) => [name, mergeStartFields(now[name], before[name], `${under}${name}`)]),
   );
 }
 

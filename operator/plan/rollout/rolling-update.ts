@@ -3,15 +3,18 @@
  * lightest. The first that does not come back halts the rollout.
  */
 
+import { hasCrashed } from "../blue-green/green-health.ts";
 import { type Chain, isNodeReachable, type Voting } from "../chain-state.ts";
 import { byName, type Facts, type Identity, isBroken, isKept } from "../derived-facts.ts";
 import { describeWindowWait } from "../disruption/maintenance-windows.ts";
 import { mayBeNamed } from "../membership/repair.ts";
 import type { Pod } from "../observed-state-types.ts";
-import { isOutdated, isRestartRequested, isRevised, revisionFor } from "../revision-for-pod.ts";
+import { areSettingsProven, isOutdated, isRestartRequested, isRevised, revisionFor } from "../revision-for-pod.ts";
+import { isRollingBack } from "../rollout-state.ts";
 import { act, type Decision, wait } from "../sub-planner-decision-types.ts";
 import { keyObstacle } from "../wrapping-key.ts";
 import { describeRevisionChange } from "./canary.ts";
+import { hasSettings, releaseIdOf, runsRelease, settingsIdOf } from "./revision-name.ts";
 
 interface Outdated {
   readonly seat: string;
@@ -36,6 +39,7 @@ export function planRollout(facts: Facts): readonly Decision[] {
       (each) =>
         waitIfUnreachable(facts, each) ??
         waitIfUnableToReturn(facts, each) ??
+        waitWhileSeatsMove(facts, each) ??
         (halted && each.voting !== "no" ? halted : (waitIfOutsideWindow(facts, each) ?? claimRestart(facts, each))),
     ),
   ];
@@ -88,6 +92,8 @@ function planLearnerRestart(facts: Facts, identity: Identity): readonly Decision
   const held = identity.report && waitForKey(facts);
   if (held) return [held];
   const why = whyReplaced(facts, identity);
+  if (lacksOnlySettings(facts, identity) && !hasCrashed(pod) && !mayGiveSettingsToLearners(facts))
+    return [wait("Rollout", "SeatsFirst", `${why.message}. It has no vote, and is restarted after the seats.`)];
   if (!mayBeNamed(facts, identity))
     return [
       act("Rollout", {
@@ -107,6 +113,29 @@ function planLearnerRestart(facts: Facts, identity: Identity): readonly Decision
       `${why.message}. It is restarted once enough validators report whether it votes.`,
     ),
   ];
+}
+
+/** Whether the pod runs the right release, and is to be restarted for nothing but the settings. */
+function lacksOnlySettings(facts: Facts, identity: Identity): boolean {
+  const { pod } = identity;
+  const wanted = revisionFor(facts, identity);
+  if (!pod || isRestartRequested(facts, pod)) return false;
+  return runsRelease(pod, releaseIdOf(wanted)) && !hasSettings(pod, settingsIdOf(wanted));
+}
+
+const areSeatsMoving = ({ memory: { rollout } }: Facts) =>
+  rollout !== undefined && (rollout.stage === "Promoting" || isRollingBack(rollout));
+
+/** The other fleet of a rollout is the way back or forth, so it gets only settings that work on every seat. */
+const mayGiveSettingsToLearners = (facts: Facts): boolean =>
+  !facts.memory.rollout ||
+  (!areSeatsMoving(facts) && areSettingsProven(facts, settingsIdOf(facts.desired.podRevision)));
+
+/** Holds new settings back while a rollout moves seats, because it would take a restart for a fault of the release. */
+function waitWhileSeatsMove(facts: Facts, { identity, voting }: Outdated): Decision | undefined {
+  if (voting === "no" || !areSeatsMoving(facts) || !lacksOnlySettings(facts, identity)) return undefined;
+  const message = `${whyReplaced(facts, identity).message}. It is restarted when the rollout has moved the seats.`;
+  return wait("Rollout", "SeatsFirst", message);
 }
 
 /** Waits while the pod's node does not answer: the pod's end could not be confirmed. */
@@ -143,7 +172,8 @@ function waitForKey(facts: Facts): Decision | undefined {
 function waitIfOutsideWindow(facts: Facts, { identity, pod, voting }: Outdated): Decision | undefined {
   const { reason, message } = whyReplaced(facts, identity);
   const canWait = reason === "RevisionOutdated" || reason === "CanaryPromoted";
-  if (!canWait || voting === "no" || facts.memory.rollout || isRestartRequested(facts, pod)) return undefined;
+  const isOfRollout = facts.memory.rollout !== undefined && !lacksOnlySettings(facts, identity);
+  if (!canWait || voting === "no" || isOfRollout || isRestartRequested(facts, pod)) return undefined;
   const window = describeWindowWait(facts.desired, facts.now);
   return window === undefined ? undefined : wait("Rollout", "MaintenanceWindow", `${message}. ${window}`);
 }

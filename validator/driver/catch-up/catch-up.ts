@@ -29,6 +29,8 @@ export interface CatchUpOptions {
   readonly execution: Pick<Execution, "executor" | "settlement" | "checkpoints" | "neededPayloads">;
   /** Takes a final block, as if the core had committed it. */
   readonly commits: { commit(block: Block, finalization: Certificate): void };
+  /** Called when the ledger has been replaced by a peer's checkpoint. */
+  readonly onJumped: () => void;
   readonly answers: PayloadSource;
   readonly peers: () => Peers;
 }
@@ -98,7 +100,7 @@ export function createCatchUp(context: DriverContext, options: CatchUpOptions) {
 /** Returns what puts a peer's checkpoint in place of ledger and core. */
 function createRestore(
   context: DriverContext,
-  { messaging, mempool, execution, commits }: CatchUpOptions,
+  { messaging, mempool, execution, commits, onJumped }: CatchUpOptions,
   peers: () => readonly PeerName[],
 ) {
   const { guard, voting, shadow, outbox } = messaging;
@@ -120,6 +122,7 @@ function createRestore(
     replaceLedger(restored: SettlementLedger, time: number) {
       shadow.resetComputed();
       context.jump(restored, time);
+      onJumped();
       voting.checkProtocolSupport(restored);
     },
   });

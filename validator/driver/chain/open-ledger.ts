@@ -8,6 +8,7 @@ import { signatureChecks } from "../../../protocol/crypto/set-signature-checks.t
 import { createLedger, openLedger, type SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
 import type { LedgerCrypto } from "../../../protocol/ledger/governance/execution.ts";
 import type { TrustedSet } from "../../../protocol/ledger/proofs/validator-set-handover.ts";
+import { runReference } from "../../../protocol/ledger/reference-run.ts";
 import type { RuleBook } from "../../../protocol/ledger/rules-by-version.ts";
 import { decodeSnapshot, type SnapshotContent } from "../../../protocol/ledger/snapshot-codec.ts";
 import type { Genesis } from "../../../protocol/ledger/state/genesis.ts";
@@ -54,6 +55,9 @@ function hasCycleProof({ bytes }: GovernanceTransaction): boolean {
 export function ledgerFromGenesis(chain: Chain, ids: RememberedIds): SettlementLedger {
   return createLedger({ ...chain, ids, crypto });
 }
+
+/** Executes the made-up payments of `reference-run.ts` with this release's rules of a protocol version. */
+export const referenceSteps = ({ rules }: Chain, version: number) => runReference(version, { crypto, rules });
 
 /** Opens a separate ledger that continues from a state. */
 export function openFork(chain: Chain & { readonly ids: RememberedIds }, content: SnapshotContent): SettlementLedger {

@@ -58,6 +58,8 @@ export function createCheckpoints(options: CheckpointsOptions): Checkpoints {
   let unproven: Checkpoint | undefined = recovered?.proof ? undefined : recovered;
   let newest: number = recovered?.height ?? 0;
   let newestProven = unproven ? 0 : newest;
+  /** Payments settled up to `unproven`; undefined if that is from before this process. */
+  let unprovenPayments: number | undefined;
   let newestTime = recovered?.proof?.block.header.time;
   let saving: Promise<void> = Promise.resolve();
   let pruning: Promise<void> = Promise.resolve();
@@ -96,6 +98,7 @@ export function createCheckpoints(options: CheckpointsOptions): Checkpoints {
     if (!unproven || !proof) return;
     const proven = { ...unproven, proof };
     [unproven, newestProven] = [undefined, proven.height];
+    if (unprovenPayments !== undefined) void store.replayStarts.offer(proven, unprovenPayments);
     saving = enqueue(saving, async () => {
       await store.saveCheckpoint(proven);
       prune(proven.height, true);
@@ -125,6 +128,7 @@ export function createCheckpoints(options: CheckpointsOptions): Checkpoints {
       if (!isDue && !closing && !isEarly) return;
       [newest, newestTime] = [height, time];
       const checkpoint: Checkpoint = { height, root, proof: undefined, parts: ledger().snapshot() };
+      const { settledPayments } = ledger().state;
       // Only one save is under way at a time. Execution does not wait for this one: until it is durable, a restart
       // executes from the previous checkpoint, across the end of the epoch if necessary.
       await saving;
@@ -134,7 +138,7 @@ export function createCheckpoints(options: CheckpointsOptions): Checkpoints {
         observe({ kind: "checkpoint", height });
         prune(height, false);
       });
-      unproven = checkpoint;
+      [unproven, unprovenPayments] = [checkpoint, settledPayments];
       attachProof();
     },
     async install(checkpoint, chain) {

@@ -8,10 +8,9 @@ import { runToCompletion } from "../../../lib/async/cooperative-scheduler.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
 import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
 import { decodeSnapshot } from "../../../protocol/ledger/snapshot-codec.ts";
-import { createMemoryIds } from "../../../protocol/ledger/state/remembered-ids/in-memory.ts";
-import type { RememberedIds } from "../../../protocol/ledger/state/remembered-ids/store.ts";
 import type { Ledger } from "../../../protocol/ledger/types.ts";
 import type { Store } from "../../storage/types.ts";
+import { createIdsOverlay } from "../chain/ids-overlay.ts";
 import { type Chain, openFork } from "../chain/open-ledger.ts";
 import type { Membership } from "../chain/seat-mapping.ts";
 import type { Limits } from "../limits.ts";
@@ -97,25 +96,5 @@ export function createRehearsal(options: RehearsalOptions): Rehearsal {
         return result;
       },
     }),
-  };
-}
-
-/** Returns the chain's remembered ids up to a height, with those that the fork adds. The chain's keep growing. */
-function createIdsOverlay(ids: RememberedIds, upTo: number): RememberedIds {
-  const own = createMemoryIds();
-  let forgotten = 0;
-  const before: RememberedIds["find"] = (...id) => {
-    const found = ids.find(...id);
-    return found && found.height <= upTo && found.height > forgotten ? found : undefined;
-  };
-  return {
-    add(kind, institution, source, offset, ...location) {
-      if (before(kind, institution, source, offset)) return false;
-      return own.add(kind, institution, source, offset, ...location);
-    },
-    find: (...id) => own.find(...id) ?? before(...id),
-    forget(upToHeight) {
-      forgotten = upToHeight;
-    },
   };
 }

@@ -35,12 +35,13 @@ import type { Limits } from "../limits.ts";
 import type { BatchReceiver } from "../mempool/batches/receiver.ts";
 import type { DriverContext } from "../options.ts";
 import type { Sealer } from "../seals/sealer.ts";
+import { readReplayStart } from "../shadow/replay-start-transfer.ts";
 import type { StaleStateCheck } from "../voting/stale-signing-record-check.ts";
 import type { Proofs } from "./settlement-proofs.ts";
 
 export interface PeerRequestOptions
   extends PayloadSource,
-    Pick<DriverContext, "store" | "membership" | "state" | "runCooperatively"> {
+    Pick<DriverContext, "store" | "membership" | "state" | "ledger" | "runCooperatively"> {
   readonly chain: () => ChainView;
   /** The newest settled height. */
   readonly settled: () => Height;
@@ -220,7 +221,8 @@ export function createPeerRequestHandler(
   async function serveCheckpoint(from: PeerName, bytes: Uint8Array): Promise<Uint8Array> {
     const request = decodeFetchCheckpoint(bytes);
     if (request.kind === "refused") return rejectMalformed(from, request.error.reason);
-    const { height, part, ids } = request.value;
+    const { height, part, ids, forReplay } = request.value;
+    if (forReplay) return encodeCheckpointPart({ ...noCheckpoint, ...(await readReplayStart(options, height, part)) });
     // The ids of a block never change, so the newest checkpoint serves those of any earlier one.
     const held = await store.holdCheckpoint(height === 0 || ids ? undefined : height);
     if (!held) return encodeCheckpointPart(noCheckpoint);

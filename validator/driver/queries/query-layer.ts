@@ -15,7 +15,7 @@ import type { Mempool } from "../mempool/mempool.ts";
 import type { Messaging } from "../messages/consensus-messaging.ts";
 import type { DriverContext } from "../options.ts";
 import type { Sealer } from "../seals/sealer.ts";
-import type { ValidatorServices } from "../service-interfaces.ts";
+import type { ReleaseChecks, ValidatorServices } from "../service-interfaces.ts";
 import { createRangeQueries } from "./block-ranges.ts";
 import { createChainReports, withKnownOutcome } from "./chain-report.ts";
 import { createBackups } from "./checkpoint-export.ts";
@@ -40,6 +40,7 @@ export interface QueryLayerOptions {
   /** Says how far the move to a peer's checkpoint has come; "" if none is under way. */
   readonly joining: () => string;
   readonly sealer: Sealer | undefined;
+  readonly releaseChecks: () => ReleaseChecks;
 }
 
 export type QueryLayer = ReturnType<typeof createQueryLayer>;
@@ -101,6 +102,7 @@ export function createQueryLayer(context: DriverContext, options: QueryLayerOpti
     penalizePeer,
     membership,
     state,
+    ledger,
     sealer,
     batchReceiver,
     staleStateCheck,
@@ -145,6 +147,7 @@ function watchComponents(context: DriverContext, options: QueryLayerOptions, dem
       return [...names].map((name) => ({ name, outage: zoneOutage(name) }));
     },
     awaitsSeal: () => sealer?.awaitsSeal() ?? false,
+    releaseChecks: options.releaseChecks,
     onCheck() {
       demand.check();
       options.mempool.offerOverdue();

@@ -51,6 +51,7 @@ export interface StatusOptions extends Pick<DriverContext, "clock" | "network" |
   /** Returns whether members are slow to report this member's earlier signatures. */
   readonly isStaleCheckPending: () => boolean;
   readonly awaitsSeal: () => boolean;
+  readonly releaseChecks: () => ValidatorStatus["releaseChecks"];
   readonly zones: () => ValidatorStatus["zones"];
   /** Called once a second. */
   readonly onCheck: () => void;
@@ -172,6 +173,7 @@ export function createStatus(options: StatusOptions): Status {
         settledPayments: settlement.payments,
         degradedRegions: now.executed.at(-1)?.coverage.degraded ?? [],
         awaitsSeal: options.awaitsSeal(),
+        releaseChecks: options.releaseChecks(),
         zones: options.zones(),
         peers: others.map(({ peer, member }) => ({
           seat: member.id,

@@ -24,6 +24,10 @@ export interface DivergenceDetector {
   resetComputed(): void;
 }
 
+/** Counts a block's payments, settled or not. The packets of links are none. */
+export const paymentsIn = ({ messages }: Pick<ExecutedBlock, "messages">): number =>
+  messages.reduce((sum, { codes, payments }) => (isOfPacket(codes[0] ?? 0) ? sum : sum + payments), 0);
+
 /** Number of heights that wait for the other half of the comparison. Later comparisons cover dropped ones. */
 const maxPendingHeights = 1_024;
 
@@ -69,7 +73,7 @@ export function createDivergenceDetector(onDiverged: (mismatch: RootMismatch) =>
     },
     executed({ height, root, messages }) {
       blocks += 1;
-      for (const message of messages) if (!isOfPacket(message.codes[0] ?? 0)) payments += message.payments;
+      payments += paymentsIn({ messages });
       computed.set(height, { root, blocks, payments });
       evictOldest(computed);
       compare(height);

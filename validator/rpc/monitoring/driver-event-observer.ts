@@ -204,6 +204,10 @@ function observeStateless(event: StatelessEvent, metrics: Metrics, log: Log): vo
       return log("epoch", { epoch: event.epoch, members: event.powers.length });
     case "catch-up":
       return log("catch-up", { from: event.from, to: event.to, source: event.source });
+    case "history-replayed": {
+      const { blocks, payments, problem, mismatch } = event;
+      return mismatch ? log("history-differs", mismatch) : log("history-replayed", { blocks, payments, problem });
+    }
     case "trust-expired":
       return log("trust-expired", { epoch: event.epoch });
     case "checkpoint-refused":

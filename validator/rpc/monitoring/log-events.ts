@@ -130,6 +130,16 @@ export const logEvents = {
     fields: ["from", "to", "source"],
     help: "This validator was behind, and has fetched blocks or a checkpoint.",
   },
+  "history-replayed": {
+    level: "info",
+    fields: ["blocks", "payments", "problem"],
+    help: "This new validator has executed the chain's last payments again, and got the certified results. `problem` says why it stopped early, if it did.",
+  },
+  "history-differs": {
+    level: "error",
+    fields: ["height", "expected", "computed"],
+    help: "This new validator has executed an old block again, and computed another state than the chain did. Its release is not safe.",
+  },
   "trust-expired": {
     level: "warn",
     fields: ["epoch"],

@@ -27,6 +27,7 @@ import type {
   Directory,
   MessageState,
   PaymentState,
+  RootMismatch,
   ValidatorStatus,
 } from "../../driver/service-interfaces.ts";
 
@@ -167,6 +168,23 @@ export function accountsMessage(states: AccountStates): MessageInitShape<typeof 
   };
 }
 
+const mismatchField = (mismatch: RootMismatch | undefined) =>
+  mismatch && {
+    mismatch: {
+      height: BigInt(mismatch.height),
+      expected: bytesOf(mismatch.expected),
+      computed: bytesOf(mismatch.computed),
+    },
+  };
+
+function releaseCheckFields({ replay, reference }: ValidatorStatus["releaseChecks"]) {
+  const { isDone: done, blocks, payments, mismatch, problem } = replay;
+  return {
+    replay: { done, blocks: BigInt(blocks), payments: BigInt(payments), problem, ...mismatchField(mismatch) },
+    ...(reference && { reference: { input: bytesOf(reference.input), root: bytesOf(reference.root) } }),
+  };
+}
+
 export function chainReportMessage(report: ChainReport): MessageInitShape<typeof GetChainReportResponseSchema> {
   const { final, components, handovers, outcomes, shadow, rehearsed } = report;
   const { compared, blocks, payments, mismatch } = shadow;
@@ -179,13 +197,7 @@ export function chainReportMessage(report: ChainReport): MessageInitShape<typeof
       ...(compared && { height: BigInt(compared.height), root: bytesOf(compared.root) }),
       blocks: BigInt(blocks),
       payments: BigInt(payments),
-      ...(mismatch && {
-        mismatch: {
-          height: BigInt(mismatch.height),
-          expected: bytesOf(mismatch.expected),
-          computed: bytesOf(mismatch.computed),
-        },
-      }),
+      ...mismatchField(mismatch),
       rehearsed: rehearsed.map(({ version, height, root, failure }) => ({
         version,
         height: BigInt(height),
@@ -215,6 +227,7 @@ export function statusMessage(
     notReady: status.notReady,
     dateProblem: status.dateProblem ?? "",
     awaitsSeal: status.awaitsSeal,
+    ...releaseCheckFields(status.releaseChecks),
     queuedPayments: status.queuedPayments,
     settledPayments: BigInt(status.settledPayments),
     standings: status.standings.map(({ id, ...standing }) => ({ seat: id, ...standing })),

@@ -1,4 +1,5 @@
 /** A validator with scripted answers and the servers around it, for tests of the services. */
+
 import { createHash } from "node:crypto";
 import { createConnectTransport, createGrpcTransport } from "@connectrpc/connect-node";
 import { clientsOver } from "../../../client/connect.ts";
@@ -31,6 +32,7 @@ import type {
   ValidatorStatus,
 } from "../../driver/service-interfaces.ts";
 import { BlockPrunedError } from "../../driver/service-interfaces.ts";
+import { nothingReplayed } from "../../driver/shadow/history-replay.ts";
 import type { Host } from "../host-process-interface.ts";
 import type { RpcServer } from "../http2-server.ts";
 import { createLog } from "../monitoring/logging.ts";
@@ -81,6 +83,7 @@ export const status: ValidatorStatus = {
   finalizedHeight: 5,
   settledHeight: 4,
   historyFrom: 1,
+  releaseChecks: { replay: nothingReplayed, reference: undefined },
   duplicateWindow: 432_000_000,
   paymentsPerDay: 100_000,
   governanceHeight: 0,

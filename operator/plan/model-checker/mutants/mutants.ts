@@ -368,7 +368,7 @@ export const mutants: readonly PlannerMutant[] = [
     edits: [
       plan(
         "blue-green/stages.ts",
-        "    memory.failedRollout?.revision !== desired.podRevision\n",
+        "    memory.failedRollout?.revision !== wantedRelease(facts)\n",
         "    memory.failedRollout?.revision !== desired.name\n",
       ),
     ],

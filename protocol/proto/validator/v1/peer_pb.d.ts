@@ -592,6 +592,14 @@ export declare type FetchCheckpointRequest = Message<"validator.v1.FetchCheckpoi
    * @generated from field: validator.v1.IdCursor ids = 3;
    */
   ids?: IdCursor | undefined;
+
+  /**
+   * If true, asks instead for an old state, from which the last payments can be executed again. For part 0, `height` is
+   * the lowest that is of use. The reply has no proof, and no parts if the state is that of genesis or there is none.
+   *
+   * @generated from field: bool for_replay = 4;
+   */
+  forReplay: boolean;
 };
 
 /**

@@ -3505,6 +3505,20 @@ export declare type GetStatusResponse = Message<"validator.v1.GetStatusResponse"
    * @generated from field: bool storage_corrupt = 45;
    */
   storageCorrupt: boolean;
+
+  /**
+   * Absent on a validator that has not begun to follow a chain.
+   *
+   * @generated from field: validator.v1.HistoryReplay replay = 51;
+   */
+  replay?: HistoryReplay | undefined;
+
+  /**
+   * Absent until the chain has had a learner in the life of this process.
+   *
+   * @generated from field: validator.v1.ReferenceResult reference = 52;
+   */
+  reference?: ReferenceResult | undefined;
 };
 
 /**
@@ -3512,6 +3526,71 @@ export declare type GetStatusResponse = Message<"validator.v1.GetStatusResponse"
  * Use `create(GetStatusResponseSchema)` to create a new message.
  */
 export declare const GetStatusResponseSchema: GenMessage<GetStatusResponse>;
+
+/**
+ * A new validator executes the chain's last payments from before its first state again, in a fork.
+ *
+ * @generated from message validator.v1.HistoryReplay
+ */
+export declare type HistoryReplay = Message<"validator.v1.HistoryReplay"> & {
+  /**
+   * @generated from field: bool done = 1;
+   */
+  done: boolean;
+
+  /**
+   * Blocks whose result a final header has confirmed, and the payments in them.
+   *
+   * @generated from field: uint64 blocks = 2;
+   */
+  blocks: bigint;
+
+  /**
+   * @generated from field: uint64 payments = 3;
+   */
+  payments: bigint;
+
+  /**
+   * @generated from field: validator.v1.RootMismatch mismatch = 4;
+   */
+  mismatch?: RootMismatch | undefined;
+
+  /**
+   * Why it ended before it had replayed all that there is; empty if it did not.
+   *
+   * @generated from field: string problem = 5;
+   */
+  problem: string;
+};
+
+/**
+ * Describes the message validator.v1.HistoryReplay.
+ * Use `create(HistoryReplaySchema)` to create a new message.
+ */
+export declare const HistoryReplaySchema: GenMessage<HistoryReplay>;
+
+/**
+ * The result of a fixed day of made-up payments. Releases with the same rules get the same root for the same input.
+ *
+ * @generated from message validator.v1.ReferenceResult
+ */
+export declare type ReferenceResult = Message<"validator.v1.ReferenceResult"> & {
+  /**
+   * @generated from field: bytes input = 1;
+   */
+  input: Uint8Array;
+
+  /**
+   * @generated from field: bytes root = 2;
+   */
+  root: Uint8Array;
+};
+
+/**
+ * Describes the message validator.v1.ReferenceResult.
+ * Use `create(ReferenceResultSchema)` to create a new message.
+ */
+export declare const ReferenceResultSchema: GenMessage<ReferenceResult>;
 
 /**
  * @generated from message validator.v1.LeaderStanding

@@ -1,0 +1,120 @@
+/** Another value for each field of the quickstart's spec that can be changed, by its row in the parameter table. */
+import { fieldOfParameter } from "../../../../operator/api/spec/consensus.ts";
+import type { ValidatorSwarmSpec } from "../../../../operator/api/spec/spec.ts";
+import { defaultParameters, parameterTable } from "../../../../protocol/consensus/parameters.ts";
+
+/** Returns a merge patch of the spec. */
+type FieldChange = (spec: ValidatorSwarmSpec) => object;
+
+const patchOf = (path: string, value: unknown): object =>
+  path.split(".").reduceRight<unknown>((inner, name) => ({ [name]: inner }), value) as object;
+
+const tolerations = [{ key: "dedicated", operator: "Exists" }];
+const preference = { matchExpressions: [{ key: "disk", operator: "Exists" }] };
+const affinity = { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 1, preference }] } };
+
+/** Fields that take a value as it is. */
+const values: Readonly<Record<string, unknown>> = {
+  ...Object.fromEntries(
+    parameterTable.map(({ name }) => {
+      const value = defaultParameters[name];
+      return [fieldOfParameter(name), typeof value === "number" ? value + 1 : "ema"];
+    }),
+  ),
+  replicas: 5,
+  protocolVersion: 2,
+  "placement.surviveRegionLoss": false,
+  "placement.topologyKey": "kubernetes.io/hostname",
+  "consensus.advanced.gossip": "all",
+  "consensus.coverage.requiredRegions": { "ap-south": null },
+  rollout: { strategy: "Rolling", rollbackWindowSeconds: 7_200, deadlineSeconds: 60, promotion: { auto: false } },
+  "canary.seats": 1,
+  "canary.overrides.image": "registry.example/another:1",
+  "canary.overrides.timeoutPolicy": "learned",
+  "canary.overrides.minTimeout": 200,
+  "canary.overrides.tracingPercent": 50,
+  "canary.overrides.logLevel": "trace",
+  "canary.durationSeconds": 120,
+  "canary.analysis": [{ metric: "MissedVotes" }],
+  "canary.description": "Another timeout policy.",
+  outgoing: { proxy: { url: "http://127.0.0.1:3128" } },
+  checkpoints: { destination: { pvc: {} } },
+  archive: { intervalSeconds: 20 },
+  "capacity.paymentsPerDay": 200_000,
+  "capacity.duplicateWindowDays": 6,
+  "storage.size": "200Gi",
+  "storage.storageClassName": "fast",
+  "storage.retainPolicy": "Delete",
+  inheritedMetadata: { labels: { team: "payments" } },
+  "podTemplate.resources": { requests: { memory: "900Mi" } },
+  "podTemplate.nodeSelector": { "kubernetes.io/os": "linux" },
+  "podTemplate.affinity": affinity,
+  "podTemplate.tolerations": tolerations,
+  "podTemplate.labels": { tier: "ledger" },
+  "podTemplate.annotations": { note: "changed" },
+  "podTemplate.env": [{ name: "TZ", value: "Europe/Berlin" }],
+  "podTemplate.serviceAccountName": "default",
+  "podTemplate.priorityClassName": "system-cluster-critical",
+  "podTemplate.terminationGracePeriodSeconds": 45,
+  "podTemplate.imagePullPolicy": "Always",
+  "podTemplate.topologySpreadConstraints": [{ topologyKey: "kubernetes.io/hostname" }],
+  "podTemplate.volumes": [{ name: "scratch", emptyDir: {} }],
+  "exposure.type": "LoadBalancer",
+  "exposure.annotations": { note: "changed" },
+  "exposure.loadBalancerSourceRanges": ["127.0.0.0/8"],
+  "exposure.loadBalancerClass": "example.com/internal",
+  "exposure.externalTrafficPolicy": "Local",
+  gateway: { replicas: 2 },
+  autoscaling: { minSeats: 4, maxSeats: 7 },
+  disruption: { identityTimeoutSeconds: 600 },
+  "monitoring.logLevel": "debug",
+  "monitoring.prometheus": { url: "http://127.0.0.1:9" },
+  "monitoring.tracing": { endpoint: "http://127.0.0.1:9" },
+  audit: { gigabytes: 1 },
+  "tls.keyExchange": "RequireHybrid",
+  "tls.selfManaged": { validityDays: 30 },
+  "security.runAsUser": 1_000,
+  "security.readers": ["CN=auditor"],
+  "security.fsGroup": 2_000,
+  "security.networkPolicy": false,
+  trialKeys: true,
+  paused: true,
+  hibernate: true,
+};
+
+const ofRegion =
+  (index: number, fields: object): FieldChange =>
+  ({ regions }) => ({ regions: regions.with(index, { ...regions[index]!, ...fields }) });
+
+export const fieldChanges: Readonly<Record<string, FieldChange>> = {
+  ...Object.fromEntries(Object.entries(values).map(([path, value]) => [path, () => patchOf(path, value)])),
+  "regions[].name": (spec) => ({
+    ...ofRegion(2, { name: "ap-east", nodeSelector: { "topology.kubernetes.io/region": "ap-south" } })(spec),
+    consensus: { coverage: { requiredRegions: { "ap-south": null } } },
+  }),
+  "regions[].weight": ofRegion(1, { weight: 13 }),
+  "regions[].role": ofRegion(0, { role: "Primary" }),
+  "regions[].zones": ofRegion(1, { zones: ["EU"] }),
+  "regions[].nodeSelector": ofRegion(0, { nodeSelector: { "topology.kubernetes.io/region": "eu-west" } }),
+  "regions[].affinity": ofRegion(0, { affinity }),
+  "regions[].tolerations": ofRegion(0, { tolerations }),
+};
+
+/**
+ * Rows that the quickstart's swarm cannot change on one machine. That none of them makes another release is shown in
+ * `operator/objects/spec-field-coverage.slow.test.ts`.
+ */
+export const unchangedFields: Readonly<Record<string, string>> = {
+  image: "It is the release.",
+  links: "A swarm has it from its start, or never.",
+  site: "A swarm has it from its start, or never.",
+  "restoreFrom.checkpoint": "Only a restored swarm has it.",
+  "restoreFrom.objectStore": "Only a restored swarm has it.",
+  "restoreFrom.manifest": "Only a restored swarm has it.",
+  "authority.keySecretName": "It needs a Secret of the user's.",
+  objectStores: "It needs a bucket.",
+  imagePullSecrets: "It needs a registry.",
+  "podTemplate.sidecars": "The devnet runs no other images.",
+  "exposure.announce": "It needs other sites.",
+  "tls.issuerRef": "It needs cert-manager.",
+};

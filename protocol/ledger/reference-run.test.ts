@@ -1,0 +1,56 @@
+import { expect, test } from "vitest";
+import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
+import { runReference } from "./reference-run.ts";
+import { receiptTable } from "./state/receipt-codes.ts";
+import { acceptingCrypto as crypto, rulesOfTwo } from "./testing/chain.ts";
+
+// A release with other made-up payments cannot be compared with the one before it, so they change only on purpose.
+test("the reference day and its result stay as they are", () => {
+  expect(runToCompletion(runReference(1, { crypto }))).toMatchInlineSnapshot(`
+    {
+      "input": "b53e7d43fb44eb3fdd685a3ad7aa8159f44a42d73a74a67a3c3fc8c2454db3ef",
+      "root": "d80e7d7e30af43310efff542dea2c28a53989d50d35cf4ea0807926e49a2a62e",
+    }
+  `);
+});
+
+test("most payments settle, and the others take the ledger's other paths", () => {
+  const counts: Record<string, number> = {};
+  runToCompletion(
+    runReference(1, { crypto }, ({ messages, resolutions }) => {
+      for (const code of [...messages.flatMap(({ codes }) => [...codes]), ...resolutions.map(({ code }) => code)]) {
+        const { name } = receiptTable[code]!;
+        counts[name] = (counts[name] ?? 0) + 1;
+      }
+    }),
+  );
+  expect(counts).toMatchInlineSnapshot(`
+    {
+      "atomic-abort": 159,
+      "day-closed": 1,
+      "day-limit": 38,
+      "delegate-limit": 38,
+      "duplicate-payment": 23,
+      "held": 17,
+      "insufficient-funds": 155,
+      "not-allowed": 6,
+      "queued": 4,
+      "repeated-in-message": 4,
+      "settled": 1603,
+      "timed-out": 16,
+      "wrong-currency": 36,
+    }
+  `);
+});
+
+test("other rules give another root for the same input", () => {
+  const changed = new Map([[1, rulesOfTwo.get(2)!]]);
+  const [own, other] = [undefined, changed].map((rules) => runToCompletion(runReference(1, { crypto, rules })));
+  expect(other!.input).toBe(own!.input);
+  expect(other!.root).not.toBe(own!.root);
+});
+
+test("results under two protocol versions are not compared", () => {
+  const [one, two] = [1, 2].map((version) => runToCompletion(runReference(version, { crypto, rules: rulesOfTwo })));
+  expect(two!.input).not.toBe(one!.input);
+});

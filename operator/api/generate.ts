@@ -6,7 +6,7 @@ import { extensionApis } from "./extension-apis.ts";
 
 const introductions: Readonly<Record<string, string>> = {
   ValidatorSwarm:
-    "The last column says how a change takes effect. *live*: without a restart. *rolling*: pods are replaced one at a time, or by a green fleet. *chain-governed*: by a governance transaction, with the next epoch. *immutable*: not at all; the change is refused.",
+    "The last column says how a change takes effect. *live*: no validator restarts. *restart*: validators restart on their volumes, one at a time. *rollout*: as `rollout.strategy` says. *chain-governed*: by a governance transaction, with the next epoch. *immutable*: not at all; the change is refused.",
   SwarmCheckpoint:
     "The operator creates them as a ValidatorSwarm's `checkpoints` says, and before every promotion. You can create more.",
   ...Object.fromEntries(

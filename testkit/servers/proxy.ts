@@ -7,8 +7,6 @@ import type { Duplex } from "node:stream";
 import { listen } from "../../lib/net/listen-host.ts";
 import type { Issued } from "../../lib/testing/certificates.ts";
 
-export type ForwardProxy = Awaited<ReturnType<typeof startProxy>>;
-
 /** `tls`: its own certificate, if clients are to reach it by HTTPS. */
 export async function startProxy(host = "127.0.0.1", tls?: Issued) {
   const credentials = { username: "swarm", password: `p@ss:${randomBytes(12).toString("hex")}` };

@@ -14,7 +14,7 @@ import { withEdits } from "../api/testing/invalid-specs.ts";
 import { storedSwarm } from "../api/testing/quickstart.ts";
 import { checkValidatorSwarm, type ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
-import { isRecord, textAt } from "../kube/object-types-and-accessors.ts";
+import { arrayAt, isRecord, textAt } from "../kube/object-types-and-accessors.ts";
 import { desiredOf } from "../plan/api-conversion.ts";
 import { mainContainer } from "./containers.ts";
 import { podObject } from "./pod.ts";
@@ -41,6 +41,11 @@ const withAll = withEdits(manifest, {
   },
   "spec.podTemplate.resources": { requests: { cpu: 1, memory: "2Gi" } },
   "spec.monitoring.tracing": { endpoint: "https://traces.example" },
+  "spec.outgoing": {
+    trustedAuthorities: [{ configMapName: "bank-ca" }],
+    proxy: { url: "http://proxy.example:3128" },
+    kms: { validatorRoleArn: "arn:aws:iam::111122223333:role/unwrap" },
+  },
 });
 const checked = checkValidatorSwarm(withAll);
 if (checked.kind !== "ok") throw new Error(JSON.stringify(checked.problems));
@@ -60,7 +65,8 @@ function startedWith(of: ValidatorSwarmSpec, { region, seat }: typeof one & {}):
     textAt(configObject({ swarm, spec: of, identity, region, genesis, others: [] }, platform)["data"], "config.json"),
   );
   const user = isRecord(pod["spec"]) && pod["spec"]["securityContext"];
-  return JSON.stringify([image, command, args, env, securityContext, user, config, peers.toSorted(byText)]);
+  const outgoing = arrayAt(pod["spec"], "volumes").filter((volume) => textAt(volume, "name") === "outgoing");
+  return JSON.stringify([image, command, args, env, outgoing, securityContext, user, config, peers.toSorted(byText)]);
 }
 const byText = (a: unknown, b: unknown) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1);
 

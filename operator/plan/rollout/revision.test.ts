@@ -69,6 +69,12 @@ describe("a pod of a former revision is made from", () => {
     expect([made.image, made.podTemplate.env]).toEqual(["bundle-4", env]);
   });
 
+  test("its proxy and role, though the spec has lost their whole group", () => {
+    const outgoing = { proxy: { url: "http://proxy:3128" }, kms: { validatorRoleArn: "arn:aws:iam::1:role/a" } };
+    const former = changed({ outgoing });
+    expect(madeFrom(now, revisionOf(former), revisionText(former)).outgoing).toEqual(outgoing);
+  });
+
   test("nothing when there is no record, or another one", () => {
     expect(specOfRevision(now, revision, [])).toBeUndefined();
     expect(specOfRevision(now, revision, [revisionText(spec)])).toBeUndefined();

@@ -197,6 +197,8 @@ function normalizeQuantity(value: unknown): unknown {
 function mergeStartFields(now: unknown, then: unknown, path: string): unknown {
   const row = path === "" ? undefined : rowOf(path);
   if (row) return isReadAtStart(row) ? then : now;
+  // An optional group, such as `outgoing`, may have left the spec since.
+  if (now === undefined && isObject(then)) return mergeStartFields({}, then, path);
   if (!isObject(now)) return now;
   const before = isObject(then) ? then : {};
   const under = path === "" ? "" : `${path}.`;

@@ -1,5 +1,8 @@
 /** Networks in CIDR notation, as the Kubernetes CEL library reads them. */
-import { isIPv4, isIPv6 } from "node:net";
+import { z } from "zod";
+
+const isIPv4 = (host: string) => z.regexes.ipv4.test(host);
+const isIPv6 = (host: string) => URL.canParse(`http://[${host}]`);
 
 export interface Network {
   readonly address: bigint;

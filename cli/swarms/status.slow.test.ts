@@ -96,6 +96,8 @@ test("a swarm as a tree by region", async () => {
   expect(out).toBe(`quickstart  namespace default  chain abababababababab…  epoch 3
 seats   4 of 4 filled; tolerates 0 of 2 validators failing
 power   3 of 4 voting power is online; payments need 3, so no more may be lost
+note    this cluster has so much voting power that losing it stops payments; whoever has its operator's key can replace its validators
+        fine for a trial; for production, see docs/operations/stolen-keys.md#require-approval-of-new-keys
 busy    changing quickstart-us-east-0 since 2030-01-01T00:00:00Z; other disruptions wait
 ├─ eu-west  voting power 1; each payment is stored here before it settles
 │  └─ quickstart-eu-west-0   power 1  voting         block 120            pod quickstart-eu-west-0-g1 Running on node-1

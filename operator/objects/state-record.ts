@@ -8,7 +8,7 @@ import { z } from "zod";
 import { tryParseJson } from "../../lib/json.ts";
 import { parseStored } from "../api/common.ts";
 import { governance, memberFields } from "../api/governance-status.ts";
-import { operatorState } from "../api/status.ts";
+import { operatorState } from "../api/operator-state.ts";
 import { type KubeObject, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import { announcedSchema } from "../plan/milestones.ts";

@@ -1,8 +1,9 @@
 /** The planner's types match those of the API. */
 import { describe, expect, test } from "vitest";
 import { evaluateAnalysis } from "../analysis/promote-or-abort-verdict.ts";
+import { operatorState } from "../api/operator-state.ts";
 import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
-import { operatorState, status as statusSchema } from "../api/status.ts";
+import { status as statusSchema } from "../api/status.ts";
 import { readQuickstart } from "../api/testing/quickstart.ts";
 import { desiredOf, memoryOf, storedMemory, toStatus } from "./api-conversion.ts";
 import { planFor } from "./model-checker/operator.ts";

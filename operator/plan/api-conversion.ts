@@ -3,12 +3,13 @@
 import { defaultParameters, parameterTable } from "../../protocol/consensus/parameters.ts";
 import type { Finding } from "../analysis/promote-or-abort-verdict.ts";
 import { validatorVolumeSize } from "../api/capacity.ts";
+import type { StoredOperatorState } from "../api/operator-state.ts";
 import { seatPrefix } from "../api/rules/seat-name-format.ts";
 import { parametersOf } from "../api/spec/consensus.ts";
 import { regionsByRole } from "../api/spec/regions.ts";
 import { shadowTermsOf } from "../api/spec/rollout.ts";
 import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
-import type { StoredOperatorState, ValidatorSwarmStatus } from "../api/status.ts";
+import type { ValidatorSwarmStatus } from "../api/status.ts";
 import type { RolloutStatus } from "./blue-green/status.ts";
 import type { Desired } from "./desired-state.ts";
 import type { DisruptionLock, PlannerState, Snapshot } from "./observed-state-types.ts";

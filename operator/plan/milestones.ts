@@ -4,7 +4,8 @@
  */
 import { z } from "zod";
 import { isRoutine } from "../api/conditions.ts";
-import type { StoredOperatorState, ValidatorSwarmStatus } from "../api/status.ts";
+import type { StoredOperatorState } from "../api/operator-state.ts";
+import type { ValidatorSwarmStatus } from "../api/status.ts";
 
 /** What the Events have said so far. */
 export const announcedSchema = z.strictObject({

@@ -1,5 +1,6 @@
 /** The planner works on the API's status, but with times in ms since the Unix epoch instead of RFC 3339. */
-import type { StoredOperatorState, ValidatorSwarmStatus } from "../api/status.ts";
+import type { StoredOperatorState } from "../api/operator-state.ts";
+import type { ValidatorSwarmStatus } from "../api/status.ts";
 import { formatTime, parseTime } from "./time.ts";
 
 const timeFields = [

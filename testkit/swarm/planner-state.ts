@@ -1,5 +1,5 @@
 /** Reads what the operator remembers about a swarm, which its status does not show. */
-import { operatorState, type StoredOperatorState } from "../../operator/api/status.ts";
+import { operatorState, type StoredOperatorState } from "../../operator/api/operator-state.ts";
 import { configMaps } from "../../operator/kube/kinds.ts";
 import { newestText, stateName } from "../../operator/objects/state-record.ts";
 import type { Swarm } from "./swarm.ts";

@@ -48,7 +48,9 @@ async function runTrial(swarm: Swarm, distanceMs: number, settings: object, verd
 
 function waitForOutcome(swarm: Swarm, reason: string): Promise<number> {
   const holds = (status: ValidatorSwarmStatus) =>
-    isSteady(status) && !status.disruptionLock && (findCondition(status, "RolloutHealthy")?.reason ?? "UpToDate") === reason;
+    isSteady(status) &&
+    !status.disruptionLock &&
+    (findCondition(status, "RolloutHealthy")?.reason ?? "UpToDate") === reason;
   return swarm.waitForStatus(
     `reconciled with ${reason}`,
     holds,

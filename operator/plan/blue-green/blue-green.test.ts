@@ -1,6 +1,6 @@
 /** Blue-green rollouts from beginning to end: a good release, and how each kind of bad one is found. */
 import { describe, expect, test } from "vitest";
-import { operatorState } from "../../api/status.ts";
+import { operatorState } from "../../api/operator-state.ts";
 import { memoryOf, storedMemory } from "../api-conversion.ts";
 import type { Desired } from "../desired-state.ts";
 import { planFor } from "../model-checker/operator.ts";

@@ -1,4 +1,4 @@
-/** Schema of the planner's own state. It is no part of the API, and no user reads it. */
+/** Schemas of the operator's own state. They are no part of the API. */
 import { z } from "zod";
 import { maxIdentities } from "../../protocol/ledger/state/membership/seat-limits.ts";
 import { maxCanarySeats, metric } from "./spec/rollout.ts";
@@ -192,3 +192,16 @@ export const operatorState = z.strictObject({
 });
 
 export type StoredOperatorState = z.infer<typeof operatorState>;
+
+/** What the Events have said so far. */
+export const announcedSchema = z.strictObject({
+  stage: z.string(),
+  revision: z.string(),
+  /** Names of the rollout's releases. */
+  from: z.string(),
+  to: z.string(),
+  /** The identity that holds each seat. */
+  holders: z.record(z.string(), z.string()),
+  canary: z.string().optional(),
+});
+export type Announced = z.infer<typeof announcedSchema>;

@@ -1,8 +1,9 @@
 /** The Events of whole rollouts of the model, as a person reads them. */
 import { expect, test } from "vitest";
+import type { Announced } from "../api/operator-state.ts";
 import type { ValidatorSwarmStatus } from "../api/status.ts";
 import { toStatus } from "./api-conversion.ts";
-import { type Announced, findMilestones } from "./milestones.ts";
+import { findMilestones } from "./milestones.ts";
 import { planFor } from "./model-checker/operator.ts";
 import { findScenario, runningWorld, specOf } from "./model-checker/scenarios.ts";
 import type { Scenario, World } from "./model-checker/world.ts";

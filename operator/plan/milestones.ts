@@ -2,23 +2,9 @@
  * The Events that tell a swarm's story: every stage of a rollout, and every seat that changes hands. They follow from
  * how the status differs from what was last announced, so no planner can forget one, and a new operator repeats none.
  */
-import { z } from "zod";
 import { isRoutine } from "../api/conditions.ts";
-import type { StoredOperatorState } from "../api/operator-state.ts";
+import type { Announced, StoredOperatorState } from "../api/operator-state.ts";
 import type { ValidatorSwarmStatus } from "../api/status.ts";
-
-/** What the Events have said so far. */
-export const announcedSchema = z.strictObject({
-  stage: z.string(),
-  revision: z.string(),
-  /** Names of the rollout's releases. */
-  from: z.string(),
-  to: z.string(),
-  /** The identity that holds each seat. */
-  holders: z.record(z.string(), z.string()),
-  canary: z.string().optional(),
-});
-export type Announced = z.infer<typeof announcedSchema>;
 
 export interface Milestone {
   readonly type: "Normal" | "Warning";

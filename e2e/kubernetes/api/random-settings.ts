@@ -1,4 +1,4 @@
-/** Random values of the settings that a running swarm may change. Each field is left out about half of the time. */
+/** Random values of the settings that a running swarm may change. Any field may be left out. */
 import fc from "fast-check";
 
 type Fields = Readonly<Record<string, fc.Arbitrary<unknown>>>;

@@ -20,7 +20,7 @@ import {
   webhookReplaySchema,
   webhookStatusSchema,
 } from "./client/gateway-responses.ts";
-import { governResultSchema, publicKeyResultSchema } from "./governance/json-output-schemas.ts";
+import { filledKeysSchema, governResultSchema, publicKeyResultSchema } from "./governance/json-output-schemas.ts";
 import { linkAuditSchema, linkChangeSchema, linkStatusSchema } from "./links/json-output-schemas.ts";
 import { text } from "./output/schema-fields.ts";
 import { checkResultSchema, submitResultSchema } from "./payments/json-output-schemas.ts";
@@ -38,6 +38,7 @@ import {
   logLine,
   orderResultSchema,
   reportResultSchema,
+  preflightOutputSchema,
   rolloutControlResultSchema,
   scaleResultSchema,
 } from "./swarms/json-output-schemas.ts";
@@ -73,6 +74,7 @@ export const outputSchemas = {
   "audit residency": residencyOutputSchema,
   "audit incident": incidentOutputSchema,
   "audit verify-day": dayResultSchema,
+  preflight: preflightOutputSchema,
   apply: applyOutputSchema,
   scale: scaleResultSchema,
   replace: orderResultSchema,
@@ -98,6 +100,7 @@ export const outputSchemas = {
   "link status": linkStatusSchema,
   "link audit": linkAuditSchema,
   "key generate": publicKeyResultSchema,
+  "key fill": filledKeysSchema,
   "key public": publicKeyResultSchema,
   explain: explainResultSchema,
   logs: logLine,

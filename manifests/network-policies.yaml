@@ -1,6 +1,7 @@
 # Policies for a namespace of swarms: pods get only the connections that they need. The operator itself creates the policies
 # for access to validators and to itself; docs/operations/operator.md lists every connection. Add `from` and `to` to restrict further.
-# At one of several sites, apply network-policies-sites.yaml with it; behind a proxy, network-policies-proxy.yaml.
+# For buckets, apply network-policies-proxy.yaml or network-policies-direct.yaml with it.
+# At one of several sites, apply network-policies-sites.yaml with it.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -113,8 +114,6 @@ spec:
   egress:
     - ports: [{ port: 7101, protocol: TCP }]
       to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: validator } } }]
-    # The object store.
-    - ports: [{ port: 443, protocol: TCP }]
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

@@ -16,6 +16,7 @@ import { startOperator } from "./controller.ts";
 import { createApiClient } from "./kube/api-client.ts";
 import { systemClock } from "./kube/clock.ts";
 import { createMetrics } from "./kube/metrics.ts";
+import { createNeedsWatch } from "./needs/watch.ts";
 import { authoritySecret } from "./objects/names.ts";
 import { createReachLookup } from "./observe/reach.ts";
 import { createValidatorClients } from "./observe/validator-clients.ts";
@@ -86,6 +87,7 @@ async function run(settings: OperatorSettings, { log, signal, crash }: Service):
     certificates,
     reachOf: createReachLookup(),
     wrappingKeys: createWrappingKeys({ api, clock, signal }),
+    needs: createNeedsWatch({ api, clock, signal, issuesCertificates: files === undefined }),
     onAction: events.action,
     onProblem: events.problem,
     onObservation: events.observation,

@@ -75,6 +75,7 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
     keys.forget(id);
     certificates?.forget(id);
     options.wrappingKeys?.forget(id);
+    options.needs?.forget(id);
     refusals.record(id, []);
     appliedGenerations.delete(id);
     stateCopies.delete(id);

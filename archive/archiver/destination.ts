@@ -36,7 +36,11 @@ export const openStore = async (where: ArchiverConfig["destination"], signal?: A
     : openDirectoryStore(where.directory);
 
 /** Opens a store of keys in a directory. Nothing is read or written before its first use. */
-export function openKeyDirectory(directory: string, wrappingKeyFile?: string, log: Log = () => {}): Required<KeyStore> {
+export function openKeyDirectory(
+  directory: string,
+  wrappingKeyFile?: string,
+  log: Log = () => {},
+): KeyStore & Pick<Required<KeyStore>, "ring"> {
   if (wrappingKeyFile === undefined) log("volume-keys-unprotected", {});
   const store = openDirectoryStore(directory);
   return { ...store, ring: new KeyRing(store, createWrappingKeyReader(wrappingKeyFile), log) };

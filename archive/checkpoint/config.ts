@@ -85,6 +85,7 @@ export const checkpointProgram: Program<CheckpointConfig> = {
     trails: "Archive new parts of the validators' audit trails; `take` does that too.",
     prune: "Remove old checkpoints, never the last verified one.",
     list: "Print one line of JSON for each checkpoint, ascending by height.",
+    try: "Write, read, lock and delete a small object under `preflight/`. With `manifest`, only read that.",
     check: "Try `genesis` and its corrections on the one that `manifest` names.",
     restore: "Give the members of a restored chain the state of the one that `manifest` names.",
   },

@@ -8,7 +8,15 @@ import { ExitError, exitCodes, UsageError } from "../../lib/service/exit.ts";
 import { runService, type Service } from "../../lib/service/run.ts";
 import { encodeOutcome, type RunOutcome } from "../../protocol/checkpoint/pod-termination-message.ts";
 import { openDestination } from "../stores/destination.ts";
-import { catchStoreError, runBackup, runPruning, runTrailArchival, runVerification } from "./backup-run.ts";
+import { tryStore } from "../stores/trial.ts";
+import {
+  catchStoreError,
+  createRunDeadline,
+  runBackup,
+  runPruning,
+  runTrailArchival,
+  runVerification,
+} from "./backup-run.ts";
 import { type CheckpointConfig, checkpointProgram } from "./config.ts";
 import { checkGenesis } from "./genesis-check.ts";
 import { type RestoreOptions, restoreChain } from "./restore.ts";
@@ -31,6 +39,10 @@ const commands: Readonly<Record<string, Command>> = {
   trails: runTrailArchival,
   restore: restoreChain,
   check: checkGenesis,
+  try: async (options) => {
+    await tryStore(options.config, createRunDeadline(options));
+    return {};
+  },
   list: async ({ config, store }) => {
     for await (const each of listCheckpoints(store, config.chainId)) process.stdout.write(`${formatListEntry(each)}\n`);
     return {};

@@ -42,6 +42,8 @@ export interface ObjectStore {
   retain(key: string, digest: string, size: number): Promise<boolean>;
   /** Lists objects, ascending by key. */
   list(prefix: string): AsyncIterable<StoredObject>;
+  /** Says whether the store locks every new object unasked. False also if it does not tell. */
+  locksByDefault?(): Promise<boolean>;
   /** Removes an object, if it was written before the time `before`, ms since the Unix epoch. */
   remove(key: string, before?: number): Promise<Removal>;
 }

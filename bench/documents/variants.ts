@@ -69,7 +69,7 @@ const sites: Variant = async (launch) => {
   return swarms;
 };
 
-/** The sample's six sites as one swarm, without what needs a real cluster or the owners' keys. */
+/** The production sample, without what needs a real cluster or the owners' keys. */
 const production: Variant = async (launch) => {
   const manifest = parse(readSample("production"));
   for (const region of manifest.spec.regions) region.nodeSelector = undefined;
@@ -78,6 +78,7 @@ const production: Variant = async (launch) => {
     image: null,
     monitoring: null,
     autoscaling: null,
+    outgoing: null,
     objectStores: null,
     checkpoints: null,
     gateway: { podTemplate: { nodeSelector: null }, tls: null },

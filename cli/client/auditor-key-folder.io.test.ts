@@ -11,9 +11,10 @@ test("an auditor's keys are created once a full disk has space again", async () 
   const swarm = join(import.meta.dirname, "../main.ts");
   // Files can be created, but not written.
   const full = ["-c", 'ulimit -f 0; exec "$0" "$@"', process.execPath, swarm, "audit", "keys", folder];
-  const { code } = await runProcess("sh", full, { env: { ...process.env, XDG_CACHE_HOME: folder } });
+  const { code, stderr } = await runProcess("sh", full, { env: { ...process.env, XDG_CACHE_HOME: folder } });
   expect(code).not.toBe(0);
-  expect(readdirSync(folder)).toContain("ed25519.key.new");
+  expect(stderr).toContain("EFBIG");
+  expect(readdirSync(folder)).not.toContain("ed25519.key");
   await makeAuditorKeys(folder);
   expect(readdirSync(folder)).toContain("auditor.pub");
 });

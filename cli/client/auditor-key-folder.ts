@@ -10,7 +10,7 @@ import {
 } from "node:crypto";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { replaceFile } from "../../lib/fs/durable-files.ts";
+import { createFile } from "../../lib/fs/durable-files.ts";
 import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { createKeyring, type Keyring } from "../../lib/keys/keyring.ts";
 import { parseTrailSeed, trailPublicKey } from "../../lib/keys/trail-key.ts";
@@ -28,7 +28,7 @@ export async function makeAuditorKeys(folder: string): Promise<void> {
   const at = (name: string) => join(folder, name);
   const make = async (name: string, content: () => string | Buffer) => {
     // A file truncated by a full disk must never pass for a key, and a key must be durable before it is published.
-    if (!existsSync(at(name))) await replaceFile(at(name), content());
+    if (!existsSync(at(name))) await createFile(at(name), content());
   };
   const pem = ({ privateKey }: { readonly privateKey: KeyObject }) =>
     privateKey.export({ type: "pkcs8", format: "pem" });

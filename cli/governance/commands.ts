@@ -43,6 +43,11 @@ export function addKeyCommands({ command, run }: CommandBuilder): void {
     .action((file: string, options: ClusterCommandOptions<{ device?: string }>) =>
       run(options, async (output) => (await import("./keygen.ts")).generateKey(file, options.device, output)),
     );
+  command("fill", "Create the keys that a new swarm's manifest lacks, and write their public keys into it.")
+    .argument("<manifest>", "YAML file with one ValidatorSwarm; key files go beside it, and none is ever replaced")
+    .action((file: string, options: OutputOptions) =>
+      run(options, async (output) => (await import("./fill-keys.ts")).fillKeys(file, output)),
+    );
   command("public", "Print the public key of a private key, and check that the private key can sign.")
     .argument(
       "<file>",

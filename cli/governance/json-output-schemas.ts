@@ -20,3 +20,19 @@ export type GovernResult = Readonly<z.infer<typeof governResultSchema>>;
 export const publicKeyResultSchema = z.object({ publicKey: text("Ed25519 public key, 32 bytes in hexadecimal.") });
 /** JSON output of `swarm key public`. */
 export type PublicKeyResult = Readonly<z.infer<typeof publicKeyResultSchema>>;
+
+export const filledKeysSchema = z.object({
+  keys: z
+    .array(
+      z.object({
+        file: text("File of the private key."),
+        publicKey: text("The public key, hexadecimal."),
+        result: z.enum(["created", "kept", "elsewhere"]).meta({
+          description: "`kept`: the file was there. `elsewhere`: the manifest names a key whose file is not here.",
+        }),
+      }),
+    )
+    .meta({ description: "The operator's key, and every key of `spec.genesis`." }),
+});
+/** JSON output of `swarm key fill`. */
+export type FilledKeys = Readonly<z.infer<typeof filledKeysSchema>>;

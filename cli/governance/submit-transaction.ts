@@ -8,15 +8,13 @@ import {
   type Submission,
 } from "../../operator/api/governance-status.ts";
 import { type GovernanceStatus, readStatus, type ValidatorSwarmStatus } from "../../operator/api/status.ts";
-import { configMaps } from "../../operator/kube/kinds.ts";
 import { arrayAt, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { governanceAnnotation } from "../../operator/objects/names.ts";
-import { readState, stateName } from "../../operator/objects/state-record.ts";
 import { isUrgent } from "../../protocol/consensus/governance/transaction-header.ts";
 import { type Digest, digest } from "../../protocol/consensus/types.ts";
 import { parseTransaction, shortId, transactionHash } from "../../protocol/ledger/state/governance/transaction.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
-import { getObject } from "../cluster/api-reads.ts";
+import { readMembers } from "../cluster/recorded-members.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
@@ -66,14 +64,6 @@ export async function readChain(
   const waited = await waitForSwarm(cluster, name, STATUS_WAIT_MS, output, chainOf);
   if (waited.kind === "reached") return waited.value();
   return failed(exitCodes.refused, `The operator has not found out yet which keys govern swarm ${name}.`);
-}
-
-/** The chain's members as the operator has recorded them; undefined if that record cannot be read or was altered. */
-async function readMembers(cluster: ClusterAccess, name: string, stateVersion: string | undefined) {
-  if (stateVersion === undefined) return undefined;
-  const map = await getObject(cluster, configMaps, stateName(name), `state of swarm ${name}`);
-  const state = readState(name, stateVersion, map.kind === "failed" ? undefined : map.object);
-  return state.kind === "found" ? state.value.value.members : undefined;
 }
 
 const queueOf = (swarm: StoredObject | undefined) =>

@@ -18,7 +18,7 @@ export const exitMeanings: readonly (readonly [ExitCode, string])[] = [
   [exitCodes.ok, "success: every seat votes, the payment settled, the proof is valid, or the chain has not forked"],
   [
     exitCodes.failed,
-    "failure: a seat does not vote, a payment was rejected, a proof is not valid, or the chain has forked",
+    "failure: a seat does not vote, a payment was rejected, a proof is not valid, the chain has forked, or a swarm lacks something",
   ],
   [exitCodes.usage, "wrong arguments, an unreadable file, or an invalid manifest"],
   [exitCodes.notFound, "no such swarm, seat, pod or payment"],
@@ -33,6 +33,6 @@ export const exitMeanings: readonly (readonly [ExitCode, string])[] = [
   ],
   [
     exitCodes.inconclusive,
-    "inconclusive: a file's outcome is no longer known, or a chaos experiment did not show its symptom or could not read a log",
+    "inconclusive: a file's outcome is no longer known, a check could not be made, or a chaos experiment did not show its symptom or could not read a log",
   ],
 ];

@@ -48,10 +48,11 @@ interface Outcome {
 
 const noDetails = { changes: [], problems: [], conflicts: [], message: "" };
 
-async function applyOne(
+/** Sends one object. */
+export async function applyOne(
   cluster: ClusterAccess,
   { file, kind, object }: Manifest,
-  { dryRun, forceConflicts: force }: ApplyOptions,
+  { dryRun, forceConflicts: force }: Omit<ApplyOptions, "filename">,
 ): Promise<Outcome> {
   const { name, namespace = cluster.namespace } = object.metadata;
   const outcome = (code: ExitCode, result: ApplyResult["result"], rest: Partial<ApplyResult> = {}): Outcome => ({

@@ -6,6 +6,7 @@ import type { ApplyOptions } from "./apply.ts";
 import type { DeleteOptions } from "./delete.ts";
 import type { LogsOptions } from "./logs.ts";
 import type { ReportOptions } from "./report/report.ts";
+import type { PreflightOptions } from "./preflight/preflight.ts";
 import type { RolloutControlOptions } from "./rollout.ts";
 import type { ScaleOptions } from "./scale.ts";
 import type { StatusOptions } from "./status.ts";
@@ -53,8 +54,24 @@ export function addInspectionCommands({ command, onCluster, inCluster }: Command
     );
 }
 
+const preflightHelp = `
+It founds nothing and changes no swarm. For each component that uses buckets it runs a pod, which writes, reads and
+deletes a small object under preflight/ in each. It exits with 1 if something is missing or wrong, and otherwise with 7
+if something could not be checked.`;
+
 /** Adds the commands that change a swarm, from its creation to its deletion. */
 export function addLifecycleCommands({ command, onCluster, inCluster }: CommandBuilder): void {
+  onCluster(command("preflight", "List all that a swarm lacks, and try its buckets from inside the cluster."))
+    .argument("[name]", "name of a swarm that exists; default: the only one of the namespace", parseName)
+    .option("-f, --filename <files...>", "check the swarms of these YAML files instead, - for standard input")
+    .option("--operator-namespace <name>", "where to look for the operator; default: in all namespaces", parseName)
+    .option("--timeout <seconds>", "how long to wait for the pods that try the buckets", parseSeconds, 180)
+    .addHelpText("after", preflightHelp)
+    .action((named: string | undefined, options: ClusterCommandOptions<PreflightOptions>) =>
+      inCluster(options, async (cluster, output) =>
+        (await import("./preflight/preflight.ts")).runPreflight(cluster, named, options, output),
+      ),
+    );
   onCluster(command("apply", "Create or change the swarms, checkpoints, exports and agents that files describe."))
     .requiredOption("-f, --filename <files...>", "YAML files, - for standard input")
     .option("--dry-run", "let the server check the files and show what would change, without changing anything", false)

@@ -41,6 +41,33 @@ export const applyOutputSchema = z.object({
   results: z.array(applyResult).meta({ description: "One for each document, in the order of the files." }),
 });
 
+const check = z.object({
+  subject: text("What was checked, such as `Secret gateway-server`."),
+  result: z.enum(["ok", "missing", "wrong", "unknown"]).meta({
+    description: "`wrong`: it exists, but cannot serve. `unknown`: it could not be checked.",
+  }),
+  message: text("What was found."),
+  remedy: text("What to do; may be empty."),
+});
+
+export const preflightOutputSchema = z.object({
+  result: z.enum(["passed", "failed", "unknown"]).meta({
+    description: "`failed`: something is missing or wrong. `unknown`: nothing is, but not all could be checked.",
+  }),
+  objects: z
+    .array(
+      z.object({
+        kind: text("Kind of the object."),
+        namespace: text("Namespace of the object."),
+        name: text("Name of the object."),
+        checks: z.array(check).readonly().meta({ description: "Every check, also those that passed." }),
+      }),
+    )
+    .meta({ description: "One for each document, in the order of the files." }),
+});
+/** JSON output of `swarm preflight`. */
+export type PreflightOutput = Readonly<z.infer<typeof preflightOutputSchema>>;
+
 export const scaleResultSchema = z.object({
   name: text("Name of the swarm."),
   namespace: text("Namespace of the swarm."),

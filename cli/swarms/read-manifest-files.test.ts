@@ -13,7 +13,8 @@ const directory = join(import.meta.dirname, "../../manifests");
 const files = readdirSync(directory).filter((name) => name.endsWith(".yaml"));
 const scalers = "autoscaling.yaml";
 const swarms = files.filter(
-  (name) => ![scalers, "webhooks.yaml"].includes(name) && !name.startsWith("network-policies"),
+  (name) =>
+    ![scalers, "webhooks.yaml", "production-values.yaml"].includes(name) && !name.startsWith("network-policies"),
 );
 
 const read = (sample: string) => cardInputOf(readSample(sample.replace(".yaml", "")));

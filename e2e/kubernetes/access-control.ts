@@ -4,6 +4,8 @@
  */
 import assert from "node:assert/strict";
 import { connect } from "node:http2";
+import { createServer } from "node:net";
+import { listen } from "../../lib/net/listen-host.ts";
 import { withHangLimit } from "../../lib/testing/cpu-speed-clock.ts";
 import {
   gatewayName,
@@ -21,7 +23,7 @@ import { pollUntil, type Suite } from "./api-clients-fixture.ts";
 import { operatorNamespace } from "./install.ts";
 import { terminalOf } from "./on-call-shell-fixture.ts";
 import { namespace, repository, swarm } from "./production-manifest-fixture.ts";
-import type { ScenarioContext } from "./scenario-context.ts";
+import type { LocalScenarioContext, ScenarioContext } from "./scenario-context.ts";
 import { listValidatorPods } from "./swarm-watcher.ts";
 
 /** The validator checks certificates after the handshake, against the chain's sites, so only a call shows its verdict. */
@@ -120,6 +122,22 @@ export async function testNetworkAccess({ suite, isLocal }: ScenarioContext): Pr
   return [summary, ...results].join("\n        ");
 }
 
+/** A pod outside the swarm shows that the direct way exists, and that only the policies close it. */
+export async function testOnlyWayOut({ suite, bank, cluster: { host } }: LocalScenarioContext): Promise<string> {
+  await using outside = createServer((socket) => socket.destroy());
+  const ports = {
+    proxy: [`${host}:${bank.network.proxy.port}`],
+    direct: [`${host}:${await listen(outside, { host, port: 443 })}`],
+  };
+  const asComponent = (name: string) => ({ name, labels: { ...asGateway, "app.kubernetes.io/component": name } });
+  const tried = [
+    { name: "outsider", labels: {}, reaches: ["proxy", "direct"] },
+    ...["archiver", "checkpoint"].map((name) => ({ ...asComponent(name), reaches: ["proxy"] })),
+  ];
+  const results = await Promise.all(tried.map((each) => checkReachablePorts(suite, { ...each, namespace }, ports)));
+  return results.join("; ");
+}
+
 /**
  * A NetworkPolicy takes effect a moment after a pod has started. So ports that it opens may open late, and ports that
  * the caller's own policy closes may close late. Ports that a validator's policy closes must never be open, not even
@@ -193,7 +211,7 @@ export async function applyDefaultDeny(suite: Suite, host: string): Promise<void
       podSelector: { matchLabels: { "app.kubernetes.io/name": "validator-swarm" } },
       policyTypes: ["Ingress", "Egress"],
       ingress: [{ from: [machine], ports: [{ port: "rpc", protocol: "TCP" }] }],
-      egress: [{ to: [machine] }],
+      egress: [{ to: [machine], ports: [{ port: 4318, protocol: "TCP" }] }],
     },
     strangers: {
       podSelector: { matchExpressions: [{ key: component, operator: "DoesNotExist" }] },

@@ -103,7 +103,7 @@ async function serveMetrics({ suite, cluster }: LocalScenarioContext, prometheus
   await suite.kubectl(["wait", registered, "--for=condition=Available", "--timeout=60s"]);
 }
 
-/** manifests/autoscaling.yaml for the merged swarm, without its long stabilization windows. */
+/** manifests/autoscaling.yaml for the swarm of one cluster, without its long stabilization windows. */
 function loadAutoscalers(): object {
   const text = readFileSync(join(root, "manifests/autoscaling.yaml"), "utf8")
     .replaceAll("frankfurt", "production")

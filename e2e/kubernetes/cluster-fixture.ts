@@ -34,7 +34,7 @@ export interface OpenCluster {
  * Returns a function that opens a cluster with a node for each of `regions`. After a failure, diagnostics are saved
  * before it stops.
  */
-export function useCluster(regions = sevenNodes): () => Promise<OpenCluster> {
+export function useCluster(regions = sevenNodes, loadImages = loadReleases): () => Promise<OpenCluster> {
   const defer = useCleanup();
   const hasFailed = useFailureCheck();
   const { testPath = "" } = expect.getState();
@@ -45,7 +45,7 @@ export function useCluster(regions = sevenNodes): () => Promise<OpenCluster> {
     const suite = createSuite(cluster.plane);
     defer(() => suite.close());
     defer(() => hasFailed() && saveDiagnostics(testPath, cluster, own));
-    await loadReleases(cluster);
+    await loadImages(cluster);
     console.log(`a cluster of ${cluster.nodes.length} nodes in ${((performance.now() - began) / 1_000).toFixed(1)} s`);
     return { suite, cluster, own };
   };

@@ -56,8 +56,10 @@ export async function applySwarm(
 ): Promise<string> {
   const { kubectl } = suite;
   for (const object of objects) await kubectl(["apply", "-f", "-"], JSON.stringify(object));
+  await runDocCommands("operations/on-call.md#keys", terminalOf(suite));
+  console.log(await runDocCommands("operations/on-call.md#see-what-is-missing", terminalOf(suite)));
   const started = performance.now();
-  await runDocCommands("operations/on-call.md#create-a-swarm", terminalOf(suite));
+  console.log(await runDocCommands("operations/on-call.md#create-a-swarm", terminalOf(suite)));
   await watcher.waitFor("every seat votes", readyTimeoutMs, isReconciled(seats));
   const ms = Math.round(performance.now() - started);
   return `${swarm} is ready after ${ms} ms\n        ${indented(await kubectl(["get", "vsw", "-n", namespace]))}`;

@@ -1,7 +1,6 @@
 /**
- * The keys, certificates and cluster objects that users of `manifests/production/` provide. The private keys for
- * that manifest are not available, so the suite substitutes its own. It also lowers the resource requests to fit two
- * cores.
+ * What a user of `manifests/production.yaml` brings along, as docs/operations/on-call.md lists it: the two files with
+ * their own hosts and sizes, certificates, two classes, and a network with a proxy, a token service and buckets.
  */
 import "reflect-metadata";
 import { writeFileSync } from "node:fs";
@@ -10,24 +9,28 @@ import { parse, stringify } from "yaml";
 import { readSample } from "../../operator/api/testing/samples.ts";
 import { type Authority, createAuthority, type IssuedCertificate } from "../../operator/certificates/authority.ts";
 import { gatewayName } from "../../operator/objects/names.ts";
-import { runDocCommands, type Terminal } from "../../testkit/docs/command-runner.ts";
-import { withFourSeats } from "../../testkit/swarm/manifests.ts";
+import type { Terminal } from "../../testkit/docs/command-runner.ts";
+import { type BankNetwork, startBankNetwork } from "../../testkit/servers/bank-network.ts";
+import { frankfurt, withFourSeats } from "../../testkit/swarm/manifests.ts";
 import type { Suite } from "./api-clients-fixture.ts";
 
 export const swarm = "production";
 export const namespace = "payments";
+export const gateway = gatewayName(swarm);
 /** The bank's registry. Nothing is pulled from it: the images are loaded into the nodes. */
 export const repository = "registry.bank.example/validator-swarm";
 /** Host name in the gateways' certificates, whatever their addresses are. */
 export const gatewayHost = "payments.bank.example";
+export const storeHosts = ["s3.eu-central.bank.example", "s3.eu-west.bank.example"];
 
 const provisionerOfDefault =
   '{.items[?(@.metadata.annotations.storageclass\\.kubernetes\\.io/is-default-class=="true")].provisioner}';
 const validMs = 7 * 24 * 3_600_000;
 
 export interface Bank {
-  /** Cluster objects that the swarm needs, in the order in which they are applied. */
+  /** The classes, which the cluster's administrator provides. */
   readonly objects: readonly object[];
+  readonly network: BankNetwork;
   /** Authority of the clients' certificates. */
   readonly authority: Authority;
   /** Issues a new server certificate for the gateways. */
@@ -38,18 +41,56 @@ export interface Bank {
   readonly clients: Map<string, IssuedCertificate>;
 }
 
-const smallArchive = {
-  destination: { pvc: { size: "1Gi" } },
-  keyStore: undefined,
-  second: undefined,
-  zones: [],
-  intervalSeconds: 10,
-};
+export interface BankOptions {
+  /** Address by which pods reach this machine. */
+  readonly host: string;
+  readonly seats: 4 | 8;
+  /** Leaves all but hosts and sizes as shipped, although rollouts then take long. */
+  readonly asShipped: boolean;
+}
 
-/** Writes the manifest, keys and certificates into the terminal's folder. */
-export async function openBank({ kubectl }: Suite, terminal: Terminal, seats: 4 | 8): Promise<Bank> {
-  const manifest = parse(readSample(swarm));
+/** The roles that the guide asks for: the accounts that each trusts, and its buckets. */
+function rolesOfBuckets() {
+  const role = (accounts: readonly string[], kind: "locked" | "plain", ...buckets: readonly string[]) => ({
+    accounts: accounts.map((account) => `${namespace}:${account}`),
+    buckets: Object.fromEntries(buckets.map((bucket) => [`bank-settlement-${bucket}`, kind])),
+  });
+  return {
+    checkpoints: role(["checkpoints", "archiver"], "locked", "checkpoints"),
+    archive: role(["archiver"], "locked", "archive", "archive-2"),
+    keys: role(["archiver"], "plain", "keys", "keys-2"),
+    "archive-eu": role(["archiver-eu"], "locked", "archive-eu", "archive-eu-2"),
+    "keys-eu": role(["archiver-eu"], "plain", "keys-eu", "keys-eu-2"),
+  };
+}
+
+/** Returns the sample with sizes that fit two cores. */
+function buildManifest(text: string, { seats, asShipped }: BankOptions) {
+  const manifest = parse(text);
   if (seats === 4) manifest.spec = withFourSeats(manifest.spec);
+  const { spec } = manifest;
+  const requests = { cpu: "50m", memory: "128Mi" };
+  spec.capacity = { paymentsPerDay: 100_000 };
+  spec.podTemplate.resources = { requests, limits: { memory: "1Gi" } };
+  spec.gateway.replicas = 2;
+  spec.gateway.podTemplate.resources = { requests, limits: { memory: "512Mi" } };
+  spec.archive.podTemplate.resources = { requests };
+  if (asShipped) return manifest;
+  // There are few files, so all are traced.
+  spec.monitoring.tracing.samplePercent = 100;
+  // A former validator stays until its blocks are archived.
+  spec.archive.intervalSeconds = 10;
+  // Low shadow thresholds, so that a promotion takes minutes instead of hours.
+  spec.rollout = { ...spec.rollout, shadow: { minBlocks: 10, minPayments: 60 } };
+  return manifest;
+}
+
+/** Starts the bank's network, and writes its files into the terminal's folder. The caller disposes of the network. */
+export async function openBank({ kubectl, plane }: Suite, terminal: Terminal, options: BankOptions): Promise<Bank> {
+  // Only the proxy resolves the sample's other hosts, so this is the only one to replace.
+  const withOwnHosts = (sample: string) =>
+    readSample(sample).replaceAll(/proxy\.bank\.example|192\.0\.2\.10/g, options.host);
+  const manifest = buildManifest(withOwnHosts(swarm), options);
   const { spec } = manifest;
   const authority = await createAuthority({ subject: "CN=bank", validMs, now: Date.now });
   const issueServer = () => authority.issue({ subject: `CN=${gatewayHost}`, names: [gatewayHost], validMs });
@@ -57,71 +98,46 @@ export async function openBank({ kubectl }: Suite, terminal: Terminal, seats: 4 
   const issueClient = (subject: string) =>
     authority.issue({ subject: subject.split(",").reverse().join(","), validMs });
   const server = await issueServer();
-
-  const printed = (await runDocCommands("operations/on-call.md#keys", terminal)).trim().split("\n");
-  const keys = new Map(printed.map((line) => line.split(" ") as [string, string]));
-  spec.genesis.governance.keys = ["1", "2", "3"].map((name) => keys.get(`governance/${name}`));
-  spec.genesis.delegate.key = keys.get("institutions/delegate");
   const clients = new Map<string, IssuedCertificate>();
-  for (const institution of spec.genesis.institutions) {
-    institution.key = keys.get(`institutions/${institution.bic}`);
-    clients.set(institution.bic, await issueClient(institution.certificateSubject));
-  }
-
-  spec.capacity = { paymentsPerDay: 100_000 };
-  const requests = { cpu: "50m", memory: "128Mi" };
-  spec.podTemplate.resources = { requests, limits: { memory: "1Gi" } };
-  spec.gateway.replicas = 2;
-  spec.gateway.podTemplate.resources = { requests, limits: { memory: "512Mi" } };
-  spec.archive.podTemplate.resources = { requests };
-  // There are few files, so all are traced.
-  spec.monitoring.tracing.samplePercent = 100;
-  // This suite has no object store; `faults` has one.
-  spec.objectStores = undefined;
-  spec.checkpoints = { ...spec.checkpoints, destination: { pvc: { size: "1Gi" } } };
-  spec.archive = { ...spec.archive, ...smallArchive };
-
-  // Low shadow thresholds, so that a promotion takes minutes instead of hours.
-  spec.rollout = { ...spec.rollout, shadow: { minBlocks: 10, minPayments: 60 } };
+  for (const { bic, certificateSubject } of spec.genesis.institutions)
+    clients.set(bic, await issueClient(certificateSubject));
+  const provisioner = await kubectl(["get", "storageclass", "-o", `jsonpath=${provisionerOfDefault}`]);
+  const jwks = JSON.parse(await kubectl(["get", "--raw", "/openid/v1/jwks"]));
+  const network = await startBankNetwork({
+    directory: join(plane.directory, "buckets"),
+    host: options.host,
+    proxy: { port: Number(new URL(spec.outgoing.proxy.url).port), asksForPassword: false },
+    jwks: () => jwks,
+    roles: rolesOfBuckets(),
+  });
+  // One store stands for those of both regions.
+  for (const host of storeHosts) await network.publish(host, Number(new URL(network.store!.endpoint).port));
   const files = {
     "production.yaml": stringify(manifest),
+    "production-values.yaml": withOwnHosts("production-values"),
+    "manifests/network-policies-proxy.yaml": withOwnHosts("network-policies-proxy"),
+    "bank-ca.crt": `${network.authority.cert}\n${authority.certificate}`,
     "gateway.crt": server.certificate,
     "gateway.key": server.key,
     "clients-ca.crt": authority.certificate,
+    "frankfurt.crt": clients.get(frankfurt)!.certificate,
+    "frankfurt.key": clients.get(frankfurt)!.key,
   };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(terminal.directory, name), text);
-
-  const provisioner = await kubectl(["get", "storageclass", "-o", `jsonpath=${provisionerOfDefault}`]);
-  const { priorityClassName } = spec.podTemplate;
-  const [registry] = spec.imagePullSecrets;
-  return {
-    authority,
-    issueServer,
-    issueClient,
-    clients,
-    objects: [
-      {
-        apiVersion: "scheduling.k8s.io/v1",
-        kind: "PriorityClass",
-        metadata: { name: priorityClassName },
-        value: 1_000,
-      },
-      {
-        apiVersion: "storage.k8s.io/v1",
-        kind: "StorageClass",
-        metadata: { name: spec.storage.storageClassName },
-        provisioner,
-        volumeBindingMode: "WaitForFirstConsumer",
-      },
-      {
-        apiVersion: "v1",
-        kind: "Secret",
-        metadata: { name: registry.name, namespace },
-        type: "kubernetes.io/dockerconfigjson",
-        stringData: { ".dockerconfigjson": JSON.stringify({ auths: {} }) },
-      },
-    ],
-  };
+  const objects = [
+    {
+      apiVersion: "scheduling.k8s.io/v1",
+      kind: "PriorityClass",
+      metadata: { name: spec.podTemplate.priorityClassName },
+      value: 1_000,
+    },
+    {
+      apiVersion: "storage.k8s.io/v1",
+      kind: "StorageClass",
+      metadata: { name: spec.storage.storageClassName },
+      provisioner,
+      volumeBindingMode: "WaitForFirstConsumer",
+    },
+  ];
+  return { network, authority, issueServer, issueClient, clients, objects };
 }
-
-export const gateway = gatewayName(swarm);

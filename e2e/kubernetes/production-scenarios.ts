@@ -9,8 +9,12 @@ import { hostSpeed } from "../../lib/testing/cpu-speed.ts";
 import { recordBound } from "../../testkit/bounds.ts";
 import { install, type ProgramName } from "../../testkit/programs/programs.ts";
 import { scenario, useCleanup } from "../../testkit/scenario.ts";
+import { mainImage } from "../../tools/image/config.ts";
+import type { AnyCluster } from "./cluster/cluster.ts";
+import { loadImage } from "./cluster/load-image.ts";
 import { existingKubeconfig, type OpenCluster, useCluster } from "./cluster-fixture.ts";
 import { openTerminal } from "./on-call-shell-fixture.ts";
+import { repository } from "./production-manifest-fixture.ts";
 import { actWhilePaying, installProduction } from "./production-swarm.ts";
 import type { LocalScenarioContext, ScenarioContext } from "./scenario-context.ts";
 
@@ -18,20 +22,24 @@ export type Act<Context = ScenarioContext> = (context: Context) => Promise<strin
 
 /**
  * Starts a cluster with the production swarm before the file's first scenario, and returns functions that define
- * scenarios on it. `programs` are those that they need on this machine's own nodes.
+ * scenarios on it. `programs` are those that they need on this machine's own nodes. `asShipped`: only the sample's
+ * hosts and sizes are replaced, and the nodes have only its image.
  */
-export function useProduction(programs: readonly ProgramName[] = []) {
-  const openCluster = useCluster();
+export function useProduction(programs: readonly ProgramName[] = [], { asShipped = false } = {}) {
+  // Each further image would cost half a minute.
+  const loadItsImage = (cluster: AnyCluster) => loadImage(cluster, mainImage, `${repository}:0.1.0`);
+  const openCluster = useCluster(undefined, asShipped ? loadItsImage : undefined);
   const defer = useCleanup();
   let opened: OpenCluster;
   let context: ScenarioContext;
 
   beforeAll(async () => {
     // Compiling them later would stall the swarm.
+    install("versitygw");
     if (existingKubeconfig === undefined) for (const name of programs) install(name);
     opened = await openCluster();
     openTerminal(opened.suite);
-    context = await installProduction(opened, 8, defer);
+    context = await installProduction(opened, 8, defer, asShipped);
   });
 
   function underLoad(title: string, act: Act): void {

@@ -1,4 +1,6 @@
 /** Installs the production sample in a cluster as a bank does, and runs scenarios on it while the bank pays. */
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
 import { applyDefaultDeny, openValidatorsToHosts } from "./access-control.ts";
 import type { OpenCluster } from "./cluster-fixture.ts";
 import { applySwarm, gatewayAddresses, installChart } from "./install.ts";
@@ -13,15 +15,26 @@ export async function installProduction(
   { suite, cluster, own }: OpenCluster,
   seats: ScenarioContext["seats"],
   defer: (cleanup: () => unknown) => void,
+  asShipped = false,
 ): Promise<ScenarioContext> {
-  const bank = await openBank(suite, terminalOf(suite), seats);
+  const host = own?.host ?? (await ownAddressTowards(cluster.nodes[0]!.address));
+  const bank = await openBank(suite, terminalOf(suite), { host, seats, asShipped });
+  defer(() => bank.network[Symbol.asyncDispose]());
   console.log(`the chart is installed, with helm test: ${await installChart(suite)}`);
   await (own ? applyDefaultDeny(suite, own.host) : openValidatorsToHosts(suite));
   const watcher = watchSwarm(suite, namespace, swarm);
   defer(watcher.stop);
-  console.log(`manifests/production/ is applied: ${await applySwarm(suite, watcher, bank, seats)}`);
+  console.log(`manifests/production.yaml is applied: ${await applySwarm(suite, watcher, bank, seats)}`);
   const gateways = await gatewayAddresses(suite, cluster);
   return { suite, cluster, isLocal: own !== undefined, seats, watcher, blocks: watchBlocks(suite), bank, gateways };
+}
+
+/** Connecting a UDP socket sends nothing, but chooses the address from which this machine would. */
+async function ownAddressTowards(node: string): Promise<string> {
+  await using socket = createSocket("udp4");
+  socket.connect(9, node);
+  await once(socket, "connect");
+  return socket.address().address;
 }
 
 /**

@@ -2,7 +2,7 @@
  * The procedures of docs/operations/on-call.md and the runbooks for severe incidents. Each scenario returns its
  * summary.
  */
-import { writeFileSync } from "node:fs";
+import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { bodyOf } from "../../operator/contract/api-server-fixture.ts";
@@ -46,6 +46,9 @@ const newBank = { bic: "QSWNNL2AXXX", subject: "CN=payments,O=Another Bank,C=NL"
  */
 export async function testGovernance({ suite, bank, gateways }: ScenarioContext): Promise<string> {
   const started = performance.now();
+  // The guide makes a delegate's key, and never replaces the one that this swarm began with.
+  const { directory } = terminalOf(suite);
+  renameSync(join(directory, "institutions/delegate.hex"), join(directory, "first-delegate.hex"));
   await runDocCommands("operations/governance.md", terminalOf(suite));
   const set = ["-n", namespace, `deployment/${gateway}`];
   const served = ["get", ...set, "-o", "jsonpath={.spec.template.metadata.annotations}"];

@@ -4,7 +4,7 @@ import { pollUntil } from "./api-clients-fixture.ts";
 import { createHostService } from "./host-service.ts";
 import type { LocalScenarioContext } from "./scenario-context.ts";
 
-/** `spec.monitoring.tracing.endpoint` of manifests/production/. */
+/** `spec.monitoring.tracing.endpoint` of manifests/production.yaml. */
 const receiver = { name: "otel-collector", namespace: "monitoring", port: 4318 };
 /** Spans of a payment: its file at a gateway, its message at the validator that accepted it, and its outcome. */
 const expectedSpans = ["gateway.file", "submit", "batch", "block", "settlement", "gateway.booking"];

@@ -118,11 +118,18 @@ rules:
     resources:
       - configmaps
     verbs:
+      - get
       - list
       - watch
       - create
       - patch
       - delete
+  - apiGroups:
+      - ""
+    resources:
+      - serviceaccounts
+    verbs:
+      - get
   - apiGroups:
       - ""
     resources:
@@ -196,6 +203,18 @@ rules:
     verbs:
       - list
       - watch
+  - apiGroups:
+      - storage.k8s.io
+    resources:
+      - storageclasses
+    verbs:
+      - get
+  - apiGroups:
+      - scheduling.k8s.io
+    resources:
+      - priorityclasses
+    verbs:
+      - get
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

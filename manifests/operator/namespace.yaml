@@ -112,11 +112,18 @@ rules:
     resources:
       - configmaps
     verbs:
+      - get
       - list
       - watch
       - create
       - patch
       - delete
+  - apiGroups:
+      - ""
+    resources:
+      - serviceaccounts
+    verbs:
+      - get
   - apiGroups:
       - ""
     resources:

@@ -76,7 +76,9 @@ export function statusWithRefusals(
   return replaceProgress({ ...status, conditions }, progress, before, now);
 }
 
-const quoteAll = (findings: readonly Finding[]) => truncateMessage(findings.map(({ message }) => message).join(" "));
+/** Joins the findings' messages into one that fits a condition. */
+export const quoteAll = (findings: readonly Finding[]) =>
+  truncateMessage(findings.map(({ message }) => message).join(" "));
 
 export const explanationWithRefusals = (explanation: Explanation, refused: readonly Finding[]): Explanation => ({
   ...explanation,

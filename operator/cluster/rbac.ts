@@ -14,9 +14,12 @@ import {
   persistentVolumeClaims,
   podDisruptionBudgets,
   pods,
+  priorityClasses,
   secrets,
+  serviceAccounts,
   services,
   statefulSets,
+  storageClasses,
   swarmCheckpoints,
   validatorSwarms,
 } from "../kube/kinds.ts";
@@ -75,9 +78,10 @@ export const swarmPermissions: readonly Permission[] = [
   },
   {
     kind: configMaps,
-    verbs: applied,
-    why: "To store configurations, the genesis document, the operator's state, the disruption lock and previous revisions of the spec.",
+    verbs: ["get", ...applied],
+    why: "To store configurations, the genesis document, the operator's state, the disruption lock and previous revisions of the spec, and to check those that a spec names.",
   },
+  { kind: serviceAccounts, verbs: ["get"], why: "To check that those exist which a spec names." },
   { kind: services, verbs: applied, why: "To let members and clients find validators." },
   {
     kind: deployments,
@@ -89,7 +93,7 @@ export const swarmPermissions: readonly Permission[] = [
   {
     kind: secrets,
     verbs: ["get", ...owned],
-    why: "To read a swarm's operator key, generate its wrapping key and trial keys, and write its pods' certificate, each by name. The operator never lists Secrets.",
+    why: "To read a swarm's operator key, check the Secrets that its spec names, generate its wrapping key and trial keys, and write its pods' certificate, each by name. The operator never lists Secrets.",
   },
   {
     kind: certificates,
@@ -106,6 +110,8 @@ export const swarmPermissions: readonly Permission[] = [
 /** Permissions on cluster-scoped objects; a namespace-scoped operator works without them. */
 export const clusterPermissions: readonly Permission[] = [
   { kind: nodes, verbs: watched, why: "To see which nodes are gone, cordoned or out of service, and their zones." },
+  { kind: storageClasses, verbs: ["get"], why: "To check that those exist which a spec names." },
+  { kind: priorityClasses, verbs: ["get"], why: "To check that those exist which a spec names." },
 ];
 
 /** Permissions in the operator's own namespace. */

@@ -18,7 +18,12 @@ import {
 } from "./archiver.ts";
 import { runObjects } from "./checkpoint-job-pod.ts";
 
-const spec = specSchema.parse(parse(readSample("production")).spec);
+const sample = specSchema.parse(parse(readSample("production")).spec);
+/** With static keys, each in a Secret of the store's name, which shows who gets them. */
+const spec: typeof sample = {
+  ...sample,
+  objectStores: sample.objectStores.map(({ roleArn: _, ...store }) => ({ ...store, credentialsSecret: store.name })),
+};
 const swarm = storedSwarm("production", "bank");
 const platform = clusterPlatform("image", "operators");
 
@@ -49,8 +54,8 @@ function objectOf(kind: string, host: string, archive = spec.archive!, stores = 
 test("a zone's archiver runs in the zone, and each archiver has only its own credentials", () => {
   const [main, zone] = ["main", "eu-zone"].map((host) => JSON.stringify(objectOf("Deployment", host)));
   const secretsIn = (text = "") => text.match(/(?<="secretName":")[^"]+/g);
-  const stores = (zone: string) => ["", "-2"].flatMap((n) => [`archive-store${zone}${n}`, `archive-keys${zone}${n}`]);
-  expect(secretsIn(main)).toEqual(["production-archive-tls", ...stores(""), "checkpoint-store"]);
+  const stores = (zone: string) => ["", "-2"].flatMap((n) => [`archive${zone}${n}`, `keys${zone}${n}`]);
+  expect(secretsIn(main)).toEqual(["production-archive-tls", ...stores(""), "checkpoints"]);
   expect(secretsIn(zone)).toEqual(["production-archive-eu-zone-tls", ...stores("-eu")]);
   expect(zone?.match(/\w\w-\w+-1/g)).toEqual(["eu-west-1", "eu-north-1", "eu-central-1", "eu-south-1"]);
   expect(archiveEndpoints(swarm, spec, platform)).toEqual([

@@ -91,6 +91,8 @@ export interface Validators {
   readonly anchor: (swarm: ObjectId) => string;
   /** The newest proven sites; undefined until a report has proven them. */
   readonly directory?: (swarm: ObjectId) => Directory | undefined;
+  /** The institutions' public keys on the chain, hexadecimal by BIC, as far as validators agree on them. Unproven. */
+  readonly institutionKeys?: (swarm: ObjectId) => Promise<ReadonlyMap<string, string>>;
   /** What other sites have proven; undefined if there are none, or a validator here follows the chain. */
   readonly remote?: (swarm: ObjectId) => RemoteView | undefined;
   readonly forkCheck: (swarm: ObjectId) => ForkCheck;

@@ -107,6 +107,7 @@ export function createValidatorClients(options: ValidatorClientsOptions): Valida
     samples: (swarm) => swarms.get(swarm)?.sampler.samples() ?? { windows: [], problem: "" },
     anchor: (swarm) => swarms.get(swarm)?.collector.lightClient()?.anchor() ?? "",
     directory: (swarm) => provenDirectory(swarms.get(swarm)?.collector),
+    institutionKeys: async (swarm) => swarms.get(swarm)?.collector.institutionKeys() ?? new Map(),
     remote: (swarm) => swarms.get(swarm)?.collector.remote(),
     forkCheck: (swarm) => swarms.get(swarm)?.forks.result() ?? {},
     corruptSeats: (swarm) => swarms.get(swarm)?.corrupt.recent() ?? [],

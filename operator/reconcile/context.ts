@@ -12,6 +12,7 @@ import type { Clock } from "../kube/clock.ts";
 import type { Run } from "../kube/controller-runtime.ts";
 import type { ObjectId, StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
+import type { NeedsWatch } from "../needs/watch.ts";
 import type { Platform } from "../objects/platform-interface.ts";
 import type { RouteReader } from "../observe/outgoing-route.ts";
 import type { ReachLookup } from "../observe/reach.ts";
@@ -32,6 +33,8 @@ export interface ReconcileOptions {
   /** Absent where pods are models, which answer nothing. */
   readonly reachOf?: ReachLookup;
   readonly routeOf?: RouteReader;
+  /** Present in a cluster, where people provide what a spec names. */
+  readonly needs?: NeedsWatch;
   readonly warningOf?: WarningLookup;
   /** Receives every action with its result, for the log. */
   readonly onAction?: (swarm: ObjectId, action: Action, result: ActionResult) => void;

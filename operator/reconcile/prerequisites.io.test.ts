@@ -10,18 +10,24 @@ import { ensurePrerequisites, type OperatorKeys } from "./prerequisites.ts";
 const { fixture, swarm, spec, writer, objects, writes } = await createSwarmFixture("quickstart", configMaps);
 afterAll(() => fixture[Symbol.asyncDispose]());
 
+interface Additions {
+  readonly needs?: object;
+  readonly onProblem?: (finding: unknown) => void;
+}
+
 /**
  * Prepares a reconcile of a swarm without the operator's key, whose certificates cannot be renewed either. `error`: why
  * its ready pod cannot be queried.
  */
-function prepared(genesis: Uint8Array | undefined, error = "") {
+function prepared(genesis: Uint8Array | undefined, error = "", { needs, onProblem }: Additions = {}) {
   const context = {
     object: swarm,
     run: { id: idOf(swarm), objects, writer },
     writes,
-    onProblem: () => {},
+    onProblem: (_: unknown, finding: unknown) => onProblem?.(finding),
     statusWriter: { report: async () => ({ kind: "done", object: swarm }) },
     options: {
+      needs,
       certificates: { ensure: async () => ({ kind: "refused", message: "cert-manager is gone" }) },
       validators: { lastError: () => error },
     },
@@ -39,6 +45,16 @@ test("without a key and new certificates no swarm starts, but the pods of a runn
     { reason: "CertificateMissing", message: "cert-manager is gone" },
   ];
   expect(await prepared(new Uint8Array(1))).toMatchObject({ kind: "prepared", missing });
+});
+
+test("no chain is founded while anything is missing, all of it is reported, and a running swarm goes on", async () => {
+  const unmet = { reason: "PrerequisitesMissing", message: "no bucket" };
+  const reported: unknown[] = [];
+  const more = { needs: { findUnmet: async () => [unmet] }, onProblem: (finding: unknown) => reported.push(finding) };
+  expect(await prepared(undefined, "", more)).toMatchObject({ kind: "again" });
+  expect(reported).toEqual([{ reason: "KeyMissing", message: "no key cert-manager is gone no bucket" }]);
+  const running = await prepared(new Uint8Array(1), "", more);
+  expect(running).toMatchObject({ kind: "prepared", missing: expect.arrayContaining([unmet]) });
 });
 
 test("reports the reason when certificates have expired and no validator responds although all pods are ready", async () => {

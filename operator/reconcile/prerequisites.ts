@@ -1,14 +1,16 @@
-/** Prerequisites of a reconcile's writes: the operator's key, certificates, the wrapping key and the revision record. */
+/** Prerequisites of a reconcile's writes: keys, certificates, all that the spec names, and the revision record. */
 import { patienceMs } from "../api/progress.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { sameJson } from "../apply/compare.ts";
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
 import type { KeyRequest, KeyResult, Keys } from "../apply/read-key-secrets.ts";
+import { quoteAll } from "../apply/rejected-request-tracker.ts";
 import { recordRevision } from "../apply/revisions.ts";
 import type { Finding } from "../apply/status-writer.ts";
 import type { ObjectId } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
 import type { RouteReader } from "../observe/outgoing-route.ts";
+import { operatorKeySecret } from "../objects/names.ts";
 import type { SampleWatch } from "../observe/validator-client-interface.ts";
 import type { SamplingRequest } from "../plan/rollout/canary.ts";
 import { startingAnchor } from "../sites/anchor.ts";
@@ -79,8 +81,11 @@ export async function ensurePrerequisites(
   const { wrappingKey } = observed.snapshot;
   if (wrappingKey?.kind === "unknown" && !observed.genesis) return { kind: "retry" };
   if (wrappingKey?.kind === "missing") missing.push({ reason: "WrappingKeyMissing", message: wrappingKey.message });
-  // A running swarm has certificates that serve until they expire, and its pods come back without a signature.
-  if (missing[0] && !observed.genesis) return awaitSecret(context, missing[0]);
+  if (!deleting) missing.push(...(await findUnmetNeeds(context, observed, operatorKey, signs)));
+  // Founding is final, so it waits for everything. A running swarm is repaired all the same: its certificates serve
+  // until they expire, and its pods come back without a signature.
+  if (missing[0] && !observed.genesis)
+    return awaitPrerequisites(context, { reason: missing[0].reason, message: quoteAll(missing) });
   // An operator that has just started has planned without its authority, which belongs on the card.
   if (observed.planned.card && !sameJson(connectivityOf(context, observed), observed.snapshot.connectivity))
     return { kind: "again", afterMs: 0 };
@@ -89,6 +94,30 @@ export async function ensurePrerequisites(
   if (unreachable) missing.push(unreachable);
   const recorded = deleting ? ensured : await recordRevision(applyContextOf(context, spec));
   return { kind: "prepared", operatorKey, missing, recorded, certified };
+}
+
+/** Checks all that the spec names, except the Secrets that have been reported in words of their own. */
+async function findUnmetNeeds(
+  { options, run, object }: ReconcileContext,
+  { swarm: { spec }, genesis, directory, snapshot }: ObservedState,
+  operatorKey: KeyResult,
+  signs: boolean,
+): Promise<readonly Finding[]> {
+  const { needs, validators, platform } = options;
+  if (!needs) return [];
+  const { name } = object.metadata;
+  const readChain = async () => ({
+    // Only the proven key counts, because the one in the genesis may have been replaced since.
+    operatorKey: validators.directory?.(run.id)?.sites.find((site) => site.name === name)?.operator,
+    institutionKeys: (await validators.institutionKeys?.(run.id)) ?? new Map(),
+    directory,
+  });
+  const reported = [
+    operatorKey.kind === "missing" ? (spec.authority.keySecretName ?? operatorKeySecret(name)) : [],
+    snapshot.wrappingKey?.kind === "missing" ? (spec.storage.wrappingKeySecretName ?? []) : [],
+  ].flat();
+  const request = { swarm: object, spec, platform, readChain: genesis && readChain, reported };
+  return needs.findUnmet({ ...request, mustBeFresh: signs && !genesis });
 }
 
 /**
@@ -106,7 +135,7 @@ function diagnoseUnreachable({ options, run }: ReconcileContext, { snapshot }: O
   return { reason: "ValidatorsUnreachable", message };
 }
 
-async function awaitSecret(context: ReconcileContext, finding: Finding): Promise<RunResult> {
+async function awaitPrerequisites(context: ReconcileContext, finding: Finding): Promise<RunResult> {
   const reported = await reportBlocked(context, finding, patienceMs.refusal);
   return reported.kind === "done" ? { kind: "again", afterMs: keyMissingMs } : reported;
 }

@@ -7,7 +7,7 @@ import { createServer } from "node:tls";
 import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
 import { findFreePort, listenLocally } from "../../lib/testing/free-port.ts";
 import { startKms } from "./kms.ts";
-import { splice, startProxy } from "./proxy.ts";
+import { type ProxyOptions, splice, startProxy } from "./proxy.ts";
 import { startObjectStore } from "./s3.ts";
 import { type Role, startTokenService, type TokenServiceOptions } from "./token-service.ts";
 
@@ -16,6 +16,7 @@ export interface BankNetworkOptions extends Pick<TokenServiceOptions, "jwks" | "
   readonly directory: string;
   /** Address of the proxy. Default: the loopback address, where all other servers are. */
   readonly host?: string;
+  readonly proxy?: ProxyOptions;
   /** By their names. Only a bucket's role can use it. */
   readonly roles: Readonly<
     Record<string, Pick<Role, "accounts"> & { readonly buckets?: Readonly<Record<string, "locked" | "plain">> }>
@@ -33,7 +34,7 @@ const newCredentials = () => ({
 export async function startBankNetwork(options: BankNetworkOptions) {
   await using resources = new AsyncDisposableStack();
   const authority = await makeAuthority("CN=Bank Root");
-  const proxy = resources.use(await startProxy(options.host));
+  const proxy = resources.use(await startProxy(options.host, undefined, options.proxy));
 
   /** Puts a plain server of the loopback address behind TLS and the proxy. Returns its URL. */
   async function publish(name: string, port: number): Promise<string> {

@@ -7,8 +7,16 @@ import type { Duplex } from "node:stream";
 import { listen } from "../../lib/net/listen-host.ts";
 import type { Issued } from "../../lib/testing/certificates.ts";
 
+
+export interface ProxyOptions {
+  /** Default: any that is free. */
+  readonly port?: number;
+  /** Default: true. */
+  readonly asksForPassword?: boolean;
+}
+
 /** `tls`: its own certificate, if clients are to reach it by HTTPS. */
-export async function startProxy(host = "127.0.0.1", tls?: Issued) {
+export async function startProxy(host = "127.0.0.1", tls?: Issued, options: ProxyOptions = {}) {
   const credentials = { username: "swarm", password: `p@ss:${randomBytes(12).toString("hex")}` };
   /** Ports of the loopback address, by the `host:port` that leads there. Other targets get 403. */
   const routes = new Map<string, number>();
@@ -22,6 +30,7 @@ export async function startProxy(host = "127.0.0.1", tls?: Issued) {
     clients.add(client);
     client.on("error", () => {}).on("close", () => clients.delete(client));
     const isKnown =
+      options.asksForPassword === false ||
       headers["proxy-authorization"] === `Basic ${btoa(`${credentials.username}:${credentials.password}`)}`;
     const port = routes.get(target);
     if (!isKnown || port === undefined) {
@@ -32,7 +41,7 @@ export async function startProxy(host = "127.0.0.1", tls?: Issued) {
     client.write("HTTP/1.1 200 Connection established\r\n\r\n");
     splice(client, port);
   });
-  const port = await listen(server, { host, port: 0 });
+  const port = await listen(server, { host, port: options.port ?? 0 });
   return {
     url: `${tls ? "https" : "http"}://${host}:${port}`,
     port,

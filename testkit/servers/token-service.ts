@@ -7,7 +7,7 @@ import { createServer } from "node:http";
 import { text } from "node:stream/consumers";
 import { listenLocally } from "../../lib/testing/free-port.ts";
 
-/** An issuer's public RSA keys, as an API server serves them at /openid/v1/jwks. */
+/** An issuer's public keys of RS256 or ES256, as an API server serves them at /openid/v1/jwks. */
 export interface Jwks {
   readonly keys: readonly JsonWebKey[];
 }
@@ -43,7 +43,8 @@ function verifyToken(token: string, { keys }: Jwks): string {
     verify(
       "sha256",
       Buffer.from(`${header}.${payload}`),
-      createPublicKey({ key, format: "jwk" }),
+      // That is how JWS writes a signature of ECDSA. RSA has only one form.
+      { key: createPublicKey({ key, format: "jwk" }), dsaEncoding: "ieee-p1363" },
       Buffer.from(signature, "base64url"),
     );
   if (!keys.some(isSignedBy)) throw new Refusal("InvalidIdentityToken", "The signature of the token is not valid");

@@ -23,7 +23,7 @@ export function deriveManifest(manifest: string | object, spec: object) {
   return derived;
 }
 
-/** Returns the spec of the merged production sample with four seats instead of eight, two of them in its zone. */
+/** Returns the spec of the production sample with four seats instead of eight, two of them in its zone. */
 export function withFourSeats<Spec extends { readonly regions: readonly object[] }>(spec: Spec): Spec {
   return {
     ...spec,

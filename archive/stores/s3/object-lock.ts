@@ -1,5 +1,10 @@
 /** Object Lock of versions in a bucket: what the configuration asks for, and whether the store confirms it. */
-import { GetObjectRetentionCommand, type ObjectLockRetention, PutObjectRetentionCommand } from "@aws-sdk/client-s3";
+import {
+  GetObjectLockConfigurationCommand,
+  GetObjectRetentionCommand,
+  type ObjectLockRetention,
+  PutObjectRetentionCommand,
+} from "@aws-sdk/client-s3";
 import { StoreError } from "../../../protocol/checkpoint/errors.ts";
 import { type Bucket, isPermanentError, type S3Options } from "./bucket.ts";
 
@@ -54,6 +59,19 @@ export function createLocks({ objectLock }: Pick<S3Options, "objectLock">, { at,
   return {
     desiredLock,
     retentionOf,
+    hasDefaultRetention: (): Promise<boolean> =>
+      call("s3:GetBucketObjectLockConfiguration", async (client, sendOptions) => {
+        try {
+          const found = await client.send(
+            new GetObjectLockConfigurationCommand({ Bucket: at("").Bucket }),
+            sendOptions,
+          );
+          return found.ObjectLockConfiguration?.Rule?.DefaultRetention?.Mode !== undefined;
+        } catch (error) {
+          if (isPermanentError(error)) return false;
+          throw error;
+        }
+      }),
     /** Locks a version. False if the lock that the store then reports is weaker: some accept a lock and ignore it. */
     async lock(key: string, version: string | undefined): Promise<boolean> {
       const retention = desiredLock();

@@ -77,6 +77,7 @@ export function openS3Store(options: S3Options): ObjectStore & { readonly close:
       return false;
     },
     list,
+    locksByDefault: locks.hasDefaultRetention,
     remove,
     close: bucket.close,
   };

@@ -98,11 +98,18 @@
   resources:
     - configmaps
   verbs:
+    - get
     - list
     - watch
     - create
     - patch
     - delete
+- apiGroups:
+    - ""
+  resources:
+    - serviceaccounts
+  verbs:
+    - get
 - apiGroups:
     - ""
   resources:
@@ -179,6 +186,18 @@
   verbs:
     - list
     - watch
+- apiGroups:
+    - storage.k8s.io
+  resources:
+    - storageclasses
+  verbs:
+    - get
+- apiGroups:
+    - scheduling.k8s.io
+  resources:
+    - priorityclasses
+  verbs:
+    - get
 {{- end }}
 {{- /* In the operator's own namespace. */}}
 {{- define "validator-swarm.rights.own" -}}

@@ -52,5 +52,8 @@ export function findUnusedPermissions(suite: Suite<ControlPlane>): readonly stri
     used.has(permission) || used.has(permission.replace(/^(create|delete) /, "patch "));
   // cert-manager is not installed here, so its permissions stay unused (operator/certificates/cert-manager.io.test.ts tests
   // them).
-  return granted.filter((right) => !isUsed(right) && !right.includes(`${certificates.group}/`));
+  const isForCertManager = (right: string) => right.includes(`${certificates.group}/`);
+  // The quickstart names no such object. The production sample does, and starts only if the operator can read them.
+  const isForNamed = (right: string) => /^get .*\/(configmaps|serviceaccounts|(storage|priority)classes)$/.test(right);
+  return granted.filter((right) => !isUsed(right) && !isForCertManager(right) && !isForNamed(right));
 }

@@ -1,4 +1,4 @@
-/** `manifests/production/` as one swarm, with what its administrator provides: buckets, certificates and an auditor. */
+/** `manifests/production.yaml`, with what its administrator provides: buckets, certificates and an auditor. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
@@ -25,7 +25,7 @@ const validMs = 730 * dayMs;
 function readManifest(auditorKey: string) {
   const manifest = parse(readSample("production"));
   // With four seats, two cores reach the end of an era in minutes.
-  const { image: _, monitoring: __, ...spec } = withFourSeats(manifest.spec);
+  const { image: _, monitoring: __, outgoing: ___, ...spec } = withFourSeats(manifest.spec);
   // The devnet labels a node with its region's name.
   for (const region of spec.regions) region.nodeSelector["topology.kubernetes.io/region"] = region.name;
   spec.capacity.paymentsPerDay = 100_000;
@@ -36,6 +36,8 @@ function readManifest(auditorKey: string) {
   // The checks name the objects that they damage and search. `object-store` has second destinations.
   for (const archiver of [spec.archive, ...spec.archive.zones]) archiver.second = undefined;
   spec.objectStores = spec.objectStores.filter(({ name }: { name: string }) => !name.endsWith("-2"));
+  // Tokens would expire at each jump of the date.
+  for (const store of spec.objectStores) Object.assign(store, { roleArn: undefined, credentialsSecret: store.name });
   // Otherwise one would be due at each jump of the date.
   spec.checkpoints.schedule = "0 0 1 */3 *";
   spec.audit = { auditorKey };

@@ -15,6 +15,7 @@ import { backoffDelay } from "../../kube/backoff.ts";
 import { type Clock, sleep } from "../../kube/clock.ts";
 import type { PublicKeys } from "../../plan/governance-transaction-types.ts";
 import type { Claim } from "../../plan/observed-state-types.ts";
+import { institutionKeysIn } from "./institution-keys.ts";
 import { type ClaimedStatus, readKeys, readStatus } from "./parse-unverified-status.ts";
 
 /** A pod to ask for reports. */
@@ -61,13 +62,15 @@ export interface AuditedCommand {
 
 export interface Connection {
   readonly target: ReportTarget;
-  /** These six reject with `ConnectError`. */
+  /** These seven reject with `ConnectError`. */
   readonly chainReport: (trustedEpoch: number, transactions: readonly Uint8Array[]) => Promise<GetChainReportResponse>;
   readonly provideGenesis: (document: Uint8Array, anchor: string) => Promise<void>;
   readonly submitGovernance: (transaction: Uint8Array) => Promise<void>;
   readonly confirmDate: (date: string) => Promise<void>;
   readonly recordCommand: (order: AuditedCommand) => Promise<void>;
   readonly requestBlocks: () => Promise<void>;
+  /** Resolves with the public keys of the institutions that are not suspended, hexadecimal by BIC. They are unproven. */
+  readonly institutionKeys: () => Promise<ReadonlyMap<string, string>>;
   /** Resolves when everything has ended. */
   readonly close: () => Promise<void>;
 }
@@ -97,7 +100,7 @@ export function connect(target: ReportTarget, handlers: ConnectionHandlers, opti
   // The status stream shows that the validator is there, so pings can be rare.
   const link = connectValidator(url, { tls, maxBytes: maxStatusBytes, pingEveryMs: idleTimeoutMs });
   const { admin } = link;
-  const reports = link.limitedTo(maxReportBytes).admin;
+  const { admin: reports, settlement } = link.limitedTo(maxReportBytes);
 
   async function attempt(signal: AbortSignal, succeeded: () => void): Promise<string> {
     const challenge = randomBytes(challengeLength);
@@ -161,6 +164,7 @@ export function connect(target: ReportTarget, handlers: ConnectionHandlers, opti
     },
     confirmDate: async (date) => void (await admin.confirmDate({ date }, call)),
     requestBlocks: async () => void (await link.settlement.requestBlocks({}, call)),
+    institutionKeys: async () => institutionKeysIn(await settlement.getDirectory({}, call)),
     async recordCommand(order) {
       await admin.recordCommand(order, call);
     },

@@ -22,6 +22,7 @@ import {
   type ReportTarget,
 } from "./connection.ts";
 import { createEpochTransition } from "./epoch-transition-debounce.ts";
+import { askInstitutionKeys } from "./institution-keys.ts";
 import { createOtherSites, seatsOfOthers } from "./other-sites.ts";
 import { digestOf, initialPodState, reportOf } from "./pod-report.ts";
 import { initialPollState } from "./poll-schedule.ts";
@@ -80,6 +81,8 @@ export interface ReportCollector {
   readonly recordCommand: (order: AuditedCommand) => Promise<CallResult>;
   /** Confirms the date to every validator that waits for that; `done` when one of them accepted it. */
   readonly confirmDate: (date: string) => Promise<CallResult>;
+  /** Asks validators for the institutions' public keys, and returns those on which they agree. */
+  readonly institutionKeys: () => Promise<ReadonlyMap<string, string>>;
   /** Sets whether the chain is kept from resting, as a canary needs views to compare. */
   readonly keepTicking: (isWanted: boolean) => void;
   readonly close: () => Promise<void>;
@@ -231,6 +234,7 @@ export function createReportCollector(options: ReportCollectorOptions): ReportCo
     submitGovernance: (transaction) => submitToAll(others.recipients() ?? recipientsOf(pods.values()), transaction),
     recordCommand: (order) => callAll(pods.values(), (each) => each.recordCommand(order)),
     confirmDate: (date) => callAll(pods.values().filter(awaitsDate), (each) => each.confirmDate(date)),
+    institutionKeys: () => askInstitutionKeys(recipientsOf(pods.values()).map((each) => each.institutionKeys)),
     keepTicking,
     async close() {
       closed = true;

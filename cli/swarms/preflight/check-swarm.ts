@@ -1,0 +1,101 @@
+/** The checks of one swarm: the operator, rights, all that its spec names, and its buckets. */
+import { readStatus } from "../../../operator/api/status.ts";
+import type { ValidatorSwarmSpec } from "../../../operator/api/validator-swarm.ts";
+import { clusterPlatform } from "../../../operator/cluster/platform.ts";
+import { configMaps, pods, validatorSwarms } from "../../../operator/kube/kinds.ts";
+import type { KubeObject, StoredObject } from "../../../operator/kube/object-types-and-accessors.ts";
+import { type Check, checkGenesisKeys, checkNeed, pathOfNeed } from "../../../operator/needs/check.ts";
+import { type Chain, listNeeds, type Need } from "../../../operator/needs/list.ts";
+import { genesisName } from "../../../operator/objects/names.ts";
+import { askInstitutionKeys, institutionKeysIn } from "../../../operator/observe/reports/institution-keys.ts";
+import { directoryRecord } from "../../../operator/sites/records.ts";
+import { getObject, requestTimeoutMs, sendRequest } from "../../cluster/api-reads.ts";
+import { readMembers } from "../../cluster/recorded-members.ts";
+import { type Right, reviewRights } from "../../cluster/rights.ts";
+import type { ClusterAccess } from "../../cluster/select-api-server.ts";
+import { connectValidators } from "../../cluster/validator-client.ts";
+import { exitCodes } from "../../output/exit-codes.ts";
+import { checkOperator, checksOfRights } from "./operator.ts";
+import { runTrial, type TrialOptions, untried } from "./run-trial.ts";
+import { planTrials } from "./trial-pods.ts";
+
+export interface CheckOptions extends TrialOptions {
+  readonly operatorNamespace: string | undefined;
+  /** Whether the API server has accepted the spec, or would. */
+  readonly isAdmitted: boolean;
+}
+
+/** `cluster` has the swarm's namespace. */
+export async function checkSwarm(
+  cluster: ClusterAccess,
+  object: KubeObject,
+  spec: ValidatorSwarmSpec,
+  options: CheckOptions,
+): Promise<readonly Check[]> {
+  const { name } = object.metadata;
+  const swarm = { ...object, metadata: { uid: "", resourceVersion: "", ...object.metadata } };
+  const [operator, stored, genesis] = await Promise.all([
+    checkOperator(cluster, options.operatorNamespace),
+    getObject(cluster, validatorSwarms, name, name),
+    getObject(cluster, configMaps, genesisName(name), genesisName(name)),
+  ]);
+  const read = readStatus(stored.kind === "got" ? stored.object["status"] : undefined);
+  const status = read.kind === "damaged" ? undefined : read.status;
+  const hasChain = genesis.kind === "got" || (genesis.code !== exitCodes.notFound && Boolean(status?.chainId));
+  const members = await readMembers(cluster, name, status?.stateVersion);
+  const operatorKey = members?.holders?.find((holder) => holder.name === name)?.operator;
+  const chain = hasChain ? await readChain(cluster, swarm, operatorKey) : undefined;
+  const image = spec.image ?? status?.image ?? operator.image;
+  const planned = { swarm, spec, platform: clusterPlatform(image ?? "", "") };
+  const needs = listNeeds({ ...planned, chain, issuesCertificates: operator.issuesCertificates });
+  const ofNeeds = await Promise.all(
+    needs.map(async (need) => {
+      const answer = await sendRequest(cluster, { method: "GET", path: pathOfNeed(need, cluster.namespace) });
+      return checkNeed(need, answer, hasChain);
+    }),
+  );
+  const trials = planTrials({ ...planned, spec: hasChain ? { ...spec, restoreFrom: undefined } : spec });
+  const ofBuckets = trials.map((trial) => {
+    // The pod would run the manifest's image with the swarm's credentials, which the installation may forbid.
+    if (!options.isAdmitted)
+      return untried(trial, "No pod is run for a manifest that the API server has not accepted.");
+    if (image === undefined) return untried(trial, "The swarm's image is not known.", "Set spec.image.");
+    const lacking = ofNeeds.filter(({ subject, result }) => result === "missing" && trial.needs.includes(subject));
+    if (lacking.length > 0) return untried(trial, `Its pod needs ${lacking.map(({ subject }) => subject).join(", ")}.`);
+    return runTrial(cluster, trial, options);
+  });
+  const review = await reviewRights(cluster, rightsOfUser(needs, trials.length > 0));
+  return [
+    ...operator.checks,
+    ...checksOfRights("your rights", review, "Ask the cluster's administrator for them."),
+    ...ofNeeds,
+    ...(hasChain ? [] : checkGenesisKeys(spec)),
+    ...(await Promise.all(ofBuckets)).flat(),
+  ];
+}
+
+/** The rights to apply a swarm, and to make these checks. */
+function rightsOfUser(needs: readonly Need[], runsPods: boolean): readonly Right[] {
+  return [
+    { kind: validatorSwarms, verbs: ["get", "create", "patch"] },
+    ...needs.map(({ kind, name }) => (name === "" ? { kind, verbs: ["list"] } : { kind, name, verbs: ["get"] })),
+    ...(runsPods ? [{ kind: pods, verbs: ["create", "get", "delete"] }] : []),
+  ];
+}
+
+/** What cannot be read is left out, and the keys that it is about count as unknown. */
+async function readChain(cluster: ClusterAccess, swarm: StoredObject, operatorKey: string | undefined): Promise<Chain> {
+  const sites = await getObject(cluster, configMaps, directoryRecord.name(swarm), "");
+  const found = await connectValidators(() => ({ kind: "found", cluster }), { swarm: swarm.metadata.name });
+  const validators = found.kind === "found" ? found.validators : [];
+  const institutionKeys = await askInstitutionKeys(
+    validators.map(
+      ({ settlement }) =>
+        () =>
+          settlement.getDirectory({}, { timeoutMs: requestTimeoutMs }).then(institutionKeysIn),
+    ),
+  );
+  for (const each of validators) each.close();
+  const directory = sites.kind === "got" ? directoryRecord.parse(sites.object) : undefined;
+  return { operatorKey, institutionKeys, directory };
+}

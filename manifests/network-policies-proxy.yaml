@@ -1,5 +1,5 @@
 # Lets pods reach the proxy of `spec.outgoing`. Apply it with network-policies.yaml, after you have put in the proxy's
-# address and port. To make the proxy the only way out, also remove the rule for the object store there.
+# address and port. The proxy is then the only way out.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

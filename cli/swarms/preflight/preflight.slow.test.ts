@@ -1,4 +1,4 @@
-/** `swarm preflight` against an API server without rights, classes or nodes. `e2e/kubernetes/access.e2e.ts` has those. */
+/** `swarm preflight` against an API server without rights, classes or nodes. `e2e/kubernetes/single-cluster.e2e.ts` has those. */
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { createCluster, failure, parseDocumentedOutput } from "../../testing/api-server-fixture.ts";

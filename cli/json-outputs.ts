@@ -37,8 +37,8 @@ import {
   explainResultSchema,
   logLine,
   orderResultSchema,
-  reportResultSchema,
   preflightOutputSchema,
+  reportResultSchema,
   rolloutControlResultSchema,
   scaleResultSchema,
 } from "./swarms/json-output-schemas.ts";

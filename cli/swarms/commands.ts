@@ -5,8 +5,8 @@ import type { ClusterCommandOptions, CommandBuilder } from "../parsing/command-b
 import type { ApplyOptions } from "./apply.ts";
 import type { DeleteOptions } from "./delete.ts";
 import type { LogsOptions } from "./logs.ts";
-import type { ReportOptions } from "./report/report.ts";
 import type { PreflightOptions } from "./preflight/preflight.ts";
+import type { ReportOptions } from "./report/report.ts";
 import type { RolloutControlOptions } from "./rollout.ts";
 import type { ScaleOptions } from "./scale.ts";
 import type { StatusOptions } from "./status.ts";

@@ -7,7 +7,6 @@ import type { Duplex } from "node:stream";
 import { listen } from "../../lib/net/listen-host.ts";
 import type { Issued } from "../../lib/testing/certificates.ts";
 
-
 export interface ProxyOptions {
   /** Default: any that is free. */
   readonly port?: number;

@@ -827,7 +827,7 @@ spec:
                           x-kubernetes-list-map-keys:
                             - metric
                     rollbackWindowSeconds:
-                      description: "How long the blue fleet keeps running after promotion, so that going back is quick, seconds. 0: it is removed at once. Default: `86400`."
+                      description: "How long the blue fleet keeps running after promotion, so that going back is quick, seconds. An open window can be made longer. 0 ends it, and removes the blues at once. Default: `86400`."
                       type: integer
                       format: int32
                       minimum: 0
@@ -4124,8 +4124,8 @@ spec:
                 - rule: "!has(self.archive) || !(has(self.archive.podTemplate) && has(self.archive.podTemplate.sidecars)) || size(self.archive.podTemplate.sidecars) == 0 || self.archive.zones.all(z, !has(z.serviceAccountName))"
                   message: Sidecars would get the cloud permissions of a zone's account. Remove the account or the sidecars.
                   fieldPath: .archive.zones
-                - rule: "(has(self.podTemplate) && has(self.podTemplate.env) ? self.podTemplate.env.all(e, !e.name.matches('^(AWS|SWARM|NODE|LD|OTEL)_')) : true)"
-                  message: Names that begin with AWS_, SWARM_, NODE_, LD_ and OTEL_ are reserved for the operator. Use another name, outgoing or monitoring.tracing.
+                - rule: "(has(self.podTemplate) && has(self.podTemplate.env) ? self.podTemplate.env.all(e, !e.name.matches('^(AWS|SWARM|NODE|LD|OTEL|OPENSSL|SSL|GCONV)_')) : true)"
+                  message: Names that begin with AWS_, SWARM_, NODE_, LD_, OTEL_, OPENSSL_, SSL_ and GCONV_ are reserved for the operator. Use another name, outgoing or monitoring.tracing.
                   fieldPath: .podTemplate.env
                 - rule: "(has(self.podTemplate) && has(self.podTemplate.env) ? self.podTemplate.env.all(e, has(e.value) != has(e.valueFrom) && (!has(e.valueFrom) || has(e.valueFrom.fieldRef) != has(e.valueFrom.configMapKeyRef))) : true)"
                   message: Each variable needs exactly one of value, valueFrom.fieldRef and valueFrom.configMapKeyRef. Remove or add one.

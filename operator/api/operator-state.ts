@@ -64,8 +64,13 @@ const shadowSample = z.strictObject({
 });
 
 const greenRollout = z.strictObject({
-  from: anyText(80).meta({ description: "Revision of the blue fleet." }),
-  to: anyText(80).meta({ description: "Revision of the green fleet." }),
+  from: anyText(80).meta({ description: "Release of the blue fleet." }),
+  to: anyText(80).meta({ description: "Release of the green fleet." }),
+  settings: anyText(80)
+    .optional()
+    .meta({ description: "The newest settings that every seat has voted with. Gateways and idle blues run these." }),
+  resources: anyText(80).optional().meta({ description: "Digest of the resources, while they are those of the promotion." }),
+  window: count().optional().meta({ description: "Length of the rollback window at the promotion, ms." }),
   stage: z.enum(stages).meta({ description: "Stage of the rollout." }),
   since: time().meta({ description: "When the stage began." }),
   startedAt: time().meta({ description: "When the rollout began." }),
@@ -186,8 +191,12 @@ export const operatorState = z.strictObject({
     .optional()
     .meta({ description: "Last transaction that the chain refused." }),
   canary: trial.optional().meta({ description: "The current or last canary." }),
-  revision: anyText(80).optional().meta({ description: "Current revision." }),
+  revision: anyText(80).optional().meta({ description: "The release in force." }),
   rollout: greenRollout.optional().meta({ description: "The current blue-green rollout." }),
+  returning: z
+    .boolean()
+    .optional()
+    .meta({ description: "True after a rollback, until every seat and gateway runs the former release." }),
   failedRollout: failedRollout.optional().meta({ description: "The last rollout that was rolled back." }),
 });
 

@@ -7,7 +7,7 @@ import { type EnsureResult, ensured } from "./ensure-result.ts";
 
 /** Deletes an object as the stores show it; one that is gone already counts as removed. */
 export async function removeObject(
-  { swarm, writer, writes }: ApplyContext,
+  { swarm, writer, writes }: Pick<ApplyContext, "swarm" | "writer" | "writes">,
   kind: Kind,
   object: StoredObject,
   options?: RemoveOptions,

@@ -74,7 +74,7 @@ export async function pruneRevisions(
   const workloads = [pods, deployments, statefulSets].flatMap((kind) => objects.childrenOf(kind, id));
   const running = workloads.flatMap(({ metadata }) => metadata.annotations?.[revisionAnnotation] ?? []);
   const current = revisionOf(spec);
-  const wanted = new Set([...running.flatMap(partsOf), ...states.flatMap((state) => releasesIn(state))]).difference(
+  const wanted = new Set([...running.flatMap(partsOf), ...states.flatMap((state) => partsIn(state))]).difference(
     new Set(partsOf(current)),
   );
   const byName = objects.childrenOf(configMaps, id).toSorted((a, b) => a.metadata.name.localeCompare(b.metadata.name));
@@ -92,9 +92,9 @@ const partsOf = (revision: string) => [releaseIdOf(revision), settingsIdOf(revis
 
 interface RevisionsInUse {
   readonly revision?: string | undefined;
-  readonly rollout?: { readonly from: string; readonly to: string } | undefined;
+  readonly rollout?: { readonly from: string; readonly to: string; readonly settings?: string | undefined } | undefined;
 }
 
-function releasesIn({ revision, rollout }: RevisionsInUse = {}): readonly string[] {
-  return [revision, rollout?.from, rollout?.to].flatMap((each) => each ?? []);
+function partsIn({ revision, rollout }: RevisionsInUse = {}): readonly string[] {
+  return [revision, rollout?.from, rollout?.to, rollout?.settings].flatMap((each) => each ?? []);
 }

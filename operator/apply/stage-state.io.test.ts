@@ -94,6 +94,16 @@ test.each([
   expect(committedEpoch()).toBe(2);
 });
 
+test.each([
+  ["immutable", { immutable: true }],
+  ["padded", { data: { padding: "x".repeat(1_000) } }],
+])("a ConfigMap that someone has made %s is replaced", async (_, edit) => {
+  server().merge(mapPath, edit, "editor");
+  expect(await (await stage(2)).commit()).toBe("done");
+  expect(committedEpoch()).toBe(2);
+  expect(server().get(mapPath).body).not.toMatchObject(edit);
+});
+
 test("a swarm that is restored without its status begins with no state", async () => {
   const { spec } = currentSwarm();
   server().remove(path);

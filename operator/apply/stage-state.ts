@@ -6,12 +6,13 @@ import { z } from "zod";
 import { tryParseJson } from "../../lib/json.ts";
 import type { ValidatorSwarmStatus } from "../api/status.ts";
 import { configMaps } from "../kube/kinds.ts";
-import { idOf, objectId } from "../kube/object-types-and-accessors.ts";
+import { idOf, objectId, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import {
   newestText,
   type StateRecord,
   type SwarmState,
   serialOf,
+  stateKeys,
   stateName,
   stateObject,
   stateText,
@@ -20,6 +21,7 @@ import {
 import { sameJson } from "./compare.ts";
 import type { ApplyContext } from "./context.ts";
 import { applyOwned } from "./owned-objects.ts";
+import { removeObject } from "./remove-object.ts";
 import type { StatusWriter } from "./status-writer.ts";
 
 export type Staging =
@@ -35,8 +37,14 @@ export interface StagingContext extends Pick<ApplyContext, "swarm" | "objects" |
   readonly record: StateRecord | undefined;
 }
 
-/** The limit keeps a forged serial number from using up those that the status can hold. */
-const claimSchema = z.object({ serial: z.int().max(2 ** 40) });
+const claimSchema = z.object({ serial: z.int() });
+/** Crashes leave a few serial numbers uncommitted. A forged one must not use up those that the status can hold. */
+const maxSerialLead = 1_000;
+
+/** Whether someone has made the ConfigMap one that the operator cannot write: immutable, or full of other data. */
+const isBlocked = (map: StoredObject) =>
+  map["immutable"] === true ||
+  Object.keys({ ...Object(map["data"]), ...Object(map["binaryData"]) }).some((key) => !stateKeys.includes(key));
 
 export async function stageState(context: StagingContext, state: SwarmState): Promise<Staging> {
   const { swarm, objects, writer, writes, statusWriter, status, record } = context;
@@ -47,7 +55,8 @@ export async function stageState(context: StagingContext, state: SwarmState): Pr
     return { kind: "staged", stateVersion: status.stateVersion, texts: [record.text] };
 
   const committed = serialOf(status?.stateVersion);
-  const last = Math.max(committed, claimSchema.safeParse(tryParseJson(newestText(map))).data?.serial ?? 0);
+  const claimed = claimSchema.safeParse(tryParseJson(newestText(map))).data?.serial ?? 0;
+  const last = Math.max(committed, Math.min(claimed, committed + maxSerialLead));
   // A newer record than the status names was left by a crash, or is about to be committed, or has been and the cache
   // does not show it yet. It may be overwritten only once a write of the status has ruled out the last two.
   if (status && last > committed) {
@@ -55,9 +64,13 @@ export async function stageState(context: StagingContext, state: SwarmState): Pr
     if (fenced.kind === "failed") return fenced;
   }
 
+  // The record is in this process's memory, and is written again at once.
+  const isReplaced =
+    map !== undefined && isBlocked(map) && (await removeObject(context, configMaps, map)).kind === "ensured";
+  const known = isReplaced ? undefined : map;
   const newest = stateText(last + 1, state);
-  const object = stateObject(swarm, { newest, former: record?.text }, map);
-  const result = await applyOwned(writer, { kind: configMaps, object }, map, { force: true });
+  const object = stateObject(swarm, { newest, former: record?.text }, known);
+  const result = await applyOwned(writer, { kind: configMaps, object }, known, { force: true });
   if (result.kind === "conflict") return { kind: "failed", retryAfterMs: 0 };
   if (result.kind !== "applied" && result.kind !== "unchanged") {
     const isPassing = result.kind === "unavailable" && !result.message.includes("failed calling webhook");

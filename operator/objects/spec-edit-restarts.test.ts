@@ -55,18 +55,23 @@ const changed = (edits: Edits, from: unknown = spec) => withEdits(from, edits) a
 /** Genesis with the original name and parameters. */
 const genesis = new TextEncoder().encode(JSON.stringify({ chainName: name, parameters: parametersOf(spec.consensus) }));
 
-/** Everything that the seat's process reads at its start. */
+/** Fields of a pod that cannot change while it runs, and that count for more than its scheduling. */
+const podFields = ["securityContext", "volumes", "serviceAccountName", "priorityClassName", "terminationGracePeriodSeconds"];
+
+/** Everything that the seat's pod gets at its start. */
 function startedWith(of: ValidatorSwarmSpec, { region, seat }: typeof one & {}): unknown {
   const identity = { name: `${seat}-g1`, seat, generation: 1 };
   const place = { region, zone: undefined, node: undefined };
   const pod = podObject({ swarm, spec: of, identity, revision: "", place }, platform);
   const { image, command, args, env, securityContext } = mainContainer(pod) ?? {};
-  const { peers, ...config } = JSON.parse(
+  // The log level is followed by the running process.
+  const { peers, log: _, ...config } = JSON.parse(
     textAt(configObject({ swarm, spec: of, identity, region, genesis, others: [] }, platform)["data"], "config.json"),
   );
-  const user = isRecord(pod["spec"]) && pod["spec"]["securityContext"];
-  const outgoing = arrayAt(pod["spec"], "volumes").filter((volume) => textAt(volume, "name") === "outgoing");
-  return JSON.stringify([image, command, args, env, outgoing, securityContext, user, config, peers.toSorted(byText)]);
+  const ofPod = podFields.map((field) => (isRecord(pod["spec"]) ? pod["spec"][field] : undefined));
+  // The policy only counts when an image is pulled.
+  const sidecars = arrayAt(pod["spec"], "initContainers").map((each) => ({ ...Object(each), imagePullPolicy: "" }));
+  return JSON.stringify([image, command, args, env, securityContext, ofPod, sidecars, config, peers.toSorted(byText)]);
 }
 const byText = (a: unknown, b: unknown) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1);
 
@@ -95,6 +100,8 @@ const leaves = fields.filter(
     rowOf(path)?.class !== "immutable" &&
     // A later protocol version is left out: processes rehearse it from their next start on, without a restart for it.
     path !== "protocolVersion" &&
+    // Sidecars exclude an account, and this spec has some.
+    path !== "podTemplate.serviceAccountName" &&
     !/^(canary|autoscaling|checkpoints|links)\b/.test(path),
 );
 

@@ -42,6 +42,8 @@ export const serialOf = (stateVersion = "0-"): number => Number.parseInt(stateVe
 
 export const stateText = (serial: number, state: SwarmState): string => JSON.stringify({ serial, ...state });
 
+export const stateKeys = ["newest.json", "former.json"];
+
 export const newestText = (map: StoredObject | undefined): string => textAt(map?.["data"], "newest.json");
 
 /** Builds the ConfigMap. `replaced` is the version of it that has to be there still. */

@@ -44,9 +44,9 @@ import { readVolume } from "../objects/volume.ts";
 import { endsLocked, podProgress, type Surroundings, workloadProgress } from "../objects/workload-progress.ts";
 import { desiredOf, memoryOf } from "../plan/api-conversion.ts";
 import type { Desired } from "../plan/desired-state.ts";
-import type { Pod, Report, Samples, Snapshot } from "../plan/observed-state-types.ts";
+import type { PlannerState, Pod, Report, Samples, Snapshot } from "../plan/observed-state-types.ts";
 import { imagesOfReleases, revisionAliases } from "../plan/rollout/revision.ts";
-import { releaseIdOf } from "../plan/rollout/revision-name.ts";
+import { joinRevision, releaseIdOf, settingsIdOf } from "../plan/rollout/revision-name.ts";
 import type { Directory } from "../sites/directory.ts";
 import { readDirectory } from "../sites/records.ts";
 import { readGenesis } from "../sites/stored-genesis.ts";
@@ -138,7 +138,7 @@ export function observeSwarm(options: ObserveOptions): Observation {
   const ownImage = status?.image ?? startedImage(validatorPods, images) ?? retainedRelease(genesisMap, defaultImage);
   const swarm = withImage(parsed.swarm, ownImage ?? defaultImage);
   const nameOf = revisionAliases(swarm.spec, revisions);
-  const memory = notes && memoryOf(notes.value.planner, status);
+  const memory = notes && withPresentSettings(memoryOf(notes.value.planner, status), nameOf);
   const volumes = claims.flatMap((each) => readVolume(each) ?? []);
   const stored = genesis.kind === "found" ? genesis.value : undefined;
   const record = stored && { ...stored.record, differs: diffGenesis(stored.document, swarm.spec) };
@@ -171,6 +171,14 @@ export function observeSwarm(options: ObserveOptions): Observation {
   const targets = podObjects.flatMap((pod) => targetOf(object, pod) ?? []);
   const found = { claims, swarm, desired, snapshot, status, directory, targets, images };
   return { kind: "ok", ...found, record: notes, genesis: stored?.document };
+}
+
+/** Gives a rollout's settings the name that this operator has for them. */
+function withPresentSettings(memory: PlannerState, nameOf: (revision: string) => string): PlannerState {
+  const { rollout } = memory;
+  if (rollout?.settings === undefined) return memory;
+  const settings = settingsIdOf(nameOf(joinRevision(rollout.from, rollout.settings)));
+  return { ...memory, rollout: { ...rollout, settings } };
 }
 
 /** Gives a spec that names no image this one. */

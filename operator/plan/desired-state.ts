@@ -24,10 +24,10 @@ export interface DesiredRegion {
 
 /** A trial of overrides on a few seats, as the spec asks for it. */
 export interface DesiredCanary {
-  /** Identifies the trial: changes with the overrides, the number of seats and the revision underneath. */
+  /** Identifies the trial: changes with the overrides, the number of seats and the release underneath. */
   readonly trial: string;
   /**
-   * Identifies the evaluation criteria. New criteria apply at once, and let a trial that was not promoted run again.
+   * Identifies the criteria and the spec's settings. New ones apply at once, and let a trial that was not promoted run again.
    */
   readonly terms: string;
   /** Number of canary seats. */

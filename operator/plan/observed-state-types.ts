@@ -261,6 +261,8 @@ export interface Shadow {
 /** A new validator's execution of blocks from before its first state. */
 export interface Replay extends Pick<Shadow, "blocks" | "payments" | "mismatch"> {
   readonly isDone: boolean;
+  /** The error with which its ledger failed on a block; "" if it did not. */
+  readonly failure: string;
   /** Why it ended before it had replayed all that there is; "" if it did not. */
   readonly problem: string;
 }

@@ -2,8 +2,15 @@
 
 import type { Facts, Identity } from "./derived-facts.ts";
 import type { CanaryTrial, Pod } from "./observed-state-types.ts";
-import { hasSettings, releaseIdOf, runsRelease, withRelease } from "./rollout/revision-name.ts";
-import { type IdentityGeneration, isGreen, isSuccessor } from "./rollout-state.ts";
+import {
+  hasSettings,
+  joinRevision,
+  releaseIdOf,
+  runsRelease,
+  settingsIdOf,
+  withRelease,
+} from "./rollout/revision-name.ts";
+import { type IdentityGeneration, isBlue, isGreen, isSuccessor } from "./rollout-state.ts";
 
 type RevisionFacts = Pick<Facts, "desired" | "memory" | "chain" | "seats">;
 
@@ -39,25 +46,42 @@ export function releaseInForce(facts: RevisionFacts): string {
   // The spec's release may run everywhere already: a canary brought it, or the spec has gone back to it.
   const holders = seats.filter(({ member }) => member !== undefined);
   const there = holders.length > 0 && holders.every(({ holder }) => runsRelease(holder?.pod, wanted));
-  return there ? wanted : (memory.revision ?? wanted);
+  return there ? wanted : (memory.revision ?? mostCommonRelease(holders) ?? wanted);
 }
 
-/** The revision that an identity's pod is to run: the release of its fleet, with the spec's settings. */
+/** An operator that has lost its records, for example in a restore, must not take the spec's release for a proven one. */
+function mostCommonRelease(seats: Facts["seats"]): string | undefined {
+  const releases = seats.flatMap(({ holder }) => (holder?.pod ? releaseIdOf(holder.pod.revision) : []));
+  return [...Map.groupBy(releases, String).values()].toSorted((a, b) => b.length - a.length)[0]?.[0];
+}
+
+/**
+ * The revision that an identity's pod is to run: the release of its fleet, with the spec's settings. A blue that has
+ * left its seat is the way back, so it gets only settings that have worked on every seat.
+ */
 export function revisionFor(facts: RevisionFacts, identity: IdentityGeneration): string {
-  const { memory, desired } = facts;
+  const { memory, desired, seats } = facts;
   const { rollout } = memory;
   if (rollout) {
     const isNew = (isGreen(memory, identity) && rollout.stage !== "Recovering") || isSuccessor(memory, identity);
-    return withRelease(desired.podRevision, isNew ? rollout.to : rollout.from);
+    if (isNew) return withRelease(desired.podRevision, rollout.to);
+    const holder = seats.find(({ id }) => id === identity.seat)?.holder;
+    const isWayBack = isBlue(memory, identity) && holder?.generation !== identity.generation;
+    return isWayBack
+      ? joinRevision(rollout.from, rollout.settings ?? "")
+      : withRelease(desired.podRevision, rollout.from);
   }
   return canaryRevision(facts, identity.seat) ?? withRelease(desired.podRevision, releaseInForce(facts));
 }
 
-/** Whether every seat votes with these settings, which shows that validators can run with them. */
-export const areSettingsProven = ({ seats, chain }: RevisionFacts, settings: string): boolean =>
-  seats.every(
+/** The spec's settings once every seat votes with them, which shows that validators can run with them; else undefined. */
+export function provenSettings({ desired, seats, chain }: RevisionFacts): string | undefined {
+  const settings = settingsIdOf(desired.podRevision);
+  const isProven = seats.every(
     ({ id, member, holder }) => !member || (hasSettings(holder?.pod, settings) && chain?.voting.get(id) === "yes"),
   );
+  return isProven ? settings : undefined;
+}
 
 /** Whether the pod was started with other settings than it would be now, or before a restart that a person asks for. */
 export function isOutdated(facts: Facts, identity: Identity): boolean {

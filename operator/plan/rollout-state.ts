@@ -1,5 +1,5 @@
 /** The planner's state of a blue-green rollout, written to the status before any action for it. */
-import { identityName } from "./desired-state.ts";
+import { type Desired, identityName } from "./desired-state.ts";
 import { runsRelease } from "./rollout/revision-name.ts";
 import type { OperatorState } from "./status-form.ts";
 
@@ -91,6 +91,18 @@ export function prePromotionCheckpointName(swarm: string, { to, seats }: GreenRo
 
 /** Whether seats go back, or run the former revision again. */
 export const isRollingBack = ({ stage }: GreenRollout): boolean => stage === "RollingBack" || stage === "Recovering";
+
+/**
+ * When the blues are removed, ms since the Unix epoch. An open window can be made longer. Only the value 0 ends it
+ * early, so that a manifest that leaves the field out does not delete the way back.
+ */
+export function windowEnd({ desired }: { readonly desired: Desired }, { since, window = 0 }: GreenRollout): number {
+  const { rollbackWindow } = desired.rollout;
+  return rollbackWindow === 0 ? since : since + Math.max(window, rollbackWindow);
+}
+
+export const areSeatsMoving = (rollout: GreenRollout | undefined): boolean =>
+  rollout !== undefined && (rollout.stage === "Promoting" || isRollingBack(rollout));
 
 /** Whether no green has been asked to take a seat yet. */
 export const isBeforePromotion = ({ stage }: GreenRollout): boolean =>

@@ -419,6 +419,8 @@ export interface HistoryReplay {
   /** Number of payments in them. */
   readonly payments: number;
   readonly mismatch: RootMismatch | undefined;
+  /** The error with which the ledger failed on a block; "" if it did not. */
+  readonly failure: string;
   /** Why it ended before it had replayed all that there is; "" if it did not. */
   readonly problem: string;
 }

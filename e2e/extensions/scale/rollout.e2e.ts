@@ -88,7 +88,7 @@ function largeSpec() {
     regions: spec.regions.map((region) => ({ ...region, weight: 1_000_000 })),
     genesis: { ...spec.genesis, institutions: institutions.map(withKey), delegate: delegate && withKey(delegate) },
     authority: { keySecretName: "operator-key" },
-    rollout: { strategy: "BlueGreen" },
+    rollout: { strategy: "BlueGreen", shadow: { minBlocks: 1_000, minPayments: 10_000 } },
     // The simulated kubelet runs no checkpoint program.
     checkpoints: undefined,
   };

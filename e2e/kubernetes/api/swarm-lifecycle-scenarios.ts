@@ -261,7 +261,10 @@ async function testCheckpoints(): Promise<void> {
 }
 
 async function testGreenGateway(): Promise<void> {
-  await patchSpec({ rollout: { strategy: "BlueGreen" }, image: swarm.nextImage.replace("@", ":green@") });
+  await patchSpec({
+    rollout: { strategy: "BlueGreen", shadow: { minPayments: 10_000 } },
+    image: swarm.nextImage.replace("@", ":green@"),
+  });
   await swarm.watcher.waitFor("every green has started", 240_000, inStage("Shadowing"));
   await eventually(async () => expect(await namesOf(deployments)).toContain(greenGatewayName(name)));
   await patchSpec({ image: null });

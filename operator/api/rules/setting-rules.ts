@@ -109,9 +109,9 @@ export const settingRules: readonly Rule[] = [
   },
   {
     field: "podTemplate.env",
-    cel: "self.podTemplate.env.all(e, !e.name.matches('^(AWS|SWARM|NODE|LD|OTEL)_'))",
+    cel: "self.podTemplate.env.all(e, !e.name.matches('^(AWS|SWARM|NODE|LD|OTEL|OPENSSL|SSL|GCONV)_'))",
     sentence:
-      "Names that begin with AWS_, SWARM_, NODE_, LD_ and OTEL_ are reserved for the operator. Use another name, outgoing or monitoring.tracing.",
+      "Names that begin with AWS_, SWARM_, NODE_, LD_, OTEL_, OPENSSL_, SSL_ and GCONV_ are reserved for the operator. Use another name, outgoing or monitoring.tracing.",
   },
   {
     field: "podTemplate.env",

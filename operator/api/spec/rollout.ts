@@ -66,7 +66,7 @@ export const rollout = z
       .meta({ description: "How seats move to the green fleet." }),
     rollbackWindowSeconds: integer(0, 2_592_000).default(86_400).meta({
       description:
-        "How long the blue fleet keeps running after promotion, so that going back is quick, seconds. 0: it is removed at once.",
+        "How long the blue fleet keeps running after promotion, so that going back is quick, seconds. An open window can be made longer. 0 ends it, and removes the blues at once.",
     }),
     deadlineSeconds: integer(60, 2_592_000).default(21_600).meta({
       description: "How long a green fleet may take to be ready for promotion, seconds. After that it is removed.",

@@ -282,14 +282,21 @@ export const invalidRules: readonly InvalidSpec[] = [
     set: { "spec.podTemplate.env": [{ name: "NODE_OPTIONS", value: "--import=./mine.mjs" }] },
     field: "spec.podTemplate.env",
     message:
-      "Names that begin with AWS_, SWARM_, NODE_, LD_ and OTEL_ are reserved for the operator. Use another name, outgoing or monitoring.tracing.",
+      "Names that begin with AWS_, SWARM_, NODE_, LD_, OTEL_, OPENSSL_, SSL_ and GCONV_ are reserved for the operator. Use another name, outgoing or monitoring.tracing.",
   },
   {
     name: "a variable that would send a validator's token elsewhere",
     set: { "spec.podTemplate.env": [{ name: "AWS_ENDPOINT_URL_STS", value: "https://mine.example" }] },
     field: "spec.podTemplate.env",
     message:
-      "Names that begin with AWS_, SWARM_, NODE_, LD_ and OTEL_ are reserved for the operator. Use another name, outgoing or monitoring.tracing.",
+      "Names that begin with AWS_, SWARM_, NODE_, LD_, OTEL_, OPENSSL_, SSL_ and GCONV_ are reserved for the operator. Use another name, outgoing or monitoring.tracing.",
+  },
+  {
+    name: "a variable that would configure a validator's cryptography",
+    set: { "spec.podTemplate.env": [{ name: "OPENSSL_ANYTHING", value: "1" }] },
+    field: "spec.podTemplate.env",
+    message:
+      "Names that begin with AWS_, SWARM_, NODE_, LD_, OTEL_, OPENSSL_, SSL_ and GCONV_ are reserved for the operator. Use another name, outgoing or monitoring.tracing.",
   },
   {
     name: "a variable with two values",

@@ -119,6 +119,7 @@ function readReleaseChecks({ replay, reference }: GetStatusResponse): Pick<Repor
         blocks: Math.max(0, toSafeInteger(replay.blocks)),
         payments: Math.max(0, toSafeInteger(replay.payments)),
         mismatch: replay.mismatch && readMismatch(replay.mismatch),
+        failure: sanitizeText(replay.failure),
         problem: sanitizeText(replay.problem),
       },
     }),

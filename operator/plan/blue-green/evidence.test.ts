@@ -22,7 +22,7 @@ const scenario = scenarioOf(asking("a"), asking("b", { minBlocks: 1_000 }));
 const shadowing = observe(runRounds(60, { ...runningWorld(scenario), spec: 1 }, scenario), scenario);
 const begun = { ...shadowing.memory!.rollout!, evidence: undefined, firstEvidence: undefined };
 
-const replayed = { isDone: true, blocks: 0, payments: 0, mismatch: undefined, problem: "" };
+const replayed = { isDone: true, blocks: 0, payments: 0, mismatch: undefined, failure: "", problem: "" };
 const reference = { input: "day", root: "right" };
 const mismatch = { height: 7, expected: "aa", computed: "bb" };
 
@@ -82,6 +82,7 @@ describe.each<[string, Partial<DesiredRollout>]>([
 
   test("a wrong result for recent history or the reference payments is a fault", () => {
     expect(failureAt({ ...moment, green: { replay: { ...replayed, mismatch } } })).toBe("StateRootMismatch");
+    expect(failureAt({ ...moment, green: { replay: { ...replayed, failure: "It throws." } } })).toBe("ReplayFailed");
     expect(failureAt({ ...moment, green: { reference: { ...reference, root: "wrong" } } })).toBe("ReferenceMismatch");
   });
 });
@@ -96,7 +97,21 @@ test("a check that could not be made is named", () => {
   const green = { replay: { ...replayed, problem: "block 9 is gone" }, reference: { input: "another", root: "other" } };
   const { waitingFor } = statusAt({ seconds: 5, green }).rollout!;
   expect(waitingFor).toContain("could not replay all recent history: block 9 is gone.");
-  expect(waitingFor).toContain("different reference payments");
+  expect(waitingFor).toContain("say nothing, because the two releases have different ones");
+});
+
+test("blues without a result hold the rollout up for two minutes, and are named", () => {
+  const none = { reference: undefined } as unknown as Report;
+  const terms = termsOf({ minSeconds: 600 });
+  expect(statusAt({ seconds: 120, terms, blues: [none, none] }).rollout?.waitingFor).toContain("no common result");
+  expect(stageAt({ seconds: 120, payments: 1, blues: [none, none] })).toBe("AwaitingPromotion");
+});
+
+test("a release for which no payment speaks waits for one, or for a person", () => {
+  const moment = { seconds: 600, green: { reference: { input: "another", root: "other" } } };
+  expect(statusAt(moment).rollout).toMatchObject({ stage: "Shadowing", waitingFor: expect.stringContaining("Send a") });
+  const order = { word: "promote-now", revision: "b", at: "" } as const;
+  expect(stageAt({ ...moment, terms: { order } })).toBe("AwaitingPromotion");
 });
 
 describe("the status gives counts and an estimate", () => {

@@ -45,21 +45,33 @@ export function referenceOfBlues({ seats, memory }: Facts): Report["reference"] 
   return groups.values().find((group) => 2 * powerIn(group) > powerIn(claims))?.[0]?.result;
 }
 
+/** How long the shadow waits for the blues' result of the reference payments, ms. They need less than a second. */
+const bluesPatienceMs = 120_000;
+
 /** Whether a green is still at work on recent history or the reference payments, or the blues are. */
-function isChecking(facts: Facts, greens: readonly Green[]): boolean {
+function isChecking(facts: Facts, { since }: GreenRollout, greens: readonly Green[]): boolean {
   const reporting = greens.flatMap((green) => (green?.report?.replay ? green.report : []));
-  if (reporting.length > 0 && referenceOfBlues(facts) === undefined) return true;
-  return reporting.some(({ replay, reference }) => !replay?.isDone || !reference);
+  const awaitsBlues = referenceOfBlues(facts) === undefined && facts.now - since < bluesPatienceMs;
+  return reporting.some(({ replay, reference }) => !replay?.isDone || !reference || awaitsBlues);
 }
+
+function isReferenceCompared(facts: Facts, greens: readonly Green[]): boolean {
+  const { input } = referenceOfBlues(facts) ?? {};
+  return greens.every((green) => !green?.report?.reference || green.report.reference.input === input);
+}
+
+/** Whether not one payment, real or made up, speaks for the release. */
+const isUntested = (facts: Facts, greens: readonly Green[]): boolean =>
+  minShadowEvidence(greens)?.payments === 0 && !isReferenceCompared(facts, greens);
 
 /** Whether the greens have shown all that the spec asks for, or all that a person has not waived. */
 export function isProven(facts: Facts, rollout: GreenRollout, greens: readonly Green[]): boolean {
   // A quarantined green has yet to show the proof of a difference.
   if (greens.some((green) => green?.report?.role !== "learner")) return false;
   const proven = minShadowEvidence(greens);
-  if (!proven || isChecking(facts, greens)) return false;
+  if (!proven || isChecking(facts, rollout, greens)) return false;
   const { minDuration, minBlocks, minPayments } = facts.desired.rollout;
-  const isEnough = proven.blocks >= minBlocks && proven.payments >= minPayments;
+  const isEnough = proven.blocks >= minBlocks && proven.payments >= minPayments && !isUntested(facts, greens);
   return rollout.waived === true || (isEnough && facts.now - rollout.since >= minDuration);
 }
 
@@ -76,7 +88,11 @@ export function withEvidence(facts: Facts, rollout: GreenRollout, greens: readon
   const evidence = { ...counts, at: facts.now };
   // A green that restarts counts anew.
   const isStart = !first || counts.blocks < first.blocks;
-  return { ...rollout, evidence, firstEvidence: isChecking(facts, greens) ? undefined : isStart ? evidence : first };
+  return {
+    ...rollout,
+    evidence,
+    firstEvidence: isChecking(facts, rollout, greens) ? undefined : isStart ? evidence : first,
+  };
 }
 
 /**
@@ -106,14 +122,18 @@ export function describeProgress(facts: Facts, rollout: GreenRollout, greens: re
   const counted = (done: number, wanted: number, noun: string) =>
     wanted > done ? `${done} of ${countOf(wanted, noun)}` : countOf(done, noun);
   const counts = `So far every green (new) validator has got the same results as the chain for ${counted(blocks, terms.minBlocks, "block")} with ${counted(payments, terms.minPayments, "payment")}.`;
-  if (isChecking(facts, greens)) return `${counts} They still execute recent history and the reference payments.`;
+  if (isChecking(facts, rollout, greens))
+    return `${counts} They still execute recent history and the reference payments.`;
+  const promote = `\`kubectl swarm rollout promote ${name} --now\``;
+  if (isUntested(facts, greens) && !rollout.waived)
+    return `${counts}${describeGaps(facts, greens)} Send a payment, or go on without one with ${promote}.`;
   const end = rollout.waived ? undefined : estimateProof(facts, rollout);
   const outlook =
     end === undefined
       ? ""
       : end < rollout.startedAt + terms.deadline
         ? ` At this pace they are done at ${formatTime(end)}.`
-        : ` At this pace they will not be done before the deadline, ${formatTime(rollout.startedAt + terms.deadline)}. Lower rollout.shadow, or go on with \`kubectl swarm rollout promote ${name} --now\`.`;
+        : ` At this pace they will not be done before the deadline, ${formatTime(rollout.startedAt + terms.deadline)}. Lower rollout.shadow, or go on with ${promote}.`;
   return `${counts}${describeGaps(facts, greens)}${outlook}`;
 }
 
@@ -121,10 +141,12 @@ export function describeProgress(facts: Facts, rollout: GreenRollout, greens: re
 export function describeGaps(facts: Facts, greens: readonly Green[]): string {
   const reports = greens.flatMap((green) => green?.report ?? []);
   const { replay, identity } = reports.find((report) => report.replay?.problem) ?? {};
-  const input = referenceOfBlues(facts)?.input;
-  const isComparable = reports.every(({ reference }) => !reference || input === undefined || reference.input === input);
+  const isCompared = isReferenceCompared(facts, greens);
+  const why = referenceOfBlues(facts)
+    ? "the two releases have different ones"
+    : "most blue (old) validators report no common result";
   return [
     replay ? ` ${identity} could not replay all recent history: ${replay.problem}.` : "",
-    isComparable ? "" : " The two releases have different reference payments, so those say nothing.",
+    isCompared ? "" : ` The reference payments say nothing, because ${why}.`,
   ].join("");
 }

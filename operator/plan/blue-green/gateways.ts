@@ -3,8 +3,8 @@
  * them are promoted with the seats, and rolled back with them.
  */
 import type { Facts } from "../derived-facts.ts";
-import { areSettingsProven, revisionFor } from "../revision-for-pod.ts";
-import { runsRelease, settingsIdOf, withRelease } from "../rollout/revision-name.ts";
+import { revisionFor } from "../revision-for-pod.ts";
+import { joinRevision, runsRelease } from "../rollout/revision-name.ts";
 import type { GreenRollout } from "../rollout-state.ts";
 import { type Fault, hasCrashed } from "./green-health.ts";
 
@@ -27,15 +27,14 @@ const noSeat = { seat: "", generation: 0 };
 export function gatewayRevisions(facts: Facts): GatewayRevisions {
   const { rollout } = facts.memory;
   const { wanted = 0, revision = "" } = facts.snapshot.gateways ?? {};
-  const { podRevision } = facts.desired;
   // Gateways follow only after every seat, so that a release or a setting that fails on the first seat reaches none.
   if (!rollout)
     return {
       serving: revision === "" || areAllSeatsUpdated(facts) ? revisionFor(facts, noSeat) : revision,
       green: undefined,
     };
-  const base = revision === "" || areSettingsProven(facts, settingsIdOf(podRevision)) ? podRevision : revision;
-  const [from, to] = [withRelease(base, rollout.from), withRelease(base, rollout.to)];
+  const { settings = "" } = rollout;
+  const [from, to] = [joinRevision(rollout.from, settings), joinRevision(rollout.to, settings)];
   switch (rollout.stage) {
     case "Shadowing":
     case "AwaitingPromotion":

@@ -8,14 +8,7 @@ import { lossInWords } from "../loss-in-words.ts";
 import { heightOf } from "../membership/governed-changes.ts";
 import type { LossReason, Pod } from "../observed-state-types.ts";
 import { hasSettings, settingsIdOf } from "../rollout/revision-name.ts";
-import {
-  type BlueGreenPair,
-  blueName,
-  type GreenRollout,
-  greenName,
-  isBlue,
-  type UnhealthyGreen,
-} from "../rollout-state.ts";
+import { type BlueGreenPair, blueName, type GreenRollout, greenName, type UnhealthyGreen } from "../rollout-state.ts";
 import { referenceOfBlues, shadowOf } from "./evidence.ts";
 
 /** A seat of the rollout with its two identities, as far as they exist. */
@@ -57,19 +50,21 @@ const infrastructureLosses: readonly LossReason[] = [
 const isExcused = (facts: Facts, green: Identity | undefined): boolean =>
   green === undefined ||
   facts.desired.replaced.includes(green.name) ||
-  hasUnprovenSettings(facts, green) ||
+  mayFailBySetting(facts, green) ||
   (green.loss
     ? infrastructureLosses.includes(green.loss.reason)
     : green.pod?.state !== "running" || !green.pod.started || green.pod.deleting);
 
 /**
- * Whether the green has other settings than its blue, and no seat votes with them. If it fails, they may be the cause,
- * and going back to the former release would not help.
+ * Whether a setting, and not the release, may be why the green fails: no seat votes with its new settings, or it ran
+ * out of memory after a change of resources.
  */
-function hasUnprovenSettings({ seats, chain, memory }: Facts, { pod, seat }: Identity): boolean {
-  const blue = seats.find(({ id }) => id === seat)?.identities.find((each) => isBlue(memory, each));
-  const settings = settingsIdOf(pod?.revision ?? "");
-  if (!pod || !blue?.pod || hasSettings(blue.pod, settings)) return false;
+function mayFailBySetting({ seats, chain, desired, memory: { rollout } }: Facts, { pod }: Identity): boolean {
+  if (!pod || !rollout) return false;
+  const isResized = rollout.stage === "Promoted" && rollout.resources !== desired.resources;
+  if (isResized && pod.lastEnd?.reason === "OOMKilled") return true;
+  if (hasSettings(pod, rollout.settings ?? "")) return false;
+  const settings = settingsIdOf(pod.revision);
   return !seats.some(({ id, holder }) => hasSettings(holder?.pod, settings) && chain?.voting.get(id) === "yes");
 }
 
@@ -139,7 +134,7 @@ export function findReleaseFault(facts: Facts, chain: Chain, rollout: GreenRollo
   return (
     firstFault(greens, (green) => checkStateRoot(facts, green)) ??
     firstFault(greens, (green) => checkReference(facts, green)) ??
-    firstFault(greens, (green) => (hasUnprovenSettings(facts, green) ? undefined : checkCrashed(green))) ??
+    firstFault(greens, (green) => (mayFailBySetting(facts, green) ? undefined : checkCrashed(green))) ??
     firstFault(staying, ({ green }) => green && checkLost(green)) ??
     firstFault(staying, checkVanished) ??
     firstFault(rollout.unhealthy, (each) => checkUnhealthyTimeout(facts, chain, rollout, each)) ??
@@ -164,6 +159,11 @@ function checkStateRoot({ now }: Facts, { name, report, loss }: Identity): Fault
     return fault(
       "StateRootMismatch",
       `${name} computed another ledger than the other validators agreed on, so its release is not safe: height ${mismatch.height}, expected ${mismatch.expected}, computed ${mismatch.computed}.`,
+    );
+  if (report?.replay?.failure)
+    return fault(
+      "ReplayFailed",
+      `${name} could not execute a block that the chain has executed, so its release is not safe: ${report.replay.failure}`,
     );
   if (loss?.reason === "quarantined" && now - loss.since >= evidenceTimeoutMs)
     return fault(
@@ -259,7 +259,8 @@ function checkDeadline(
 export function findQuorumLossFault(facts: Facts, chain: Chain, rollout: GreenRollout): Fault | undefined {
   if (chain.available >= chain.quorum) return undefined;
   const down = greenSeats(facts, rollout).filter(
-    ({ green, moved }) => moved && green?.pod !== undefined && !green.pod.ready && hasCrashed(green.pod),
+    ({ green, moved }) =>
+      moved && green?.pod !== undefined && !green.pod.ready && hasCrashed(green.pod) && !mayFailBySetting(facts, green),
   );
   const power = down.reduce((sum, each) => sum + each.power, 0);
   // Counts other members that are down. A member that has only not been heard for a moment may still vote.
@@ -278,6 +279,6 @@ export function findQuorumLossFault(facts: Facts, chain: Chain, rollout: GreenRo
       : `With other seats that are down, ${power + others} voting power is offline`;
   return fault(
     "GreenFleetCrashed",
-    `${names} crashed. ${held}, more than ${tolerableLoss(chain.fault)}. Payments have stopped, but none is lost: the operator starts them again with the former revision on their own volumes.`,
+    `${names} crashed. ${held}, more than ${tolerableLoss(chain.fault)}. Payments have stopped, but none is lost: the operator starts them again with the former release on their own volumes.`,
   );
 }

@@ -10,8 +10,14 @@ import { lockedReason } from "../locked-volumes.ts";
 import { seatConvicted } from "../membership/equivocator-key-replacement.ts";
 import { claimAdmission, membershipClaim, waitForCatchUp, waitIfChainBusy } from "../membership/governed-changes.ts";
 import { waitForFleetApproval } from "../membership/key-approval.ts";
-import { runsRelease } from "../rollout/revision-name.ts";
-import { type GreenRollout, greenName, isBeforePromotion, prePromotionCheckpointName } from "../rollout-state.ts";
+import { revisionFor } from "../revision-for-pod.ts";
+import {
+  type GreenRollout,
+  greenName,
+  isBeforePromotion,
+  prePromotionCheckpointName,
+  windowEnd,
+} from "../rollout-state.ts";
 import { waitForSeal } from "../seals.ts";
 import { act, type Decision, wait } from "../sub-planner-decision-types.ts";
 import { formatTime } from "../time.ts";
@@ -245,7 +251,14 @@ function recover(facts: Facts, chain: Chain, rollout: GreenRollout): readonly De
   const down = chain.available < chain.quorum ? greenSeats(facts, rollout) : [];
   const restarts = down.flatMap(({ green, moved }): readonly Decision[] => {
     const pod = green?.pod;
-    if (!moved || !pod || pod.ready || pod.deleting || pod.state === "ended" || runsRelease(pod, rollout.from))
+    if (
+      !moved ||
+      !pod ||
+      pod.ready ||
+      pod.deleting ||
+      pod.state === "ended" ||
+      pod.revision === revisionFor(facts, green)
+    )
       return [];
     return [
       act("BlueGreen", {
@@ -261,10 +274,6 @@ function recover(facts: Facts, chain: Chain, rollout: GreenRollout): readonly De
   return restarts.length > 0 ? restarts : [wait("BlueGreen", "GreenFleetCrashed", message)];
 }
 
-/** When the former fleet is removed, ms since the Unix epoch. */
-export const windowEnd = ({ desired }: Facts, { since }: GreenRollout): number =>
-  since + desired.rollout.rollbackWindow;
-
 /** Status message while the rollback window is open. */
 export function describeRollbackWindow(facts: Facts, rollout: GreenRollout): string {
   // Ending the window unasked would take the way back just when the new release may be the cause.
@@ -273,4 +282,4 @@ export function describeRollbackWindow(facts: Facts, rollout: GreenRollout): str
 }
 
 const stallAdvice =
-  "Blocks are late. If the nodes cannot carry both old and new validators, lower rollout.rollbackWindowSeconds.";
+  "Blocks are late. If the nodes cannot carry both old and new validators, set rollout.rollbackWindowSeconds to 0.";

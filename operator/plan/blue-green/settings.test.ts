@@ -3,7 +3,9 @@ import { describe, expect, test } from "vitest";
 import type { Desired, DesiredRollout, RolloutCommand } from "../desired-state.ts";
 import { planFor } from "../model-checker/operator.ts";
 import { createScenario, runningWorld, specOf } from "../model-checker/scenarios.ts";
-import type { Scenario, World } from "../model-checker/world.ts";
+import { copyWorld, editRegion, now, type Scenario, type World } from "../model-checker/world.ts";
+import { observe } from "../model-checker/world-to-snapshot.ts";
+import { plan } from "../plan.ts";
 import { runRounds } from "../testing/model.ts";
 
 const four = specOf([2, 2, 2, 2], 4);
@@ -35,7 +37,12 @@ function createSwarm(releases: Scenario["releases"] = {}) {
       }
       return worlds;
     },
+    edit(change: (world: World) => void): void {
+      world = copyWorld(world);
+      change(world);
+    },
     now: () => world,
+    observe: () => observe(world, scenario),
     status: () => planFor(world, scenario).status.rollout,
   };
 }
@@ -78,11 +85,84 @@ describe("a setting with which no validator can run", () => {
     expect([stageOf(world), revisionsOf(world)]).toEqual(["Promoted", ["a", "b", "b.bad"]]);
   });
 
+  test("does not reach a blue whose pod is made anew", () => {
+    const swarm = halted();
+    swarm.edit((world) => {
+      const region = editRegion(world, 3);
+      region.pods = region.pods.filter(({ revision }) => revision !== "a");
+      region.processes = region.processes.filter(({ podUid }) => region.pods.some(({ uid }) => uid === podUid));
+    });
+    swarm.run(asking("b.bad"));
+    expect(podsOf(swarm.now()).filter(({ revision }) => revision === "a")).toHaveLength(4);
+  });
+
+  test("that has reached every seat in a hibernation stops the chain only until it is taken back", () => {
+    const swarm = createSwarm({ "a.bad": "crashes", "b.bad": "crashes" });
+    swarm.run(asking("b"));
+    swarm.run({ ...asking("b"), hibernate: true });
+    swarm.run(asking("b.bad"));
+    expect(podsOf(swarm.now()).filter(({ crashed }) => crashed).length).toBeGreaterThan(1);
+    swarm.run(asking("b"));
+    swarm.run(asking("b"));
+    expect(podsOf(swarm.now()).filter(({ crashed }) => crashed)).toEqual([]);
+    expect(swarm.status()).toMatchObject({ stage: "Promoted", revision: "b" });
+  });
+
   test("can be taken back with the window still open", () => {
     const swarm = halted();
     swarm.run(asking("b"));
     expect([stageOf(swarm.now()), revisionsOf(swarm.now())]).toEqual(["Promoted", ["a", "b"]]);
   });
+});
+
+test("a setting that only the former release cannot run with does not reach every blue", () => {
+  const swarm = createSwarm({ "a.new": "crashes" });
+  swarm.run(asking("b"));
+  swarm.run(asking("b.new"));
+  // A modelled pod is ready for a moment before it crashes, so the next one has its turn.
+  expect(podsOf(swarm.now()).filter(({ crashed }) => crashed)).toHaveLength(2);
+  swarm.run(asking("b", ordering("rollback")));
+  swarm.run(asking("b", ordering("rollback")));
+  expect(revisionsOf(swarm.now())).toEqual(["a"]);
+});
+
+test("an image and a bad setting in one change do not condemn the release", () => {
+  const swarm = createSwarm({ "a.bad": "crashes", "b.bad": "crashes" });
+  swarm.run(asking("b.bad"));
+  swarm.run(asking("b"));
+  expect(swarm.status()).toMatchObject({ stage: "Promoted", revision: "b" });
+});
+
+test("only the value 0 shortens a rollback window that is open", () => {
+  const swarm = createSwarm();
+  swarm.run(asking("b", { rollbackWindow: 7_000 }));
+  const lengthWith = (rollbackWindow: number) => {
+    swarm.run(asking("b", { rollbackWindow }));
+    const { since, until } = swarm.status()!;
+    return until && until - since!;
+  };
+  expect([1_000, 9_000, 0].map(lengthWith)).toEqual([7_000, 9_000, undefined]);
+});
+
+test.each([
+  ["the release's fault", four.resources, "RollingBack"],
+  ["no reason to go back once the resources have changed", "less", "Promoted"],
+])("a green that runs out of memory is %s", (_, resources, stage) => {
+  const swarm = createSwarm();
+  swarm.run(asking("b"));
+  const seen = swarm.observe();
+  const lastEnd = { exitCode: 137, reason: "OOMKilled" };
+  const pods = seen.pods.map((pod) => (pod.revision === "b" ? { ...pod, lastEnd } : pod));
+  expect(plan({ ...asking("b"), resources }, { ...seen, pods }, now).status.rollout?.stage).toBe(stage);
+});
+
+test("an operator without its records rolls the spec's release out like any new one", () => {
+  const swarm = createSwarm();
+  swarm.edit((world) => {
+    world.memory = undefined;
+  });
+  swarm.run(asking("b"), (world) => stageOf(world) !== undefined);
+  expect([stageOf(swarm.now()), revisionsOf(swarm.now())]).toEqual(["Starting", ["a"]]);
 });
 
 describe("a release that was rolled back", () => {

@@ -11,9 +11,10 @@ import { describeLocked } from "../locked-volumes.ts";
 import { waitForCatchUp } from "../membership/governed-changes.ts";
 import { waitForFleetApproval } from "../membership/key-approval.ts";
 import type { PlannerState, SeatMemory } from "../observed-state-types.ts";
-import { releaseInForce, wantedRelease } from "../revision-for-pod.ts";
-import { runsRelease } from "../rollout/revision-name.ts";
+import { provenSettings, releaseInForce, wantedRelease } from "../revision-for-pod.ts";
+import { runsRelease, settingsIdOf } from "../rollout/revision-name.ts";
 import {
+  areSeatsMoving,
   type BlueGreenPair,
   type FailedRollout,
   type Failure,
@@ -25,6 +26,7 @@ import {
   prePromotionCheckpointName,
   type RolloutStage,
   type StepTrial,
+  windowEnd,
 } from "../rollout-state.ts";
 import { keyObstacle } from "../wrapping-key.ts";
 import { isProven, minShadowEvidence, withEvidence } from "./evidence.ts";
@@ -44,14 +46,15 @@ import { findStall, stallFault, starvesWithBlues, withdrawIfStalled, withNextSte
 /** How long the analysis of a step may stay inconclusive before the rollout fails, ms. */
 const analysisTimeoutMs = 600_000;
 
-export type RolloutState = Pick<PlannerState, "revision" | "rollout" | "failedRollout">;
+export type RolloutState = Pick<PlannerState, "revision" | "rollout" | "failedRollout" | "returning">;
 
 /** The rollout state that follows from this snapshot. */
 export function nextRollout(facts: Facts): RolloutState {
   const { memory, chain, desired, snapshot, now } = facts;
   const failedRollout = stillStands(facts) ? memory.failedRollout : undefined;
   const { rollout } = memory;
-  const same: RolloutState = { revision: releaseInForce(facts), rollout, failedRollout };
+  const returning = (memory.returning && !rollout && describeReturn(facts) !== undefined) || undefined;
+  const same: RolloutState = { revision: releaseInForce(facts), rollout, failedRollout, returning };
   if (!chain || snapshot.swarm.deleting) return same;
   if (desired.paused || desired.hibernate) return rollout ? { ...same, rollout: markIdle(rollout, now) } : same;
   if (!rollout) {
@@ -211,6 +214,7 @@ function newRollout(facts: Facts): GreenRollout {
   return {
     from: releaseInForce(facts),
     to: wantedRelease(facts),
+    settings: formerSettings(facts) || undefined,
     stage: "Starting",
     since: now,
     startedAt: now,
@@ -223,6 +227,13 @@ function newRollout(facts: Facts): GreenRollout {
     step: undefined,
     failure: undefined,
   };
+}
+
+/** The settings of a seat that has not got the spec's yet, or else the spec's. */
+function formerSettings({ seats, desired }: Facts): string {
+  const wanted = settingsIdOf(desired.podRevision);
+  const running = seats.flatMap(({ holder }) => (holder?.pod?.ready ? settingsIdOf(holder.pod.revision) : []));
+  return running.find((settings) => settings !== wanted) ?? wanted;
 }
 
 /** The last command for a revision with its time, as one string; "" when there is none. */
@@ -278,7 +289,17 @@ function withObservations(facts: Facts, chain: Chain, rollout: GreenRollout): Gr
       ? activeCommand(facts, rollout) === "promote-now"
       : false;
   const counted = rollout.stage === "Shadowing" ? withEvidence(facts, rollout, greensOf(facts, rollout)) : rollout;
-  const observed = { ...counted, seats: pairs, caughtUp, approved, ...(isWaived && { waived: true }) };
+  const settings = areSeatsMoving(rollout) ? undefined : provenSettings(facts);
+  const resources = rollout.resources === desired.resources ? rollout.resources : undefined;
+  const observed = {
+    ...counted,
+    resources,
+    ...(settings !== undefined && { settings: settings || undefined }),
+    seats: pairs,
+    caughtUp,
+    approved,
+    ...(isWaived && { waived: true }),
+  };
   // A gateway on a lost node can be replaced by no release.
   const waits =
     rollout.stage === "Promoting" && !snapshot.gateways?.nodeLost && describeGatewayWait(facts, rollout) !== undefined;
@@ -293,7 +314,7 @@ function withObservations(facts: Facts, chain: Chain, rollout: GreenRollout): Gr
 }
 
 function advanceRollout(facts: Facts, chain: Chain, rollout: GreenRollout, same: RolloutState): RolloutState {
-  const { desired, now } = facts;
+  const { now } = facts;
   const { stage, from, to } = rollout;
   const going = (next: GreenRollout): RolloutState => ({ ...same, rollout: next });
   if (isRollingBack(rollout))
@@ -318,11 +339,10 @@ function advanceRollout(facts: Facts, chain: Chain, rollout: GreenRollout, same:
     analysisFault(facts, rollout) ??
     stallFault(facts, rollout);
   if (wrong) return rollBack(wrong);
-  const over = stage === "Promoted" && now - rollout.since >= desired.rollout.rollbackWindow;
-  if (over) return promoted(to);
+  if (stage === "Promoted" && now >= windowEnd(facts, rollout)) return promoted(to);
   if (isPaused(facts, rollout)) return going(rollout);
   const next = stageAfter(facts, chain, rollout);
-  if (next !== stage) return going({ ...enterStage(rollout, next, now), ...proofFor(facts, rollout, next) });
+  if (next !== stage) return going({ ...enterStage(rollout, next, now), ...recordFor(facts, rollout, next) });
   return going(isBeforePromotion(rollout) ? withNextStep(facts, rollout) : rollout);
 }
 
@@ -336,8 +356,10 @@ const enterStage = (rollout: GreenRollout, stage: RolloutStage, now: number): Gr
 
 const promoted = (revision: string): RolloutState => ({ revision, rollout: undefined, failedRollout: undefined });
 
-/** Evidence that the greens have given by the time they await promotion. */
-function proofFor(facts: Facts, rollout: GreenRollout, next: RolloutStage): Partial<GreenRollout> {
+/** What is noted when a stage begins: the greens' evidence before the promotion, and the spec's terms after it. */
+function recordFor(facts: Facts, rollout: GreenRollout, next: RolloutStage): Partial<GreenRollout> {
+  const { resources, rollout: terms } = facts.desired;
+  if (next === "Promoted") return { resources, window: terms.rollbackWindow };
   if (next !== "AwaitingPromotion") return {};
   const counts = minShadowEvidence(greensOf(facts, rollout));
   return { evidence: counts && { ...counts, at: facts.now }, firstEvidence: undefined };
@@ -398,7 +420,20 @@ function finishRollback(facts: Facts, { from, to, failure }: GreenRollout): Roll
   const stands = failure !== undefined && !failure.retryable && wantedRelease(facts) === to;
   const ended = { revision: to, endedAt: facts.now, before: commandKey(facts.desired.rollout.order, to) };
   const failedRollout: FailedRollout | undefined = stands ? { ...failure, ...ended } : undefined;
-  return { revision: from, rollout: undefined, failedRollout };
+  return { revision: from, rollout: undefined, failedRollout, returning: describeReturn(facts) ? true : undefined };
+}
+
+/** Says in a sentence what does not run the release in force yet; undefined once every seat and gateway does. */
+export function describeReturn(facts: Facts): string | undefined {
+  const { seats, chain, snapshot } = facts;
+  const release = releaseInForce(facts);
+  const { gateways } = snapshot;
+  const silent = seats.find(
+    ({ id, member, holder }) => member && !(runsRelease(holder?.pod, release) && chain?.voting.get(id) === "yes"),
+  );
+  if (silent) return `The rollback is complete when seat ${silent.id} votes with the former release.`;
+  const areBack = !gateways?.wanted || (runsRelease(gateways, release) && gateways.replaced);
+  return areBack ? undefined : "The rollback is complete when all gateways run the former release.";
 }
 
 /** Comparison since the last step; starts anew with every step, once all greens in seats vote. */

@@ -4,22 +4,21 @@ import { evaluateAnalysis } from "../../analysis/promote-or-abort-verdict.ts";
 import { formerReleaseStarting } from "../../api/progress.ts";
 import type { Facts } from "../derived-facts.ts";
 import { releaseInForce, revisionFor } from "../revision-for-pod.ts";
-import { runsRelease } from "../rollout/revision-name.ts";
 import { findRollingWait } from "../rollout/rolling-status.ts";
-import { blueName, greenName, isRollingBack } from "../rollout-state.ts";
+import { blueName, greenName, isRollingBack, windowEnd } from "../rollout-state.ts";
 import type { ApiStatus, Planned } from "../status-form.ts";
 import { type Decision, wait } from "../sub-planner-decision-types.ts";
 import { estimateProof, excludedPerMillion } from "./evidence.ts";
 import { greenSeats } from "./green-health.ts";
-import { describeRollbackWindow, windowEnd } from "./plan.ts";
-import { isPaused } from "./stages.ts";
+import { describeRollbackWindow } from "./plan.ts";
+import { describeReturn, isPaused } from "./stages.ts";
 
 export type RolloutStatus = Planned<ApiStatus["rollout"]>;
 
 /** Describes the rollout; undefined before there is a chain. `next` is the result of `nextRollout`. */
 export function describeRollout(
   facts: Facts,
-  next: Pick<Facts["memory"], "rollout" | "failedRollout">,
+  next: Pick<Facts["memory"], "rollout" | "failedRollout" | "returning">,
   decisions: readonly Decision[],
 ): RolloutStatus | undefined {
   const { chain } = facts;
@@ -61,9 +60,8 @@ export function describeRollout(
   const own = facts.seats.filter(({ member, holder }) => member && holder);
   const updated = own.filter(({ holder }) => holder?.pod?.revision === (holder && revisionFor(facts, holder)));
   const rolling = findRollingWait(facts, decisions);
-  // The plan that ends a rollback still has the rollout in its memory.
-  const ended = facts.memory.rollout;
-  const returning = failedRollout || (ended && isRollingBack(ended)) ? waitForRelease(facts) : undefined;
+  const returning = next.returning ? describeReturn(facts) : undefined;
+  const obstacle = returning ? wait("BlueGreen", formerReleaseStarting, returning) : (waiting ?? rolling);
   return {
     stage: updated.length === own.length && !rolling ? "Idle" : "Restarting",
     revision: releaseInForce(facts),
@@ -72,26 +70,12 @@ export function describeRollout(
     updatedPower: updated.reduce((sum, { member }) => sum + (member?.power ?? 0), 0),
     seats: [],
     paused: false,
-    waitingFor: messageOf(waiting ?? returning ?? rolling),
-    waitingReason: reasonOf(waiting ?? returning ?? rolling),
+    waitingFor: messageOf(obstacle),
+    waitingReason: reasonOf(obstacle),
     analysis: [],
     message: failedRollout?.message ?? "",
     since: failedRollout?.endedAt,
   };
-}
-
-/** Says what does not run the release in force after a rollback; undefined once every seat and gateway does. */
-function waitForRelease(facts: Facts): Decision | undefined {
-  const { seats, chain, snapshot } = facts;
-  const release = releaseInForce(facts);
-  const { gateways } = snapshot;
-  const lacking = seats.filter(
-    ({ id, member, holder }) => member && !(runsRelease(holder?.pod, release) && chain?.voting.get(id) === "yes"),
-  );
-  const areGatewaysBack = !gateways?.wanted || (runsRelease(gateways, release) && gateways.replaced);
-  const [first] = [...lacking.map(({ id }) => `seat ${id} votes`), ...(areGatewaysBack ? [] : ["all gateways run"])];
-  const message = `The rollback is complete when ${first} with the former release.`;
-  return first === undefined ? undefined : wait("BlueGreen", formerReleaseStarting, message);
 }
 
 const messageOf = (decision: Decision | undefined) => (decision && "message" in decision ? decision.message : "");

@@ -3,11 +3,13 @@
  * responding members support it and no gateway of another release is left. Learners' rehearsals of it can only block
  * it. One of several sites only publishes the version that it knows, under the same conditions.
  */
+
 import { awaitedSites } from "../../../protocol/ledger/state/protocol-version.ts";
 import { type Chain, freshReports, provesKey } from "../chain-state.ts";
 import type { Facts } from "../derived-facts.ts";
 import { membershipClaim, waitIfChainBusy } from "../membership/governed-changes.ts";
 import type { Report, ValidatorSet } from "../observed-state-types.ts";
+import { windowEnd } from "../rollout-state.ts";
 import { isGoverned } from "../sites.ts";
 import { type Decision, wait } from "../sub-planner-decision-types.ts";
 import { formatTime } from "../time.ts";
@@ -76,7 +78,7 @@ export function planProtocol(facts: Facts): readonly Decision[] {
 /** Says why the site may still go back to another release; undefined if it has settled on one. */
 function findUnsettledRelease({ memory: { rollout }, desired, snapshot: { gateways }, seats }: Facts) {
   if (rollout?.stage === "Promoted") {
-    const until = formatTime(rollout.since + desired.rollout.rollbackWindow);
+    const until = formatTime(windowEnd({ desired }, rollout));
     return {
       reason: "RollbackWindowOpen",
       message: `a rollback to the blue (old) validators is possible until ${until}.`,

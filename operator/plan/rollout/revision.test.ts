@@ -129,6 +129,11 @@ test("what was promoted is the revision of a spec that says so", () => {
   expect(canaryOf(written)?.promotedRevision).toBe(canary.promotedRevision);
 });
 
+test("a setting does not take a promoted canary's release back", () => {
+  const { trial, terms } = canaryOf(changed({ "consensus.advanced.maxTimeout": 9_000 }))!;
+  expect([trial === canary.trial, terms === canary.terms]).toEqual([true, false]);
+});
+
 test("there are three revisions, and each pod identifies its own", () => {
   expect(new Set([revisionOf(spec), canary.revision, canary.promotedRevision]).size).toBe(3);
 });
@@ -137,7 +142,7 @@ describe("another trial", () => {
   test.each<[string, Readonly<Record<string, unknown>>]>([
     ["other overrides", { "canary.overrides.minTimeout": 60 }],
     ["other seats", { "canary.seats": 2 }],
-    ["another revision under it", { "consensus.advanced.maxTimeout": 9_000 }],
+    ["another release under it", { image: "bundle-3" }],
   ])("%s", (_, change) => {
     expect(canaryOf(changed(change))?.trial).not.toBe(canary.trial);
   });

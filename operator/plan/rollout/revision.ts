@@ -82,8 +82,8 @@ export function canaryOf(spec: ValidatorSwarmSpec): DesiredCanary | undefined {
   if (!canary) return undefined;
   const { seats, overrides, durationSeconds, analysis } = canary;
   return {
-    trial: digest([seats, { ...overrides, logLevel: undefined }, revisionOf(spec)]),
-    terms: digest([durationSeconds, analysis]),
+    trial: digest([seats, { ...overrides, logLevel: undefined }, spec.image]),
+    terms: digest([durationSeconds, analysis, settingsIdOf(revisionOf(spec))]),
     seats,
     revision: revisionOf(withTrialOverrides(spec, canary)),
     promotedRevision: revisionOf(withOverrides(spec, canary)),

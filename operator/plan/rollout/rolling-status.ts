@@ -5,7 +5,13 @@ import type { Decision } from "../sub-planner-decision-types.ts";
 type Wait = Extract<Decision, { kind: "wait" }>;
 
 /** Reasons of waits that end by themselves when their time has come. */
-const scheduled: ReadonlySet<string> = new Set(["LockAcquired", "MaintenanceWindow", "AwaitingTurn", "SeatsFirst"]);
+const scheduled: ReadonlySet<string> = new Set([
+  "LockAcquired",
+  "MaintenanceWindow",
+  "AwaitingTurn",
+  "SeatsFirst",
+  "BluesInTurn",
+]);
 
 const waitsIn = (decisions: readonly Decision[], topic: Wait["topic"]) =>
   decisions.filter((each) => each.kind === "wait").filter((each) => each.topic === topic);

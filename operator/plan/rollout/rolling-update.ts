@@ -9,8 +9,8 @@ import { byName, type Facts, type Identity, isBroken, isKept } from "../derived-
 import { describeWindowWait } from "../disruption/maintenance-windows.ts";
 import { mayBeNamed } from "../membership/repair.ts";
 import type { Pod } from "../observed-state-types.ts";
-import { areSettingsProven, isOutdated, isRestartRequested, isRevised, revisionFor } from "../revision-for-pod.ts";
-import { isRollingBack } from "../rollout-state.ts";
+import { isOutdated, isRestartRequested, isRevised, revisionFor } from "../revision-for-pod.ts";
+import { areSeatsMoving, isBlue } from "../rollout-state.ts";
 import { act, type Decision, wait } from "../sub-planner-decision-types.ts";
 import { keyObstacle } from "../wrapping-key.ts";
 import { describeRevisionChange } from "./canary.ts";
@@ -39,6 +39,7 @@ export function planRollout(facts: Facts): readonly Decision[] {
       (each) =>
         waitIfUnreachable(facts, each) ??
         waitIfUnableToReturn(facts, each) ??
+        restartWithoutQuorum(facts, each) ??
         waitWhileSeatsMove(facts, each) ??
         (halted && each.voting !== "no" ? halted : (waitIfOutsideWindow(facts, each) ?? claimRestart(facts, each))),
     ),
@@ -92,8 +93,8 @@ function planLearnerRestart(facts: Facts, identity: Identity): readonly Decision
   const held = identity.report && waitForKey(facts);
   if (held) return [held];
   const why = whyReplaced(facts, identity);
-  if (lacksOnlySettings(facts, identity) && !hasCrashed(pod) && !mayGiveSettingsToLearners(facts))
-    return [wait("Rollout", "SeatsFirst", `${why.message}. It has no vote, and is restarted after the seats.`)];
+  const first = findBlueBefore(facts, identity);
+  if (first) return [wait("Rollout", "BluesInTurn", `${why.message}. It is restarted once ${first.name} is ready.`)];
   if (!mayBeNamed(facts, identity))
     return [
       act("Rollout", {
@@ -123,17 +124,34 @@ function lacksOnlySettings(facts: Facts, identity: Identity): boolean {
   return runsRelease(pod, releaseIdOf(wanted)) && !hasSettings(pod, settingsIdOf(wanted));
 }
 
-const areSeatsMoving = ({ memory: { rollout } }: Facts) =>
-  rollout !== undefined && (rollout.stage === "Promoting" || isRollingBack(rollout));
+/**
+ * The blue that has to be ready with the new settings before this one gets them. They have worked only with the new
+ * release, and a mistake must not take the whole way back.
+ */
+function findBlueBefore(facts: Facts, identity: Identity): Identity | undefined {
+  if (!isBlue(facts.memory, identity) || !identity.pod?.ready || !lacksOnlySettings(facts, identity)) return undefined;
+  const blues = facts.identities.filter((each) => isBlue(facts.memory, each) && !each.inSet && !each.loss);
+  const isRestarting = (each: Identity) => !each.pod || each.pod.deleting || !each.pod.ready;
+  const first = blues.find(isRestarting) ?? blues.find((each) => isOutdated(facts, each));
+  return first === identity ? undefined : first;
+}
 
-/** The other fleet of a rollout is the way back or forth, so it gets only settings that work on every seat. */
-const mayGiveSettingsToLearners = (facts: Facts): boolean =>
-  !facts.memory.rollout ||
-  (!areSeatsMoving(facts) && areSettingsProven(facts, settingsIdOf(facts.desired.podRevision)));
+/**
+ * Restarts a validator that former settings have crashed, without the disruption lock. It has no power to lose, and
+ * without a quorum the lock of one restart would hold up the next until it times out.
+ */
+function restartWithoutQuorum(facts: Facts, { identity, pod, voting }: Outdated): Decision | undefined {
+  const { chain } = facts;
+  const isDown = voting === "no" && !pod.ready && hasCrashed(pod);
+  if (!chain || chain.available >= chain.quorum || !isDown || !lacksOnlySettings(facts, identity)) return undefined;
+  const { reason, message } = whyReplaced(facts, identity);
+  const target = { identity: identity.name, uid: pod.uid, version: pod.version };
+  return act("Rollout", { kind: "delete-pod", ...target, reason, message: `${message}, and has crashed.` });
+}
 
 /** Holds new settings back while a rollout moves seats, because it would take a restart for a fault of the release. */
 function waitWhileSeatsMove(facts: Facts, { identity, voting }: Outdated): Decision | undefined {
-  if (voting === "no" || !areSeatsMoving(facts) || !lacksOnlySettings(facts, identity)) return undefined;
+  if (voting === "no" || !areSeatsMoving(facts.memory.rollout) || !lacksOnlySettings(facts, identity)) return undefined;
   const message = `${whyReplaced(facts, identity).message}. It is restarted when the rollout has moved the seats.`;
   return wait("Rollout", "SeatsFirst", message);
 }

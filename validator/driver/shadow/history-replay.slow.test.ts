@@ -1,3 +1,4 @@
+import { fail } from "node:assert";
 import { expect, test } from "vitest";
 import { decodeCheckpointPart, encodeCheckpointPart } from "../../../protocol/codec/peer-requests.ts";
 import { height } from "../../../protocol/consensus/types.ts";
@@ -39,7 +40,7 @@ async function replayOf(swarm: Swarm, node = learner) {
   return releaseChecks.replay;
 }
 
-const sound = { isDone: true, payments: 13, mismatch: undefined, problem: "" };
+const sound = { isDone: true, payments: 13, mismatch: undefined, failure: "", problem: "" };
 
 test("a newcomer executes the last payments again, also after every member has restarted", async () => {
   const swarm = await quietChain();
@@ -61,9 +62,17 @@ test("a release with other rules follows the quiet chain, and fails on its histo
   expect(await replayOf(swarm, successor)).toMatchObject(sound);
 });
 
+test("a release that throws on an old payment says so", async () => {
+  const transferEach = () => fail("it cannot");
+  const broken = new Map([[1, { ...ruleBook.get(1)!, transferEach }]]);
+  const swarm = await quietChain({ rules: (node) => (node === learner ? broken : ruleBook) });
+  expect((await replayOf(swarm)).failure).toMatch(/^height \d+: it cannot/);
+});
+
 test.each<[string, (content: Uint8Array, at: number) => { content: Uint8Array; at: number }]>([
   ["a false state", (content, at) => ({ content: content.with(-1, content.at(-1)! ^ 1), at })],
   ["a true state under an earlier height", (content, at) => ({ content, at: at - 1 })],
+  ["genesis", (content) => ({ content, at: 0 })],
   ["a state after the payments", (content, at) => ({ content, at: at + 5 * checkpointInterval })],
 ])("a member that offers %s neither hides the payments nor has a sound release blamed", async (_, falsify) => {
   let lies = 0;
@@ -74,6 +83,8 @@ test.each<[string, (content: Uint8Array, at: number) => { content: Uint8Array; a
     const { content, at } = falsify(reply.value.content, reply.value.height);
     return encodeCheckpointPart({ ...reply.value, content, height: height(at) });
   });
-  expect(await replayOf(await quietChain({ port }))).toMatchObject(sound);
+  const replay = await replayOf(await quietChain({ port }));
+  expect(replay).toMatchObject(sound);
+  expect(replay.blocks).toBeLessThan(3 * checkpointInterval);
   expect(lies).toBeGreaterThan(0);
 });

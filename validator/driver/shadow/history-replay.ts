@@ -12,6 +12,7 @@ import type { SettlementLedger } from "../../../protocol/ledger/block-execution.
 import { decodeOutcome } from "../../../protocol/ledger/block-outcome.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import { replayedPayments } from "../../storage/history/replay-start-store.ts";
+import { StorageFaultError } from "../../storage/storage-errors.ts";
 import { createChainView } from "../chain/executed-state-view.ts";
 import { createIdsOverlay } from "../chain/ids-overlay.ts";
 import { baseHeight, ledgerFromCheckpoint, ledgerFromGenesis, prepareCrypto } from "../chain/open-ledger.ts";
@@ -51,10 +52,11 @@ export const nothingReplayed: HistoryReplay = {
   blocks: 0,
   payments: 0,
   mismatch: undefined,
+  failure: "",
   problem: "",
 };
 
-type Ending = Partial<Pick<HistoryReplay, "mismatch" | "problem">>;
+type Ending = Partial<Pick<HistoryReplay, "mismatch" | "failure" | "problem">>;
 
 /** Replays as much as there is, up to about `replayedPayments`. Rejects with `StorageFaultError` if the disk fails. */
 export async function replayHistory(options: ReplayOptions): Promise<Ending> {
@@ -63,9 +65,12 @@ export async function replayHistory(options: ReplayOptions): Promise<Ending> {
   if (joined.payments === 0 || joined.height <= lowest) return {};
   const peers = membership().others.slice(0, maxAskedPeers);
   const answers = await Promise.all(peers.map(({ peer }) => askForStart(options, peer, lowest)));
-  const offers = answers.flatMap((offer) => offer ?? []).toSorted((a, b) => a.height - b.height);
-  let problem = offers.length === 0 ? "no member answered when it was asked for an older state" : "";
-  for (const offer of offers.filter(({ height }) => height >= lowest && height < joined.height)) {
+  const offers = answers.flatMap((offer) => offer ?? []);
+  // Honest members keep the same states, so one member cannot choose which payments are replayed.
+  const support = (height: Height) => offers.filter((each) => each.height === height).length;
+  const usable = offers.filter(({ height }) => height >= lowest && height < joined.height);
+  let problem = "no member has offered a recent state from before the last payments";
+  for (const offer of usable.toSorted((a, b) => support(b.height) - support(a.height) || a.height - b.height)) {
     if (!(await waitForBlocks(options, offer.height))) {
       problem = `the members did not provide the blocks from height ${offer.height + 1} on`;
       continue;
@@ -141,7 +146,8 @@ async function executeUpToJoined(options: ReplayOptions, fork: SettlementLedger)
     const block = (await store.finalBlock(at))?.block;
     const ending = block && compare(block.header.rootHeight, block.header.root);
     if (ending) return ending;
-    const result = block && (await execute(block));
+    const result = block && (await execute(block).catch(asFailure));
+    if (typeof result === "string") return { failure: `height ${at}: ${result}` };
     if (!result) return { problem: `block ${at} is no longer on this volume` };
     if (await dependsOnForgottenIds(options, fork, result))
       return { problem: `block ${at} refused a payment because of an earlier one that the chain has forgotten since` };
@@ -150,6 +156,12 @@ async function executeUpToJoined(options: ReplayOptions, fork: SettlementLedger)
     computed.set(at, { root: result.root, payments, isLast });
   }
   return compare(joined.height, joined.root) ?? {};
+}
+
+/** The chain has executed the block, so any error but the disk's speaks against this release. */
+function asFailure(error: unknown): string {
+  if (error instanceof StorageFaultError) throw error;
+  return error instanceof Error ? error.message : String(error);
 }
 
 /** Returns a function that executes the fork's next block as the executor would; undefined if a batch is missing. */

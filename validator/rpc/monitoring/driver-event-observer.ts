@@ -205,7 +205,8 @@ function observeStateless(event: StatelessEvent, metrics: Metrics, log: Log): vo
     case "catch-up":
       return log("catch-up", { from: event.from, to: event.to, source: event.source });
     case "history-replayed": {
-      const { blocks, payments, problem, mismatch } = event;
+      const { blocks, payments, problem, mismatch, failure } = event;
+      if (failure !== "") return log("history-failed", { error: failure });
       return mismatch ? log("history-differs", mismatch) : log("history-replayed", { blocks, payments, problem });
     }
     case "trust-expired":

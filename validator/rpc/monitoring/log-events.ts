@@ -135,6 +135,11 @@ export const logEvents = {
     fields: ["blocks", "payments", "problem"],
     help: "This new validator has executed the chain's last payments again, and got the certified results. `problem` says why it stopped early, if it did.",
   },
+  "history-failed": {
+    level: "error",
+    fields: ["error"],
+    help: "This new validator could not execute an old block that the chain has executed. Its release is not safe.",
+  },
   "history-differs": {
     level: "error",
     fields: ["height", "expected", "computed"],

@@ -178,9 +178,9 @@ const mismatchField = (mismatch: RootMismatch | undefined) =>
   };
 
 function releaseCheckFields({ replay, reference }: ValidatorStatus["releaseChecks"]) {
-  const { isDone: done, blocks, payments, mismatch, problem } = replay;
+  const { isDone: done, blocks, payments, mismatch, ...words } = replay;
   return {
-    replay: { done, blocks: BigInt(blocks), payments: BigInt(payments), problem, ...mismatchField(mismatch) },
+    replay: { done, blocks: BigInt(blocks), payments: BigInt(payments), ...words, ...mismatchField(mismatch) },
     ...(reference && { reference: { input: bytesOf(reference.input), root: bytesOf(reference.root) } }),
   };
 }

@@ -3561,6 +3561,13 @@ export declare type HistoryReplay = Message<"validator.v1.HistoryReplay"> & {
    * @generated from field: string problem = 5;
    */
   problem: string;
+
+  /**
+   * The error with which the ledger failed on a block; empty if it did not.
+   *
+   * @generated from field: string failure = 6;
+   */
+  failure: string;
 };
 
 /**

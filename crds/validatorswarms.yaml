@@ -2663,7 +2663,7 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     env:
-                      description: Environment of validators. Names that begin with AWS_, SWARM_, NODE_, LD_ and OTEL_ are reserved.
+                      description: Environment of validators. Names that begin with AWS_, SWARM_, NODE_, LD_, OTEL_, OPENSSL_, SSL_ and GCONV_ are reserved.
                       type: array
                       maxItems: 64
                       items:

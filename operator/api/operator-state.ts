@@ -69,7 +69,9 @@ const greenRollout = z.strictObject({
   settings: anyText(80)
     .optional()
     .meta({ description: "The newest settings that every seat has voted with. Gateways and idle blues run these." }),
-  resources: anyText(80).optional().meta({ description: "Digest of the resources, while they are those of the promotion." }),
+  resources: anyText(80)
+    .optional()
+    .meta({ description: "Digest of the resources, while they are those of the promotion." }),
   window: count().optional().meta({ description: "Length of the rollback window at the promotion, ms." }),
   stage: z.enum(stages).meta({ description: "Stage of the rollout." }),
   since: time().meta({ description: "When the stage began." }),

@@ -56,7 +56,13 @@ const changed = (edits: Edits, from: unknown = spec) => withEdits(from, edits) a
 const genesis = new TextEncoder().encode(JSON.stringify({ chainName: name, parameters: parametersOf(spec.consensus) }));
 
 /** Fields of a pod that cannot change while it runs, and that count for more than its scheduling. */
-const podFields = ["securityContext", "volumes", "serviceAccountName", "priorityClassName", "terminationGracePeriodSeconds"];
+const podFields = [
+  "securityContext",
+  "volumes",
+  "serviceAccountName",
+  "priorityClassName",
+  "terminationGracePeriodSeconds",
+];
 
 /** Everything that the seat's pod gets at its start. */
 function startedWith(of: ValidatorSwarmSpec, { region, seat }: typeof one & {}): unknown {
@@ -65,7 +71,11 @@ function startedWith(of: ValidatorSwarmSpec, { region, seat }: typeof one & {}):
   const pod = podObject({ swarm, spec: of, identity, revision: "", place }, platform);
   const { image, command, args, env, securityContext } = mainContainer(pod) ?? {};
   // The log level is followed by the running process.
-  const { peers, log: _, ...config } = JSON.parse(
+  const {
+    peers,
+    log: _,
+    ...config
+  } = JSON.parse(
     textAt(configObject({ swarm, spec: of, identity, region, genesis, others: [] }, platform)["data"], "config.json"),
   );
   const ofPod = podFields.map((field) => (isRecord(pod["spec"]) ? pod["spec"][field] : undefined));

@@ -163,7 +163,8 @@ export const validatorPodTemplate = z
   .strictObject({
     ...templateFields("validator", false),
     env: environment(64).meta({
-      description: "Environment of validators. Names that begin with AWS_, SWARM_, NODE_, LD_, OTEL_, OPENSSL_, SSL_ and GCONV_ are reserved.",
+      description:
+        "Environment of validators. Names that begin with AWS_, SWARM_, NODE_, LD_, OTEL_, OPENSSL_, SSL_ and GCONV_ are reserved.",
     }),
   })
   .prefault({});

@@ -181,7 +181,7 @@ test("metrics report what a blue-green rollout waits for, its fleets, and the pr
   const shadowing = (identity: string, blocks: number, payments: number) =>
     ({ identity, sets: {}, shadow: { kind: "verified", value: { blocks, payments } } }) as unknown as Report;
   const scrape = async (reports: readonly Report[], more = {}) => {
-    const spec = { rollout: { shadow: { minBlocks: 50 } } };
+    const spec = { rollout: { shadow: { minBlocks: 50, minPayments: 10_000 } } };
     const objects = objectsWith(spec, [], status.seats, { rollout: { ...rollout, ...more } });
     const lines = await scrapeMetrics(objects, {}, reports);
     return lines
@@ -205,7 +205,7 @@ test("metrics report what a blue-green rollout waits for, its fleets, and the pr
     ]),
   );
   expect((await scrape(reports.slice(0, 1))).join()).not.toContain("matched");
-  expect(await scrape([], { shadowedBlocks: 55, shadowedPayments: 10_100 })).toContain(
+  expect(await scrape([], { stage: "Promoting", shadowedBlocks: 55, shadowedPayments: 10_100 })).toContain(
     'operator_rollout_shadow_blocks{state="matched"} 55',
   );
 });

@@ -4,8 +4,8 @@ import { afterAll, expect, test } from "vitest";
 import { configMaps } from "../kube/kinds.ts";
 import { pathOfMap, putConfigMap } from "../kube/testing/fixture.ts";
 import { readRevision } from "../objects/state-config-maps.ts";
+import { releaseIdOf } from "../plan/revision-name.ts";
 import { revisionOf } from "../plan/rollout/revision.ts";
-import { releaseIdOf } from "../plan/rollout/revision-name.ts";
 import { pruneRevisions, recordRevision } from "./revisions.ts";
 import { createSwarmFixture } from "./testing/swarm-fixture.ts";
 

@@ -45,8 +45,8 @@ import { endsLocked, podProgress, type Surroundings, workloadProgress } from "..
 import { desiredOf, memoryOf } from "../plan/api-conversion.ts";
 import type { Desired } from "../plan/desired-state.ts";
 import type { PlannerState, Pod, Report, Samples, Snapshot } from "../plan/observed-state-types.ts";
+import { joinRevision, releaseIdOf, settingsIdOf } from "../plan/revision-name.ts";
 import { imagesOfReleases, revisionAliases } from "../plan/rollout/revision.ts";
-import { joinRevision, releaseIdOf, settingsIdOf } from "../plan/rollout/revision-name.ts";
 import type { Directory } from "../sites/directory.ts";
 import { readDirectory } from "../sites/records.ts";
 import { readGenesis } from "../sites/stored-genesis.ts";

@@ -45,7 +45,7 @@ export interface DesiredCanary {
 export interface RolloutCommand {
   /** `promote` approves a promotion; `promote-now` also waives the rest of `rollout.shadow`. */
   readonly word: "promote" | "promote-now" | "pause" | "resume" | "rollback" | "retry";
-  /** The release that it is meant for (`rollout/revision-name.ts`). */
+  /** The release that it is meant for (`revision-name.ts`). */
   readonly revision: string;
   /** When the command was issued, as text; distinguishes a repeated command from the previous one. */
   readonly at: string;
@@ -94,7 +94,7 @@ export interface Desired {
   readonly auditRegion?: string | undefined;
   /** Version of the rules of state transition. */
   readonly protocolVersion: number;
-  /** Names everything that a validator's process is started with (`rollout/revision-name.ts`). */
+  /** Names everything that a validator's process is started with (`revision-name.ts`). */
   readonly podRevision: string;
   /** Digest of the resources of every validator's container. */
   readonly resources: string;

@@ -2,14 +2,7 @@
 
 import type { Facts, Identity } from "./derived-facts.ts";
 import type { CanaryTrial, Pod } from "./observed-state-types.ts";
-import {
-  hasSettings,
-  joinRevision,
-  releaseIdOf,
-  runsRelease,
-  settingsIdOf,
-  withRelease,
-} from "./rollout/revision-name.ts";
+import { hasSettings, joinRevision, releaseIdOf, runsRelease, settingsIdOf, withRelease } from "./revision-name.ts";
 import { type IdentityGeneration, isBlue, isGreen, isSuccessor } from "./rollout-state.ts";
 
 type RevisionFacts = Pick<Facts, "desired" | "memory" | "chain" | "seats">;

@@ -1,6 +1,6 @@
 /** The planner's state of a blue-green rollout, written to the status before any action for it. */
 import { type Desired, identityName } from "./desired-state.ts";
-import { runsRelease } from "./rollout/revision-name.ts";
+import { runsRelease } from "./revision-name.ts";
 import type { OperatorState } from "./status-form.ts";
 
 export type RolloutStage =

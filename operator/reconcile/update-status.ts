@@ -28,7 +28,7 @@ import { storeUnreachable } from "../plan/checkpoints/checkpoints.ts";
 import { explanationOf } from "../plan/explain.ts";
 import { withHistoryWarning } from "../plan/history-status.ts";
 import { findMilestones } from "../plan/milestones.ts";
-import { releaseIdOf } from "../plan/rollout/revision-name.ts";
+import { releaseIdOf } from "../plan/revision-name.ts";
 import { summarizeDialErrors } from "../plan/unreachable-peers.ts";
 import { publishedAnchor, supersedes } from "../sites/anchor.ts";
 import { trackWaking } from "./confirm-date.ts";

@@ -13,7 +13,6 @@ import type { Disk } from "./disk-interface.ts";
 import { type ArchiveProgress, openArchiveProgress } from "./history/archive-progress.ts";
 import { type History, openHistory } from "./history/block-store.ts";
 import { type Handovers, openHandovers } from "./history/epoch-handover-store.ts";
-import { openReplayStarts, type ReplayStarts } from "./history/replay-start-store.ts";
 import { openRetainedPayloads } from "./history/retained-payload-store.ts";
 import { createSealFiles, type SealFiles } from "./history/seal-files.ts";
 import { findOutdated, markOutdated, markVoting } from "./identity-key-store.ts";
@@ -42,6 +41,7 @@ import {
   openRememberedIds,
   type RememberedIdsOptions,
 } from "./remembered-ids/remembered-ids.ts";
+import { openReplayStarts } from "./replay-start-store.ts";
 import { createScrubber, type Scrubber } from "./scrubber.ts";
 import {
   asStorageFault,
@@ -50,7 +50,7 @@ import {
   type StorageFault,
   StorageFaultError,
 } from "./storage-errors.ts";
-import type { Store } from "./types.ts";
+import type { ReplayStarts, Store } from "./types.ts";
 import { reserveBytes } from "./volume-reserve.ts";
 
 export interface StoreOptions extends Omit<RememberedIdsOptions, "random"> {

@@ -5,7 +5,6 @@ import type { AuditTrail } from "./audit-trail/store.ts";
 import type { PartReader } from "./disk-interface.ts";
 import type { ArchiveProgress, ArchiveReport } from "./history/archive-progress.ts";
 import type { History } from "./history/block-store.ts";
-import type { ReplayStarts } from "./history/replay-start-store.ts";
 import type { RetainedPayloads } from "./history/retained-payload-store.ts";
 import type { SealFiles } from "./history/seal-files.ts";
 import type { IdExport } from "./remembered-ids/export.ts";
@@ -64,6 +63,24 @@ export interface HeldCheckpoint {
   readonly state: PartReader;
   readonly ids: IdExport;
   release(): void;
+}
+
+/** An old state from which payments can be executed again (`replay-start-store.ts`). */
+export interface ReplayStart {
+  readonly height: Height;
+  /** Payments settled since genesis up to that height. */
+  readonly payments: number;
+}
+
+export interface ReplayStarts {
+  /** Ascending. */
+  readonly kept: readonly ReplayStart[];
+  /** Keeps a certified state if it is of use. A failure of the disk is left for the log to report. */
+  offer(checkpoint: Checkpoint, payments: number): Promise<void>;
+  /** Returns a part of the state at this height, with the number of its parts; undefined if it is not kept. */
+  read(height: Height, part: number): Promise<{ readonly parts: number; readonly content: Uint8Array } | undefined>;
+  /** Resolves when nothing is being written. */
+  idle(): Promise<void>;
 }
 
 export interface BackfilledBlock {

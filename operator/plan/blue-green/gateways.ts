@@ -2,11 +2,12 @@
  * Gateways in a blue-green rollout: one gateway of the new release is proven beside those that take payments; all of
  * them are promoted with the seats, and rolled back with them.
  */
+import { hasCrashed } from "../crashes.ts";
 import type { Facts } from "../derived-facts.ts";
 import { revisionFor } from "../revision-for-pod.ts";
-import { joinRevision, runsRelease } from "../rollout/revision-name.ts";
+import { joinRevision, runsRelease } from "../revision-name.ts";
 import type { GreenRollout } from "../rollout-state.ts";
-import { type Fault, hasCrashed } from "./green-health.ts";
+import type { Fault } from "./green-health.ts";
 
 /** Revisions that gateways are made from. */
 export interface GatewayRevisions {

@@ -2,12 +2,12 @@
 
 import { tolerableLoss } from "../../api/wording.ts";
 import type { Chain } from "../chain-state.ts";
+import { hasCrashed } from "../crashes.ts";
 import { type Facts, type Identity, isGivenUp, type Seat } from "../derived-facts.ts";
-import { lockedExitCode } from "../locked-volumes.ts";
 import { lossInWords } from "../loss-in-words.ts";
 import { heightOf } from "../membership/governed-changes.ts";
-import type { LossReason, Pod } from "../observed-state-types.ts";
-import { hasSettings, settingsIdOf } from "../rollout/revision-name.ts";
+import type { LossReason } from "../observed-state-types.ts";
+import { hasSettings, settingsIdOf } from "../revision-name.ts";
 import { type BlueGreenPair, blueName, type GreenRollout, greenName, type UnhealthyGreen } from "../rollout-state.ts";
 import { referenceOfBlues, shadowOf } from "./evidence.ts";
 
@@ -182,16 +182,6 @@ function checkReference(facts: Facts, { name, report }: Identity): Fault | undef
     `${name} computed another ledger from the reference payments than the blue (old) validators, so its release is not safe: expected ${known.root}, computed ${own.root}.`,
   );
 }
-
-/** Whether the release ended by itself. A process that was killed from outside may come back. */
-export const hasCrashed = ({ lastEnd }: Pick<Pod, "lastEnd">): boolean =>
-  lastEnd !== undefined && (lastEnd.reason === "OOMKilled" || !benignExitCodes.includes(lastEnd.exitCode));
-/**
- * Exit codes that do not speak against a release: success; `moved`, of a newcomer that took a checkpoint of a later
- * epoch and continues from there once restarted (docs/reference/configuration.md); a missing wrapping key; SIGKILL;
- * SIGTERM; and the kubelet's code for an unknown end.
- */
-const benignExitCodes: readonly number[] = [0, 7, lockedExitCode, 137, 143, 255];
 
 function checkCrashed({ name, pod }: Identity): Fault | undefined {
   if (!pod || !hasCrashed(pod)) return undefined;

@@ -4,6 +4,7 @@
  */
 import { evaluateAnalysis, withWindow } from "../../analysis/promote-or-abort-verdict.ts";
 import { type Chain, isNodeReachable } from "../chain-state.ts";
+import { hasCrashed } from "../crashes.ts";
 import type { Facts } from "../derived-facts.ts";
 import type { RolloutCommand } from "../desired-state.ts";
 import { describeWindowWait } from "../disruption/maintenance-windows.ts";
@@ -12,7 +13,7 @@ import { waitForCatchUp } from "../membership/governed-changes.ts";
 import { waitForFleetApproval } from "../membership/key-approval.ts";
 import type { PlannerState, SeatMemory } from "../observed-state-types.ts";
 import { provenSettings, releaseInForce, wantedRelease } from "../revision-for-pod.ts";
-import { runsRelease, settingsIdOf } from "../rollout/revision-name.ts";
+import { hasSettings, runsRelease, settingsIdOf } from "../revision-name.ts";
 import {
   areSeatsMoving,
   type BlueGreenPair,
@@ -39,7 +40,6 @@ import {
   type GreenSeat,
   greenSeats,
   greensOf,
-  hasCrashed,
 } from "./green-health.ts";
 import { findStall, stallFault, starvesWithBlues, withdrawIfStalled, withNextStep } from "./surge.ts";
 
@@ -289,7 +289,7 @@ function withObservations(facts: Facts, chain: Chain, rollout: GreenRollout): Gr
       ? activeCommand(facts, rollout) === "promote-now"
       : false;
   const counted = rollout.stage === "Shadowing" ? withEvidence(facts, rollout, greensOf(facts, rollout)) : rollout;
-  const settings = areSeatsMoving(rollout) ? undefined : provenSettings(facts);
+  const settings = nextSettings(facts, rollout, seats);
   const resources = rollout.resources === desired.resources ? rollout.resources : undefined;
   const observed = {
     ...counted,
@@ -311,6 +311,17 @@ function withObservations(facts: Facts, chain: Chain, rollout: GreenRollout): Gr
     step: updateStepAnalysis(facts, chain, observed, seats),
     gatewaysSince: waits ? (rollout.gatewaysSince ?? facts.now) : undefined,
   };
+}
+
+/**
+ * The settings for gateways and idle blues from now on; undefined if they stay. Settings with which a blue has crashed
+ * give way to the spec's at once, so that a correction reaches it even during a rollback.
+ */
+function nextSettings(facts: Facts, rollout: GreenRollout, seats: readonly GreenSeat[]): string | undefined {
+  const hasFailed = ({ blue, moved }: GreenSeat) =>
+    moved && blue?.pod && !blue.pod.ready && hasCrashed(blue.pod) && hasSettings(blue.pod, rollout.settings ?? "");
+  if (seats.some(hasFailed)) return settingsIdOf(facts.desired.podRevision);
+  return areSeatsMoving(rollout) ? undefined : provenSettings(facts);
 }
 
 function advanceRollout(facts: Facts, chain: Chain, rollout: GreenRollout, same: RolloutState): RolloutState {

@@ -4,7 +4,7 @@
  */
 
 import type { Plan } from "../plan.ts";
-import { releaseIdOf, withRelease } from "../rollout/revision-name.ts";
+import { releaseIdOf, withRelease } from "../revision-name.ts";
 import { healEvents, lostPower, progressEvents, timeEvents } from "./events.ts";
 import { performPrefix, sameMemory } from "./operator.ts";
 import { findHeldUpWork } from "./refusals.ts";

@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 import { withEdits } from "../../api/testing/invalid-specs.ts";
 import { quickstartText } from "../../api/testing/quickstart.ts";
 import { parseValidatorSwarm, type ValidatorSwarmSpec } from "../../api/validator-swarm.ts";
+import { releaseIdOf, withRelease } from "../revision-name.ts";
 import {
   canaryOf,
   resourcesOf,
@@ -12,7 +13,6 @@ import {
   revisionText,
   specOfRevision,
 } from "./revision.ts";
-import { releaseIdOf, withRelease } from "./revision-name.ts";
 
 const text = quickstartText;
 const trial =

@@ -5,14 +5,13 @@
 
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
-import { tryParseJson } from "../../../lib/json.ts";
 import { podResources } from "../../api/capacity.ts";
 import { quantityPattern, toMillionths } from "../../api/cel/quantities.ts";
 import { isObject, parseStored } from "../../api/common.ts";
 import { spec as schema, type ValidatorSwarmSpec } from "../../api/spec/spec.ts";
 import { affectsOnlyNewPods, type Change, entryKeys, rowOf } from "../../api/spec-change-effects.ts";
 import type { DesiredCanary } from "../desired-state.ts";
-import { joinRevision, releaseIdOf, settingsIdOf } from "./revision-name.ts";
+import { joinRevision, releaseIdOf, settingsIdOf } from "../revision-name.ts";
 
 /**
  * Names what every validator's process is started with (`revision-name.ts`): it changes if and only if all running pods
@@ -37,7 +36,13 @@ const nameOf = ({ image = null, ...settings }: StartFields) => joinRevision(dige
 /** The revision that a text of `revisionText` stands for. One that was changed stands for another. */
 export const revisionOfRecord = (record: string): string => nameOf(fieldsIn(record));
 
-const fieldsIn = (record: string): StartFields => Object(tryParseJson(record));
+function fieldsIn(record: string): StartFields {
+  try {
+    return Object(JSON.parse(record));
+  } catch {
+    return {};
+  }
+}
 
 /** The image of each release, from the records that `revisionText` made. */
 export function imagesOfReleases(records: readonly string[]): ReadonlyMap<string, string> {

@@ -3,18 +3,18 @@
  * lightest. The first that does not come back halts the rollout.
  */
 
-import { hasCrashed } from "../blue-green/green-health.ts";
 import { type Chain, isNodeReachable, type Voting } from "../chain-state.ts";
+import { hasCrashed } from "../crashes.ts";
 import { byName, type Facts, type Identity, isBroken, isKept } from "../derived-facts.ts";
 import { describeWindowWait } from "../disruption/maintenance-windows.ts";
 import { mayBeNamed } from "../membership/repair.ts";
 import type { Pod } from "../observed-state-types.ts";
 import { isOutdated, isRestartRequested, isRevised, revisionFor } from "../revision-for-pod.ts";
+import { hasSettings, releaseIdOf, runsRelease, settingsIdOf } from "../revision-name.ts";
 import { areSeatsMoving, isBlue } from "../rollout-state.ts";
 import { act, type Decision, wait } from "../sub-planner-decision-types.ts";
 import { keyObstacle } from "../wrapping-key.ts";
 import { describeRevisionChange } from "./canary.ts";
-import { hasSettings, releaseIdOf, runsRelease, settingsIdOf } from "./revision-name.ts";
 
 interface Outdated {
   readonly seat: string;

@@ -11,7 +11,7 @@ import { sha256 } from "../../../protocol/crypto/hash.ts";
 import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
 import { decodeOutcome } from "../../../protocol/ledger/block-outcome.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
-import { replayedPayments } from "../../storage/history/replay-start-store.ts";
+import { replayedPayments } from "../../storage/replay-start-store.ts";
 import { StorageFaultError } from "../../storage/storage-errors.ts";
 import { createChainView } from "../chain/executed-state-view.ts";
 import { createIdsOverlay } from "../chain/ids-overlay.ts";

@@ -5,7 +5,7 @@
  */
 import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
 import type { ReferenceResult } from "../../../protocol/ledger/reference-run.ts";
-import { replayedPayments } from "../../storage/history/replay-start-store.ts";
+import { replayedPayments } from "../../storage/replay-start-store.ts";
 import { referenceSteps } from "../chain/open-ledger.ts";
 import type { DriverContext } from "../options.ts";
 import type { HistoryReplay, ReleaseChecks } from "../service-interfaces.ts";
@@ -20,8 +20,6 @@ export interface ReleaseChecksOptions {
   /** Called when a check has ended. */
   readonly onChange: () => void;
 }
-
-export type ReleaseChecker = ReturnType<typeof createReleaseChecker>;
 
 const stateOf = (ledger: SettlementLedger): JoinedState => ({
   height: ledger.executed.height,

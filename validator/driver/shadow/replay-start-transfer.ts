@@ -1,7 +1,7 @@
 /** Serves and fetches the old state from which a new validator executes the chain's last payments again. */
 import { decodeCheckpointPart, encodeFetchCheckpoint } from "../../../protocol/codec/peer-requests.ts";
 import { type Height, height as toHeight } from "../../../protocol/consensus/types.ts";
-import { bestStart } from "../../storage/history/replay-start-store.ts";
+import { bestStart } from "../../storage/replay-start-store.ts";
 import { maxStateBytes } from "../catch-up/checkpoint-verification.ts";
 import { beginTransfer, type TransferPorts } from "../catch-up/minimum-rate-transfer.ts";
 import type { PeerName } from "../io-interfaces.ts";

@@ -3,7 +3,7 @@ import { expect } from "vitest";
 import { type Change, parameterClasses } from "../../../../operator/api/spec-change-effects.ts";
 import { persistentVolumeClaims, pods as podKind, validatorSwarms } from "../../../../operator/kube/kinds.ts";
 import { revisionAnnotation } from "../../../../operator/objects/names.ts";
-import { settingsIdOf } from "../../../../operator/plan/rollout/revision-name.ts";
+import { settingsIdOf } from "../../../../operator/plan/revision-name.ts";
 import { buildReleaseImage, nextRelease } from "../../../../testkit/releases/builds.ts";
 import { frankfurt, stockholm } from "../../../../testkit/swarm/manifests.ts";
 import { findCondition, inStage } from "../../../../testkit/swarm/status.ts";

@@ -1,7 +1,8 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { height } from "../../../protocol/consensus/types.ts";
-import { bestStart, type ReplayStart, replayedPayments, startsToKeep } from "./replay-start-store.ts";
+import { height } from "../../protocol/consensus/types.ts";
+import { bestStart, replayedPayments, startsToKeep } from "./replay-start-store.ts";
+import type { ReplayStart } from "./types.ts";
 
 /** Returns what is kept after checkpoints 1,000 blocks apart, with so many payments before each. */
 function keptAfter(intervals: readonly number[]) {

@@ -3,18 +3,11 @@
  * payments again (`driver/shadow/history-replay.ts`). Checkpoints do not serve for that: on a quiet chain the kept ones
  * are all later than the last payment. Nothing here is needed to vote, so a damaged file counts as missing.
  */
-import { createMutex } from "../../../lib/async/mutex.ts";
-import { type Height, height as toHeight } from "../../../protocol/consensus/types.ts";
-import { checkpointPath, listCheckpoints, readCheckpoint, readPart, writeCheckpoint } from "../checkpoint-files.ts";
-import type { Disk } from "../disk-interface.ts";
-import type { Checkpoint } from "../types.ts";
-
-/** A state's place in the chain. */
-export interface ReplayStart {
-  readonly height: Height;
-  /** Payments settled since genesis up to that height. */
-  readonly payments: number;
-}
+import { createMutex } from "../../lib/async/mutex.ts";
+import { type Height, height as toHeight } from "../../protocol/consensus/types.ts";
+import { checkpointPath, listCheckpoints, readCheckpoint, readPart, writeCheckpoint } from "./checkpoint-files.ts";
+import type { Disk } from "./disk-interface.ts";
+import type { Checkpoint, ReplayStart, ReplayStarts } from "./types.ts";
 
 /** Payments after which a replay has shown enough. */
 export const replayedPayments = 10_000;
@@ -45,9 +38,7 @@ export function bestStart(kept: readonly ReplayStart[], lowest: number, payments
   return usable.findLast((each) => payments - each.payments >= most);
 }
 
-export type ReplayStarts = Awaited<ReturnType<typeof openReplayStarts>>;
-
-export async function openReplayStarts(disk: Disk, directory: string) {
+export async function openReplayStarts(disk: Disk, directory: string): Promise<ReplayStarts> {
   /** With the place of each part in its file. */
   let kept: readonly (ReplayStart & { readonly offsets: readonly number[] })[] = [];
   const runExclusive = createMutex();
@@ -78,16 +69,13 @@ export async function openReplayStarts(disk: Disk, directory: string) {
     get kept(): readonly ReplayStart[] {
       return kept;
     },
-    /** Keeps a certified state if `startsToKeep` wants it. A failure of the disk is left for the log to report. */
     offer: (checkpoint: Checkpoint, payments: number) => runExclusive(() => save(checkpoint, payments).catch(() => {})),
-    /** Returns a part of the state at this height, with the number of its parts; undefined if it is not kept. */
     read: (height: Height, part: number) =>
       runExclusive(async () => {
         const { offsets = [] } = kept.find((each) => each.height === height) ?? {};
         const content = part < offsets.length ? await readPart(disk, directory, height, offsets[part]!) : undefined;
         return content && { parts: offsets.length, content };
       }),
-    /** Resolves when nothing is being written. */
     idle: () => runExclusive(async () => {}),
   };
 }

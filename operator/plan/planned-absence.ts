@@ -2,7 +2,7 @@
  * Tells a seat that the operator restarts or hands over from one that is missing. This only decides what `Ready` says:
  * for disruptions and evictions, a seat counts as away until it is seen voting.
  */
-import { hasCrashed } from "./blue-green/green-health.ts";
+import { hasCrashed } from "./crashes.ts";
 import { type Facts, isGivenUp, type Seat } from "./derived-facts.ts";
 import { recoveryTimeoutMs } from "./disruption/lock.ts";
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { exitCodes } from "../../../validator/config.ts";
-import type { Pod } from "../observed-state-types.ts";
-import { hasCrashed } from "./green-health.ts";
+import { exitCodes } from "../../validator/config.ts";
+import { hasCrashed } from "./crashes.ts";
+import type { Pod } from "./observed-state-types.ts";
 
 const ended = (exitCode: number, reason = "Error") => hasCrashed({ lastEnd: { exitCode, reason } } as Pod);
 

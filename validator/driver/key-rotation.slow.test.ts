@@ -4,11 +4,12 @@
  */
 import { expect, test } from "vitest";
 import { decodeCheckpointPart, encodeCheckpointPart } from "../../protocol/codec/peer-requests.ts";
-import { extractHandovers } from "./catch-up/handover-transfer.ts";
+import { memberKeys } from "../../protocol/crypto/bls.ts";
+import { encodeHandovers, extractHandovers, followHandovers } from "./catch-up/handover-transfer.ts";
 import type { Network } from "./io-interfaces.ts";
 import { seatRotation } from "./testing/governance-transactions.ts";
 import { createSwarm, type Swarm, startSwarm } from "./testing/swarm.ts";
-import { submitUntilAccepted } from "./testing/swarm-helpers.ts";
+import { awaitResult, submitUntilAccepted } from "./testing/swarm-helpers.ts";
 
 const away = 3;
 
@@ -39,6 +40,18 @@ test.each([
   await replaceKeys(swarm, [0, 1, 2]);
   await swarm.start(late);
   await swarm.until(() => swarm.status(late).executedHeight > swarm.status(4).finalizedHeight - 3, 20_000);
+});
+
+test("a learner that has executed the change of keys from old blocks can lead a later one from genesis", async () => {
+  const late = 7;
+  const swarm = createSwarm({ seed: 7, learners: 4, parameters: { idleInterval: 200 } });
+  for (const i of [0, 1, 2, 4, 5, 6]) await swarm.start(i);
+  await replaceKeys(swarm, [0, 1, 2]);
+  await swarm.start(late);
+  await swarm.until(() => swarm.nodes[late]!.store!.handovers.size > 1, 60_000);
+  const { handovers } = await awaitResult(swarm, swarm.driver(late).services.chainReport(0, []));
+  const path = await followHandovers(3, memberKeys(swarm.genesisConfig), async () => encodeHandovers(handovers));
+  expect(path.kind).toBe("path");
 });
 
 test("one member that sends minimal replies as late as it may does not keep a validator from rejoining", async () => {

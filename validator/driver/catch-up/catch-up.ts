@@ -18,6 +18,7 @@ import { createBackfill } from "./backfill.ts";
 import { createBlockSync } from "./block-sync.ts";
 import { createCheckpointSync } from "./checkpoint-sync.ts";
 import { createEraBackfill } from "./era-backfill.ts";
+import { createHandoverBackfill } from "./handover-backfill.ts";
 import { createMemberDiscovery } from "./member-discovery.ts";
 import { createPayloadRetention } from "./payload-retention.ts";
 import type { PayloadSource } from "./payload-transfer.ts";
@@ -31,7 +32,9 @@ export interface CatchUpOptions {
   readonly commits: { commit(block: Block, finalization: Certificate): void };
   /** Called when the ledger has been replaced by a peer's checkpoint. */
   readonly onJumped: () => void;
-  readonly answers: PayloadSource;
+  readonly answers: PayloadSource & {
+    readonly proofs: { handoversBetween(from: number, to: number): readonly Uint8Array[] | undefined };
+  };
   readonly peers: () => Peers;
 }
 
@@ -83,10 +86,11 @@ export function createCatchUp(context: DriverContext, options: CatchUpOptions) {
     describeJoin: describe,
     memberDiscovery,
     fetchViews: createViewSync({ clock, network, limits, penalizePeer, keys, membership, state, feed }),
-    /** Starts to fetch blocks, eras and payloads older than those on the volume. */
+    /** Starts to fetch blocks, eras, handovers and payloads older than those on the volume. */
     startBackfill() {
-      backfills = [createBackfill, createEraBackfill, createPayloadRetention].map((create) =>
-        create({ ...context, guard, neededPayloads, queries: answers.queries, peers: peers().all }),
+      const leadsFromGenesis = (epoch: number) => answers.proofs.handoversBetween(0, epoch) !== undefined;
+      backfills = [createBackfill, createEraBackfill, createHandoverBackfill, createPayloadRetention].map((create) =>
+        create({ ...context, guard, neededPayloads, leadsFromGenesis, queries: answers.queries, peers: peers().all }),
       );
     },
     async stop() {

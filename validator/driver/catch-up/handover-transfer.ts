@@ -1,11 +1,16 @@
 /** Follows a peer's handovers from this member's epoch to a later one, verifying the proof of each. */
 import { bytesEqual, createReader, createWriter } from "../../../protocol/codec/binary-reader-writer.ts";
-import type { FetchCheckpointReply } from "../../../protocol/codec/peer-requests.ts";
-import type { EpochConfig } from "../../../protocol/consensus/types.ts";
+import {
+  decodeCheckpointPart,
+  encodeFetchCheckpoint,
+  type FetchCheckpointReply,
+} from "../../../protocol/codec/peer-requests.ts";
+import { type EpochConfig, type Height, height as toHeight } from "../../../protocol/consensus/types.ts";
 import { type MemberKeys, memberKeys } from "../../../protocol/crypto/bls.ts";
 import { signatureChecks } from "../../../protocol/crypto/set-signature-checks.ts";
 import { decodeHandover, encodeHandover } from "../../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import { selectHandoverPath, verifyHandover } from "../../../protocol/ledger/proofs/validator-set-handover.ts";
+import type { Transfer } from "./minimum-rate-transfer.ts";
 
 /** The handover to an epoch's set, as stored. */
 export interface StoredHandover {
@@ -35,6 +40,25 @@ export function encodeHandovers(handovers: readonly Uint8Array[]): Uint8Array {
 /** Returns the handovers in a peer's answer, encoded by `encodeHandovers`; undefined if there are none. */
 export function extractHandovers(answer: Pick<FetchCheckpointReply, "content"> | undefined): Uint8Array | undefined {
   return answer?.content[0] === handoversPart ? answer.content.subarray(1) : undefined;
+}
+
+/** No checkpoint has so many parts, so the answer names the checkpoint and contains none of it. */
+const noPart = 65_535;
+
+/**
+ * Asks a peer for the epoch of its newest checkpoint, and returns that with a function for `followHandovers`; undefined
+ * if it does not answer.
+ */
+export async function openHandoverSource(transfer: Transfer) {
+  const part = async (height: Height, index: number): Promise<FetchCheckpointReply | undefined> => {
+    const bytes = await transfer("fetch-checkpoint", encodeFetchCheckpoint({ height, part: index }));
+    const decoded = bytes && decodeCheckpointPart(bytes);
+    return decoded?.kind === "ok" ? decoded.value : undefined;
+  };
+  const newest = await part(toHeight(0), noPart);
+  if (!newest) return undefined;
+  const fetch = async (from: number) => extractHandovers(await part(newest.height, newest.parts + from));
+  return { epoch: newest.proof?.block.header.epoch ?? 0, fetch };
 }
 
 /** Returns undefined if the bytes are no list of handovers. */

@@ -5,19 +5,14 @@
  * addresses.
  */
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
-import {
-  decodeCheckpointPart,
-  encodeFetchCheckpoint,
-  type FetchCheckpointReply,
-} from "../../../protocol/codec/peer-requests.ts";
-import { type Height, type SeatIndex, height as toHeight } from "../../../protocol/consensus/types.ts";
+import type { SeatIndex } from "../../../protocol/consensus/types.ts";
 import { powerOf } from "../../../protocol/consensus/voting-power.ts";
 import { memberKeys } from "../../../protocol/crypto/bls.ts";
 import { createMembership, type Membership } from "../chain/seat-mapping.ts";
 import type { Network, PeerName } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
 import type { DriverContext } from "../options.ts";
-import { extractHandovers, followHandovers } from "./handover-transfer.ts";
+import { followHandovers, openHandoverSource } from "./handover-transfer.ts";
 import { beginTransfer, type Transfer } from "./minimum-rate-transfer.ts";
 
 export interface MemberDiscovery {
@@ -43,8 +38,6 @@ export interface MemberDiscoveryOptions
 const pollIntervalMs = 5_000;
 /** Longest time for which one peer is asked, ms. */
 const maxTransferMs = 10_000;
-/** No checkpoint has so many parts, so the answer names the checkpoint and contains none of it. */
-const noPart = 65_535;
 
 export function createMemberDiscovery(options: MemberDiscoveryOptions): MemberDiscovery {
   const { clock, network, joinAnchor } = options;
@@ -80,17 +73,10 @@ export function createMemberDiscovery(options: MemberDiscoveryOptions): MemberDi
 
   /** Follows a peer's handovers to the epoch of its newest checkpoint. */
   async function learnFrom({ peer, transfer }: ReturnType<typeof sources>[number]): Promise<void> {
-    const part = async (height: Height, index: number): Promise<FetchCheckpointReply | undefined> => {
-      const bytes = await transfer("fetch-checkpoint", encodeFetchCheckpoint({ height, part: index }));
-      const decoded = bytes && decodeCheckpointPart(bytes);
-      return decoded?.kind === "ok" ? decoded.value : undefined;
-    };
-    const newest = await part(toHeight(0), noPart);
-    const epoch = newest?.proof?.block.header.epoch ?? 0;
-    if (!newest || epoch <= membership().config.epoch) return;
-    const path = await followHandovers(epoch, keys(), async (from) =>
-      extractHandovers(await part(newest.height, newest.parts + from)),
-    );
+    const source = await openHandoverSource(transfer);
+    if (!source || source.epoch <= membership().config.epoch) return;
+    const { epoch } = source;
+    const path = await followHandovers(epoch, keys(), source.fetch);
     if (path.kind === "byzantine" && peer !== undefined) {
       byzantinePeers.add(peer);
       options.penalizePeer(peer, path.reason);

@@ -45,7 +45,10 @@ export async function openHandovers(
     async save(epoch, bytes) {
       if (all.has(epoch)) return;
       await writeChecksummed(disk, path(epoch), bytes);
+      const later = [...all].filter(([each]) => each > epoch);
       all.set(epoch, bytes);
+      // A map keeps the order of insertion, and a handover that was fetched late belongs before these.
+      for (const [each, kept] of later) if (all.delete(each)) all.set(each, kept);
       if (all.size <= capacity && size() <= room) return;
       // The older half is pruned at once, because finding the trust path is slow.
       const older = [...all].slice(0, all.size / 2);

@@ -36,8 +36,11 @@ const seats = (state: "total" | "started" | "updated") => `max(${of("operator_ro
 /** The share that is done of `whole`, which becomes a label for the legend. */
 const progress = (done: string, whole: string) =>
   `clamp_max(${done} / (${whole} > 0) or 1 + (${whole} == 0), 1) * on () group_right () count_values("whole", ${whole})`;
-const shadowProgress = (name: "operator_rollout_shadow_blocks" | "operator_rollout_shadow_payments") =>
-  progress(`max(${of(name, { state: "matched" })})`, `max(${of(name, { state: "required" })})`);
+/** Where the spec asks for no number, the bar is full, and names what has been compared. */
+function shadowProgress(name: "operator_rollout_shadow_blocks" | "operator_rollout_shadow_payments") {
+  const [matched, required] = [of(name, { state: "matched" }), of(name, { state: "required" })];
+  return progress(`max(${matched})`, `(max(${required}) or max(${matched}) > 0)`);
+}
 const waiting = of("operator_rollout_waiting");
 const restarting = of("operator_rollout_waiting", { reason: ["LockHeld", "UpdatedPodNotVoting"] });
 const shadowing = of("operator_rollout_waiting", { reason: "Shadowing" });
@@ -111,7 +114,7 @@ export const rollout: Dashboard = {
       {
         title: "Shadow",
         description:
-          "What every green has executed with the certified state roots, of `minBlocks` and `minPayments`. Promotion needs both.",
+          "What every green has executed with the certified state roots, live or from recent history. A bar that is not full waits for `minBlocks` or `minPayments`.",
         view: "bars",
         unit: "percentunit",
         queries: [

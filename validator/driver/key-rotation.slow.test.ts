@@ -48,7 +48,7 @@ test("a learner that has executed the change of keys from old blocks can lead a 
   for (const i of [0, 1, 2, 4, 5, 6]) await swarm.start(i);
   await replaceKeys(swarm, [0, 1, 2]);
   await swarm.start(late);
-  await swarm.until(() => swarm.nodes[late]!.store!.handovers.size > 1, 60_000);
+  await swarm.until(() => swarm.nodes[late]!.store!.handovers.size === 3, 60_000);
   const { handovers } = await awaitResult(swarm, swarm.driver(late).services.chainReport(0, []));
   const path = await followHandovers(3, memberKeys(swarm.genesisConfig), async () => encodeHandovers(handovers));
   expect(path.kind).toBe("path");

@@ -7,7 +7,7 @@ monitoring:
   runbooks: https://docs.bank.example/runbooks
 # Whoever may edit a swarm can send its data only to these places. The API server rejects a manifest that names others.
 editorPolicy:
-  endpoints:
+  outgoingEndpoints:
     - http://proxy.bank.example:3128
     - https://sts.bank.example
   buckets:

@@ -56,7 +56,7 @@ imagePolicy:
   repositories: []
 # Restricts what else people who may edit a swarm, an export or a netting agent can choose; `*` allows everything. Swarms keep what they already have.
 editorPolicy:
-  # `HOST:PORT` of Kafka brokers and Fabric peers, which receive all bookings, and origins of the proxy, token service and KMS in `spec.outgoing`, and of receivers of traces that need a Secret.
+  # `HOST:PORT` of Kafka brokers and Fabric peers, which receive all bookings, and origins of receivers of traces that need a Secret.
   endpoints: []
   # Buckets for checkpoints, archives and restores: `NAME` at AWS, otherwise `ENDPOINT/NAME`. The archive of a residency zone may use only those that begin with its name, such as `EU:NAME`.
   buckets: []
@@ -66,6 +66,8 @@ editorPolicy:
   monitoringEndpoints:
     - http://prometheus.monitoring.svc:9090
     - http://otel-collector.monitoring.svc:4318
+  # Origins of the proxy, the token service and KMS in `spec.outgoing`. A proxy can read what a swarm sends to banks and buckets, and the other two get its identities.
+  outgoingEndpoints: []
   # ClusterIssuers of cert-manager for `tls.issuerRef`. Any holder of a certificate in a bank's name from one of them can act for that bank, so name only issuers that limit the names.
   clusterIssuers: []
   # Audiences for `outgoing.workloadIdentity`. Never list one that the API server accepts: pods would get tokens for it.

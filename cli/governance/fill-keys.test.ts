@@ -29,7 +29,8 @@ test("every placeholder gets a key whose file only its owner reads, and the comm
   expect(checkGenesisKeys(spec)).toMatchObject([{ result: "ok" }]);
   for (const { bic, key } of spec.genesis.institutions)
     expect(readSeed(read(`institutions/${bic}.hex`))?.publicKey).toBe(key);
-  expect(Object.keys(contents())).toHaveLength(1 + 9);
+  expect(Object.keys(contents()).filter((file) => file.endsWith(".hex"))).toHaveLength(9);
+  expect(read(".gitignore")).toBe("*.hex\n");
   expect(statSync(at("operator.hex")).mode & 0o777).toBe(0o600);
   const comments = (text: string) => text.match(/# .*/g);
   expect(comments(read("production.yaml"))).toEqual(comments(readSample("production")));
@@ -44,6 +45,15 @@ test("no later run replaces a key, not even with a fresh copy of the sample or b
   reset();
   await fill();
   expect(contents()).toEqual(first);
+});
+
+test("a second manifest in the folder does not get the first one's keys", async () => {
+  const { at, contents, fill } = openFolder();
+  writeFileSync(at("staging.yaml"), readSample("production"));
+  expect(await fillKeys(at("staging.yaml"), silent)).toBe(exitCodes.ok);
+  const before = contents();
+  expect(await fill()).toBe(exitCodes.refused);
+  expect(contents()).toEqual(before);
 });
 
 test("a key that its holder keeps is not made again, and a file with another key is refused", async () => {

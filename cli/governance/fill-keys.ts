@@ -4,7 +4,7 @@
  */
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { parseDocument } from "yaml";
 import { createFile } from "../../lib/fs/durable-files.ts";
 import { createKeyring } from "../../lib/keys/keyring.ts";
@@ -47,6 +47,7 @@ export async function fillKeys(manifest: string, output: Output): Promise<ExitCo
   const slots = slotsOf(document.toJS().spec.genesis ?? {}, dirname(manifest));
   const keys: FilledKeys["keys"] = [];
   try {
+    await claimFolder(manifest);
     // Files that are there come first, so that a conflict is found before anything is created.
     for (const slot of slots) if (existsSync(slot.file)) await readPublicKey(slot);
     for (const slot of slots) keys.push(await ensureKey(slot));
@@ -74,6 +75,16 @@ function slotsOf({ governance, institutions = [], delegate }: WrittenGenesis, fo
     ...institutions.map(({ bic, key }, i) => slot(`institutions/${bic}`, ["institutions", i, "key"], key)),
     ...(delegate ? [slot(`institutions/${delegateKey}`, ["delegate", "key"], delegate.key)] : []),
   ];
+}
+
+/** Throws if the keys beside the manifest are another manifest's: a test swarm's keys must never found a real one. */
+async function claimFolder(manifest: string): Promise<void> {
+  const [folder, name] = [dirname(manifest), basename(manifest)];
+  const file = join(folder, "keys-of.txt");
+  await createFile(file, `${name}\n`);
+  const owner = tryReadFile(file)?.toString("utf8").trim();
+  if (owner !== name) throw new Error(`The keys in ${folder} belong to ${owner}. Give ${name} a folder of its own`);
+  await createFile(join(folder, ".gitignore"), "*.hex\n");
 }
 
 async function ensureKey(slot: Slot): Promise<FilledKeys["keys"][number]> {

@@ -392,6 +392,8 @@ spec:
       expression: "[]"
     - name: monitoringEndpoints
       expression: '["http://prometheus.monitoring.svc:9090","http://otel-collector.monitoring.svc:4318"]'
+    - name: outgoingEndpoints
+      expression: "[]"
     - name: clusterIssuers
       expression: "[]"
     - name: audiences
@@ -516,20 +518,20 @@ spec:
       expression: variables.specs.map(spec, [spec.?outgoing.?proxy.?url.orValue('')])
     - name: refused_outgoing_proxy_url
       expression: variables.chosen_outgoing_proxy_url[0].filter(it, it != '' && !(it in
-        variables.chosen_outgoing_proxy_url[1]) && !variables.endpoints.exists(one, one == '*' || it == one ||
+        variables.chosen_outgoing_proxy_url[1]) && !variables.outgoingEndpoints.exists(one, one == '*' || it == one ||
         it.startsWith(one + '/')))
     - name: chosen_outgoing_workloadIdentity_tokenService
       expression: variables.specs.map(spec, [spec.?outgoing.?workloadIdentity.?tokenService.orValue('')])
     - name: refused_outgoing_workloadIdentity_tokenService
       expression: variables.chosen_outgoing_workloadIdentity_tokenService[0].filter(it, it != '' && !(it in
-        variables.chosen_outgoing_workloadIdentity_tokenService[1]) && !variables.endpoints.exists(one, one == '*' || it
-        == one || it.startsWith(one + '/')))
+        variables.chosen_outgoing_workloadIdentity_tokenService[1]) && !variables.outgoingEndpoints.exists(one, one ==
+        '*' || it == one || it.startsWith(one + '/')))
     - name: chosen_outgoing_kms_endpoint
       expression: variables.specs.map(spec, [spec.?outgoing.?kms.?endpoint.orValue('')])
     - name: refused_outgoing_kms_endpoint
       expression: variables.chosen_outgoing_kms_endpoint[0].filter(it, it != '' && !(it in
-        variables.chosen_outgoing_kms_endpoint[1]) && !variables.endpoints.exists(one, one == '*' || it == one ||
-        it.startsWith(one + '/')))
+        variables.chosen_outgoing_kms_endpoint[1]) && !variables.outgoingEndpoints.exists(one, one == '*' || it == one
+        || it.startsWith(one + '/')))
     - name: chosen_gateway_institutions_screening_url
       expression: "variables.specs.map(spec, spec.?gateway.?institutions.orValue([]).map(it, it.?screening.?url.hasValue() ?
         it.bic + ':' + it.?screening.?url.orValue('') : ''))"
@@ -690,15 +692,15 @@ spec:
     - expression: size(variables.refused_outgoing_proxy_url) == 0
       messageExpression: "variables.refused_outgoing_proxy_url[0].split('=')[0] + ' is not allowed: spec.outgoing.proxy.url
         makes the swarm send data to that host. The administrator of the operator can add it to
-        editorPolicy.endpoints.'"
+        editorPolicy.outgoingEndpoints.'"
     - expression: size(variables.refused_outgoing_workloadIdentity_tokenService) == 0
       messageExpression: "variables.refused_outgoing_workloadIdentity_tokenService[0].split('=')[0] + ' is not allowed:
         spec.outgoing.workloadIdentity.tokenService makes the swarm send data to that host. The administrator of the
-        operator can add it to editorPolicy.endpoints.'"
+        operator can add it to editorPolicy.outgoingEndpoints.'"
     - expression: size(variables.refused_outgoing_kms_endpoint) == 0
       messageExpression: "variables.refused_outgoing_kms_endpoint[0].split('=')[0] + ' is not allowed:
         spec.outgoing.kms.endpoint makes the swarm send data to that host. The administrator of the operator can add it
-        to editorPolicy.endpoints.'"
+        to editorPolicy.outgoingEndpoints.'"
     - expression: size(variables.refused_gateway_institutions_screening_url) == 0
       messageExpression: "variables.refused_gateway_institutions_screening_url[0].split('=')[0] + ' is not allowed:
         spec.gateway.institutions[].screening.url receives the payments of that bank. The administrator of the operator

@@ -26,6 +26,7 @@ export interface Allowlists {
   readonly buckets: readonly string[];
   readonly bankEndpoints: readonly string[];
   readonly monitoringEndpoints: readonly string[];
+  readonly outgoingEndpoints: readonly string[];
   readonly clusterIssuers: readonly string[];
   readonly audiences: readonly string[];
   readonly podAnnotations: readonly string[];
@@ -82,7 +83,12 @@ function fieldRule(path: string, list: keyof Allowlists, choiceIn: (field: strin
 }
 
 function urlRule(path: string): AllowlistRule {
-  const list = path.startsWith(".monitoring.") ? "monitoringEndpoints" : "endpoints";
+  // A proxy or token service sees far more than any other host, so no other list may allow one.
+  const list = path.startsWith(".outgoing.")
+    ? "outgoingEndpoints"
+    : path.startsWith(".monitoring.")
+      ? "monitoringEndpoints"
+      : "endpoints";
   return {
     ...fieldRule(path, list, (url) => `${url}.orValue('')`),
     allows: "it == one || it.startsWith(one + '/')",

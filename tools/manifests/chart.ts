@@ -122,7 +122,7 @@ export const chartValues = z.strictObject({
         .default([])
         .meta({
           description:
-            "`HOST:PORT` of Kafka brokers and Fabric peers, which receive all bookings, and origins of the proxy, token service and KMS in `spec.outgoing`, and of receivers of traces that need a Secret.",
+            "`HOST:PORT` of Kafka brokers and Fabric peers, which receive all bookings, and origins of receivers of traces that need a Secret.",
         }),
       buckets: z
         .array(z.string().regex(/^(\*|([\w-]+:)?(https?:\/\/\S+\/)?[a-z0-9.-]{3,63})$/))
@@ -141,6 +141,10 @@ export const chartValues = z.strictObject({
       monitoringEndpoints: origins
         .default(["http://prometheus.monitoring.svc:9090", "http://otel-collector.monitoring.svc:4318"])
         .meta({ description: "Origins that `spec.monitoring` may name: Prometheus, and receivers of traces." }),
+      outgoingEndpoints: origins.default([]).meta({
+        description:
+          "Origins of the proxy, the token service and KMS in `spec.outgoing`. A proxy can read what a swarm sends to banks and buckets, and the other two get its identities.",
+      }),
       clusterIssuers: z.array(z.string().min(1)).default([]).meta({
         description:
           "ClusterIssuers of cert-manager for `tls.issuerRef`. Any holder of a certificate in a bank's name from one of them can act for that bank, so name only issuers that limit the names.",

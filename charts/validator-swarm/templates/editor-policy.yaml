@@ -20,7 +20,7 @@ spec:
   variables:
     - name: repositories
       expression: {{ toJson $repositories | quote }}
-    {{- range $list := list "endpoints" "buckets" "bankEndpoints" "monitoringEndpoints" "clusterIssuers" "audiences" "podAnnotations" }}
+    {{- range $list := list "endpoints" "buckets" "bankEndpoints" "monitoringEndpoints" "outgoingEndpoints" "clusterIssuers" "audiences" "podAnnotations" }}
     - name: {{ $list }}
       expression: {{ index $.Values.editorPolicy $list | toJson | quote }}
     {{- end }}

@@ -3,7 +3,7 @@ import { readStatus } from "../../../operator/api/status.ts";
 import type { ValidatorSwarmSpec } from "../../../operator/api/validator-swarm.ts";
 import { clusterPlatform } from "../../../operator/cluster/platform.ts";
 import { configMaps, pods, validatorSwarms } from "../../../operator/kube/kinds.ts";
-import type { KubeObject, StoredObject } from "../../../operator/kube/object-types-and-accessors.ts";
+import { type KubeObject, pathOf, type StoredObject } from "../../../operator/kube/object-types-and-accessors.ts";
 import { type Check, checkGenesisKeys, checkNeed, pathOfNeed } from "../../../operator/needs/check.ts";
 import { type Chain, listNeeds, type Need } from "../../../operator/needs/list.ts";
 import { genesisName } from "../../../operator/objects/names.ts";
@@ -45,7 +45,7 @@ export async function checkSwarm(
   const members = await readMembers(cluster, name, status?.stateVersion);
   const operatorKey = members?.holders?.find((holder) => holder.name === name)?.operator;
   const chain = hasChain ? await readChain(cluster, swarm, operatorKey) : undefined;
-  const image = spec.image ?? status?.image ?? operator.image;
+  const image = spec.image ?? status?.image ?? (await ifAdmitted(cluster, object, operator.image));
   const planned = { swarm, spec, platform: clusterPlatform(image ?? "", "") };
   const needs = listNeeds({ ...planned, chain, issuesCertificates: operator.issuesCertificates });
   const ofNeeds = await Promise.all(
@@ -72,6 +72,23 @@ export async function checkSwarm(
     ...(hasChain ? [] : checkGenesisKeys(spec)),
     ...(await Promise.all(ofBuckets)).flat(),
   ];
+}
+
+/**
+ * Returns the operator's image if the installation's policy would let the spec name it. Any tenant can give a Deployment
+ * the operator's label, and the image runs with the buckets' credentials.
+ */
+async function ifAdmitted(cluster: ClusterAccess, object: KubeObject, image: string | undefined) {
+  if (image === undefined) return undefined;
+  const { apiVersion, kind, metadata } = object;
+  const value = { apiVersion, kind, metadata: { name: metadata.name }, spec: { ...Object(object["spec"]), image } };
+  const answer = await sendRequest(cluster, {
+    method: "PATCH",
+    path: pathOf(validatorSwarms, cluster.namespace, metadata.name),
+    query: { fieldManager: "swarm-preflight", force: true, dryRun: "All" },
+    body: { type: "application/apply-patch+yaml", value },
+  });
+  return answer.kind === "ok" ? image : undefined;
 }
 
 /** The rights to apply a swarm, and to make these checks. */

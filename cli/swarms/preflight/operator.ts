@@ -53,7 +53,7 @@ export async function checkOperator(cluster: ClusterAccess, within: string | und
   }
   return {
     checks: [checkDeployment(found, second), ...(await checkRights(cluster, found))],
-    image: optionOf(found, "--image", "SWARM_IMAGE").at(-1),
+    image: second ? undefined : optionOf(found, "--image", "SWARM_IMAGE").at(-1),
     issuesCertificates: optionOf(found, "--validator-ca", "SWARM_VALIDATOR_CA").length === 0,
   };
 }

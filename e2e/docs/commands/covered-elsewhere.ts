@@ -75,6 +75,7 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "swarm proof verify --sealed": "e2e/extensions/post-quantum/seals.e2e.ts",
   "swarm rollout pause": "cli/swarms/rollout.slow.test.ts",
   "swarm rollout promote": "cli/swarms/rollout.slow.test.ts",
+  "swarm rollout promote --now --wait": "cli/swarms/rollout.slow.test.ts",
   "swarm rollout restart": "cli/swarms/lifecycle.slow.test.ts",
   "swarm rollout resume": "cli/swarms/rollout.slow.test.ts",
   "swarm rollout retry": "cli/swarms/rollout.slow.test.ts",

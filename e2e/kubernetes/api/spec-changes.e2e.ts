@@ -76,6 +76,11 @@ function swarmWith(settings: Settings["swarm"]) {
   return deriveManifest(base, settings);
 }
 
+/** An object that was read lacks the operator's claim on its status. Without any managers, the server keeps its own. */
+function withSpec({ metadata: { managedFields: _, ...metadata }, ...object }: StoredObject, spec: object) {
+  return { ...object, metadata, spec };
+}
+
 async function submit(namespace: string, { swarm, exporter, agent }: Settings): Promise<void> {
   const documents = [
     [validatorSwarms, swarmWith(swarm)],
@@ -88,7 +93,7 @@ async function submit(namespace: string, { swarm, exporter, agent }: Settings): 
     do {
       const [found] = await list(kind, namespace);
       answer = found
-        ? await suite.send("PUT", pathOf(kind, namespace, found.metadata.name), { ...found, spec: document.spec })
+        ? await suite.send("PUT", pathOf(kind, namespace, found.metadata.name), withSpec(found, document.spec))
         : await suite.create(kind, { ...document, metadata: { name: document.metadata.name, namespace } });
     } while (answer.kind === "failed" && answer.failure.status === 409);
     if (answer.kind === "failed") throw new Error(answer.failure.message);

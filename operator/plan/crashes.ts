@@ -2,7 +2,7 @@
 import { lockedExitCode } from "./locked-volumes.ts";
 import type { Pod } from "./observed-state-types.ts";
 
-/** Whether the release ended by itself. A process that was killed from outside may come back. */
+/** Whether the process last ended by its own fault. A process that was killed from outside may come back. */
 export const hasCrashed = ({ lastEnd }: Pick<Pod, "lastEnd">): boolean =>
   lastEnd !== undefined && (lastEnd.reason === "OOMKilled" || !benignExitCodes.includes(lastEnd.exitCode));
 /**

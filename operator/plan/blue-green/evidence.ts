@@ -60,7 +60,7 @@ function isReferenceCompared(facts: Facts, greens: readonly Green[]): boolean {
   return greens.every((green) => !green?.report?.reference || green.report.reference.input === input);
 }
 
-/** Whether not one payment, real or made up, speaks for the release. */
+/** Whether the greens' results could be compared for no payment at all, real or made up. */
 const isUntested = (facts: Facts, greens: readonly Green[]): boolean =>
   minShadowEvidence(greens)?.payments === 0 && !isReferenceCompared(facts, greens);
 
@@ -75,7 +75,7 @@ export function isProven(facts: Facts, rollout: GreenRollout, greens: readonly G
   return rollout.waived === true || (isEnough && facts.now - rollout.since >= minDuration);
 }
 
-/** Time between two notes of the counts, ms. With every block, each write of the status would bring about the next. */
+/** Time between two notes of the counts, ms. If every block were noted, each status write would cause another. */
 const sampleIntervalMs = 10_000;
 
 /** Notes the counts from time to time. The first note after the replay is the one that the pace is measured from. */
@@ -137,7 +137,7 @@ export function describeProgress(facts: Facts, rollout: GreenRollout, greens: re
   return `${counts}${describeGaps(facts, greens)}${outlook}`;
 }
 
-/** Says which check could not be made, after a space; "" if all could. */
+/** Returns a sentence, with a leading space, for each check that could not be made; "" if all could. */
 export function describeGaps(facts: Facts, greens: readonly Green[]): string {
   const reports = greens.flatMap((green) => green?.report ?? []);
   const { replay, identity } = reports.find((report) => report.replay?.problem) ?? {};

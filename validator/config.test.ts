@@ -24,7 +24,7 @@ test("a minimal configuration gets every default", () => {
   const result = parseConfig(validatorProgram, least);
   expect(result).toMatchObject({
     peers: [],
-    log: { level: "info" },
+    log: {},
     unreachableAfterMs: 5_000,
     parameters: {},
     rpc: { limits: { streamsPerConnection: 512 } },

@@ -118,6 +118,7 @@ export function checkGenesisKeys({ genesis, site, trialKeys, restoreFrom }: Vali
   const subject = "public keys in the spec";
   if (unset.length === 0) return [{ subject, result: "ok", message: "None is a sample's placeholder.", remedy: "" }];
   const message = `There is none, or only a sample's placeholder, for ${unset.map(({ holder }) => holder).join(", ")}.`;
-  const remedy = "Enter the keys that their holders have made, or run `kubectl swarm key fill` on the manifest.";
+  const remedy =
+    "Enter the keys that their holders have made. `kubectl swarm key fill` on the manifest makes all but the owner's.";
   return [{ subject, result: "missing", message, remedy }];
 }

@@ -43,7 +43,7 @@ async function testCrdInstall(suite: Suite): Promise<string> {
 
 async function testIdempotentApply(suite: Suite): Promise<string> {
   const manifests = join(root, "manifests");
-  const files = readdirSync(manifests).filter((name) => name.endsWith(".yaml"));
+  const files = readdirSync(manifests).filter((name) => name.endsWith(".yaml") && !name.endsWith("-values.yaml"));
   // A dry run, because the two samples have sites of the same name.
   const sites = globSync(join(manifests, "{consortium,production}/!(terms).yaml"));
   await suite.kubectl([

@@ -126,6 +126,16 @@ test("a setting that only the former release cannot run with does not reach ever
   expect(revisionsOf(swarm.now())).toEqual(["a"]);
 });
 
+test("the blue of a seat that was removed holds up no other", () => {
+  const swarm = createSwarm();
+  const withSeats = (revision: string, replicas: number) => ({ ...asking(revision), replicas });
+  swarm.run(withSeats("a", 5));
+  swarm.run(withSeats("b", 5));
+  swarm.run(withSeats("b", 4));
+  swarm.run(withSeats("b.s", 4));
+  expect(revisionsOf(swarm.now())).toEqual(["a.s", "b.s"]);
+});
+
 test("an image and a bad setting in one change do not condemn the release", () => {
   const swarm = createSwarm({ "a.bad": "crashes", "b.bad": "crashes" });
   swarm.run(asking("b.bad"));

@@ -314,13 +314,13 @@ function withObservations(facts: Facts, chain: Chain, rollout: GreenRollout): Gr
 }
 
 /**
- * The settings for gateways and idle blues from now on; undefined if they stay. Settings with which a blue has crashed
- * give way to the spec's at once, so that a correction reaches it even during a rollback.
+ * The settings for gateways and idle blues from now on; undefined if they stay. No seat restarts during a rollback,
+ * so settings with which a blue has crashed then give way to the spec's at once. Otherwise no correction would reach it.
  */
 function nextSettings(facts: Facts, rollout: GreenRollout, seats: readonly GreenSeat[]): string | undefined {
   const hasFailed = ({ blue, moved }: GreenSeat) =>
     moved && blue?.pod && !blue.pod.ready && hasCrashed(blue.pod) && hasSettings(blue.pod, rollout.settings ?? "");
-  if (seats.some(hasFailed)) return settingsIdOf(facts.desired.podRevision);
+  if (isRollingBack(rollout) && seats.some(hasFailed)) return settingsIdOf(facts.desired.podRevision);
   return areSeatsMoving(rollout) ? undefined : provenSettings(facts);
 }
 

@@ -130,7 +130,9 @@ function lacksOnlySettings(facts: Facts, identity: Identity): boolean {
  */
 function findBlueBefore(facts: Facts, identity: Identity): Identity | undefined {
   if (!isBlue(facts.memory, identity) || !identity.pod?.ready || !lacksOnlySettings(facts, identity)) return undefined;
-  const blues = facts.identities.filter((each) => isBlue(facts.memory, each) && !each.inSet && !each.loss);
+  // The blue of a seat that was removed follows the chain no more.
+  const held = facts.seats.flatMap(({ member, identities }) => (member ? identities : []));
+  const blues = held.filter((each) => isBlue(facts.memory, each) && !each.inSet && !each.loss);
   const isRestarting = (each: Identity) => !each.pod || each.pod.deleting || !each.pod.ready;
   const first = blues.find(isRestarting) ?? blues.find((each) => isOutdated(facts, each));
   return first === identity ? undefined : first;

@@ -15,6 +15,6 @@ async function expectLevelFollowed(swarm: Swarm, field: string): Promise<void> {
   await eventually(() => expect(pods.map(({ name }) => name).filter((name) => !hasChanged(name))).toEqual([]), 30_000);
 }
 
-scenario("a rollback restores the former release after every live field has changed", () =>
-  walkThroughWindow((row) => row.class === "live", expectLevelFollowed),
+scenario("a rollback restores the former release after every field that needs no restart has changed", () =>
+  walkThroughWindow((row) => row.class === "live" || row.class === "chain-governed", expectLevelFollowed),
 );

@@ -2,5 +2,5 @@ import { scenario } from "../../../../testkit/scenario.ts";
 import { walkThroughWindow } from "./walk.ts";
 
 scenario("a rollback restores the former release after every field of consensus that needs a restart has changed", () =>
-  walkThroughWindow((row) => row.class === "restart" && row.field.startsWith("consensus.")),
+  walkThroughWindow("consensus"),
 );

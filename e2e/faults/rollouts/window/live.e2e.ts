@@ -16,5 +16,5 @@ async function expectLevelFollowed(swarm: Swarm, field: string): Promise<void> {
 }
 
 scenario("a rollback restores the former release after every field that needs no restart has changed", () =>
-  walkThroughWindow((row) => row.class === "live" || row.class === "chain-governed", expectLevelFollowed),
+  walkThroughWindow("no restart", expectLevelFollowed),
 );

@@ -45,9 +45,18 @@ function expectRestarted(swarm: Swarm, before: readonly (number | undefined)[]):
   }, timeoutMs);
 }
 
-/** `isChosen` selects the rows of the parameter table. `check` is called after each change. Returns a summary. */
+/** A field that restarts both fleets takes most of a minute, so each of these sections has a file of its own. */
+const sections = ["consensus", "outgoing", "podTemplate"] as const;
+type Part = (typeof sections)[number] | "other restarts" | "no restart";
+
+const partOf = (row: Change): Part =>
+  row.class === "restart"
+    ? (sections.find((section) => row.field.startsWith(`${section}.`)) ?? "other restarts")
+    : "no restart";
+
+/** Changes the fields of one part of the parameter table. `check` is called after each change. Returns a summary. */
 export async function walkThroughWindow(
-  isChosen: (row: Change) => boolean,
+  part: Part,
   check: (swarm: Swarm, field: string) => Promise<void> = async () => {},
 ): Promise<string> {
   await using swarm = await startSwarm("quickstart", { rollout });
@@ -57,7 +66,7 @@ export async function walkThroughWindow(
   await swarm.waitForStatus("every seat is green's", inStage("Promoted"), 2 * timeoutMs);
   const { revision } = swarm.status()!.rollout!;
 
-  const rows = parameterClasses.filter((row) => row.field in fieldChanges && isChosen(row));
+  const rows = parameterClasses.filter((row) => row.field in fieldChanges && partOf(row) === part);
   for (const { field, class: effect } of rows) {
     const [volumes, processes] = [await volumesOf(swarm), processesOf(swarm)];
     await change(swarm, fieldChanges[field]!(swarm.view.swarm.spec));

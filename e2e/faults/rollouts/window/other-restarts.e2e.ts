@@ -1,0 +1,6 @@
+import { scenario } from "../../../../testkit/scenario.ts";
+import { walkThroughWindow } from "./walk.ts";
+
+scenario("a rollback restores the former release after every other field that needs a restart has changed", () =>
+  walkThroughWindow("other restarts"),
+);

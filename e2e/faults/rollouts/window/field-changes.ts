@@ -1,7 +1,7 @@
 /** Another value for each field of the quickstart's spec that can be changed, by its row in the parameter table. */
 import { fieldOfParameter } from "../../../../operator/api/spec/consensus.ts";
 import type { ValidatorSwarmSpec } from "../../../../operator/api/spec/spec.ts";
-import { defaultParameters, parameterTable } from "../../../../protocol/consensus/parameters.ts";
+import { defaultParameters, operatorRanges, parameterTable } from "../../../../protocol/consensus/parameters.ts";
 
 /** Returns a merge patch of the spec. */
 type FieldChange = (spec: ValidatorSwarmSpec) => object;
@@ -18,7 +18,8 @@ const values: Readonly<Record<string, unknown>> = {
   ...Object.fromEntries(
     parameterTable.map(({ name }) => {
       const value = defaultParameters[name];
-      return [fieldOfParameter(name), typeof value === "number" ? value + 1 : "ema"];
+      const step = value === operatorRanges[name]?.[1] ? -1 : 1;
+      return [fieldOfParameter(name), typeof value === "number" ? value + step : "ema"];
     }),
   ),
   replicas: 5,

@@ -1,6 +1,7 @@
 /** Another value for each field of the quickstart's spec that can be changed, by its row in the parameter table. */
 import { fieldOfParameter } from "../../../../operator/api/spec/consensus.ts";
 import type { ValidatorSwarmSpec } from "../../../../operator/api/spec/spec.ts";
+import { type Change, parameterClasses } from "../../../../operator/api/spec-change-effects.ts";
 import { defaultParameters, operatorRanges, parameterTable } from "../../../../protocol/consensus/parameters.ts";
 
 /** Returns a merge patch of the spec. */
@@ -27,14 +28,13 @@ const values: Readonly<Record<string, unknown>> = {
   "placement.surviveRegionLoss": false,
   "placement.topologyKey": "kubernetes.io/hostname",
   "consensus.advanced.gossip": "all",
-  "consensus.coverage.requiredRegions": { "ap-south": null },
+  "consensus.coverage.requiredRegions": { "us-east": null },
   rollout: { strategy: "Rolling", rollbackWindowSeconds: 7_200, deadlineSeconds: 60, promotion: { auto: false } },
   "canary.seats": 1,
   "canary.overrides.image": "registry.example/another:1",
   "canary.overrides.timeoutPolicy": "learned",
   "canary.overrides.minTimeout": 200,
   "canary.overrides.tracingPercent": 50,
-  "canary.overrides.logLevel": "trace",
   "canary.durationSeconds": 120,
   "canary.analysis": [{ metric: "MissedVotes" }],
   "canary.description": "Another timeout policy.",
@@ -45,7 +45,7 @@ const values: Readonly<Record<string, unknown>> = {
   "outgoing.kms.validatorRoleArn": "arn:aws:iam::111122223333:role/unwrap",
   "outgoing.kms.gatewayRoleArn": "arn:aws:iam::111122223333:role/sign",
   "outgoing.kms.archiverRoleArn": "arn:aws:iam::111122223333:role/unwrap",
-  checkpoints: { destination: { pvc: {} } },
+  checkpoints: { everyBlocks: 10_000, destination: { pvc: {} } },
   archive: { intervalSeconds: 20 },
   "capacity.paymentsPerDay": 200_000,
   "capacity.duplicateWindowDays": 6,
@@ -95,6 +95,8 @@ const ofRegion =
 
 export const fieldChanges: Readonly<Record<string, FieldChange>> = {
   ...Object.fromEntries(Object.entries(values).map(([path, value]) => [path, () => patchOf(path, value)])),
+  // A canary needs its seats, and the walk that changes this field has no other of the canary's before it.
+  "canary.overrides.logLevel": () => ({ canary: { seats: 1, overrides: { logLevel: "trace" } } }),
   "regions[].name": (spec) => ({
     ...ofRegion(2, { name: "ap-east", nodeSelector: { "topology.kubernetes.io/region": "ap-south" } })(spec),
     consensus: { coverage: { requiredRegions: { "ap-south": null } } },
@@ -125,3 +127,17 @@ export const unchangedFields: Readonly<Record<string, string>> = {
   "exposure.announce": "It needs other sites.",
   "tls.issuerRef": "It needs cert-manager.",
 };
+
+/** A field that restarts both fleets takes most of a minute, so each of these sections has a file of its own. */
+const sections = ["consensus", "outgoing", "podTemplate"] as const;
+export const parts = [...sections, "other restarts", "no restart"] as const;
+export type Part = (typeof parts)[number];
+
+const partOf = (row: Change): Part =>
+  row.class === "restart"
+    ? (sections.find((section) => row.field.startsWith(`${section}.`)) ?? "other restarts")
+    : "no restart";
+
+/** Returns the rows that one walk through the window changes, in their order. */
+export const rowsOf = (part: Part): readonly Change[] =>
+  parameterClasses.filter((row) => row.field in fieldChanges && partOf(row) === part);

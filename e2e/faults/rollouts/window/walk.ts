@@ -1,6 +1,5 @@
 /** Promotes a release, changes one field after the other in its rollback window, and then rolls it back. */
 import { expect } from "vitest";
-import { type Change, parameterClasses } from "../../../../operator/api/spec-change-effects.ts";
 import { persistentVolumeClaims, pods as podKind, validatorSwarms } from "../../../../operator/kube/kinds.ts";
 import { revisionAnnotation } from "../../../../operator/objects/names.ts";
 import { settingsIdOf } from "../../../../operator/plan/revision-name.ts";
@@ -9,7 +8,7 @@ import { frankfurt, stockholm } from "../../../../testkit/swarm/manifests.ts";
 import { findCondition, inStage } from "../../../../testkit/swarm/status.ts";
 import { type Swarm, startSwarm } from "../../../../testkit/swarm/swarm.ts";
 import { eventually } from "../../../../testkit/wait.ts";
-import { fieldChanges } from "./field-changes.ts";
+import { fieldChanges, type Part, rowsOf } from "./field-changes.ts";
 
 const rollout = { strategy: "BlueGreen", shadow: { minSeconds: 0 } };
 const timeoutMs = 120_000;
@@ -45,15 +44,6 @@ function expectRestarted(swarm: Swarm, before: readonly (number | undefined)[]):
   }, timeoutMs);
 }
 
-/** A field that restarts both fleets takes most of a minute, so each of these sections has a file of its own. */
-const sections = ["consensus", "outgoing", "podTemplate"] as const;
-type Part = (typeof sections)[number] | "other restarts" | "no restart";
-
-const partOf = (row: Change): Part =>
-  row.class === "restart"
-    ? (sections.find((section) => row.field.startsWith(`${section}.`)) ?? "other restarts")
-    : "no restart";
-
 /** Changes the fields of one part of the parameter table. `check` is called after each change. Returns a summary. */
 export async function walkThroughWindow(
   part: Part,
@@ -66,7 +56,7 @@ export async function walkThroughWindow(
   await swarm.waitForStatus("every seat is green's", inStage("Promoted"), 2 * timeoutMs);
   const { revision } = swarm.status()!.rollout!;
 
-  const rows = parameterClasses.filter((row) => row.field in fieldChanges && partOf(row) === part);
+  const rows = rowsOf(part);
   for (const { field, class: effect } of rows) {
     const [volumes, processes] = [await volumesOf(swarm), processesOf(swarm)];
     await change(swarm, fieldChanges[field]!(swarm.view.swarm.spec));

@@ -54,7 +54,7 @@ const values: Readonly<Record<string, unknown>> = {
   "storage.retainPolicy": "Delete",
   inheritedMetadata: { labels: { team: "payments" } },
   "podTemplate.resources": { requests: { memory: "900Mi" } },
-  "podTemplate.nodeSelector": { "kubernetes.io/os": "linux" },
+  "podTemplate.nodeSelector": { "app.kubernetes.io/managed-by": "kubelet" },
   "podTemplate.affinity": affinity,
   "podTemplate.tolerations": tolerations,
   "podTemplate.labels": { tier: "ledger" },

@@ -40,7 +40,7 @@ function expectRestarted(swarm: Swarm, before: readonly (number | undefined)[]):
     const pods = await swarm.objects.list(podKind, "validator");
     const settings = pods.map(({ metadata }) => settingsIdOf(metadata.annotations?.[revisionAnnotation] ?? ""));
     expect([pods.length, new Set(settings).size]).toEqual([before.length, 1]);
-    expect(processesOf(swarm).filter((pid) => before.includes(pid))).toEqual([]);
+    expect(processesOf(swarm).filter((pid) => pid === undefined || before.includes(pid))).toEqual([]);
   }, timeoutMs);
 }
 
@@ -61,6 +61,8 @@ export async function walkThroughWindow(
     const [volumes, processes] = [await volumesOf(swarm), processesOf(swarm)];
     await change(swarm, fieldChanges[field]!(swarm.view.swarm.spec));
     if (switches.includes(field)) await change(swarm, { [field]: false });
+    // The devnet's kubelet resizes no pods, so the operator restarts them.
+    else if (field === "podTemplate.resources") await expectRestarted(swarm, processes);
     // A canary waits for the end of the window.
     else if (effect === "restart" && !field.startsWith("canary.")) await expectRestarted(swarm, processes);
     else if (effect === "live") expect(processesOf(swarm), field).toEqual(processes);

@@ -40,7 +40,7 @@ function expectRestarted(swarm: Swarm, before: readonly (number | undefined)[]):
     const pods = await swarm.objects.list(podKind, "validator");
     const settings = pods.map(({ metadata }) => settingsIdOf(metadata.annotations?.[revisionAnnotation] ?? ""));
     expect([pods.length, new Set(settings).size]).toEqual([before.length, 1]);
-    expect(processesOf(swarm).filter((pid) => pid === undefined || before.includes(pid))).toEqual([]);
+    expect(processesOf(swarm).filter((pid) => pid !== undefined && !before.includes(pid))).toHaveLength(before.length);
   }, timeoutMs);
 }
 

@@ -98,7 +98,7 @@ export const fieldChanges: Readonly<Record<string, FieldChange>> = {
   // A canary needs its seats, and the walk that changes this field has no other of the canary's before it.
   "canary.overrides.logLevel": () => ({ canary: { seats: 1, overrides: { logLevel: "trace" } } }),
   "regions[].name": (spec) => ({
-    ...ofRegion(2, { name: "ap-east", nodeSelector: { "topology.kubernetes.io/region": "ap-south" } })(spec),
+    ...ofRegion(2, { name: "ap-east" })(spec),
     consensus: { coverage: { requiredRegions: { "ap-south": null } } },
   }),
   "regions[].weight": ofRegion(1, { weight: 13 }),

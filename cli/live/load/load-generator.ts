@@ -45,18 +45,14 @@ export async function startLoad(
     for (let attempt = n; ; attempt++) {
       const { links } = target.view;
       const link = links[attempt % links.length];
-      try {
-        const answer = await link?.settlement.submit({ message: bytes }, { timeoutMs: 5_000 });
-        if (answer?.outcome === Outcome.REFUSED) throw new Error(`refused: ${answer.reason}`);
+      // While every pod is being replaced there is nobody to ask.
+      if (link && (await isAcknowledgedBy(link, bytes))) {
         acknowledged.set(Buffer.from(idHash).toString("hex"), idHash);
         return;
-      } catch (error) {
-        // The validator is down or full: send the same bytes to the next one. Without an acknowledgement nothing was
-        // promised.
-        if (!(error instanceof ConnectError)) throw error;
-        if (stopped && attempt > n + 3 * links.length) return;
-        await delay(20);
       }
+      // The same bytes go to the next validator. Without an acknowledgement nothing was promised.
+      if (stopped && attempt > n + 3 * links.length) return;
+      await delay(20);
     }
   }
 
@@ -81,6 +77,18 @@ export async function startLoad(
       if (failure) throw failure;
     },
   };
+}
+
+/** Returns false if the validator is down or full. Rejects if it refuses the message. */
+async function isAcknowledgedBy({ settlement }: ValidatorLink, message: Uint8Array): Promise<boolean> {
+  try {
+    const answer = await settlement.submit({ message }, { timeoutMs: 5_000 });
+    if (answer.outcome === Outcome.REFUSED) throw new Error(`refused: ${answer.reason}`);
+    return true;
+  } catch (error) {
+    if (error instanceof ConnectError) return false;
+    throw error;
+  }
 }
 
 /** The acknowledged messages among `ids` that have not settled at one validator. */

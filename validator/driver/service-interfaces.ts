@@ -734,6 +734,7 @@ export type DriverEvent =
     }
   | { readonly kind: "catch-up"; readonly from: number; readonly to: number; readonly source: "blocks" | "checkpoint" }
   | ({ readonly kind: "history-replayed" } & HistoryReplay)
+  | { readonly kind: "history-not-kept"; readonly height: number; readonly error: string }
   /** The newest validator set known at the start, that of `epoch`, is older than the trusting period. */
   | { readonly kind: "trust-expired"; readonly epoch: number }
   | { readonly kind: "checkpoint-refused"; readonly peer: string; readonly reason: string }

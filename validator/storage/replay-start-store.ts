@@ -69,7 +69,7 @@ export async function openReplayStarts(disk: Disk, directory: string): Promise<R
     get kept(): readonly ReplayStart[] {
       return kept;
     },
-    offer: (checkpoint: Checkpoint, payments: number) => runExclusive(() => save(checkpoint, payments).catch(() => {})),
+    offer: (checkpoint: Checkpoint, payments: number) => runExclusive(() => save(checkpoint, payments)),
     read: (height: Height, part: number) =>
       runExclusive(async () => {
         const { offsets = [] } = kept.find((each) => each.height === height) ?? {};

@@ -75,7 +75,7 @@ export interface ReplayStart {
 export interface ReplayStarts {
   /** Ascending. */
   readonly kept: readonly ReplayStart[];
-  /** Keeps a certified state if it is of use. A failure of the disk is left for the log to report. */
+  /** Keeps a certified state if it is of use. Rejects if it cannot be written; the older states then remain. */
   offer(checkpoint: Checkpoint, payments: number): Promise<void>;
   /** Returns a part of the state at this height, with the number of its parts; undefined if it is not kept. */
   read(height: Height, part: number): Promise<{ readonly parts: number; readonly content: Uint8Array } | undefined>;

@@ -10,6 +10,7 @@ import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { Checkpoint, Entry, Store } from "../../storage/types.ts";
 import type { DiskGuard } from "../disk-fault-guard.ts";
 import type { DriverContext } from "../options.ts";
+import { keepReplayStart } from "../shadow/replay-start-transfer.ts";
 import { saveClosedEras } from "./receipt-history-store.ts";
 import { lowestQueryableHeight } from "./settled-block-tracker.ts";
 
@@ -98,7 +99,7 @@ export function createCheckpoints(options: CheckpointsOptions): Checkpoints {
     if (!unproven || !proof) return;
     const proven = { ...unproven, proof };
     [unproven, newestProven] = [undefined, proven.height];
-    if (unprovenPayments !== undefined) void store.replayStarts.offer(proven, unprovenPayments);
+    if (unprovenPayments !== undefined) void keepReplayStart(options, proven, unprovenPayments);
     saving = enqueue(saving, async () => {
       await store.saveCheckpoint(proven);
       prune(proven.height, true);

@@ -62,6 +62,18 @@ test("a release with other rules follows the quiet chain, and fails on its histo
   expect(await replayOf(swarm, successor)).toMatchObject(sound);
 });
 
+test("a newcomer that cannot save the old state says so, and executes the payments all the same", async () => {
+  const swarm = await quietChain({
+    store(node, store) {
+      if (node === learner) store.replayStarts.offer = () => Promise.reject(new Error("no space left"));
+      return store;
+    },
+  });
+  expect(await replayOf(swarm)).toMatchObject(sound);
+  const failures = swarm.nodes[learner]!.events.filter(({ kind }) => kind === "history-not-kept");
+  expect(failures[0]).toMatchObject({ error: "Error: no space left" });
+});
+
 test("a release that throws on an old payment says so", async () => {
   const transferEach = () => fail("it cannot");
   const broken = new Map([[1, { ...ruleBook.get(1)!, transferEach }]]);

@@ -22,7 +22,8 @@ import { isAuthentic } from "../mempool/batches/message-signatures.ts";
 import type { DriverContext } from "../options.ts";
 import type { HistoryReplay } from "../service-interfaces.ts";
 import { paymentsIn } from "../voting/divergence-detector.ts";
-import { askForStart, type OfferedStart } from "./replay-start-transfer.ts";
+import { chooseWitnesses, rankOffers } from "./replay-start-choice.ts";
+import { askForStart, keepReplayStart, type OfferedStart } from "./replay-start-transfer.ts";
 
 /** The state from which this process began to execute. */
 export interface JoinedState {
@@ -41,8 +42,6 @@ export interface ReplayOptions extends DriverContext {
 
 /** Older blocks are not recent. A chain without payments takes a week to make so many. */
 const maxAgeBlocks = 65_536;
-/** Members that are asked for a state, so that one of them cannot hide the payments. */
-const maxAskedPeers = 4;
 /** How long the backfill may stand still, ms. It rests for a minute when no peer has helped. */
 const backfillPatienceMs = 75_000;
 const pollMs = 250;
@@ -63,14 +62,14 @@ export async function replayHistory(options: ReplayOptions): Promise<Ending> {
   const { joined, chain, store, ledger, membership } = options;
   const lowest = Math.max(joined.height - maxAgeBlocks, baseHeight(chain), ledger().forgotten, store.archive.dropUpTo);
   if (joined.payments === 0 || joined.height <= lowest) return {};
-  const peers = membership().others.slice(0, maxAskedPeers);
-  const answers = await Promise.all(peers.map(({ peer }) => askForStart(options, peer, lowest)));
-  const offers = answers.flatMap((offer) => offer ?? []);
-  // Honest members keep the same states, so one member cannot choose which payments are replayed.
-  const support = (height: Height) => offers.filter((each) => each.height === height).length;
-  const usable = offers.filter(({ height }) => height >= lowest && height < joined.height);
+  const answers = await Promise.all(
+    chooseWitnesses(membership().others).map(async ({ peer, member }) => {
+      const offer = await askForStart(options, peer, lowest);
+      return offer && offer.height >= lowest && offer.height < joined.height ? [{ ...offer, member }] : [];
+    }),
+  );
   let problem = "no member has offered a recent state from before the last payments";
-  for (const offer of usable.toSorted((a, b) => support(b.height) - support(a.height) || a.height - b.height)) {
+  for (const offer of rankOffers(answers.flat())) {
     if (!(await waitForBlocks(options, offer.height))) {
       problem = `the members did not provide the blocks from height ${offer.height + 1} on`;
       continue;
@@ -112,7 +111,7 @@ async function openStart(options: ReplayOptions, offer: OfferedStart): Promise<S
   if (fork?.executed.height !== height || fork.executed.root !== root) return undefined;
   // This validator will be the one that is asked when it is replaced in its turn.
   if (parts && fork.state.settledPayments < ledger().state.settledPayments)
-    await store.replayStarts.offer({ height, root, proof: undefined, parts }, fork.state.settledPayments);
+    await keepReplayStart(options, { height, root, proof: undefined, parts }, fork.state.settledPayments);
   return fork;
 }
 

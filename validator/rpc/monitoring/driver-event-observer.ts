@@ -209,6 +209,8 @@ function observeStateless(event: StatelessEvent, metrics: Metrics, log: Log): vo
       if (failure !== "") return log("history-failed", { error: failure });
       return mismatch ? log("history-differs", mismatch) : log("history-replayed", { blocks, payments, problem });
     }
+    case "history-not-kept":
+      return log("history-not-kept", { height: event.height, error: event.error });
     case "trust-expired":
       return log("trust-expired", { epoch: event.epoch });
     case "checkpoint-refused":

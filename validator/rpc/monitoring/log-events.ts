@@ -135,6 +135,11 @@ export const logEvents = {
     fields: ["blocks", "payments", "problem"],
     help: "This new validator has executed the chain's last payments again, and got the certified results. `problem` says why it stopped early, if it did.",
   },
+  "history-not-kept": {
+    level: "warn",
+    fields: ["height", "error"],
+    help: "An old state could not be saved. Voting goes on, but the next upgrade may find fewer payments here to execute again.",
+  },
   "history-failed": {
     level: "error",
     fields: ["error"],

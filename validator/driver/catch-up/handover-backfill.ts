@@ -3,6 +3,7 @@
  * epochs that it follows live, not for those that it executes while it catches up. Without them, nobody could join the
  * chain or verify it from genesis once every seat has been replaced twice.
  */
+import { backoffDelayMs } from "../../../lib/async/backoff.ts";
 import { memberKeys } from "../../../protocol/crypto/bls.ts";
 import { fingerprintOf } from "../../../protocol/ledger/proofs/trust-anchor.ts";
 import { createMemoryIds } from "../../../protocol/ledger/state/remembered-ids/in-memory.ts";
@@ -17,9 +18,8 @@ export interface HandoverBackfillOptions extends BackfillOptions {
   readonly leadsFromGenesis: (epoch: number) => boolean;
 }
 
-const pollIntervalMs = 5_000;
-/** The interval doubles up to this many times while no peer helps. */
-const maxDoublings = 6;
+/** The interval doubles after each round in which no peer has helped. */
+const polling = { initialMs: 5_000, maxMs: 320_000 };
 const maxTransferMs = 20_000;
 
 /** `stop` resolves when no write is under way. */
@@ -30,7 +30,7 @@ export function createHandoverBackfill(options: HandoverBackfillOptions): { stop
   let reached = 0;
   let misses = 0;
   let writing: Promise<void> = Promise.resolve();
-  let cancel = clock.after(pollIntervalMs, run);
+  let cancel = clock.after(polling.initialMs, run);
 
   /** Returns whether the peer has given the way to this validator's own set. */
   async function fetchFrom(peer: PeerName): Promise<boolean> {
@@ -66,7 +66,7 @@ export function createHandoverBackfill(options: HandoverBackfillOptions): { stop
       })
       .then(() => {
         const rounds = Math.floor(misses / Math.max(1, options.peers().length));
-        if (!stopped) cancel = clock.after(pollIntervalMs * 2 ** Math.min(rounds, maxDoublings), run);
+        if (!stopped) cancel = clock.after(backoffDelayMs(polling, rounds + 1), run);
       }, options.onFatal);
   }
 

@@ -275,7 +275,7 @@ describe("a bad release", () => {
     expect(holders(last(worlds))).toEqual(["g2", "g2", "g2", "g2"]);
     expect(revisions(last(worlds))).toEqual(["a", "a", "a", "a"]);
     const halted = worlds.find((each) => stageOf(each) === "Recovering");
-    expect(halted && healthOf(planFor(halted, scenario))?.message).toContain("Payments have stopped, but none is lost");
+    expect(halted && healthOf(planFor(halted, scenario))?.message).toContain("That stops payments, without losing any");
   });
 });
 

@@ -269,6 +269,6 @@ export function findQuorumLossFault(facts: Facts, chain: Chain, rollout: GreenRo
       : `With other seats that are down, ${power + others} voting power is offline`;
   return fault(
     "GreenFleetCrashed",
-    `${names} crashed. ${held}, more than ${tolerableLoss(chain.fault)}. Payments have stopped, but none is lost: the operator starts them again with the former release on their own volumes.`,
+    `${names} crashed. ${held}, more than ${tolerableLoss(chain.fault)}. That stops payments, without losing any, until the operator has started them again with the former release on their own volumes.`,
   );
 }

@@ -49,6 +49,8 @@ export async function startObjectStore(directory: string, port: number, hasUsers
       "--port",
       `127.0.0.1:${port}`,
       "--quiet",
+      // By default it closes each connection after one answer, which would hide a client that keeps none.
+      "--keep-alive",
       ...(hasUsers ? ["--iam-dir", folder("users")] : []),
       "posix",
       ...storageArgs,

@@ -119,6 +119,21 @@ scenario("only outside servers are asked of the proxy, and its password is in no
     expect(JSON.stringify(seen).includes(secret), secret).toBe(false);
 });
 
+scenario("a store keeps its tunnel for the next request", async () => {
+  await reached();
+  const { swarm, network } = await shared();
+  const before = network.proxy.tunnels.length;
+  const archived = async () => (await swarm.validator(0).admin.getStatus({})).archive?.height ?? 0;
+  for (let round = 0; round < 5; round++) {
+    const height = await archived();
+    await swarm.bank(frankfurt).pay(stockholm).accepted();
+    await eventually(async () => expect(await archived()).toBeGreaterThan(height));
+  }
+  const opened = network.proxy.tunnels.slice(before).filter((target) => target.startsWith("s3."));
+  expect(opened.length).toBeLessThan(10);
+  return `${opened.length} tunnels`;
+});
+
 scenario("the bank's authority admits no client, even with the subject of one", async () => {
   await reached();
   const { swarm, network } = await shared();

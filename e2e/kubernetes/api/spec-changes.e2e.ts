@@ -20,7 +20,12 @@ import {
   readObject,
   type StoredObject,
 } from "../../../operator/kube/object-types-and-accessors.ts";
-import { appliedAnnotation, managedSelector, templateOriginAnnotation } from "../../../operator/objects/names.ts";
+import {
+  appliedAnnotation,
+  institutionsAnnotation,
+  managedSelector,
+  templateOriginAnnotation,
+} from "../../../operator/objects/names.ts";
 import { startModelKubelet } from "../../../operator/testing/model-kubelet.ts";
 import { startRealControlPlane } from "../../../testkit/control-plane/devnet-node.ts";
 import { scenario, useCleanup } from "../../../testkit/scenario.ts";
@@ -147,8 +152,11 @@ async function objectsIn(namespace: string): Promise<Record<string, unknown>> {
     [...childKinds, secrets, certificates].map((kind) => list(kind, namespace, managedSelector)),
   );
   const titled = lists.flat().map((object) => [`${object.kind} ${object.metadata.name}`, withoutPast(object)]);
+  // With netting, the gateways' digest covers the writer's URL, which contains the namespace.
+  const [swarm] = await list(validatorSwarms, namespace);
+  const hasNetting = Object(swarm?.["spec"]).gateway?.netting !== undefined;
   const revive = (field: string, value: unknown): unknown => {
-    if (ownToEachSwarm.has(field)) return "(its own)";
+    if (ownToEachSwarm.has(field) || (hasNetting && field === institutionsAnnotation)) return "(its own)";
     return field.endsWith(".json") && value ? JSON.parse(String(value), revive) : value;
   };
   return JSON.parse(JSON.stringify(Object.fromEntries(titled)).replaceAll(namespace, "NAMESPACE"), revive);

@@ -47,6 +47,13 @@ test("no later run replaces a key, not even with a fresh copy of the sample or b
   expect(contents()).toEqual(first);
 });
 
+test("the keys join the rules of a .gitignore that exists, once", async () => {
+  const { at, fill } = openFolder();
+  writeFileSync(at(".gitignore"), "node_modules");
+  expect([await fill(), await fill()]).toEqual([exitCodes.ok, exitCodes.ok]);
+  expect(readFileSync(at(".gitignore"), "utf8")).toBe("node_modules\n*.hex\n");
+});
+
 test("a second manifest in the folder does not get the first one's keys", async () => {
   const { at, contents, fill } = openFolder();
   writeFileSync(at("staging.yaml"), readSample("production"));

@@ -4,6 +4,7 @@
  */
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
+import { appendFile, readFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { parseDocument } from "yaml";
 import { createFile } from "../../lib/fs/durable-files.ts";
@@ -84,7 +85,14 @@ async function claimFolder(manifest: string): Promise<void> {
   await createFile(file, `${name}\n`);
   const owner = tryReadFile(file)?.toString("utf8").trim();
   if (owner !== name) throw new Error(`The keys in ${folder} belong to ${owner}. Give ${name} a folder of its own`);
-  await createFile(join(folder, ".gitignore"), "*.hex\n");
+  await ignoreKeys(join(folder, ".gitignore"));
+}
+
+/** The manifest is often in a Git repository, and the next `git add` must not take the private keys with it. */
+async function ignoreKeys(file: string): Promise<void> {
+  if (await createFile(file, "*.hex\n")) return;
+  const rules = await readFile(file, "utf8");
+  if (!rules.split(/\r?\n/).includes("*.hex")) await appendFile(file, /[^\n]$/.test(rules) ? "\n*.hex\n" : "*.hex\n");
 }
 
 async function ensureKey(slot: Slot): Promise<FilledKeys["keys"][number]> {

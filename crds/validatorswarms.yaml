@@ -2663,57 +2663,28 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     env:
-                      description: Environment of validators. Names that begin with AWS_, SWARM_, NODE_, LD_, OTEL_, OPENSSL_, SSL_ and GCONV_ are reserved.
+                      description: Variables that tune the validators' runtime. Other names are not allowed, because libraries read some to load code or to choose a proxy.
                       type: array
-                      maxItems: 64
+                      maxItems: 5
                       items:
                         type: object
                         required:
                           - name
+                          - value
                         properties:
                           name:
                             description: Name of the variable.
                             type: string
-                            maxLength: 128
-                            x-kubernetes-validations:
-                              - rule: self.matches('^[A-Za-z_][A-Za-z0-9_]*$')
-                                message: "Must be the name of an environment variable: letters, digits and underscores."
+                            enum:
+                              - TZ
+                              - UV_THREADPOOL_SIZE
+                              - MALLOC_ARENA_MAX
+                              - MALLOC_MMAP_THRESHOLD_
+                              - MALLOC_TRIM_THRESHOLD_
                           value:
                             description: Value of the variable.
                             type: string
-                            maxLength: 4096
-                          valueFrom:
-                            description: Where the value comes from, instead of `value`. Secrets are not allowed, because users who may edit a swarm need not be allowed to read them.
-                            type: object
-                            properties:
-                              fieldRef:
-                                description: A field of the pod.
-                                type: object
-                                required:
-                                  - fieldPath
-                                properties:
-                                  fieldPath:
-                                    description: Path of the field, such as `spec.nodeName`.
-                                    type: string
-                                    maxLength: 512
-                              configMapKeyRef:
-                                description: A key of a ConfigMap.
-                                type: object
-                                required:
-                                  - name
-                                  - key
-                                properties:
-                                  name:
-                                    description: Name of the ConfigMap.
-                                    type: string
-                                    maxLength: 253
-                                    x-kubernetes-validations:
-                                      - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
-                                        message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
-                                  key:
-                                    description: Key in the ConfigMap.
-                                    type: string
-                                    maxLength: 253
+                            maxLength: 64
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
@@ -4124,12 +4095,6 @@ spec:
                 - rule: "!has(self.archive) || !(has(self.archive.podTemplate) && has(self.archive.podTemplate.sidecars)) || size(self.archive.podTemplate.sidecars) == 0 || self.archive.zones.all(z, !has(z.serviceAccountName))"
                   message: Sidecars would get the cloud permissions of a zone's account. Remove the account or the sidecars.
                   fieldPath: .archive.zones
-                - rule: "(has(self.podTemplate) && has(self.podTemplate.env) ? self.podTemplate.env.all(e, !e.name.matches('^(AWS|SWARM|NODE|LD|OTEL|OPENSSL|SSL|GCONV)_')) : true)"
-                  message: Names that begin with AWS_, SWARM_, NODE_, LD_, OTEL_, OPENSSL_, SSL_ and GCONV_ are reserved for the operator. Use another name, outgoing or monitoring.tracing.
-                  fieldPath: .podTemplate.env
-                - rule: "(has(self.podTemplate) && has(self.podTemplate.env) ? self.podTemplate.env.all(e, has(e.value) != has(e.valueFrom) && (!has(e.valueFrom) || has(e.valueFrom.fieldRef) != has(e.valueFrom.configMapKeyRef))) : true)"
-                  message: Each variable needs exactly one of value, valueFrom.fieldRef and valueFrom.configMapKeyRef. Remove or add one.
-                  fieldPath: .podTemplate.env
                 - rule: "!((has(self.tls) && has(self.tls.issuerRef)) && (has(self.tls) && has(self.tls.selfManaged)))"
                   message: issuerRef and selfManaged exclude each other. Remove one of them.
                   fieldPath: .tls

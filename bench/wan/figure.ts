@@ -41,13 +41,16 @@ export async function measureWan(context: Context): Promise<void> {
 
 async function measureWithFault(context: Context, fault: Fault | undefined): Promise<Values> {
   const { directory, warmupMs, measureMs, signal } = context;
-  // `import.meta.main` is false, so that the shipped main file does not start by itself.
-  await bundleInto(directory, ["validator"], { sources: import.meta.dirname, define: { "import.meta.main": "false" } });
-  const programs = { validator: join(directory, "validator.mjs") };
   const faultySeat = `${ledgerManifest.metadata.name}-${faulty}-0`;
-  const env = fault ? [{ name: "BENCH_FAULT", value: `${faultySeat}=${fault}` }] : [];
+  const define = {
+    // With this, the shipped main file does not start by itself.
+    "import.meta.main": "false",
+    "process.env.BENCH_FAULT": JSON.stringify(fault ? `${faultySeat}=${fault}` : ""),
+  };
+  await bundleInto(directory, ["validator"], { sources: import.meta.dirname, define });
+  const programs = { validator: join(directory, "validator.mjs") };
   const options = { ...swarmOptions(context), linked: true, programs };
-  await using swarm = await startSwarm(ledgerManifest, { podTemplate: { env } }, options);
+  await using swarm = await startSwarm(ledgerManifest, {}, options);
   await setLinks(swarm, buildLinkConfig());
   const target = await targetOf(swarm);
   const urls = target.urls.filter((url) => url !== swarm.validator(faultySeat).url);

@@ -97,7 +97,7 @@ test("its pod traces where the spec says, and nowhere without an endpoint", () =
 });
 
 test("a variable in the spec overrides the operator's instead of duplicating it", () => {
-  const own = { name: "MALLOC_ARENA_MAX", value: "4" };
+  const own = { name: "MALLOC_ARENA_MAX", value: "4" } as const;
   const changed = { ...spec, podTemplate: { ...spec.podTemplate, env: [own] } };
   const pod = podObject({ swarm, spec: changed, identity, revision: "r", place }, platform);
   const container = mainContainer(pod);

@@ -84,7 +84,8 @@ function renameReferences(spec: ValidatorSwarmSpec, isChosen: () => boolean): Va
 
 test("whatever a spec names and a pod or claim refers to is in the list, wherever the reference is", () => {
   const env = [{ name: "A", valueFrom: { configMapKeyRef: { name: "variables", key: "a" } } }];
-  const specs = [production, fullSpec, { ...fullSpec, podTemplate: { ...fullSpec.podTemplate, env } }];
+  const sidecars = fullSpec.podTemplate.sidecars?.map((sidecar) => ({ ...sidecar, env }));
+  const specs = [production, fullSpec, { ...fullSpec, podTemplate: { ...fullSpec.podTemplate, sidecars } }];
   const property = fc.property(fc.constantFrom(...specs), fc.infiniteStream(fc.boolean()), (given, choices) => {
     const spec = renameReferences(given, () => choices.next().value);
     const referred = JSON.stringify(plannedObjects({ ...base, spec })).match(/given-\d+/g) ?? [];

@@ -1,4 +1,4 @@
-/** The shipped validator with one misbehaving seat: `BENCH_FAULT=<seat>=<fault>`. Only for this benchmark. */
+/** The shipped validator with one misbehaving seat. The benchmark bundles it with `BENCH_FAULT` as `<seat>=<fault>`. */
 import { main } from "../../../validator/main.ts";
 import { type Fault, faults, withFault } from "../faulty-validator-networking.ts";
 

@@ -48,7 +48,7 @@ export const readOutgoingSettings = (env = process.env): OutgoingSettings => JSO
  * of the server, `http:` or `https:`.
  */
 export function readRoute(protocol = "https:", env = process.env): Route {
-  // An editor of a swarm can give validators HTTPS_PROXY. That proxy is on no allowlist, so it must see only ciphertext.
+  // A proxy from the usual variables is on no allowlist, so it must see only ciphertext.
   if (env[outgoingVariable] === undefined)
     return { authorities: [], proxy: protocol === "https:" ? standardProxy(env) : undefined };
   const { authorityFiles = [], proxy } = readOutgoingSettings(env);

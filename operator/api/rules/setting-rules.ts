@@ -108,18 +108,6 @@ export const settingRules: readonly Rule[] = [
     sentence: "Sidecars would get the cloud permissions of a zone's account. Remove the account or the sidecars.",
   },
   {
-    field: "podTemplate.env",
-    cel: "self.podTemplate.env.all(e, !e.name.matches('^(AWS|SWARM|NODE|LD|OTEL|OPENSSL|SSL|GCONV)_'))",
-    sentence:
-      "Names that begin with AWS_, SWARM_, NODE_, LD_, OTEL_, OPENSSL_, SSL_ and GCONV_ are reserved for the operator. Use another name, outgoing or monitoring.tracing.",
-  },
-  {
-    field: "podTemplate.env",
-    cel: "self.podTemplate.env.all(e, has(e.value) != has(e.valueFrom) && (!has(e.valueFrom) || has(e.valueFrom.fieldRef) != has(e.valueFrom.configMapKeyRef)))",
-    sentence:
-      "Each variable needs exactly one of value, valueFrom.fieldRef and valueFrom.configMapKeyRef. Remove or add one.",
-  },
-  {
     field: "tls",
     cel: "!(has(self.tls.issuerRef) && has(self.tls.selfManaged))",
     sentence: "issuerRef and selfManaged exclude each other. Remove one of them.",

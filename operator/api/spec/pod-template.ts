@@ -46,8 +46,6 @@ const environmentVariable = z.strictObject({
     }),
 });
 
-const environment = (maxItems: number) => listMap(environmentVariable, ["name"], maxItems).default([]);
-
 const namePattern = /^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/;
 const nameRequirement = "must be lower-case letters, digits and dashes";
 /** Leaves room for the prefix that the pod's volume gets. */
@@ -84,7 +82,7 @@ const sidecar = (container: string) =>
       .optional()
       .meta({ description: "Command that replaces the image's entrypoint." }),
     args: z.array(anyText(1_024)).max(64).optional().meta({ description: "Arguments of the command." }),
-    env: environment(32).meta({ description: "Environment of the container." }),
+    env: listMap(environmentVariable, ["name"], 32).default([]).meta({ description: "Environment of the container." }),
     resources: resources(true).meta({ description: "Requests and limits. Default: it requests 10m and 32Mi." }),
     volumeMounts: listMap(
       z.strictObject({
@@ -156,15 +154,29 @@ export const podTemplate = (container: string, byPattern = true) =>
 export type PodTemplate = z.infer<ReturnType<typeof podTemplate>>;
 
 /**
- * `spec.podTemplate`. Only validators take variables: the libraries of other components read addresses from theirs,
- * which would bypass the installation's allowlists.
+ * The variables that a spec may give validators. Libraries read others to load code or to choose a proxy, and no list
+ * of forbidden names stays complete.
  */
+const tuningVariables = [
+  "TZ",
+  "UV_THREADPOOL_SIZE",
+  "MALLOC_ARENA_MAX",
+  "MALLOC_MMAP_THRESHOLD_",
+  "MALLOC_TRIM_THRESHOLD_",
+] as const;
+
+const tuningVariable = z.strictObject({
+  name: z.enum(tuningVariables).meta({ description: "Name of the variable." }),
+  value: anyText(64).meta({ description: "Value of the variable." }),
+});
+
+/** `spec.podTemplate`. */
 export const validatorPodTemplate = z
   .strictObject({
     ...templateFields("validator", false),
-    env: environment(64).meta({
+    env: listMap(tuningVariable, ["name"], tuningVariables.length).default([]).meta({
       description:
-        "Environment of validators. Names that begin with AWS_, SWARM_, NODE_, LD_, OTEL_, OPENSSL_, SSL_ and GCONV_ are reserved.",
+        "Variables that tune the validators' runtime. Other names are not allowed, because libraries read some to load code or to choose a proxy.",
     }),
   })
   .prefault({});

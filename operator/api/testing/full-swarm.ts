@@ -78,7 +78,7 @@ const written = withEdits(quickstart, {
   "spec.capacity": { paymentsPerDay: 1_000_000, duplicateWindowDays: 7 },
   "spec.storage.size": "30Gi",
   "spec.storage.storageClassName": "fast",
-  "spec.podTemplate": { ...podTemplate, env: [{ name: "A", value: "x" }] },
+  "spec.podTemplate": { ...podTemplate, env: [{ name: "TZ", value: "UTC" }] },
   "spec.inheritedMetadata": { labels: { owner: "bank" }, annotations: { "example.org/owner": "bank" } },
   "spec.disruption": { maintenanceWindows: [{ schedule: "0 22 * * 6", durationSeconds: 3_600 }] },
   "spec.imagePullSecrets": [{ name: "pull" }],

@@ -278,36 +278,6 @@ export const invalidRules: readonly InvalidSpec[] = [
       "The chain certifies a checkpoint every 200 blocks. Set it to at least that, or lower consensus.checkpointInterval.",
   },
   {
-    name: "a variable that is the operator's",
-    set: { "spec.podTemplate.env": [{ name: "NODE_OPTIONS", value: "--import=./mine.mjs" }] },
-    field: "spec.podTemplate.env",
-    message:
-      "Names that begin with AWS_, SWARM_, NODE_, LD_, OTEL_, OPENSSL_, SSL_ and GCONV_ are reserved for the operator. Use another name, outgoing or monitoring.tracing.",
-  },
-  {
-    name: "a variable that would send a validator's token elsewhere",
-    set: { "spec.podTemplate.env": [{ name: "AWS_ENDPOINT_URL_STS", value: "https://mine.example" }] },
-    field: "spec.podTemplate.env",
-    message:
-      "Names that begin with AWS_, SWARM_, NODE_, LD_, OTEL_, OPENSSL_, SSL_ and GCONV_ are reserved for the operator. Use another name, outgoing or monitoring.tracing.",
-  },
-  {
-    name: "a variable that would configure a validator's cryptography",
-    set: { "spec.podTemplate.env": [{ name: "OPENSSL_ANYTHING", value: "1" }] },
-    field: "spec.podTemplate.env",
-    message:
-      "Names that begin with AWS_, SWARM_, NODE_, LD_, OTEL_, OPENSSL_, SSL_ and GCONV_ are reserved for the operator. Use another name, outgoing or monitoring.tracing.",
-  },
-  {
-    name: "a variable with two values",
-    set: {
-      "spec.podTemplate.env": [{ name: "A", value: "x", valueFrom: { fieldRef: { fieldPath: "metadata.name" } } }],
-    },
-    field: "spec.podTemplate.env",
-    message:
-      "Each variable needs exactly one of value, valueFrom.fieldRef and valueFrom.configMapKeyRef. Remove or add one.",
-  },
-  {
     name: "certificates from two places",
     set: { "spec.tls": { issuerRef: { name: "bank-ca" }, selfManaged: {} } },
     field: "spec.tls",

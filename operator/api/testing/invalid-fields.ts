@@ -250,11 +250,19 @@ export const invalidFields: readonly InvalidSpec[] = [
     message: "Must be a public HPKE key in base64: swarm audit keys makes one, trail.pub.",
   },
   {
+    name: "a variable that tunes nothing",
+    set: { "spec.podTemplate.env": [{ name: "HTTPS_PROXY", value: "http://mine.example" }] },
+    field: "spec.podTemplate.env.0.name",
+    message:
+      "Must be TZ or UV_THREADPOOL_SIZE or MALLOC_ARENA_MAX or MALLOC_MMAP_THRESHOLD_ or MALLOC_TRIM_THRESHOLD_.",
+    server: 'Unsupported value: "HTTPS_PROXY"',
+  },
+  {
     name: "a variable from a Secret",
-    set: { "spec.podTemplate.env": secretEnv },
-    field: "spec.podTemplate.env.0.valueFrom.secretKeyRef",
+    set: { "spec.podTemplate.env": [{ ...secretEnv[0], name: "TZ", value: "UTC" }] },
+    field: "spec.podTemplate.env.0.valueFrom",
     message: unknownField,
-    server: 'unknown field "spec.podTemplate.env[0].valueFrom.secretKeyRef"',
+    server: 'unknown field "spec.podTemplate.env[0].valueFrom"',
   },
   {
     name: "a sidecar's variable from a Secret",
@@ -280,8 +288,8 @@ export const invalidFields: readonly InvalidSpec[] = [
   ),
   {
     name: "a variable that no shell could set",
-    set: { "spec.podTemplate.env": [{ name: "1ST", value: "x" }] },
-    field: "spec.podTemplate.env.0.name",
+    set: { "spec.podTemplate.sidecars": [{ name: "agent", image: "agent:1", env: [{ name: "1ST", value: "x" }] }] },
+    field: "spec.podTemplate.sidecars.0.env.0.name",
     message: "Must be the name of an environment variable: letters, digits and underscores.",
   },
 ];

@@ -93,6 +93,12 @@ async function testLife(swarm: OperatedSwarm): Promise<void> {
   await expectStatus(swarmExports, "books", { ...quoting(missing), reason: "ImagePullBackOff" });
   await objects.patch(swarmExports, "books", { spec: { image: swarm.nextImage } });
   await expectStatus(swarmExports, "books", { ...quoting("has no archive"), state: "Stopped", stalled: true });
+  // A change that does not help reports the same again, which continues the Event instead of adding one.
+  await objects.patch(swarmExports, "books", { spec: { postgres: { tls: false } } });
+  await eventually(async () => {
+    const series = ["--field-selector=involvedObject.name=books", "-o", "jsonpath={.items[*].series.count}"];
+    expect(await kubectl("get", "events", ...series)).toMatch(/\d/);
+  });
   console.log(await kubectl("get", "swex,swna", "-o", "wide"));
 
   const before = await uids();

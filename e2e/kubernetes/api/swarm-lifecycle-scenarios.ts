@@ -10,6 +10,7 @@ import {
   pods,
   secrets,
   services,
+  statefulSets,
   swarmCheckpoints,
 } from "../../../operator/kube/kinds.ts";
 import { arrayAt, type Kind, numberAt, textAt } from "../../../operator/kube/object-types-and-accessors.ts";
@@ -23,6 +24,7 @@ import {
   managedSelector,
   operatorKeySecret,
   seatLabel,
+  writerName,
 } from "../../../operator/objects/names.ts";
 import type { PlaneForDevnet } from "../../../testkit/control-plane/devnet-node.ts";
 import { scenario, useCleanup } from "../../../testkit/scenario.ts";
@@ -89,6 +91,7 @@ export function defineLifecycleScenarios(suite: Suite<PlaneForDevnet>, directory
   scenario("scheduled checkpoints: read over mutual TLS, restored, the oldest deleted", testCheckpoints);
   scenario("inherited labels reach every object and go again, and no validator restarts", testInheritedMetadata);
   scenario("a restricted namespace with a quota on requests admits every pod", () => testQuota(suite));
+  scenario("the netting writer comes and goes with its setting", testWriter);
   scenario("a new release gets a green gateway, which is removed when the spec is reverted", testGreenGateway);
   defineExtensionScenarios(suite, () => swarm);
   scenario("an operator upgrade restarts no validator", testOperatorUpgrade);
@@ -179,6 +182,17 @@ async function testGateways(defer: (cleanup: () => unknown) => void): Promise<vo
     expect(set["status"]).toMatchObject({ observedGeneration, updatedReplicas: 2, availableReplicas: 2 });
   }, 115_000);
   expect(await swarm.objects.list(persistentVolumeClaims, "gateway")).toEqual([]);
+}
+
+async function testWriter(): Promise<void> {
+  for (const [netting, expected] of [
+    [{}, [writerName(name)]],
+    [null, []],
+  ]) {
+    await patchSpec({ gateway: { netting } });
+    await eventually(async () => expect(await namesOf(statefulSets)).toEqual(expected), 30_000);
+  }
+  await expectSeats(4);
 }
 
 /** A spec that the server normalizes: it drops empty fields and canonicalizes quantities. */

@@ -14,6 +14,9 @@ const tolerations = [{ key: "dedicated", operator: "Exists" }];
 const preference = { matchExpressions: [{ key: "disk", operator: "Exists" }] };
 const affinity = { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 1, preference }] } };
 
+/** Secrets that a walk creates before its first change. */
+export const usersSecrets = { operatorKey: "copied-operator-key", registry: "registry" };
+
 /** Fields that take a value as it is. */
 const values: Readonly<Record<string, unknown>> = {
   ...Object.fromEntries(
@@ -25,6 +28,7 @@ const values: Readonly<Record<string, unknown>> = {
   ),
   replicas: 5,
   protocolVersion: 2,
+  "authority.keySecretName": usersSecrets.operatorKey,
   "placement.surviveRegionLoss": false,
   "placement.topologyKey": "kubernetes.io/hostname",
   "consensus.advanced.gossip": "all",
@@ -45,6 +49,7 @@ const values: Readonly<Record<string, unknown>> = {
   "outgoing.kms.validatorRoleArn": "arn:aws:iam::111122223333:role/unwrap",
   "outgoing.kms.gatewayRoleArn": "arn:aws:iam::111122223333:role/sign",
   "outgoing.kms.archiverRoleArn": "arn:aws:iam::111122223333:role/unwrap",
+  objectStores: [{ name: "spare", bucket: "spare", endpoint: "https://s3.bank.example" }],
   checkpoints: { everyBlocks: 10_000, destination: { pvc: {} } },
   archive: { intervalSeconds: 20 },
   "capacity.paymentsPerDay": 200_000,
@@ -66,6 +71,8 @@ const values: Readonly<Record<string, unknown>> = {
   "podTemplate.imagePullPolicy": "Always",
   "podTemplate.topologySpreadConstraints": [{ topologyKey: "kubernetes.io/hostname" }],
   "podTemplate.volumes": [{ name: "scratch", emptyDir: {} }],
+  imagePullSecrets: [{ name: usersSecrets.registry }],
+  "exposure.announce": [{ seat: "quickstart-eu-west-0", host: "127.0.0.1" }],
   "exposure.type": "LoadBalancer",
   "exposure.annotations": { note: "changed" },
   "exposure.loadBalancerSourceRanges": ["127.0.0.0/8"],
@@ -120,11 +127,7 @@ export const unchangedFields: Readonly<Record<string, string>> = {
   "restoreFrom.checkpoint": "Only a restored swarm has it.",
   "restoreFrom.objectStore": "Only a restored swarm has it.",
   "restoreFrom.manifest": "Only a restored swarm has it.",
-  "authority.keySecretName": "It needs a Secret of the user's.",
-  objectStores: "It needs a bucket.",
-  imagePullSecrets: "It needs a registry.",
   "podTemplate.sidecars": "The devnet runs no other images.",
-  "exposure.announce": "It needs other sites.",
   "tls.issuerRef": "It needs cert-manager.",
 };
 

@@ -1,14 +1,14 @@
 /** Promotes a release, changes one field after the other in its rollback window, and then rolls it back. */
 import { expect } from "vitest";
-import { persistentVolumeClaims, pods as podKind, validatorSwarms } from "../../../../operator/kube/kinds.ts";
-import { revisionAnnotation } from "../../../../operator/objects/names.ts";
+import { persistentVolumeClaims, pods as podKind, secrets, validatorSwarms } from "../../../../operator/kube/kinds.ts";
+import { operatorKeySecret, revisionAnnotation } from "../../../../operator/objects/names.ts";
 import { settingsIdOf } from "../../../../operator/plan/revision-name.ts";
 import { buildReleaseImage, nextRelease } from "../../../../testkit/releases/builds.ts";
 import { frankfurt, stockholm } from "../../../../testkit/swarm/manifests.ts";
 import { findCondition, inStage } from "../../../../testkit/swarm/status.ts";
 import { type Swarm, startSwarm } from "../../../../testkit/swarm/swarm.ts";
 import { eventually } from "../../../../testkit/wait.ts";
-import { fieldChanges, type Part, rowsOf } from "./field-changes.ts";
+import { fieldChanges, type Part, rowsOf, usersSecrets } from "./field-changes.ts";
 
 const rollout = { strategy: "BlueGreen", shadow: { minSeconds: 0 } };
 const timeoutMs = 120_000;
@@ -50,6 +50,9 @@ export async function walkThroughWindow(
   check: (swarm: Swarm, field: string) => Promise<void> = async () => {},
 ): Promise<string> {
   await using swarm = await startSwarm("quickstart", { rollout });
+  const key = await swarm.objects.read(secrets, operatorKeySecret(swarm.name), "key");
+  await swarm.objects.createSecret(usersSecrets.operatorKey, { key });
+  await swarm.objects.createSecret(usersSecrets.registry, { ".dockerconfigjson": "{}" });
   const former = swarm.status()?.image;
   const { image } = await buildReleaseImage(nextRelease, swarm.directory, ["validator", "gateway"]);
   await swarm.patchSpec({ image });

@@ -134,6 +134,7 @@ test("the blue of a seat that was removed holds up no other", () => {
   swarm.run(withSeats("b", 4));
   swarm.run(withSeats("b.s", 4));
   expect(revisionsOf(swarm.now())).toEqual(["a.s", "b.s"]);
+  expect(swarm.status()?.seats?.map(({ holder }) => holder)).toEqual(Array(4).fill("green"));
 });
 
 test("an image and a bad setting in one change do not condemn the release", () => {

@@ -28,6 +28,8 @@ export function describeRollout(
   if (rollout) {
     const seats = greenSeats(facts, rollout);
     const updated = seats.filter(({ moved }) => moved);
+    // A seat that has left the chain since the rollout began has no holder.
+    const pairs = rollout.seats.filter(({ seat }) => facts.seats.some(({ id, member }) => id === seat && member));
     const { evidence } = rollout;
     const end = rollout.stage === "Shadowing" && !rollout.waived ? estimateProof(facts, rollout) : undefined;
     return {
@@ -37,7 +39,7 @@ export function describeRollout(
       startedSeats: seats.filter(({ pair }) => !pair.deferred).length,
       updatedSeats: updated.length,
       updatedPower: updated.reduce((sum, { power }) => sum + power, 0),
-      seats: rollout.seats.map((pair) => ({
+      seats: pairs.map((pair) => ({
         seat: pair.seat,
         blue: blueName(pair),
         green: greenName(pair),

@@ -129,7 +129,7 @@ export function addLifecycleCommands({ command, onCluster, inCluster }: CommandB
 /** Adds the commands of `swarm rollout`. */
 export function addRolloutCommands({ command, onCluster, inCluster }: CommandBuilder): void {
   const rollouts = {
-    promote: "Approve the new release, which is then promoted as soon as it has proven itself, or at once with --now.",
+    promote: "Promote the new release: at once if promotion.auto is true, else as soon as it has proven itself.",
     pause: "Pause a rollout.",
     resume: "Continue a paused rollout.",
     rollback: "Roll back: give every seat back to the former release.",

@@ -2,7 +2,6 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { JsonObject } from "../../devnet/api-server/json.ts";
 import type { StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { outputSchemas } from "../json-outputs.ts";
-import { exitCodes } from "../output/exit-codes.ts";
 import {
   type Cluster,
   createCluster,
@@ -55,17 +54,13 @@ test("a command names its revision, and repeating it writes a new order", async 
   expect(orders.size).toBe(4);
 });
 
-test("promote waives the shadow only with --now", async () => {
+test("promote waives the shadow where no approval is asked for, and elsewhere only with --now", async () => {
   setRollout(rolloutStatus("Shadowing"));
   const wordOf = async (...flags: readonly string[]) => {
     expect((await cluster.run(["rollout", "promote", "quickstart", ...flags])).code).toBe(0);
     return lastOrder().split(" ")[0];
   };
-  expect(await cluster.run(["rollout", "promote", "quickstart"])).toMatchObject({
-    code: exitCodes.refused,
-    err: expect.stringContaining("needs no approval"),
-  });
-  expect(await wordOf("--now")).toBe("promote-now");
+  expect(await wordOf()).toBe("promote-now");
   requireManualPromotion();
   expect([await wordOf(), await wordOf("--now")]).toEqual(["promote", "promote-now"]);
 });

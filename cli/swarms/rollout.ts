@@ -59,14 +59,10 @@ export async function controlRollout(
     const { rollout } = buildSwarmReport(swarm, [], new Map());
     const reason = refusalReason(verb, swarm, rollout);
     if (!rollout || reason !== undefined) return failed(exitCodes.refused, reason ?? "");
-    if (verb === "promote" && !options.now && isAutoPromoted(swarm))
-      return failed(
-        exitCodes.refused,
-        `Revision ${rollout.revision} needs no approval: it is promoted as soon as it has proven itself. Add --now to waive the rest of spec.rollout.shadow.`,
-      );
     before = rollout;
     const revision = verb === "retry" ? rollout.rejected : rollout.revision;
-    const word = verb === "promote" && options.now ? "promote-now" : verb;
+    // An automatic rollout needs no approval, so the order can only mean that it should not wait.
+    const word = verb === "promote" && (options.now || isAutoPromoted(swarm)) ? "promote-now" : verb;
     const text = formatRolloutCommand({ word, revision, at: new Date().toISOString() });
     return {
       kind: "order",

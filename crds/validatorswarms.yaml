@@ -4373,13 +4373,12 @@ spec:
                         format: int64
                         minimum: 0
                         maximum: 9007199254740991
-                      reputation:
-                        description: "The seat's reputation as leader when the epoch began. Unset: a score of 100."
+                      demotion:
+                        description: Set while the seat leads fewer views, as of the epoch's start. Its power is unchanged.
                         type: object
                         required:
                           - score
                           - reason
-                          - demoted
                         properties:
                           score:
                             description: From 0 to 100. A seat is demoted at 0, and reinstated at 50.
@@ -4393,9 +4392,6 @@ spec:
                             enum:
                               - slow
                               - missed
-                          demoted:
-                            description: Whether it leads fewer views. Its voting power is unchanged.
-                            type: boolean
                       replacedAt:
                         description: When the operator replaces the identity, unless it comes back.
                         type: string

@@ -211,10 +211,10 @@ const seatCells = (seat: SeatReport): readonly string[] => [
   [seat.problem && yellow(seat.problem), demotionText(seat)].filter(Boolean).join("; "),
 ];
 
-const demotionText = ({ reputation }: SeatReport): string =>
-  reputation?.demoted
+const demotionText = ({ demotion }: SeatReport): string =>
+  demotion
     ? yellow(
-        `demoted as leader: proposes fewer blocks, because its own were ${reputation.reason === "slow" ? "late" : "missing"} (score ${reputation.score})`,
+        `demoted as leader: proposes fewer blocks, because its own were ${demotion.reason === "slow" ? "late" : "missing"} (score ${demotion.score})`,
       )
     : "";
 

@@ -90,7 +90,7 @@ const seat = z.object({
   problem: text("What is wrong with the seat; empty if nothing is."),
   height: count("Newest final block that the seat knows, blocks; null if it does not answer.").nullable(),
   lag: count("Blocks by which the seat is behind the newest of all; null if it does not answer.").nullable(),
-  ...fieldsOf(sourceSeat, { reputation: true }),
+  ...fieldsOf(sourceSeat, { demotion: true }),
   replacedAt: text("When the operator replaces the identity, unless it comes back; null if it is not lost.").nullable(),
   pod: pod.nullable().meta({ description: "Pod of the identity; null if there is none." }),
 });

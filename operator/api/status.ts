@@ -53,14 +53,13 @@ const seat = z.strictObject({
   identity: anyText(80).meta({ description: "Name of the seat's pod and volume; empty when there is none." }),
   successor: anyText(80).optional().meta({ description: "A newer identity that does not hold the seat yet." }),
   generation: count().meta({ description: "Number of key pairs that the seat has had; 0 when there was none." }),
-  reputation: z
+  demotion: z
     .strictObject({
       score: count().meta({ description: "From 0 to 100. A seat is demoted at 0, and reinstated at 50." }),
       reason: z.enum(["slow", "missed"]).meta({ description: "Why it last lost points: a late block, or none." }),
-      demoted: z.boolean().meta({ description: "Whether it leads fewer views. Its voting power is unchanged." }),
     })
     .optional()
-    .meta({ description: "The seat's reputation as leader when the epoch began. Unset: a score of 100." }),
+    .meta({ description: "Set while the seat leads fewer views, as of the epoch's start. Its power is unchanged." }),
   replacedAt: time().optional().meta({ description: "When the operator replaces the identity, unless it comes back." }),
 });
 

@@ -130,8 +130,8 @@ export interface SetMember {
   readonly site?: string | undefined;
   /** True if it equivocated and keeps its power, because the others could not lose a seat without it. */
   readonly offender?: boolean;
-  /** Its reputation as leader when the epoch began; absent with the full score. */
-  readonly reputation?: { readonly score: number; readonly reason: "slow" | "missed"; readonly demoted: boolean };
+  /** Its reputation when the epoch began, if it is demoted as leader. */
+  readonly demotion?: { readonly score: number; readonly reason: "slow" | "missed" };
 }
 
 export interface SetLearner {

@@ -6,13 +6,17 @@ import { copyWorld } from "./model-checker/world.ts";
 import { plannerSetOf } from "./set-conversion.ts";
 import { scenarioOf } from "./testing/model.ts";
 
-const reputation = { score: 0, reason: "slow", demoted: true } as const;
+const demotion = { score: 0, reason: "slow" } as const;
 
-test("a proven set gives each member its reputation", () => {
+test("a proven set shows who is demoted, and no score that has no effect", () => {
   const { state } = testChain().ledger;
-  const set = { ...state.set, standings: [{ id: state.set.members[1]!.id, ...reputation }] };
+  const standings = [
+    { id: state.set.members[1]!.id, ...demotion, demoted: true },
+    { id: state.set.members[2]!.id, ...demotion, score: 90, demoted: false },
+  ];
+  const set = { ...state.set, standings };
   const { members } = plannerSetOf({ ...state, set }, "");
-  expect(members.map((member) => member.reputation)).toEqual([undefined, reputation, undefined, undefined]);
+  expect(members.map((member) => member.demotion)).toEqual([undefined, demotion, undefined, undefined]);
 });
 
 test("a demotion shows in the seat's status, and causes no action", () => {
@@ -21,8 +25,8 @@ test("a demotion shows in the seat's status, and causes no action", () => {
   world.chain!.current = { ...world.chain!.current, epoch: 1 };
   const before = planFor(world, scenario);
   const { current } = world.chain!;
-  world.chain!.current = { ...current, members: current.members.with(0, { ...current.members[0]!, reputation }) };
+  world.chain!.current = { ...current, members: current.members.with(0, { ...current.members[0]!, demotion }) };
   const { status, actions } = planFor(world, scenario);
-  expect(status.seats.flatMap((seat) => seat.reputation ?? [])).toEqual([reputation]);
+  expect(status.seats.flatMap((seat) => seat.demotion ?? [])).toEqual([demotion]);
   expect(actions).toEqual(before.actions);
 });

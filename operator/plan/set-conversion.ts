@@ -11,7 +11,8 @@ export interface ProvenState extends Pick<ProvableState, "set" | "coverage"> {
 
 export function plannerSetOf({ set, coverage, governance }: ProvenState, own: string): ValidatorSet {
   const { epoch, members, parameters, requiredRegions, faultModel } = set;
-  const standings = new Map(set.standings?.map(({ id, ...reputation }) => [id, { reputation }]));
+  const demoted = set.standings?.filter((each) => each.demoted);
+  const demotions = new Map(demoted?.map(({ id, score, reason }) => [id, { demotion: { score, reason } }]));
   const { protocol, sites } = governance ?? {};
   return {
     epoch,
@@ -29,7 +30,7 @@ export function plannerSetOf({ set, coverage, governance }: ProvenState, own: st
         site,
         managed: site === own,
         ...(offender && { offender }),
-        ...standings.get(id),
+        ...demotions.get(id),
       };
     }),
     learners: set.learners.filter(({ site }) => site === own).map(({ id, peerKey }) => ({ id, peerKey })),

@@ -129,7 +129,7 @@ function seatStatus({ chain, desired }: Facts, { id, plan, member, holder, candi
     generation: identity?.generation ?? 0,
     role: member ? "validator" : candidate ? "learner" : "none",
     voting: chain?.voting.get(id) ?? "no",
-    ...(member?.reputation && { reputation: member.reputation }),
+    ...(member?.demotion && { demotion: member.demotion }),
     replacedAt:
       identity?.loss && !identity.loss.due ? formatTime(identity.loss.since + desired.identityTimeout) : undefined,
   };
@@ -139,13 +139,13 @@ function seatStatus({ chain, desired }: Facts, { id, plan, member, holder, candi
 const externalSeats = ({ current, voting }: Chain, here: readonly Seat[]): readonly SeatStatus[] =>
   current.members
     .filter(({ managed, id }) => !managed && here.every((seat) => seat.id !== id))
-    .map(({ id, region, power, reputation, site = "" }): SeatStatus => {
+    .map(({ id, region, power, demotion, site = "" }): SeatStatus => {
       const held = {
         identity: "",
         generation: 0,
         replacedAt: undefined,
         runBy: site,
-        ...(reputation && { reputation }),
+        ...(demotion && { demotion }),
       };
       return { ...held, seat: id, region, power, role: "validator", voting: voting.get(id) ?? "unknown" };
     });

@@ -58,6 +58,20 @@ test.each([
   }
 });
 
+test("a new holder whose report or readiness is late is not missing", () => {
+  const all = changing([...snapshotsOf(upgrade, blueGreen), ...snapshotsOf(rollback, blueGreen)]);
+  const handovers = all.filter(({ seen }) => seen.lock);
+  expect(handovers.length).toBeGreaterThanOrEqual(4);
+  for (const { seen, readyWith } of handovers) {
+    const holder = seen.lock?.identities[0];
+    const reports = seen.reports.filter(({ identity }) => identity !== holder);
+    expect(reports).toHaveLength(seen.reports.length - 1);
+    const unready = withPods(seen, { ready: false }, ({ name }) => name === holder);
+    for (const change of [{ reports }, unready, { reports, ...unready }])
+      expect(readyWith(change)?.status).toBe("True");
+  }
+});
+
 test("a new holder that stays unheard, or whose process ends, is missing", () => {
   const { seen, planWith, readyWith } = changing(snapshotsOf(upgrade, blueGreen))[0]!;
   const { memory } = planWith().status;

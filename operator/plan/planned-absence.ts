@@ -19,13 +19,14 @@ export function isAwayAsPlanned(facts: Facts, { id, member, holder }: Seat): boo
   // A repair is planned too, but the seat that it mends was missing before.
   if (!snapshot.conditions.some(({ type, status }) => type === "Ready" && status === "True")) return false;
   if (!member || !holder || isGivenUp(holder)) return false;
-  const { pod, report } = holder;
+  const { pod } = holder;
   if (pod?.progress?.state === "Failed") return false;
   const lock = snapshot.lock?.seats.includes(id) ? snapshot.lock : undefined;
   if (lock?.purpose === "restart")
     return now - lock.acquiredAt < recoveryTimeoutMs && !(pod && pod.uid !== lock.podUid && hasCrashed(pod));
   // Every handover begins an epoch. The lock does not show them all: a rollback does not wait for the new holder.
   const isRecent = now - (epochBeginning(facts) ?? Number.NEGATIVE_INFINITY) < handoverMs;
-  if (!isRecent || !report || pod?.state !== "running" || pod.deleting) return false;
-  return pod.ready || (lock !== undefined && report.voting);
+  if (!isRecent || pod?.state !== "running" || pod.deleting) return false;
+  // The holder's own report and its readiness may each lag behind the handover.
+  return pod.ready || (lock !== undefined && !hasCrashed(pod));
 }

@@ -10,7 +10,6 @@ import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { Checkpoint, Entry, Store } from "../../storage/types.ts";
 import type { DiskGuard } from "../disk-fault-guard.ts";
 import type { DriverContext } from "../options.ts";
-import { keepReplayStart } from "../shadow/replay-start-transfer.ts";
 import { saveClosedEras } from "./receipt-history-store.ts";
 import { lowestQueryableHeight } from "./settled-block-tracker.ts";
 
@@ -159,4 +158,18 @@ export function createCheckpoints(options: CheckpointsOptions): Checkpoints {
       attachProof();
     },
   };
+}
+
+/**
+ * Offers a state as the start of a later replay. `payments`: those settled up to it. Never rejects: no vote needs this
+ * state, so a failure is only reported.
+ */
+export function keepReplayStart(
+  { store, observe }: Pick<DriverContext, "store" | "observe">,
+  checkpoint: Checkpoint,
+  payments: number,
+): Promise<void> {
+  return store.replayStarts
+    .offer(checkpoint, payments)
+    .catch((error: unknown) => observe({ kind: "history-not-kept", height: checkpoint.height, error: String(error) }));
 }

@@ -16,6 +16,7 @@ import { StorageFaultError } from "../../storage/storage-errors.ts";
 import { createChainView } from "../chain/executed-state-view.ts";
 import { createIdsOverlay } from "../chain/ids-overlay.ts";
 import { baseHeight, ledgerFromCheckpoint, ledgerFromGenesis, prepareCrypto } from "../chain/open-ledger.ts";
+import { keepReplayStart } from "../execution/checkpoint-scheduler.ts";
 import { createTimeSlicer } from "../execution/executor.ts";
 import { lowestQueryableHeight } from "../execution/settled-block-tracker.ts";
 import { isAuthentic } from "../mempool/batches/message-signatures.ts";
@@ -23,7 +24,7 @@ import type { DriverContext } from "../options.ts";
 import type { HistoryReplay } from "../service-interfaces.ts";
 import { paymentsIn } from "../voting/divergence-detector.ts";
 import { chooseWitnesses, rankOffers } from "./replay-start-choice.ts";
-import { askForStart, keepReplayStart, type OfferedStart } from "./replay-start-transfer.ts";
+import { askForStart, type OfferedStart } from "./replay-start-transfer.ts";
 
 /** The state from which this process began to execute. */
 export interface JoinedState {

@@ -1,23 +1,11 @@
-/** Keeps, serves and fetches the old state from which a new validator executes the chain's last payments again. */
+/** Serves and fetches the old state from which a new validator executes the chain's last payments again. */
 import { decodeCheckpointPart, encodeFetchCheckpoint } from "../../../protocol/codec/peer-requests.ts";
 import { type Height, height as toHeight } from "../../../protocol/consensus/types.ts";
 import { bestStart } from "../../storage/replay-start-store.ts";
-import type { Checkpoint } from "../../storage/types.ts";
 import { maxStateBytes } from "../catch-up/checkpoint-verification.ts";
 import { beginTransfer, type TransferPorts } from "../catch-up/minimum-rate-transfer.ts";
 import type { PeerName } from "../io-interfaces.ts";
 import type { DriverContext } from "../options.ts";
-
-/** Never rejects: no vote needs this state, so a failure is only reported. `payments`: those settled up to it. */
-export function keepReplayStart(
-  { store, observe }: Pick<DriverContext, "store" | "observe">,
-  checkpoint: Checkpoint,
-  payments: number,
-): Promise<void> {
-  return store.replayStarts
-    .offer(checkpoint, payments)
-    .catch((error: unknown) => observe({ kind: "history-not-kept", height: checkpoint.height, error: String(error) }));
-}
 
 /** Returns a part for a peer; undefined if the best state is that of genesis, or there is none. */
 export async function readReplayStart(

@@ -1,4 +1,5 @@
 /** `swarm governance order`, for what an institution or a site's owner decides alone, and `swarm governance relay`. */
+import { isPolicyAction } from "../../protocol/ledger/state/governance/policy-actions.ts";
 import {
   buildInstitutionTransaction,
   buildSiteTransaction,
@@ -40,7 +41,7 @@ export async function order(
   const build = ({ key, sign }: Signer) => {
     if (action.kind === "rotate-institution")
       return buildInstitutionTransaction(chainId, { currentKey: key, ...action }, sign);
-    if (action.kind === "delegate-institution")
+    if (action.kind === "delegate-institution" || isPolicyAction(action))
       return buildInstitutionTransaction(chainId, { signedAt, ...action }, sign);
     const { site = "site" in action ? action.site : name } = options;
     return buildSiteTransaction(chainId, epoch, action, { site, role: "owner", sign });

@@ -9,6 +9,7 @@ import { type Digest, digest, epoch, seatIndex, power as toPower } from "../../p
 import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { type FlagName, mapFlags } from "../../protocol/ledger/state/accounts/settings.ts";
 import { type Calendar, plannedDateAt } from "../../protocol/ledger/state/business-days.ts";
+import { decodePolicy, type Policy } from "../../protocol/ledger/state/institutions/policy.ts";
 import {
   type FormerReference,
   formerInForce,
@@ -35,6 +36,8 @@ interface DirectoryInstitution extends Home {
   readonly bic: string;
   readonly key: Uint8Array;
   readonly certificateSubject: string;
+  /** Undefined if this release cannot read it. Nothing may then be done for the bank. */
+  readonly policy: Policy | undefined;
   readonly lei?: string | undefined;
   readonly secondReference: SecondReference;
   /** The value before its last change, and that block's time, ms since the Unix epoch. */
@@ -189,6 +192,7 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
         until: Number(until),
       })),
       certificateSubject,
+      policy: decodePolicy(institution.policy),
       suspended,
       reachableParties,
       delegate,

@@ -14,6 +14,7 @@ import {
 } from "../consensus/types.ts";
 import { extensionRules } from "./extension-rules.ts";
 import { buildAccountFields } from "./governance/banks/accounts.ts";
+import { applyDueChanges } from "./governance/banks/policy-changes.ts";
 import { executeGovernance, type GovernanceContext, type LedgerCrypto } from "./governance/execution.ts";
 import { dropExpiredLiabilities } from "./governance/membership/accountability.ts";
 import { pruneFormerKeys, slashOffenders } from "./governance/membership/validator-set-changes.ts";
@@ -210,7 +211,8 @@ export function openLedger(
     const scored = { ...state, ...counters, reputation, ...(attendance && { attendance }) };
     const { governance, next } = governBlock(scored, body, context, table);
     const isBusy = payments.outcomes.length + resolutions.length > 0;
-    const { state: swept, sweeps } = links.finish(next, header, { isBusy, isGoverned: governance.length > 0 });
+    const isGoverned = governance.length > 0 || next.institutions !== scored.institutions;
+    const { state: swept, sweeps } = links.finish(next, header, { isBusy, isGoverned });
     state = swept;
     const made = { resolutions, closings, sweeps };
     const sources = [...payments.sources, ...chainSources(made)];
@@ -362,6 +364,7 @@ function governBlock(first: ChainState, body: Block["body"], context: Governance
     ({ state } = executed);
     return executed.receipt;
   });
+  state = applyDueChanges(state, header.time);
   for (const change of body.coverage) state = { ...state, coverage: changeCoverage(state, change) ?? state.coverage };
   state = { ...state, beacon: mixReveal(state.beacon, header) };
   if (header.closing) state = adoptGovernors(closeEpoch(state, set, header), header.time);

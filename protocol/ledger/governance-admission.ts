@@ -13,6 +13,7 @@ import { type ActionResult, grant, refuse } from "./governance/action-result.ts"
 import { checkAuthorization, checkTurn, epochOf, isStaleTransaction, requesterOf } from "./governance/authorization.ts";
 import { checkReferenceUnused } from "./governance/banks/funding-references.ts";
 import { changeInstitutionKeys, isKeyChange, isSupersededKeyChange } from "./governance/banks/institution-keys.ts";
+import { changePolicy, earliestPolicyTime, isSupersededPolicyOrder } from "./governance/banks/policy-changes.ts";
 import type { LedgerCrypto } from "./governance/execution.ts";
 import { checkStillAccountable, seatsLiableFor } from "./governance/membership/accountability.ts";
 import { checkEvidence, type EvidenceCrypto, parseEvidence } from "./governance/membership/equivocation-evidence.ts";
@@ -34,6 +35,7 @@ import type { Accounts } from "./state/accounts/accounts.ts";
 import type { ChainState } from "./state/chain-state.ts";
 import { closesEpoch } from "./state/governance/action.ts";
 import { isAgentAction, isExtensionOrder } from "./state/governance/extension-actions.ts";
+import { isPolicyAction, type PolicyAction } from "./state/governance/policy-actions.ts";
 import {
   isProposal,
   type ParsedTransaction,
@@ -238,6 +240,7 @@ function earliestTime(
     if (typeof changed === "string") return changed;
     return checkSecondKeys({ ...now, institutions: [changed] }) || (institution.notBefore ?? 0);
   }
+  if (authority === "institution" && isPolicyAction(action)) return earliestOrderTime(now, action, time, unauthorized);
   if (unauthorized !== "") return unauthorized;
   if (isProposal(transaction)) return checkProposalPoolable(now, transaction, time) || 0;
   if (action.kind === "withdraw-approval") {
@@ -250,6 +253,14 @@ function earliestTime(
   }
   if ((epochOf(transaction) ?? 0) > now.set.epoch) return Number.POSITIVE_INFINITY;
   return limitsOf(now, transaction).notBefore;
+}
+
+function earliestOrderTime(now: ChainState, action: PolicyAction, time: number, unauthorized: string): number | string {
+  const bank = now.institutions.find(({ bic }) => bic === action.bic);
+  if (bank && action.signedAt !== undefined && isSupersededPolicyOrder(bank, action)) return supersededReason;
+  if (!bank || unauthorized !== "") return unauthorized;
+  const result = changePolicy(now, action, { authority: "institution", time });
+  return result.kind === "refused" ? result.reason : earliestPolicyTime(bank, action);
 }
 
 function checkProposalPoolable(now: ChainState, transaction: ProposalTransaction, time: number): string {

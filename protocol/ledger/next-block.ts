@@ -1,6 +1,7 @@
 /** When the state needs a block although nothing is submitted, so that an idle chain may rest until then. */
 
 import { extensionRules } from "./extension-rules.ts";
+import { nextChangeDue } from "./governance/banks/policy-changes.ts";
 import { openDaysAt } from "./payments/open-days.ts";
 import type { ChainState } from "./state/chain-state.ts";
 import { demotedIn } from "./state/membership/leader-reputation.ts";
@@ -16,7 +17,7 @@ export function nextBlockDue(state: ChainState, table: PendingTable, time: numbe
   const nextSeal = time - (time % sealIntervalMs) + sealIntervalMs;
   let due = Math.min(nextSeal, table.firstDeadline, openDaysAt(state.calendars, time).until);
   for (const { expiresAt } of state.governance.proposals ?? []) due = Math.min(due, expiresAt);
-  return Math.min(due, extensionRules.nextDue(state, time));
+  return Math.min(due, nextChangeDue(state), extensionRules.nextDue(state, time));
 }
 
 /** Learners shadow blocks, regions and leaders recover by them, and new rules and offenders' powers wait for a height. */

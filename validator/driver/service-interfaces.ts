@@ -195,6 +195,8 @@ export interface DirectoryInstitution extends Home {
   readonly key: Uint8Array;
   /** Distinguished name of its client certificate, e.g. `CN=gateway,O=Bank A,C=DE`; "" if none is registered. */
   readonly certificateSubject: string;
+  /** Its access and controls (`encodePolicy`). */
+  readonly policy?: string;
   readonly lei?: string;
   readonly secondReference?: string;
   /** The value before its last change, and that block's time, ms since the Unix epoch. */

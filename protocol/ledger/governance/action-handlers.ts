@@ -14,6 +14,7 @@ import { changeAccount, openAccounts } from "./banks/accounts.ts";
 import {
   addInstitution,
   changeKeys,
+  changePolicyInTurn,
   routeParties,
   setSecondReference,
   suspend,
@@ -54,6 +55,11 @@ export function applyGovernanceAction(
     case "rotate-institution":
     case "delegate-institution":
       return changeKeys(state, accounts, action, now);
+    case "grant-access":
+    case "revoke-access":
+    case "set-controls":
+    case "cancel-changes":
+      return changePolicyInTurn(state, action, now);
     case "open-account":
       return openAccounts(state, accounts, [action.account]);
     case "fund":

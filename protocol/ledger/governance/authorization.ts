@@ -7,9 +7,12 @@ import type { InstitutionState, ValidatorSet } from "../state/chain-state.ts";
 import { agentKeyOf, type Sections } from "../state/extension-sections.ts";
 import type { Action } from "../state/governance/action.ts";
 import { checkAgentAuthority, isAgentAction, isExtensionOrder } from "../state/governance/extension-actions.ts";
+import { isPolicyAction } from "../state/governance/policy-actions.ts";
 import { type Governance, governorsDigest } from "../state/governance/state.ts";
 import { isProposal, type ParsedTransaction, parseTransaction } from "../state/governance/transaction.ts";
 import { soleSite } from "../state/membership/site.ts";
+import { isKeyChange } from "./banks/institution-keys.ts";
+import { isSupersededPolicyOrder } from "./banks/policy-changes.ts";
 import { findDecision, findOpen, isWithdrawn, lapsedReason, newApprovals } from "./proposals.ts";
 import { limitsOf, roleOf } from "./requester-roles.ts";
 import { checkSiteLimits } from "./sites/limits.ts";
@@ -103,13 +106,18 @@ function checkInstitutionAuthority(
   signature: Uint8Array,
   signed: SignatureCheck,
 ) {
-  if (action.kind !== "rotate-institution" && action.kind !== "delegate-institution" && !isExtensionOrder(action))
+  if (!isKeyChange(action) && !isPolicyAction(action) && !isExtensionOrder(action))
     return `${action.kind} is the governance set's to ask for`;
+  if (action.bic === undefined) return "only the governance set acts for every bank";
   if (!institutions) return "";
   const institution = institutions.find(({ bic }) => bic === action.bic);
-  if (!institution || institution.suspended) return `${action.bic} is unknown or suspended`;
+  // A suspended bank's people still read its payments, and a change that was announced for it still comes due.
+  const protects = action.kind === "revoke-access" || action.kind === "cancel-changes";
+  if (!institution || (institution.suspended && !protects)) return `${action.bic} is unknown or suspended`;
   const { key, delegatedAt = 0 } = institution;
-  if (isExtensionOrder(action)) return signed(key, signature) ? "" : `not a good signature of ${action.bic}`;
+  if (isPolicyAction(action) && isSupersededPolicyOrder(institution, action))
+    return `it needs a \`signedAt\` after the last change for ${action.bic}`;
+  if (!isKeyChange(action)) return signed(key, signature) ? "" : `not a good signature of ${action.bic}`;
   // The action names the key that it retires or its signing time, so it cannot be replayed to bring back an earlier
   // delegate.
   const isFresh =

@@ -20,6 +20,9 @@ import { summarizeAction } from "../state/governance/proposal-summary.ts";
 const correctable: readonly Action["kind"][] = [
   "rotate-institution",
   "delegate-institution",
+  "grant-access",
+  "revoke-access",
+  "set-controls",
   "suspend-institution",
   "resume-institution",
   "relimit",

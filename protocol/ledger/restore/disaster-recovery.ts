@@ -12,6 +12,7 @@ import { concat } from "../../codec/binary-reader-writer.ts";
 import { domain } from "../../codec/certificate.ts";
 import { encodePending, readPending } from "../../codec/pending-payment.ts";
 import { type Digest, height as toHeight, zeroDigest } from "../../consensus/types.ts";
+import { removeAnnounced } from "../governance/banks/policy-changes.ts";
 import { voided } from "../payments/pending/execution.ts";
 import { ruleBook } from "../rules-by-version.ts";
 import type { SnapshotContent } from "../snapshot-codec.ts";
@@ -92,6 +93,8 @@ export function restoredState(
   const restored = {
     ...state,
     chainId,
+    // A lost block may have cancelled an announced change, and nobody could while the chain was down.
+    institutions: state.institutions.map((bank) => removeAnnounced(bank, () => true)),
     set: { ...first.set, usedKeys: [...state.set.usedKeys, ...first.set.usedKeys] },
     governance: { ...first.governance, keys, threshold, protocol, secondKeysRequired },
     coverage: first.coverage,

@@ -9,6 +9,8 @@ import type { delegateSchema, Genesis } from "./genesis.ts";
 import type { Memory } from "./governance/memory.ts";
 import { cardId } from "./governance/site-card.ts";
 import type { Governance } from "./governance/state.ts";
+import type { Access } from "./institutions/access.ts";
+import type { Announcement, SomeControls } from "./institutions/controls.ts";
 import type { FormerReference, SecondReference } from "./institutions/second-reference.ts";
 import type { Stops } from "./institutions/stops.ts";
 import type { Home } from "./links/homes.ts";
@@ -24,6 +26,14 @@ export interface InstitutionState extends Home {
   readonly key: string;
   readonly certificateSubject: string;
   readonly suspended: boolean;
+  /** Who acts for it at gateways. Absent: nobody. */
+  readonly access?: Access | undefined;
+  /** Read them with `controlsOf`, which adds the defaults. */
+  readonly controls?: SomeControls | undefined;
+  /** Changes of controls that wait. Absent if there are none. */
+  readonly announced?: readonly Announcement[] | undefined;
+  /** Time of the last change of its access or controls, ms. Orders signed earlier are void. */
+  readonly policyAt?: number | undefined;
   readonly lei?: string | undefined;
   readonly secondReference?: SecondReference | undefined;
   /** Newest first, and each name once. Absent if it has never changed. */

@@ -10,6 +10,8 @@ import { isRotatable } from "../../consensus/voting-power.ts";
 import { canonicalJson, forbiddenText } from "../canonical-json.ts";
 import { currencyOf } from "./accounts/currencies.ts";
 import { mapAmounts, mapFlags, mapLimits } from "./accounts/settings.ts";
+import { accessSchema, checkAccess } from "./institutions/access.ts";
+import { controlsSchema } from "./institutions/controls.ts";
 import { leiSchema } from "./institutions/lei.ts";
 import { secondReferences } from "./institutions/second-reference.ts";
 import { shardNameSchema, shardSchema } from "./links/peer.ts";
@@ -130,6 +132,15 @@ export const institutionSchema = z.strictObject({
   key: hex(32),
   /** Distinguished name of the institution's client certificate; "" if none is registered. */
   certificateSubject: z.string().max(256).default(""),
+  /** Who acts for it at gateways. Absent: nobody. */
+  access: accessSchema
+    .superRefine((access, context) => {
+      const message = checkAccess(access);
+      if (message !== "") context.addIssue({ code: "custom", message });
+    })
+    .optional(),
+  /** Those that differ from the defaults. */
+  controls: controlsSchema.optional(),
   /** Legal Entity Identifier, by which the other banks screen the institution. */
   lei: leiSchema.optional(),
   /** Absent: `TxId`. It is on the chain so that all gateways, and a payment's receiver, derive the same ids. */

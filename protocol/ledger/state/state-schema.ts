@@ -25,6 +25,7 @@ import {
 import { proposalSchema } from "./governance/action.ts";
 import { memorySchema } from "./governance/memory.ts";
 import { maxDecisions } from "./governance/state.ts";
+import { policyShape } from "./institutions/policy.ts";
 import { stopsSchema } from "./institutions/stops.ts";
 import { homeSchema } from "./links/homes.ts";
 import { maxScore } from "./membership/leader-reputation.ts";
@@ -115,6 +116,8 @@ export const institutionStateSchema = z.strictObject({
   key,
   certificateSubject: z.string().max(256),
   suspended: z.boolean(),
+  ...policyShape,
+  policyAt: count.optional(),
   lei,
   secondReference,
   formerReferences: z

@@ -8,6 +8,7 @@ import { currencyByNumber } from "../../../protocol/ledger/state/accounts/curren
 import { mapAmounts, mapFlags, mapLimits } from "../../../protocol/ledger/state/accounts/settings.ts";
 import { businessDayAt } from "../../../protocol/ledger/state/business-days.ts";
 import { banksWithWriter } from "../../../protocol/ledger/state/extension-sections.ts";
+import { encodePolicy } from "../../../protocol/ledger/state/institutions/policy.ts";
 import { decodeTotals } from "../../../protocol/ledger/state/links/totals.ts";
 import type { AccountStates, BankShare, Directory, DirectoryInstitution, Horizon } from "../service-interfaces.ts";
 
@@ -68,6 +69,7 @@ export function createChainView(
         bic,
         key,
         certificateSubject,
+        policy: encodePolicy(institution),
         ...(institution.lei && { lei: institution.lei }),
         ...(institution.secondReference && { secondReference: institution.secondReference }),
         ...(institution.formerReferences && { formerReferences: institution.formerReferences }),

@@ -6,6 +6,8 @@ import type { Action, Authority } from "../../state/governance/action.ts";
 import { recordStop } from "../../state/institutions/stops.ts";
 import { hasWeakerDelegate } from "../../state/second-keys.ts";
 import { nextRequestTime, requestRates } from "../request-rate-limit.ts";
+import { dropOwnOrders } from "./policy-changes.ts";
+import { checkSigningTime } from "./signing-time.ts";
 
 type Rotation = Extract<Action, { kind: "rotate-institution" }>;
 type Delegation = Extract<Action, { kind: "delegate-institution" }>;
@@ -14,9 +16,6 @@ export type KeyChange = Rotation | Delegation;
 export const isKeyChange = (action: Action): action is KeyChange =>
   action.kind === "rotate-institution" || action.kind === "delegate-institution";
 
-/** Time for which an institution's order about its delegate is valid, and how far ahead its clock may be, ms. */
-const delegationValidityMs = 86_400_000;
-const maxClockSkewMs = 60_000;
 /** Earlier keys that may be valid at once. A forged message costs every validator one signature check for each. */
 const maxOverlappingKeys = 2;
 
@@ -66,14 +65,14 @@ function rotate(
   const isRevocation = !isOwn || overlapSeconds === 0;
   if (!isRevocation) return hasWeakerDelegate(rotated) ? { ...rotated, delegate: undefined } : rotated;
   // An order that the revoked key dated ahead must not hold up its successor's.
-  return { ...rotated, delegate: undefined, delegatedAt: Math.min(institution.delegatedAt ?? 0, time) };
+  const delegatedAt = Math.min(institution.delegatedAt ?? 0, time);
+  return { ...dropOwnOrders(rotated, time), delegate: undefined, delegatedAt };
 }
 
 function delegate(institution: InstitutionState, action: Delegation, time: number): InstitutionState | string {
   const { signedAt = time } = action;
-  if (signedAt < time - delegationValidityMs) return "it was signed more than a day ago";
-  // A time in the future would block further orders of the institution until then.
-  if (signedAt > time + maxClockSkewMs) return "it was signed by a clock that is ahead";
+  const untimely = checkSigningTime(signedAt, time);
+  if (untimely !== "") return untimely;
   const delegatedAt = Math.max(signedAt, institution.delegatedAt ?? 0);
   // Also without a delegate: a rotation with an overlap may have dropped it, and left its pending payments.
   const stoppedAt = action.delegate ? institution.stoppedAt : recordStop(institution, "delegate", time);

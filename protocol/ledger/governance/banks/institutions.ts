@@ -4,6 +4,7 @@ import type { Accounts } from "../../state/accounts/accounts.ts";
 import type { ChainState, InstitutionState } from "../../state/chain-state.ts";
 import { type Genesis, maxInstitutions, maxReachableParties } from "../../state/genesis.ts";
 import type { Action } from "../../state/governance/action.ts";
+import type { PolicyAction } from "../../state/governance/policy-actions.ts";
 import {
   formerReferencesAfter,
   referenceNoticeMs,
@@ -14,6 +15,7 @@ import { findInstitution } from "../../state/lookup.ts";
 import { checkSecondKeys } from "../../state/second-keys.ts";
 import { type ActionContext, type ActionResult, grant, refuse } from "../action-result.ts";
 import { changeInstitutionKeys, type KeyChange } from "./institution-keys.ts";
+import { changePolicy, earliestPolicyTime, inheritControls } from "./policy-changes.ts";
 
 export function updateInstitution(state: ChainState, bic: string, change: Partial<InstitutionState>): ActionResult {
   const index = findInstitution(state, bic);
@@ -53,7 +55,11 @@ export function addInstitution(
   if (rival) return refuse(`${institution.bic} names a party that is routed through ${rival.bic}`);
   // A bank that was reached through another institution now takes part itself.
   const others = withoutParties(state.institutions, new Set([institution.bic]));
-  const next = { ...state, institutions: [...others, { ...institution, suspended: false }] };
+  const controls = inheritControls(state, institution.controls);
+  const next = {
+    ...state,
+    institutions: [...others, { ...institution, ...(controls && { controls }), suspended: false }],
+  };
   return parties.length > 0
     ? routeParties(next, { kind: "route-parties", parties, through: institution.bic })
     : grant(next);
@@ -73,6 +79,14 @@ export function changeKeys(state: ChainState, accounts: Accounts, action: KeyCha
   if (weak !== "") return refuse(weak);
   if (changed.delegate?.key !== institution.delegate?.key) resetDelegated(accounts, index);
   return grant({ ...state, institutions: state.institutions.with(index, changed) });
+}
+
+export function changePolicyInTurn(state: ChainState, action: PolicyAction, now: ActionContext): ActionResult {
+  const bank = state.institutions.find(({ bic }) => bic === action.bic);
+  // Pools hold such a request back, but a leader need not.
+  if (bank && now.authority === "institution" && now.time < earliestPolicyTime(bank, action))
+    return refuse(`${bank.bic} has given too many orders: submit it again later`);
+  return changePolicy(state, action, now);
 }
 
 /** What one delegate paid today does not count against the next one's limit. */

@@ -23,6 +23,7 @@ import { maxKeysPerApproval, maxSites, siteProfileSchema, siteSchema } from "../
 import { duplicateWindowDays } from "../remembered-ids/duplicate-window.ts";
 import { shareSchema, shareTermsSchema } from "../shares/allocation.ts";
 import { extensionActionSchemas } from "./extension-actions.ts";
+import { policyActionSchemas } from "./policy-actions.ts";
 import { seatChangesSchema } from "./seat-changes.ts";
 import { cardSchema } from "./site-card.ts";
 
@@ -67,8 +68,8 @@ export const actionSchema = z.discriminatedUnion("kind", [
   z.strictObject({ kind: z.literal("suspend-institution"), bic }),
   z.strictObject({ kind: z.literal("resume-institution"), bic }),
   /**
-   * Gives an institution a new key, never used before. The earlier one stays valid for `overlapSeconds`. The delegate
-   * stays only if the institution itself asks, with an overlap.
+   * Gives an institution a new key, never used before. The earlier one stays valid for `overlapSeconds`. The delegate,
+   * and what its own keys have granted and announced, stay only if the institution itself asks, with an overlap.
    */
   z.strictObject({
     kind: z.literal("rotate-institution"),
@@ -218,6 +219,7 @@ export const actionSchema = z.discriminatedUnion("kind", [
   z.strictObject({ kind: z.literal("cancel-proposal"), proposal }),
   /** Ends the approval of the key that signs this. `expiresAt`: the proposal's, or any other time within a week. */
   z.strictObject({ kind: z.literal("withdraw-approval"), proposal, key: hexKey, expiresAt }),
+  ...policyActionSchemas,
   ...extensionActionSchemas,
 ]);
 

@@ -4,6 +4,7 @@ import { currencyOf } from "../accounts/currencies.ts";
 import { powerIn } from "../membership/site.ts";
 import type { Action } from "./action.ts";
 import { isExtensionAction, summarizeExtensionAction } from "./extension-actions.ts";
+import { isPolicyAction, summarizePolicyAction } from "./policy-actions.ts";
 import type { SeatChanges } from "./seat-changes.ts";
 import { shortId } from "./transaction.ts";
 
@@ -34,6 +35,7 @@ const changedFields = ({ kind: _, site: __, ...fields }: { kind: string; site: s
 
 export function summarizeAction(action: Action): string {
   if (isExtensionAction(action)) return summarizeExtensionAction(action);
+  if (isPolicyAction(action)) return summarizePolicyAction(action);
   switch (action.kind) {
     case "add-institution":
       return `Add the institution ${action.institution.bic}`;

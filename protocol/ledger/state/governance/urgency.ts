@@ -18,6 +18,8 @@ export function isUrgentAction(action: AnyAction): boolean {
     case "set-governance":
     case "cancel-proposal":
     case "withdraw-approval":
+    case "revoke-access":
+    case "cancel-changes":
       return true;
     case "rotate-institution":
       return action["overlapSeconds"] === 0;

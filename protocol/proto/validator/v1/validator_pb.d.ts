@@ -1963,6 +1963,14 @@ export declare type Institution = Message<"validator.v1.Institution"> & {
    * @generated from field: repeated validator.v1.FormerReference former_references = 13;
    */
   formerReferences: FormerReference[];
+
+  /**
+   * Its `access`, `controls` and `announced` changes, as one object in canonical JSON
+   * (protocol/ledger/state/institutions/policy.ts). Empty if it has none of them.
+   *
+   * @generated from field: string policy = 14;
+   */
+  policy: string;
 };
 
 /**

@@ -1,0 +1,186 @@
+/** Changes a bank's access and controls, and lets announced changes take effect when their delay has passed. */
+
+import type { ChainState, InstitutionState } from "../../state/chain-state.ts";
+import type { ActionOf } from "../../state/governance/action.ts";
+import type { PolicyAction } from "../../state/governance/policy-actions.ts";
+import { type Access, checkAccess, credentialsOf } from "../../state/institutions/access.ts";
+import {
+  type Announcement,
+  controlOf,
+  controlsOf,
+  isGovernedControl,
+  namesIn,
+  type SomeControls,
+  weakens,
+} from "../../state/institutions/controls.ts";
+import { findInstitution } from "../../state/lookup.ts";
+import { type ActionContext, type ActionResult, grant, refuse } from "../action-result.ts";
+import { nextRequestTime, requestRates } from "../request-rate-limit.ts";
+import { checkSigningTime } from "./signing-time.ts";
+
+type Now = Pick<ActionContext, "authority" | "time">;
+/** The bank after a change, or why it is refused. */
+type Changed = InstitutionState | string;
+
+/** Executes an authorized action. It does not look at the bank's rate limit: see `earliestPolicyTime`. */
+export function changePolicy(state: ChainState, action: PolicyAction, now: Now): ActionResult {
+  const { bic, signedAt = now.time } = action;
+  if (bic !== undefined && findInstitution(state, bic) < 0) return refuse(`${bic} is not on the chain`);
+  const untimely = checkSigningTime(signedAt, now.time);
+  if (untimely !== "") return refuse(untimely);
+  const results = state.institutions.map((bank) =>
+    bic === undefined || bank.bic === bic ? changeBank(state, bank, action, now) : bank,
+  );
+  const fault = results.find((result) => typeof result === "string");
+  if (fault !== undefined) return refuse(fault);
+  if (results.every((result, index) => result === state.institutions[index])) return refuse(futility[action.kind]);
+  const institutions = state.institutions.map((before, index) => {
+    const after = results[index] as InstitutionState;
+    if (after === before) return before;
+    const isCounted = now.authority === "institution" && isRateLimited(action);
+    const notBefore = isCounted
+      ? nextRequestTime(requestRates.institution, now.time, before.notBefore)
+      : before.notBefore;
+    return { ...after, notBefore, policyAt: Math.max(signedAt, before.policyAt ?? 0) };
+  });
+  return grant({ ...state, institutions });
+}
+
+const futility: Readonly<Record<PolicyAction["kind"], string>> = {
+  "grant-access": "it names no authority, system or person",
+  "revoke-access": "none of these names has access",
+  "set-controls": "the chain has no banks",
+  "cancel-changes": "no such change is announced: it has taken effect, or was cancelled",
+};
+
+/** A revocation or cancellation never waits. Each removes something that a limited action added, which bounds them. */
+const isRateLimited = ({ kind }: PolicyAction) => kind === "grant-access" || kind === "set-controls";
+
+/** Returns the first block time at which the bank's own order may execute, ms since the Unix epoch. */
+export const earliestPolicyTime = ({ notBefore = 0 }: InstitutionState, action: PolicyAction): number =>
+  isRateLimited(action) ? notBefore : 0;
+
+/** Returns whether the bank's own order was executed, or a later change of its policy was. */
+export const isSupersededPolicyOrder = ({ policyAt = 0 }: InstitutionState, { signedAt = 0 }: PolicyAction): boolean =>
+  signedAt <= policyAt;
+
+/** Returns the same object if the action finds nothing to change. */
+function changeBank(state: ChainState, bank: InstitutionState, action: PolicyAction, now: Now): Changed {
+  switch (action.kind) {
+    case "grant-access":
+      return grantAccess(state, bank, action, now.authority === "institution");
+    case "revoke-access":
+      return removeAccess(bank, ({ name }) => action.names.includes(name));
+    case "set-controls":
+      return setControls(bank, action.controls, now);
+    case "cancel-changes":
+      return removeAnnounced(bank, (each) => action.controls.includes(controlOf(each)));
+  }
+}
+
+function grantAccess(
+  state: ChainState,
+  bank: InstitutionState,
+  action: ActionOf<"grant-access">,
+  isOwn: boolean,
+): Changed {
+  const { authorities = [], principals = [] } = action;
+  if (authorities.length + principals.length === 0) return bank;
+  // A certificate that two banks name must say for which it speaks, so one bank could break another's requests.
+  const named = new Set(principals.flatMap(credentialsOf));
+  const names = ({ access }: InstitutionState) =>
+    access?.principals?.flatMap(credentialsOf).some((each) => named.has(each));
+  const rival = isOwn && state.institutions.find((other) => other !== bank && names(other));
+  if (rival) return `${rival.bic} names one of these subjects or keys: only the governance set lets banks share one`;
+  const merge = <Entry extends { name: string }>(kept: readonly Entry[] = [], given: readonly Entry[]) => [
+    ...kept.filter(({ name }) => !given.some((entry) => entry.name === name)),
+    ...given.map((entry) => (isOwn ? { ...entry, selfGranted: true as const } : entry)),
+  ];
+  const access: Access = {
+    authorities: merge(bank.access?.authorities, authorities),
+    principals: merge(bank.access?.principals, principals),
+  };
+  return checkAccess(access) || { ...bank, access };
+}
+
+type AccessEntry = { readonly name: string; readonly selfGranted?: true | undefined };
+
+function removeAccess(bank: InstitutionState, ends: (entry: AccessEntry) => boolean): InstitutionState {
+  const { authorities = [], principals = [] } = bank.access ?? {};
+  if (!authorities.some(ends) && !principals.some(ends)) return bank;
+  const stays = (entry: AccessEntry) => !ends(entry);
+  return { ...bank, access: { authorities: authorities.filter(stays), principals: principals.filter(stays) } };
+}
+
+function setControls(bank: InstitutionState, wanted: SomeControls, { authority, time }: Now): Changed {
+  const names = namesIn(wanted);
+  const by = authority === "institution" ? "bank" : "governance";
+  const governed = by === "bank" && names.find(isGovernedControl);
+  if (governed) return `only the governance set changes ${governed}`;
+  const [from, to] = [controlsOf(bank), controlsOf({ controls: wanted })];
+  let { controls, announced = [] } = removeAnnounced(bank, (each) => names.includes(controlOf(each)));
+  for (const name of names) {
+    const change = { [name]: wanted[name] };
+    if (weakens(name, from, to)) announced = [...announced, { change, by, dueAt: time + 1_000 * from.delaySeconds }];
+    else controls = { ...controls, ...change };
+  }
+  return { ...bank, controls, announced: announced.length > 0 ? announced : undefined };
+}
+
+/** Returns the bank without some of its announced changes; the same object if it has none of them. */
+export function removeAnnounced(bank: InstitutionState, ends: (change: Announcement) => boolean): InstitutionState {
+  if (!bank.announced?.some(ends)) return bank;
+  const left = bank.announced.filter((each) => !ends(each));
+  return { ...bank, announced: left.length > 0 ? left : undefined };
+}
+
+/**
+ * Returns the bank without what its own keys have granted and announced. A thief could otherwise go on paying through a
+ * gateway after the revocation of a stolen key, with a certificate that they had registered.
+ */
+export function dropOwnOrders(bank: InstitutionState, time: number): InstitutionState {
+  const cleared = removeAnnounced(
+    removeAccess(bank, ({ selfGranted }) => selfGranted === true),
+    ({ by }) => by === "bank",
+  );
+  // An order that the revoked key dated ahead must not hold up its successor's.
+  return bank.policyAt === undefined ? cleared : { ...cleared, policyAt: Math.min(bank.policyAt, time) };
+}
+
+/** Returns the controls with which a bank joins: those given, and the governed ones that the first bank has. */
+export function inheritControls(
+  { institutions }: ChainState,
+  given: SomeControls | undefined,
+): SomeControls | undefined {
+  const { delaySeconds, retentionDays, lock } = institutions[0]?.controls ?? {};
+  const controls = { delaySeconds, retentionDays, lock, ...given };
+  return namesIn(controls).length > 0 ? controls : undefined;
+}
+
+/** Every block asks, and the ledger makes a new list whenever it changes a bank. */
+const firstDue = new WeakMap<ChainState["institutions"], number>();
+
+/** Returns when the next announced change is due, ms since the Unix epoch; infinite if none is. */
+export function nextChangeDue({ institutions, links }: ChainState): number {
+  // A shard waits for its hub, which may have cancelled the change.
+  if (links?.shard) return Number.POSITIVE_INFINITY;
+  let due = firstDue.get(institutions);
+  if (due === undefined) {
+    due = Number.POSITIVE_INFINITY;
+    for (const { announced = [] } of institutions) for (const { dueAt } of announced) due = Math.min(due, dueAt);
+    firstDue.set(institutions, due);
+  }
+  return due;
+}
+
+/** Applies the changes that are due. It follows a block's transactions, so a cancellation in that block is in time. */
+export function applyDueChanges(state: ChainState, time: number): ChainState {
+  if (nextChangeDue(state) > time) return state;
+  const isDue = ({ dueAt }: Announcement) => dueAt <= time;
+  const institutions = state.institutions.map((bank) => {
+    const changes = bank.announced?.filter(isDue).map(({ change }) => change) ?? [];
+    if (changes.length === 0) return bank;
+    return { ...removeAnnounced(bank, isDue), controls: Object.assign({}, bank.controls, ...changes) };
+  });
+  return { ...state, institutions };
+}

@@ -321,6 +321,15 @@ spec:
                             description: "Subject of the institution's client certificate at the gateways, in the form of RFC 4514: `CN=payments,O=Example Bank,C=DE`. If unset, the swarm's own certificate may act for the institution."
                             type: string
                             maxLength: 256
+                          approveEntries:
+                            description: "First value of the control: what a person enters waits for another person's approval."
+                            type: boolean
+                          approveReleases:
+                            description: "First value of the control: the release of a sanctions hold needs two officers."
+                            type: boolean
+                          allowUnknownOriginals:
+                            description: "First value of the control: gateways pay the institution's returns, and forward its recalls, also if they find no original payment, as for payments made before it joined. Nothing then limits their amounts."
+                            type: boolean
                           home:
                             description: "Alpha. Shard in which the institution pays. Governance changes it with `set-home`. Default: this swarm."
                             type: string
@@ -429,6 +438,28 @@ spec:
                             message: The amount has more decimals than its currency (ISO 4217), or is above 9000000000000000 of the currency's smallest unit. Round or lower it.
                             fieldPath: .perDayLimit
                       x-kubernetes-list-type: atomic
+                    controls:
+                      description: First controls of all `institutions`. Their zones, screening, webhooks and header signers begin as `gateway.institutions` has them. Later only `set-controls` changes any of these (docs/operations/controls.md).
+                      type: object
+                      properties:
+                        delaySeconds:
+                          description: "How long a change that weakens a control waits, and can be cancelled. Default: 259200, which is three days."
+                          type: integer
+                          format: int32
+                          minimum: 1
+                          maximum: 7776000
+                        retentionDays:
+                          description: "Days for which archives keep blocks. Default: 3653."
+                          type: integer
+                          format: int32
+                          minimum: 1
+                          maximum: 36500
+                        personalDataDays:
+                          description: "Days for which archives keep the names and accounts in a bank's payments. Default: 1827."
+                          type: integer
+                          format: int32
+                          minimum: 1
+                          maximum: 36500
                     delegate:
                       description: The gateways' own key (`delegate.hex` in the Secret of the institutions' keys). One signature of it covers single payments of several institutions, up to these limits. It starts as the delegate of every institution, and each may revoke it at any time. If unset, institutions can name it later with the governance transaction `delegate-institution`.
                       type: object
@@ -5361,7 +5392,7 @@ spec:
               message: "This cannot change: the quorum of every signed block depends on it. Set it back, or start a new swarm."
               reason: FieldValueForbidden
               fieldPath: .spec.faultModel
-            - rule: "!(has(oldSelf.status) && has(oldSelf.status.chainId) && oldSelf.status.chainId != '' && !(has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.type == 'GenesisMatches' && c.status == 'False'))) || (self.spec.genesis == oldSelf.spec.genesis || (self.spec.genesis.governance == oldSelf.spec.genesis.governance && self.spec.genesis.expiryWindowSeconds == oldSelf.spec.genesis.expiryWindowSeconds && self.spec.genesis.duplicateWindowDays == oldSelf.spec.genesis.duplicateWindowDays && has(self.spec.genesis.delegate) == has(oldSelf.spec.genesis.delegate) && (!has(self.spec.genesis.delegate) || self.spec.genesis.delegate == oldSelf.spec.genesis.delegate) && has(self.spec.genesis.keyApproval) == has(oldSelf.spec.genesis.keyApproval) && (!has(self.spec.genesis.keyApproval) || self.spec.genesis.keyApproval == oldSelf.spec.genesis.keyApproval) && self.spec.genesis.institutions.map(i, [i.bic, has(i.name) ? i.name : '', has(i.zone) ? i.zone : '', has(i.key) ? i.key : '', has(i.lei) ? i.lei : '', has(i.home) ? i.home : '', has(i.secondReference) ? i.secondReference : '', has(i.certificateSubject) ? i.certificateSubject : '', has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : '']) == oldSelf.spec.genesis.institutions.map(i, [i.bic, has(i.name) ? i.name : '', has(i.zone) ? i.zone : '', has(i.key) ? i.key : '', has(i.lei) ? i.lei : '', has(i.home) ? i.home : '', has(i.secondReference) ? i.secondReference : '', has(i.certificateSubject) ? i.certificateSubject : '', has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : '']) && self.spec.genesis.accounts.map(a, [a.institution, a.currency, has(a.balance) ? a.balance : '0', has(a.debitCap) ? a.debitCap : '0', has(a.perPaymentLimit) ? a.perPaymentLimit : '', has(a.perDayLimit) ? a.perDayLimit : '', has(a.name) ? a.name : '', has(a.iban) ? a.iban : '', has(a.confirmInstant) && a.confirmInstant ? 'on' : '', has(a.queue) && a.queue ? 'on' : '']) == oldSelf.spec.genesis.accounts.map(a, [a.institution, a.currency, has(a.balance) ? a.balance : '0', has(a.debitCap) ? a.debitCap : '0', has(a.perPaymentLimit) ? a.perPaymentLimit : '', has(a.perDayLimit) ? a.perDayLimit : '', has(a.name) ? a.name : '', has(a.iban) ? a.iban : '', has(a.confirmInstant) && a.confirmInstant ? 'on' : '', has(a.queue) && a.queue ? 'on' : ''])))"
+            - rule: "!(has(oldSelf.status) && has(oldSelf.status.chainId) && oldSelf.status.chainId != '' && !(has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.type == 'GenesisMatches' && c.status == 'False'))) || (self.spec.genesis == oldSelf.spec.genesis || (self.spec.genesis.governance == oldSelf.spec.genesis.governance && self.spec.genesis.expiryWindowSeconds == oldSelf.spec.genesis.expiryWindowSeconds && self.spec.genesis.duplicateWindowDays == oldSelf.spec.genesis.duplicateWindowDays && has(self.spec.genesis.controls) == has(oldSelf.spec.genesis.controls) && (!has(self.spec.genesis.controls) || self.spec.genesis.controls == oldSelf.spec.genesis.controls) && has(self.spec.genesis.delegate) == has(oldSelf.spec.genesis.delegate) && (!has(self.spec.genesis.delegate) || self.spec.genesis.delegate == oldSelf.spec.genesis.delegate) && has(self.spec.genesis.keyApproval) == has(oldSelf.spec.genesis.keyApproval) && (!has(self.spec.genesis.keyApproval) || self.spec.genesis.keyApproval == oldSelf.spec.genesis.keyApproval) && self.spec.genesis.institutions.map(i, [i.bic, has(i.name) ? i.name : '', has(i.zone) ? i.zone : '', has(i.key) ? i.key : '', has(i.lei) ? i.lei : '', has(i.home) ? i.home : '', has(i.secondReference) ? i.secondReference : '', has(i.certificateSubject) ? i.certificateSubject : '', has(i.certificateSubject) ? 'own' : '', has(i.approveEntries) ? (i.approveEntries ? 'on' : 'off') : '', has(i.approveReleases) ? (i.approveReleases ? 'on' : 'off') : '', has(i.allowUnknownOriginals) ? (i.allowUnknownOriginals ? 'on' : 'off') : '', has(i.reachableParties) ? i.reachableParties.join(' ') : '']) == oldSelf.spec.genesis.institutions.map(i, [i.bic, has(i.name) ? i.name : '', has(i.zone) ? i.zone : '', has(i.key) ? i.key : '', has(i.lei) ? i.lei : '', has(i.home) ? i.home : '', has(i.secondReference) ? i.secondReference : '', has(i.certificateSubject) ? i.certificateSubject : '', has(i.certificateSubject) ? 'own' : '', has(i.approveEntries) ? (i.approveEntries ? 'on' : 'off') : '', has(i.approveReleases) ? (i.approveReleases ? 'on' : 'off') : '', has(i.allowUnknownOriginals) ? (i.allowUnknownOriginals ? 'on' : 'off') : '', has(i.reachableParties) ? i.reachableParties.join(' ') : '']) && self.spec.genesis.accounts.map(a, [a.institution, a.currency, has(a.balance) ? a.balance : '0', has(a.debitCap) ? a.debitCap : '0', has(a.perPaymentLimit) ? a.perPaymentLimit : '', has(a.perDayLimit) ? a.perDayLimit : '', has(a.name) ? a.name : '', has(a.iban) ? a.iban : '', has(a.confirmInstant) && a.confirmInstant ? 'on' : '', has(a.queue) && a.queue ? 'on' : '']) == oldSelf.spec.genesis.accounts.map(a, [a.institution, a.currency, has(a.balance) ? a.balance : '0', has(a.debitCap) ? a.debitCap : '0', has(a.perPaymentLimit) ? a.perPaymentLimit : '', has(a.perDayLimit) ? a.perDayLimit : '', has(a.name) ? a.name : '', has(a.iban) ? a.iban : '', has(a.confirmInstant) && a.confirmInstant ? 'on' : '', has(a.queue) && a.queue ? 'on' : ''])))"
               message: "This cannot change: the chain has started from it. Set it back and change institutions, accounts or governance keys by a governance transaction."
               reason: FieldValueForbidden
               fieldPath: .spec.genesis

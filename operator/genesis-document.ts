@@ -10,6 +10,7 @@ import { amountsOfAccount, minorUnits } from "./api/spec/amounts.ts";
 import type { Account } from "./api/spec/genesis.ts";
 import { accountId } from "./api/spec/genesis.ts";
 import type { ValidatorSwarmSpec } from "./api/validator-swarm.ts";
+import { hasStatedControls } from "./first-controls.ts";
 import { delegateKey } from "./objects/names.ts";
 
 /** `reason`: sentences that say what to change. */
@@ -39,6 +40,7 @@ export function diffGenesis(document: Uint8Array, spec: ValidatorSwarmSpec): rea
       (["key", "certificateSubject", "lei", "secondReference"] as const).every(
         (field) => (wanted[field] ?? was[field]) === was[field],
       ) &&
+      hasStatedControls(genesis, wanted, was.controls) &&
       homeOf(wanted) === homeOf(was) &&
       isDeepStrictEqual(wanted.reachableParties, was.reachableParties ?? []),
   );

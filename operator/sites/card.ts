@@ -17,6 +17,7 @@ import {
   type SiteProfile,
 } from "../../protocol/ledger/state/membership/site.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import { firstControls } from "../first-controls.ts";
 import { delegateOf, type Invalid, invalid } from "../genesis-document.ts";
 import type { MemberChange } from "../plan/governance-transaction-types.ts";
 
@@ -57,6 +58,10 @@ export function buildCard(input: CardInput): { readonly kind: "ok"; readonly car
       );
   const delegate = delegateOf(genesis.delegate, institutionKeys);
   if (delegate?.kind === "invalid") return delegate;
+  const controlsOf = (bic: string) => {
+    const controls = firstControls(spec, bic);
+    return controls && { controls };
+  };
   const maxSeats = Math.max(spec.replicas, spec.autoscaling?.maxSeats ?? 0);
   const { data, error } = unsignedCardSchema.safeParse({
     chainName,
@@ -83,6 +88,7 @@ export function buildCard(input: CardInput): { readonly kind: "ok"; readonly car
         secondReference,
         reachableParties,
       }) => ({
+        ...controlsOf(bic),
         bic,
         key,
         certificateSubject,

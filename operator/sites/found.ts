@@ -16,6 +16,7 @@ import { type Card, checkCard } from "../../protocol/ledger/state/governance/sit
 import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { parametersOf } from "../api/spec/consensus.ts";
 import { sortAccounts } from "../api/spec/genesis.ts";
+import { mergeFirstControls } from "../first-controls.ts";
 import { convertAccount, type Invalid, invalid } from "../genesis-document.ts";
 import { faultPower, powerOf, regionPowers } from "../plan/placement.ts";
 import { buildCard, type CardInput, cardLifetimeMs, type UnsignedCard } from "./card.ts";
@@ -72,7 +73,8 @@ export function found(
   if (wrong) return wrong;
   const sites = cards.map(({ site }) => site);
   const members = cards.flatMap(({ site, seats }) => seats.map((seat) => ({ ...seat, site: site.name })));
-  const institutions = new Map(cards.flatMap((card) => card.institutions).map((each) => [each.bic, each]));
+  const institutions = registerInstitutions(cards);
+  if (typeof institutions === "string") return invalid(institutions);
   const { keys = [...new Set(sites.flatMap(({ owner }) => owner ?? []))] } = terms.governance;
   if (keys.length > maxGovernanceKeys)
     return invalid(`At most ${maxGovernanceKeys} keys govern a chain. Name them in governance.keys of the terms.`);
@@ -97,7 +99,7 @@ export function found(
     shard: terms.shard,
     ...(!restored && {
       paymentsPerDay: terms.paymentsPerDay,
-      institutions: [...institutions.values()].sort((a, b) => (a.bic < b.bic ? -1 : 1)),
+      institutions: institutions.toSorted((a, b) => (a.bic < b.bic ? -1 : 1)),
       accounts: accounts.flatMap((account) => (account.kind === "ok" ? [account.account] : [])),
     }),
     expiryWindow: terms.expiryWindowSeconds * 1_000,
@@ -120,21 +122,33 @@ function hasNeutralKey(cards: readonly UnsignedCard[], keys: readonly string[], 
 }
 
 function checkCards(cards: readonly UnsignedCard[]): string {
-  const registered = new Map<string, { readonly site: string; readonly text: string }>();
-  for (const [i, { site, seats, institutions }] of cards.entries()) {
+  for (const [i, { site, seats }] of cards.entries()) {
     if (cards[i - 1]?.site.name === site.name) return `There are two cards of site ${site.name}.`;
     for (const { id, blsKey, peerKey, proofOfPossession } of seats)
       if (!verifyPossession(hexToBytes(blsKey), hexToBytes(peerKey), hexToBytes(proofOfPossession)))
         return `${id} does not prove that it holds its key.`;
-    for (const institution of institutions) {
-      const text = canonicalJson(institution);
-      const first = registered.get(institution.bic) ?? { site: site.name, text };
-      if (first.text !== text)
-        return `${first.site} and ${site.name} register ${institution.bic} with different keys, subjects or delegates.`;
-      registered.set(institution.bic, first);
-    }
   }
   return "";
+}
+
+type Institution = UnsignedCard["institutions"][number];
+
+/** Returns each institution of the cards once, or why two cards disagree about one. */
+function registerInstitutions(cards: readonly UnsignedCard[]): readonly Institution[] | string {
+  const registered = new Map<string, { readonly site: string; readonly institution: Institution }>();
+  for (const { site, institutions } of cards)
+    for (const institution of institutions) {
+      const first = registered.get(institution.bic) ?? { site: site.name, institution };
+      const { controls: earlier, ...identity } = first.institution;
+      const both = `${first.site} and ${site.name} register ${institution.bic}`;
+      if (canonicalJson(identity) !== canonicalJson({ ...institution, controls: undefined }))
+        return `${both} with different keys, subjects or delegates.`;
+      const controls = mergeFirstControls(earlier, institution.controls);
+      if (controls === "conflict")
+        return `${both} with different controls. Only its zone, its header signers, and the URLs and Secrets of its screening and webhooks may differ.`;
+      registered.set(institution.bic, { ...first, institution: { ...identity, ...(controls && { controls }) } });
+    }
+  return Array.from(registered.values(), ({ institution }) => institution);
 }
 
 /** Checks the rules about the whole chain, which no single site's spec can show. */

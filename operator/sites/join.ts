@@ -11,6 +11,7 @@ import { initialChainState } from "../../protocol/ledger/state/chain-state.ts";
 import { type Genesis, parseGenesis } from "../../protocol/ledger/state/genesis.ts";
 import type { Action } from "../../protocol/ledger/state/governance/action.ts";
 import { checkSitesDisjoint } from "../../protocol/ledger/state/membership/site.ts";
+import { mergeFirstControls } from "../first-controls.ts";
 import { type Invalid, invalid } from "../genesis-document.ts";
 import type { UnsignedCard } from "./card.ts";
 import { type Directory, directoryOf, directorySchema } from "./directory.ts";
@@ -115,6 +116,7 @@ function checkFounder(genesis: Genesis, card: UnsignedCard): string {
       ? []
       : ["seats"]),
     ...alteredInstitutions(genesis, card),
+    ...alteredControls(genesis, card),
   ]);
 }
 
@@ -132,16 +134,24 @@ function checkInvited({ genesis, directory: { sites } }: OfferedChain, card: Uns
   ]);
 }
 
+/** It leaves the controls out: the fields that they come from change while the chain runs. */
 const alteredInstitutions = (genesis: Genesis, { institutions }: UnsignedCard) =>
   institutions
-    .filter(
-      (own) =>
-        !isSame(
-          own,
-          genesis.institutions.find(({ bic }) => bic === own.bic),
-        ),
-    )
+    .filter((own) => {
+      const founded = genesis.institutions.find(({ bic }) => bic === own.bic);
+      return !isSame({ ...own, controls: undefined }, { ...founded, controls: undefined });
+    })
     .map(({ bic }) => `institution ${bic}`);
+
+/** Only another site that serves a bank can have added its own addresses to the bank's controls. */
+const alteredControls = ({ institutions, governance: { sites = [] } }: Genesis, card: UnsignedCard) =>
+  card.institutions
+    .filter(({ bic, controls }) => {
+      const founded = institutions.find((each) => each.bic === bic)?.controls;
+      const isShared = sites.filter((site) => site.institutions.includes(bic)).length > 1;
+      return !isSame({ controls: isShared ? mergeFirstControls(founded, controls) : controls }, { controls: founded });
+    })
+    .map(({ bic }) => `the controls of ${bic}`);
 
 const describeAltered = ({ site }: UnsignedCard, parts: readonly string[]) =>
   parts.length === 0

@@ -64,7 +64,7 @@ export function termsOf(
   chainName: string,
   { faultModel, protocolVersion, consensus, genesis, capacity, regions }: ValidatorSwarmSpec,
 ): Terms {
-  const { institutions: _, delegate: __, keyApproval: ___, ...shared } = genesis;
+  const { institutions: _, delegate: __, keyApproval: ___, controls: ____, ...shared } = genesis;
   return {
     chainName,
     faultModel,

@@ -87,9 +87,12 @@ function celEntries(genesis: string): readonly string[] {
   const entry = (of: string, ...optional: readonly (readonly [field: string, absent: string])[]) =>
     optional.map(([field, absent]) => `has(${of}.${field}) ? ${of}.${field} : '${absent}'`).join(", ");
   const flag = (field: string) => `has(a.${field}) && a.${field} ? 'on' : ''`;
+  const controls = ["approveEntries", "approveReleases", "allowUnknownOriginals"].map(
+    (field) => `has(i.${field}) ? (i.${field} ? 'on' : 'off') : ''`,
+  );
   const money = Object.entries({ balance: "0", ...mapAmounts(() => "0"), ...mapLimits(() => "") });
   return [
-    `${genesis}.institutions.map(i, [i.bic, ${entry("i", ["name", ""], ["zone", ""], ["key", ""], ["lei", ""], ["home", ""], ["secondReference", ""], ["certificateSubject", ""])}, has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : ''])`,
+    `${genesis}.institutions.map(i, [i.bic, ${entry("i", ["name", ""], ["zone", ""], ["key", ""], ["lei", ""], ["home", ""], ["secondReference", ""], ["certificateSubject", ""])}, has(i.certificateSubject) ? 'own' : '', ${controls.join(", ")}, has(i.reachableParties) ? i.reachableParties.join(' ') : ''])`,
     `${genesis}.accounts.map(a, [a.institution, a.currency, ${entry("a", ...money, ["name", ""], ["iban", ""])}, ${flagSettings.map(flag).join(", ")}])`,
   ];
 }
@@ -100,6 +103,7 @@ function celSameGenesis(now: string, before: string): string {
     ...["governance", "expiryWindowSeconds", "duplicateWindowDays"].map(
       (field) => `${now}.${field} == ${before}.${field}`,
     ),
+    celSame(`${now}.controls`, `${before}.controls`),
     celSame(`${now}.delegate`, `${before}.delegate`),
     celSame(`${now}.keyApproval`, `${before}.keyApproval`),
     ...celEntries(now).map((entries, i) => `${entries} == ${former[i]}`),

@@ -2,6 +2,7 @@
 import { z } from "zod";
 import { currencies } from "../../../protocol/ledger/state/accounts/currencies.ts";
 import { mapAmounts, mapFlags, mapLimits } from "../../../protocol/ledger/state/accounts/settings.ts";
+import { defaultControls } from "../../../protocol/ledger/state/institutions/controls.ts";
 import { leiPattern } from "../../../protocol/ledger/state/institutions/lei.ts";
 import { secondReferences } from "../../../protocol/ledger/state/institutions/second-reference.ts";
 import { amount, amountRules } from "./amounts.ts";
@@ -58,6 +59,16 @@ const institutionSchema = z.strictObject({
   certificateSubject: anyText(256).optional().meta({
     description:
       "Subject of the institution's client certificate at the gateways, in the form of RFC 4514: `CN=payments,O=Example Bank,C=DE`. If unset, the swarm's own certificate may act for the institution.",
+  }),
+  approveEntries: z.boolean().optional().meta({
+    description: "First value of the control: what a person enters waits for another person's approval.",
+  }),
+  approveReleases: z.boolean().optional().meta({
+    description: "First value of the control: the release of a sanctions hold needs two officers.",
+  }),
+  allowUnknownOriginals: z.boolean().optional().meta({
+    description:
+      "First value of the control: gateways pay the institution's returns, and forward its recalls, also if they find no original payment, as for payments made before it joined. Nothing then limits their amounts.",
   }),
   home: shortName().optional().meta({
     description:
@@ -156,6 +167,28 @@ const keyApproval = z
       "Makes the chain refuse to give more than F power in a day to validator keys that the owner has not approved with `swarm governance approve-keys` (docs/operations/stolen-keys.md). If unset, the operator's key alone can replace every validator.",
   });
 
+const controls = z
+  .strictObject({
+    delaySeconds: integer(1, 90 * 86_400)
+      .optional()
+      .meta({
+        description: `How long a change that weakens a control waits, and can be cancelled. Default: ${defaultControls.delaySeconds}, which is three days.`,
+      }),
+    retentionDays: integer(1, 36_500)
+      .optional()
+      .meta({ description: `Days for which archives keep blocks. Default: ${defaultControls.retentionDays}.` }),
+    personalDataDays: integer(1, 36_500)
+      .optional()
+      .meta({
+        description: `Days for which archives keep the names and accounts in a bank's payments. Default: ${defaultControls.personalDataDays}.`,
+      }),
+  })
+  .optional()
+  .meta({
+    description:
+      "First controls of all `institutions`. Their zones, screening, webhooks and header signers begin as `gateway.institutions` has them. Later only `set-controls` changes any of these (docs/operations/controls.md).",
+  });
+
 /** A settlement account of one institution in one currency. */
 export type Account = z.infer<typeof accountSchema>;
 
@@ -184,6 +217,7 @@ export const genesis = z.strictObject({
     .max(2_000)
     .default([])
     .meta({ description: "Settlement accounts with their opening balances. Governance can open more later." }),
+  controls,
   delegate,
   governance,
   keyApproval,

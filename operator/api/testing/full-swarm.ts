@@ -38,6 +38,7 @@ const written = withEdits(quickstart, {
       perDayLimit: "2",
     },
   ],
+  "spec.genesis.controls": { delaySeconds: 60, retentionDays: 3_000, personalDataDays: 2_000 },
   "spec.genesis.delegate": { key: "ab".repeat(32), limits: [{ currency: "EUR", payment: "1", day: "2" }] },
   "spec.genesis.governance.keys": ["ab".repeat(32)],
   "spec.authority": { keySecretName: "key" },

@@ -4,7 +4,7 @@
  */
 
 import { z } from "zod";
-import { fingerprint, isDistinct, pemCertificate } from "./access.ts";
+import { fingerprint, isDistinct } from "./access.ts";
 
 const listOf = <Item extends z.ZodType>(item: Item, max: number) =>
   z.array(item).max(max).refine(isDistinct, "names an entry twice");
@@ -34,8 +34,10 @@ const fields = {
     .strictObject({
       /** Gateways must ask one of these. */
       urls: listOf(url, 8).min(1),
-      /** The only authorities that may vouch for the service. Absent: the public ones. */
-      authorities: listOf(pemCertificate, 2).min(1).optional(),
+      /** Gateways must take the service's authority from one of these Secrets. Absent: a public one vouches for it. */
+      secretNames: listOf(z.string().regex(/^[a-z0-9.-]{1,253}$/, "must be the name of a Secret"), 8)
+        .min(1)
+        .optional(),
       /** Whether SCT Inst payments are screened too. */
       instant: z.boolean().optional(),
     })
@@ -97,7 +99,7 @@ const rules: { readonly [Name in ControlName]: Rule<Controls[Name]> } = {
     weakens: unlessNone(
       (from, to) =>
         adds(from.urls, to.urls) ||
-        adds(from.authorities ?? ["public"], to.authorities ?? ["public"]) ||
+        adds(from.secretNames ?? [""], to.secretNames ?? [""]) ||
         turnsOff(from.instant ?? false, to.instant ?? false),
     ),
   },

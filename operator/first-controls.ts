@@ -1,0 +1,59 @@
+/** The controls with which a bank of `spec.genesis` begins. Afterwards only the bank or governance changes them. */
+
+import { isDeepStrictEqual } from "node:util";
+import {
+  controlNames,
+  controlsOf,
+  defaultControls,
+  type SomeControls,
+} from "../protocol/ledger/state/institutions/controls.ts";
+import { controlsFor, findObjections, widen } from "../protocol/permitted-settings.ts";
+import type { ValidatorSwarmSpec } from "./api/validator-swarm.ts";
+import { servedInstitutions } from "./objects/gateway-placement.ts";
+
+type Genesis = ValidatorSwarmSpec["genesis"];
+type Bank = Genesis["institutions"][number];
+
+/** Returns those that differ from the defaults, and undefined if none does. */
+export function firstControls(spec: ValidatorSwarmSpec, bic: string): SomeControls | undefined {
+  const settings = servedInstitutions(spec).find((each) => each.bic === bic) ?? {};
+  const bank = spec.genesis.institutions.find((each) => each.bic === bic);
+  return withoutDefaults({ ...controlsFor(settings), ...(bank && statedControls(spec.genesis, bank)) });
+}
+
+/** Returns the controls that `spec.genesis` states. The others come from fields that may change later. */
+function statedControls({ controls = {} }: Genesis, bank: Bank): SomeControls {
+  const { delaySeconds, retentionDays, personalDataDays } = controls;
+  const { approveEntries, approveReleases, allowUnknownOriginals } = bank;
+  return { delaySeconds, retentionDays, personalDataDays, approveEntries, approveReleases, allowUnknownOriginals };
+}
+
+/** Returns whether a bank began with the controls that `spec.genesis` states. */
+export function hasStatedControls(genesis: Genesis, bank: Bank, began: SomeControls | undefined): boolean {
+  const controls = { ...began, ...statedControls(genesis, bank) };
+  return isDeepStrictEqual(withoutDefaults(controls), withoutDefaults(began ?? {}));
+}
+
+function withoutDefaults(controls: SomeControls): SomeControls | undefined {
+  const all = controlsOf({ controls });
+  const names = controlNames.filter((name) => !isDeepStrictEqual(all[name], defaultControls[name]));
+  return names.length === 0 ? undefined : Object.fromEntries(names.map((name) => [name, all[name]]));
+}
+
+/**
+ * Returns the first controls of a bank that two sites serve, each with its own addresses and zone; "conflict" if they
+ * disagree on anything else, such as whether it screens at all.
+ */
+export function mergeFirstControls(
+  one: SomeControls | undefined,
+  other: SomeControls | undefined,
+): SomeControls | undefined | "conflict" {
+  const a = controlsOf({ controls: one });
+  const b = controlsOf({ controls: other });
+  const merged = { ...a, ...widen(a, b) };
+  const agree =
+    isDeepStrictEqual(merged, { ...b, ...widen(a, b) }) &&
+    [widen(a, b), widen(b, a)].every((both) => [a, b].every((each) => findObjections(both, each).length === 0)) &&
+    (a.headerSigners === null) === (b.headerSigners === null);
+  return agree ? withoutDefaults(merged) : "conflict";
+}

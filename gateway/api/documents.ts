@@ -13,12 +13,13 @@ import type { Reported } from "../history/answers.ts";
 import type { ParseResult } from "../iso20022/reader/message-from-xml-events.ts";
 import { hasCancellation } from "../iso20022/writers/recall-resolution.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import { type HttpResponse, problem, rejectResponse, retryLater } from "../runtime/http-responses.ts";
+import { type HttpResponse, problem, refusalResponse, rejectResponse, retryLater } from "../runtime/http-responses.ts";
 import { StorageError } from "../runtime/storage-error.ts";
 import { type Task, wait } from "../runtime/tasks.ts";
 import type { Slot } from "../submission/attempt.ts";
 import { createParserFor, parseSlices } from "../submission/parse-from.ts";
 import type { FileResult } from "../submission/submission-results.ts";
+import { checkRole } from "./authentication.ts";
 import { answerDecisions } from "./decision-handler.ts";
 import type { Exchange } from "./exchange.ts";
 import type { GatewayContext } from "./handler-context.ts";
@@ -219,6 +220,10 @@ async function answerInquiry(
   parsed: ParseResult & { readonly kind: "decisions" | "status-request" },
   { isDryRun, xml, traceContext }: DocumentOptions,
 ): Promise<HttpResponse> {
+  // The dry run of a decision decides nothing, and only shows how its payment stands.
+  const decides = parsed.kind === "decisions" && !isDryRun;
+  const refusal = checkRole(exchange.caller, decides ? "a decision (pacs.002)" : "a status request (pacs.028)");
+  if (refusal) return refusalResponse(refusal);
   if (parsed.kind === "decisions") {
     if (!exchange.reserveCapacity(parsed.decisions.length)) return TOO_MANY_UNREAD;
     const decisions = isDryRun ? parsed.decisions.map(({ original }) => ({ original })) : parsed.decisions;

@@ -43,9 +43,9 @@ export interface Quotas {
   readonly messages: GroupedQuota;
   /** Requests without a document, until their handler has ended and their response has been read. */
   readonly requests: Quota;
-  /** Open streams of HTTP/2 on the client port, by the subject of their certificate. */
+  /** Open streams of HTTP/2 on the client port, by bank. */
   readonly streams: Quota;
-  /** The same for certificates that are no bank's, which must not use up the banks' streams. */
+  /** The same by address for unknown callers, who must not use up the banks' streams. */
   readonly otherStreams: Quota;
   /** Readers of feeds, and streams of documents. */
   readonly waiting: Quota;

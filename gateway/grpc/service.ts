@@ -10,7 +10,7 @@ import { createKeyedMutex } from "../../lib/async/keyed-mutex.ts";
 import { coalesceUnreadChunks } from "../../lib/net/coalesce-unread-chunks.ts";
 import { parseTraceparent } from "../../lib/tracing/traceparent.ts";
 import { DocumentService } from "../../protocol/proto/gateway/v1/gateway_pb.js";
-import { authenticateCaller, certificateOf, REAUTHENTICATE_MS } from "../api/authentication.ts";
+import { admit, certificateOf, REAUTHENTICATE_MS } from "../api/authentication.ts";
 import { answerFailure } from "../api/documents.ts";
 import { Exchange } from "../api/exchange.ts";
 import { TOO_MANY_STREAMS } from "../api/feeds.ts";
@@ -74,7 +74,7 @@ export function createService({ gateway, quotas, log }: ApiContext, stopWaiting:
     const method = METHODS.get(headers[":path"] ?? "");
     if (method === undefined) return refuse(stream, UNKNOWN_METHOD);
     if (isStopping) return refuse(stream, STOPPING);
-    const caller = authenticateCaller(gateway, certificateOf(stream.session.socket), headers["x-institution"]);
+    const caller = admit(gateway, `gRPC ${method.name}`, certificateOf(stream.session.socket), headers);
     if (caller.kind === "refused") return refuse(stream, errorOf(caller));
     const exchange = new Exchange(gateway, quotas, caller);
     if (!exchange.takeStream()) return refuse(stream, errorOf(TOO_MANY_STREAMS));

@@ -44,6 +44,7 @@ const MAX_UNSENT = 256;
 
 const OUTCOMES: Readonly<Record<number, Outcome>> = {
   400: Outcome.INVALID,
+  403: Outcome.INVALID,
   404: Outcome.NOT_FOUND,
   410: Outcome.NO_LONGER_KNOWN,
   429: Outcome.BUSY,
@@ -225,7 +226,8 @@ export class DocumentStream {
 
   private complete(taken: Taken, answer: HttpResponse): void {
     this.unanswered -= 1;
-    if (answer.status === 400 || (answer.status === 422 && taken.isDryRun)) this.call.pacer.charge(WASTE_COST);
+    if (answer.status === 400 || answer.status === 403 || (answer.status === 422 && taken.isDryRun))
+      this.call.pacer.charge(WASTE_COST);
     if (this.call.closed.aborted) taken.exchange.release();
     else this.unsent.push({ taken, answer });
     this.changed.notify();

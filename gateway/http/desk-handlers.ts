@@ -44,7 +44,7 @@ export async function listHolds(
   if (page === undefined) return UNKNOWN;
   if (page === "invalid") return problem(400, "`after`: not the `next` of a page");
   const found = await readSubjects(scope, page.payments);
-  const results = await caller.institution.screening!.ask(
+  const results = await caller.institution.screening?.ask(
     "review",
     found.map(({ subject }) => subject),
   );
@@ -56,7 +56,7 @@ export async function listHolds(
       messageId,
       details: subject?.details,
       originalDetails: subject?.originalDetails,
-      screening: results[at],
+      screening: results?.[at],
     };
   });
   return jsonResponse({ holds, next: page.next });
@@ -166,7 +166,7 @@ export async function listVerdicts(
 const MAX_VERDICTS = 1_000;
 
 export async function getParticipants({ caller }: Exchange): Promise<HttpResponse> {
-  const run = caller.institution.screening!.directoryRun;
+  const run = caller.institution.screening?.directoryRun;
   const overdue = run === undefined || Date.now() > run.time + DIRECTORY_OVERDUE_MS;
   return jsonResponse({ screenedAt: run && formatTime(run.time), overdue, hits: run?.hits });
 }

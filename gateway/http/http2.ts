@@ -6,9 +6,9 @@
 import type { RequestListener } from "node:http";
 import { constants, createServer, Http2ServerResponse, type ServerHttp2Session } from "node:http2";
 import type { Server } from "node:https";
+import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import type { Quota } from "../../lib/async/quota.ts";
-import { certificateOf } from "../api/authentication.ts";
 
 const OPTIONS = {
   settings: {
@@ -51,8 +51,8 @@ class StreamResponse extends Http2ServerResponse {
 }
 
 interface Limits {
-  /** Returns what counts the open streams of a certificate's subject. Any unread answer takes memory, even a 404. */
-  readonly quotaOf: (subject: string) => Quota;
+  /** Returns what counts a connection's open streams, and under which name. Any unread answer takes memory, even a 404. */
+  readonly quotaOf: (socket: Socket) => readonly [Quota, string];
   /** For a whole request, ms. */
   readonly requestMs: number;
   /** For a client to read some of its answer, or to use its connection, ms. */
@@ -74,11 +74,10 @@ export function acceptHttp2(server: Server, handle: RequestListener, { quotaOf, 
   http2.on("request", (request, response) => {
     const { stream } = request;
     const { socket } = stream.session!;
-    const { subject = "" } = certificateOf(socket) ?? {};
-    const streams = quotaOf(subject);
+    const [streams, party] = quotaOf(socket);
     // An answer would keep the stream open too.
-    if (!streams.tryAcquire(subject, 1)) return stream.close(constants.NGHTTP2_REFUSED_STREAM);
-    stream.once("close", () => streams.release(subject, 1));
+    if (!streams.tryAcquire(party, 1)) return stream.close(constants.NGHTTP2_REFUSED_STREAM);
+    stream.once("close", () => streams.release(party, 1));
     const upload = setTimeout(() => stream.state.remoteClose || stream.destroy(), requestMs);
     stream.once("close", () => clearTimeout(upload));
     stream.on("timeout", () => response.headersSent && stream.destroy()).setTimeout(idleMs);

@@ -19,17 +19,11 @@ import { z } from "zod";
 import { checkHostAndOrigin } from "../../lib/net/host-origin-check.ts";
 import { probeRoutes } from "../../lib/service/probes.ts";
 import { parseTraceparent } from "../../lib/tracing/traceparent.ts";
-import {
-  authenticateCaller,
-  authenticateOfficer,
-  type Caller,
-  certificateOf,
-  EXPIRED,
-  type Officer,
-} from "../api/authentication.ts";
+import { admit, type Caller, certificateOf, EXPIRED } from "../api/authentication.ts";
 import { answerFailure } from "../api/documents.ts";
 import { Exchange } from "../api/exchange.ts";
 import type { ApiContext } from "../api/handler-context.ts";
+import { permissions } from "../api/permissions.ts";
 import { answerFileQuery, answerPaymentQuery } from "../api/status-handlers.ts";
 import { isUnavailable } from "../chain/chains.ts";
 import { FEED_NAMES } from "../delivery/block-places.ts";
@@ -110,6 +104,8 @@ async function createApp(
     if (refusal) send(reply, problem(403, refusal));
     else done();
   });
+  app.decorateRequest("caller", null);
+  app.addHook("onRoute", (route) => guardRoute(context, route));
 
   await app.register(swagger, OPENAPI_OPTIONS);
   const probes = probeRoutes(gatewayProbes(gateway));
@@ -128,13 +124,10 @@ async function createApp(
     return send(reply, await reference);
   });
   const serve: Serve = (reply, handle) => void runHandler(context, reply, handle);
-  await app.register(async (scope) => {
-    authenticateInstitutions(scope, context);
-    addUploadRoutes(scope, context);
-    addInstitutionRoutes(scope, context, serve, stopping);
-    addWebhookRoutes(scope, serve);
-  });
-  await app.register(async (scope) => addDeskRoutes(scope, context));
+  addUploadRoutes(app, context);
+  addInstitutionRoutes(app, context, serve, stopping);
+  addWebhookRoutes(app, serve);
+  addDeskRoutes(app, context);
   await app.ready();
   return app;
 }
@@ -150,26 +143,19 @@ function refuseWebPage({ gateway }: ApiContext, request: IncomingMessage): strin
 type Handler = (exchange: Exchange) => Promise<HttpResponse | undefined>;
 type Serve = (reply: FastifyReply, handle: Handler) => void;
 
-/** Every route of this scope authenticates its caller before its parameters are validated. */
-function authenticateInstitutions(scope: FastifyInstance, { gateway }: ApiContext): void {
-  scope.decorateRequest("caller", null);
-  scope.addHook("onRoute", refuseUnknownParameters);
-  scope.addHook<{ Params: { bic?: string } }>("onRequest", (request, reply, done) => {
-    const { bic } = request.params;
-    const certificate = certificateOf(request.raw.socket);
-    // The institution whose feed is requested selects the caller as the header does.
-    const caller = authenticateCaller(
-      gateway,
-      certificate,
-      request.raw.headers["x-institution"] ?? (certificate && bic),
-    );
+/** Makes a route admit its caller, as `permissions` says, before its parameters are validated. */
+function guardRoute({ gateway }: ApiContext, route: RouteOptions): void {
+  const operation = `${route.method === "HEAD" ? "GET" : route.method} ${route.url}`;
+  if (permissions[operation] === "anyone") return;
+  refuseUnknownParameters(route);
+  route.onRequest = (request, reply, done) => {
+    const { socket, headers } = request.raw;
+    const caller = admit(gateway, operation, certificateOf(socket), headers, (request.params as { bic?: string }).bic);
     if (caller === EXPIRED) reply.raw.setHeader("connection", "close");
     if (caller.kind === "refused") return send(reply, refusalResponse(caller));
-    if (bic !== undefined && bic !== caller.institution.bic)
-      return send(reply, problem(403, "this feed is another institution's"));
     request.setDecorator("caller", caller);
     done();
-  });
+  };
 }
 
 /** A withdrawal has a route of its own, because a parameter or header that got lost on the way would pay. */
@@ -259,21 +245,11 @@ function addWebhookRoutes(scope: FastifyInstance, serve: Serve): void {
 /** A desk reviews its bank's own payments, so its handlers get the bank's home as their gateway. */
 function addDeskRoutes(scope: FastifyInstance, context: ApiContext): void {
   const serve: Serve = (reply, handle) => {
-    const home = context.gateway.chains.homeOf(reply.request.getDecorator<Officer>("caller").index);
+    const home = context.gateway.chains.homeOf(reply.request.getDecorator<Caller>("caller").index);
     if (isUnavailable(home)) send(reply, retryLater(503, 1000, home.reason));
     else void runHandler({ ...context, gateway: home }, reply, handle);
   };
   const app = scope.withTypeProvider<ZodTypeProvider>();
-  scope.decorateRequest("caller", null);
-  scope.addHook("onRoute", refuseUnknownParameters);
-  scope.addHook("onRequest", (request, reply, done) => {
-    const { socket, headers } = request.raw;
-    const caller = authenticateOfficer(context.gateway, certificateOf(socket), headers["x-institution"]);
-    if (caller === EXPIRED) reply.raw.setHeader("connection", "close");
-    if (caller.kind === "refused") return send(reply, refusalResponse(caller));
-    request.setDecorator("caller", caller);
-    done();
-  });
   app.get("/desk/holds", { schema: desk.listHolds }, ({ query }, reply) =>
     serve(reply, (exchange) => listHolds(exchange, query)),
   );
@@ -282,9 +258,7 @@ function addDeskRoutes(scope: FastifyInstance, context: ApiContext): void {
   );
   for (const action of ["release", "reject"] as const)
     app.post(`/desk/holds/:id/${action}`, { schema: desk.decide[action] }, (request, reply) =>
-      serve(reply, (exchange) =>
-        decideHold(exchange, request.params.id, action, request.getDecorator<Officer>("caller").officer),
-      ),
+      serve(reply, (exchange) => decideHold(exchange, request.params.id, action, exchange.caller.principal.name)),
     );
   app.get("/desk/verdicts", { schema: desk.listVerdicts }, ({ query }, reply) =>
     serve(reply, (exchange) => listVerdicts(exchange, query)),

@@ -2,9 +2,10 @@
 
 import { createServer, type Server } from "node:http";
 import { createServer as createTlsServer } from "node:https";
+import type { Socket } from "node:net";
 import { dropStalledClients, limitConnections } from "../../lib/net/connection-limits.ts";
 import { limitPipelining } from "../../lib/net/http-pipelining-limit.ts";
-import { mayBeBank } from "../api/authentication.ts";
+import { bankOf } from "../api/authentication.ts";
 import { createClientTlsServer } from "../api/client-tls.ts";
 import type { ApiContext } from "../api/handler-context.ts";
 import { createDrain, type Drain } from "./drain.ts";
@@ -21,7 +22,10 @@ export async function createHttpServer(
     createTlsServer({ ...limits, ...tls, ALPNProtocols: ["h2", "http/1.1"] }, handle),
   );
   const { gateway, quotas } = context;
-  const quotaOf = (subject: string) => (mayBeBank(gateway, subject) ? quotas.streams : quotas.otherStreams);
+  const quotaOf = (socket: Socket) => {
+    const bank = bankOf(gateway, socket);
+    return bank ? ([quotas.streams, bank] as const) : ([quotas.otherStreams, socket.remoteAddress ?? ""] as const);
+  };
   if (secure) acceptHttp2(secure, route, { quotaOf, requestMs: limits.requestTimeout, idleMs: unreadMs });
   const server: Server = secure ?? createServer(limits, handle);
   const drain: Drain = createDrain(server);

@@ -10,6 +10,9 @@ import { parseConfig } from "../../lib/service/config.ts";
 import { listenLocally } from "../../lib/testing/free-port.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import type { Spans } from "../../lib/tracing/exporter.ts";
+import type { ActionDocument } from "../../protocol/ledger/state/governance/action.ts";
+import type { BankRole } from "../../protocol/ledger/state/institutions/access.ts";
+import { decodePolicy } from "../../protocol/ledger/state/institutions/policy.ts";
 import type { FeedEntry } from "../../testkit/bank/connection.ts";
 import { type SteppedOptions, SteppedSwarm } from "../../testkit/virtual-time/stepped-swarm.ts";
 import { type Gateway, openGateway } from "../gateway.ts";
@@ -19,6 +22,14 @@ import { BANKS, bankSeed, delegateSeed } from "./directory-fixture.ts";
 import { fetchChecked } from "./openapi-client.ts";
 
 export const asSender = { "x-institution": "QSWADEFFXXX" };
+/** Headers with which one of a bank's principals calls, without a certificate. */
+export const asPrincipal = (name: string, bic = "QSWADEFFXXX") => ({ "x-institution": bic, "x-principal": name });
+/** Returns a principal for `access` of the harness's options. Its subject is `CN=NAME,O=BIC`. */
+export const principal = (name: string, roles: BankRole[], bic = "QSWADEFFXXX") => ({
+  name,
+  roles,
+  subjects: [`CN=${name},O=${bic}`],
+});
 export const WEBHOOK_SECRET = `whsec_${btoa("the secret of a test's webhook")}`;
 
 interface ReadEntry extends FeedEntry {
@@ -58,10 +69,12 @@ export interface Harness {
   settleUnfunded(time?: number): Promise<void>;
   /** Waits until the gateway has processed the newest block. */
   caughtUp(): Promise<void>;
-  /** Waits until the gateway has the newest block and the banks' newest homes of every chain that it follows. */
+  /** Waits until the gateway has the newest block and the banks' newest homes and policies of every chain that it follows. */
   allCaughtUp(): Promise<void>;
   /** Like `settle`, on the hub or a shard. */
   settleOn(name: string): Promise<void>;
+  /** Has governance change a bank's access or controls, and waits until the gateway knows of it on every chain. */
+  changePolicy(action: ActionDocument): Promise<void>;
   /** Takes a backup of a shard. Its result restores that, and waits until the running gateway has followed. */
   backUp(name: string): Promise<() => Promise<void>>;
   /** Replaces the chain by a new one, and starts the gateway again with these settings. */
@@ -93,14 +106,16 @@ async function awaitReady(gateway: Gateway): Promise<boolean> {
 export const shardsOf = ({ shards }: SteppedSwarm) =>
   Array.from(shards, ([name, { validators }]) => ({ name, validators, archives: [], sites: {}, unlistedPower: 0 }));
 
-async function catchUp(gateway: Gateway, hub: SteppedSwarm): Promise<void> {
-  const movesIn = (banks: Iterable<{ readonly moves?: number | undefined }> = []) =>
-    String(Array.from(banks, (one) => one.moves ?? 0));
+/** Waits until the gateway has the newest block, homes and policies of every chain that it follows. */
+export async function catchUp(gateway: Gateway, hub: SteppedSwarm): Promise<void> {
+  const describe = (banks: Iterable<{ readonly moves?: number | undefined; readonly policy: unknown }> = []) =>
+    JSON.stringify(Array.from(banks, ({ moves = 0, policy }) => [moves, policy]));
   for (const { name, recent, directory, refreshDirectory } of gateway.chains.followed()) {
     const swarm = hub.chain(name);
-    const moves = movesIn(swarm.validator.services.directory().institutions);
+    const { institutions } = swarm.validator.services.directory();
+    const newest = describe(institutions.map((bank) => ({ ...bank, policy: decodePolicy(bank.policy ?? "") })));
     await until(() => {
-      const isCurrent = movesIn(directory()?.institutions.values()) === moves;
+      const isCurrent = describe(directory()?.institutions.values()) === newest;
       if (!isCurrent) refreshDirectory();
       return isCurrent && recent.height === swarm.height;
     });
@@ -198,6 +213,11 @@ export function harness(
         zones: zone ? [zone] : [],
         ...more,
       }),
+    async changePolicy(action) {
+      await swarm.govern(action);
+      await swarm.relayAll();
+      await it.allCaughtUp();
+    },
     backUp: (name) => backUpShard(it, name),
     restartPayee: (settings) =>
       it.restart({

@@ -26,6 +26,8 @@ import { forwardTo, handlersOf, type Script, startProxy } from "./lying-proxy.ts
 import { type Backup, SteppedValidator } from "./stepped-validator.ts";
 import type { Served } from "./validators.ts";
 
+type GenesisBank = NonNullable<GenesisDocument["institutions"]>[number];
+
 export interface SteppedOptions {
   /** Absent: `a` to `d`. Each has one unit of power, and only the last is in the residency zone `EU`. */
   readonly seats?: readonly string[];
@@ -35,6 +37,10 @@ export interface SteppedOptions {
   readonly euro?: Partial<NonNullable<GenesisDocument["accounts"]>[number]>;
   /** Cents a day that the delegate may sign for a bank. It may sign 1,000 euros a payment. */
   readonly delegateDayLimit?: number;
+  /** By BIC: who acts for the bank at gateways. Absent: only callers without a certificate do, in development mode. */
+  readonly access?: Readonly<Record<string, GenesisBank["access"]>>;
+  /** By BIC: the bank's first controls. */
+  readonly controls?: Readonly<Record<string, GenesisBank["controls"]>>;
   /** Number of further banks, without accounts. */
   readonly otherBanks?: number;
   /** Makes the swarm a hub. By shard: the BICs of the banks that pay there. The others pay at the hub. */
@@ -48,7 +54,8 @@ const openingBalance = 1e12;
 /** A payment that no account covers. */
 export const unfunded = { amount: "20000000000.00" };
 
-function genesisOf({ time = Date.now(), euro, delegateDayLimit, otherBanks = 0, shards = {} }: SteppedOptions) {
+function genesisOf(options: SteppedOptions) {
+  const { time = Date.now(), euro, delegateDayLimit, otherBanks = 0, shards = {}, access, controls } = options;
   const { institutions, accounts } = testDirectory();
   const limits = [{ currency: "EUR", perPaymentLimit: 100_000, perDayLimit: delegateDayLimit }];
   const homes = new Map(Object.entries(shards).flatMap(([home, bics]) => bics.map((bic) => [bic, { home }])));
@@ -58,6 +65,8 @@ function genesisOf({ time = Date.now(), euro, delegateDayLimit, otherBanks = 0, 
     certificateSubject,
     reachableParties,
     ...homes.get(bic),
+    ...(access?.[bic] && { access: access[bic] }),
+    ...(controls?.[bic] && { controls: controls[bic] }),
     delegate: { key: toHex(delegate.publicKey), limits },
   }));
   const others = Array.from({ length: otherBanks }, (_, at) => `${1_000 + at}DEFFXXX`);

@@ -11,6 +11,7 @@ export type BankRole = (typeof bankRoles)[number];
 
 export const maxAuthorities = 4;
 export const maxPrincipals = 256;
+export const maxRevokedSerials = 32;
 /** Size of one bank's access in canonical JSON, bytes. It fits into one transaction, and one page for a shard. */
 export const maxAccessBytes = 32 * 1024;
 
@@ -34,6 +35,11 @@ export const fingerprint = z.string().regex(/^[0-9a-f]{64}$/, "must be a SHA-256
 /** A certificate authority that issues the bank's client certificates itself, with no intermediate below it. */
 export const authoritySchema = z.strictObject({ name: accessName, certificate: pemCertificate });
 
+/** Serial numbers of certificates, as `openssl x509 -serial` prints them. */
+export const serialNumbers = z
+  .array(z.string().regex(/^[0-9A-F]{1,40}$/, "must be a serial number in upper-case hexadecimal"))
+  .max(maxRevokedSerials);
+
 const principalFields = z.strictObject({
   /** Stands in records and logs. It is public and permanent, so a person's is a staff number. */
   name: accessName,
@@ -50,6 +56,8 @@ const principalFields = z.strictObject({
     .optional(),
   /** Hashes of the public keys (SubjectPublicKeyInfo, DER) of its self-signed certificates. */
   keys: z.array(fingerprint).max(4).optional(),
+  /** Certificates with one of its subjects that no longer count. A grant that leaves this out keeps the list. */
+  revokedSerials: serialNumbers.optional(),
 });
 
 /** A system or a person. A person with several certificates is one principal, and so cannot be their own second person. */

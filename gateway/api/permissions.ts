@@ -1,0 +1,55 @@
+/** Which roles each operation on the banks' ports needs (docs/integration/gateway.md). One without a row is refused. */
+
+import type { BankRole } from "../../protocol/ledger/state/institutions/access.ts";
+
+/** Any one of the roles suffices. `anyone` needs no certificate. */
+type Needed = readonly BankRole[] | "anyone";
+
+const read = ["read"] as const;
+const pay = ["pay"] as const;
+const submit = ["pay", "enter"] as const;
+const screen = ["screen"] as const;
+
+/** By HTTP route, by gRPC method, and by the kind of a submitted document that needs more than its route does. */
+export const permissions: Readonly<Record<string, Needed>> = {
+  "GET /healthz": "anyone",
+  "GET /readyz": "anyone",
+  "GET /metrics": "anyone",
+  "GET /openapi.json": "anyone",
+  "GET /docs": "anyone",
+
+  "POST /iso20022": submit,
+  "POST /iso20022/withdrawals": pay,
+  "gRPC SubmitDocuments": submit,
+  "gRPC WithdrawDocuments": pay,
+  "a decision (pacs.002)": pay,
+  "a status request (pacs.028)": read,
+
+  "GET /messages/:messageId": read,
+  "GET /messages/:messageId/document": read,
+  "GET /payments": read,
+  "GET /payments/:uetr": read,
+  "GET /payments/:uetr/document": read,
+  "GET /payments/:uetr/netting-proof": read,
+  "GET /pending": read,
+  "GET /accounts": read,
+  "GET /accounts/:currency/statement": read,
+  "GET /accounts/:currency/report": read,
+  "GET /accounts/:currency/notifications": read,
+  "GET /institutions": read,
+  "GET /institutions/:bic/feed": read,
+  "GET /institutions/:bic/reports": read,
+  "GET /institutions/:bic/requests": read,
+  "GET /institutions/:bic/netting": read,
+  "GET /institutions/:bic/entries/:messageId": read,
+  "GET /institutions/:bic/webhook": read,
+  "POST /institutions/:bic/webhook/replay": pay,
+  "gRPC WatchFeed": read,
+
+  "GET /desk/holds": screen,
+  "GET /desk/holds/:id/decision": screen,
+  "POST /desk/holds/:id/release": screen,
+  "POST /desk/holds/:id/reject": screen,
+  "GET /desk/verdicts": screen,
+  "GET /desk/participants": screen,
+};

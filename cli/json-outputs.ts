@@ -4,6 +4,7 @@
  */
 
 import { z } from "zod";
+import { orderOutcome, policy } from "../gateway/http/policy-bodies.ts";
 import { governance } from "../operator/api/governance-status.ts";
 import {
   dayResultSchema,
@@ -52,6 +53,10 @@ export const outputSchemas = {
   balance: balanceResultSchema,
   "bank payments": paymentsResultSchema,
   "bank webhook status": webhookStatusSchema,
+  "bank policy show": policy,
+  "bank policy order": orderOutcome,
+  "bank policy revoke": orderOutcome,
+  "bank policy cancel": orderOutcome,
   "bank webhook replay": webhookReplaySchema,
   "bank holds list": holdsSchema,
   "bank holds release": holdDecisionSchema,

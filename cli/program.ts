@@ -25,7 +25,13 @@ import {
   type Shell,
   shells,
 } from "./parsing/completion.ts";
-import { addBankCommands, addHoldCommands, addPaymentCommands, addWebhookCommands } from "./payments/commands.ts";
+import {
+  addBankCommands,
+  addHoldCommands,
+  addPaymentCommands,
+  addPolicyCommands,
+  addWebhookCommands,
+} from "./payments/commands.ts";
 import {
   addAnchorCommands,
   addProofCommands,
@@ -147,9 +153,13 @@ function addCommands(program: Command, options: BuilderOptions): void {
 
   program.commandsGroup("Payments:");
   addPaymentCommands(top);
-  const bank = group("bank", "Check a bank's files, find its payments, and reach its statements, holds and webhook.");
+  const bank = group(
+    "bank",
+    "Check a bank's files, find its payments, and reach its statements, holds, policy and webhook.",
+  );
   addBankCommands(bank);
   addHoldCommands(group("holds", "List, release and reject payments that screening has held.", bank.noun));
+  addPolicyCommands(group("policy", "Show and change who acts for a bank, and its controls.", bank.noun));
   addWebhookCommands(group("webhook", "Inspect and replay a bank's webhook.", bank.noun));
   const proof = group("proof", "Fetch, verify and refresh proofs of settlement, and keep a trust anchor for them.");
   addProofCommands(proof);

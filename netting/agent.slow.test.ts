@@ -148,7 +148,7 @@ async function startWriter(ledger: NettingChain, port: number, readLeftToday = a
     institutions: new Map(keys.map(({ key }, index) => [index, { key: Buffer.from(key, "hex") }])),
   };
   const client = {
-    submitNetting: async ({ transaction }: { transaction: Uint8Array }) => run(ledger, transaction) === "",
+    submitOrder: async ({ transaction }: { transaction: Uint8Array }) => run(ledger, transaction) === "",
   };
   const [tables, abort] = [await WriterTables.open(join(newFolder(), "db"), 1 << 24), new AbortController()];
   const seed = new Uint8Array(32);

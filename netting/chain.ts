@@ -89,7 +89,7 @@ export function createChain(name: string, validators: () => readonly Validator[]
       return known.view;
     },
     async submit(transaction) {
-      await validatorFor(submissions++)?.client.submitNetting({ transaction }, call);
+      await validatorFor(submissions++)?.client.submitOrder({ transaction }, call);
     },
   };
 }

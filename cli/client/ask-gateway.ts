@@ -21,17 +21,19 @@ export interface Caller {
 
 const maxAttempts = 5;
 
-/** Retries after 429 and 5xx. Rejects with `GatewayError`. */
+/** `text`: the body. Retries after 429 and 5xx. Rejects with `GatewayError`. */
 export async function askGateway<Body>(
   { gateway, bic }: Caller,
   method: "GET" | "POST",
   path: string,
   schema: z.ZodType<Body>,
+  text?: string,
 ) {
   const request = {
     method,
     path,
-    headers: { ...(bic && { "x-institution": bic }) },
+    headers: { ...(bic && { "x-institution": bic }), ...(text && { "content-type": "text/plain" }) },
+    ...(text && { body: Buffer.from(text) }),
     timeoutMs: 60_000,
   };
   for (let attempt = 1; ; attempt++) {

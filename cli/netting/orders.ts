@@ -1,9 +1,8 @@
 /** `swarm netting prefund` and `notice`. They need neither the agent nor a gateway. */
+
 import { setTimeout as delay } from "node:timers/promises";
-import { Code, ConnectError } from "@connectrpc/connect";
 import type { Connection } from "../../client/connect.ts";
-import { isBelieved } from "../../client/trust.ts";
-import { executedReason } from "../../protocol/ledger/governance-admission.ts";
+import { submitOrder } from "../../client/submit-order.ts";
 import { buildInstitutionTransaction } from "../../protocol/ledger/state/governance/transaction.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import type { OpenAccess, ValidatorOptions } from "../cluster/find-swarm-endpoints.ts";
@@ -64,19 +63,9 @@ async function submit(
   validators: readonly Connection[],
   transaction: Uint8Array,
 ): Promise<"granted" | "pending" | Failed> {
-  const refusals = new Map<string, string>();
-  let isAccepted = false;
-  const sent = validators.map(async ({ url, settlement }) => {
-    const answer = await settlement.submitNetting({ transaction }, callOptions).catch(ConnectError.from);
-    if (!(answer instanceof ConnectError)) isAccepted = true;
-    else if (answer.code === Code.InvalidArgument) refusals.set(url, answer.rawMessage);
-  });
-  await Promise.all(sent);
-  const trust = trustIn(validators);
-  const { granting = [], refusing = [] } = Object.groupBy(refusals.keys(), (url) =>
-    refusals.get(url)!.endsWith(executedReason) ? "granting" : "refusing",
-  );
-  if (isBelieved(trust, granting)) return "granted";
-  if (isAccepted || granting.length > 0 || !isBelieved(trust, refusing)) return "pending";
-  return failed(exitCodes.refused, `The validators refuse the ${refusals.get(refusing[0]!)}.`);
+  const seats = validators.map(({ url, settlement }) => ({ seat: url, client: settlement }));
+  const outcome = await submitOrder(seats, trustIn(validators), transaction, callOptions.timeoutMs);
+  return outcome.kind === "refused"
+    ? failed(exitCodes.refused, `The validators refuse the ${outcome.reason}.`)
+    : outcome.kind;
 }

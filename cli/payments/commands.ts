@@ -7,6 +7,7 @@ import type { ClusterCommandOptions, CommandBuilder } from "../parsing/command-b
 import type { BalanceOptions } from "./balance.ts";
 import type { FindOptions } from "./find-payments.ts";
 import type { DeskOptions } from "./holds.ts";
+import type { SignOptions } from "./policy.ts";
 import type { StatementOptions } from "./statement.ts";
 import type { SubmitOptions } from "./submit.ts";
 import type { CheckOptions } from "./validate-payment-files.ts";
@@ -123,6 +124,37 @@ export function addHoldCommands({ command, onGateway, withLazyCluster }: Command
           (await import("./holds.ts")).actOnHold(open, id, action, options, output),
         ),
       );
+}
+
+/** Adds the commands of `swarm bank policy`. */
+export function addPolicyCommands({ command, onGateway, withLazyCluster }: CommandBuilder): void {
+  onGateway(command("show", "Show who acts for a bank, its controls, and the changes of them that wait."))
+    .argument("<bic>", "the bank")
+    .action((bic: string, options: ClusterCommandOptions<GatewayOptions>) =>
+      withLazyCluster(options, async (open, output) =>
+        (await import("./policy.ts")).showPolicy(open, bic, options, output),
+      ),
+    );
+  const signed = (name: string, description: string) =>
+    onGateway(command(name, description))
+      .requiredOption("--sign <key>", "the bank's key: a file, or a reference to a key in a device")
+      .option("--print", "only print the signed order", false);
+  type Source = Parameters<typeof import("./policy.ts").orderPolicy>[1];
+  const order = (source: Source, options: ClusterCommandOptions<SignOptions>) =>
+    withLazyCluster(options, async (open, output) =>
+      (await import("./policy.ts")).orderPolicy(open, source, options, output),
+    );
+  signed("order", "Sign and send a change of a bank's access or controls.")
+    .requiredOption("-f, --filename <file>", "YAML with the change, or - for standard input")
+    .action((options) => order({ filename: options.filename }, options));
+  signed("revoke", "End the access of systems, people or authorities, at every gateway within seconds.")
+    .argument("<bic>", "the bank")
+    .argument("<names...>", "their names, from `swarm bank policy show`")
+    .action((bic, names, options) => order({ kind: "revoke-access", bic, names }, options));
+  signed("cancel", "Cancel announced changes of controls.")
+    .argument("<bic>", "the bank")
+    .argument("<controls...>", "their names, from `swarm bank policy show`")
+    .action((bic, controls, options) => order({ kind: "cancel-changes", bic, controls }, options));
 }
 
 /** Adds the commands of `swarm bank webhook`. */

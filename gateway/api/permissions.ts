@@ -1,6 +1,6 @@
 /** Which roles each operation on the banks' ports needs (docs/integration/gateway.md). One without a row is refused. */
 
-import type { BankRole } from "../../protocol/ledger/state/institutions/access.ts";
+import { type BankRole, bankRoles } from "../../protocol/ledger/state/institutions/access.ts";
 
 /** Any one of the roles suffices. `anyone` needs no certificate. */
 type Needed = readonly BankRole[] | "anyone";
@@ -45,6 +45,10 @@ export const permissions: Readonly<Record<string, Needed>> = {
   "GET /institutions/:bic/webhook": read,
   "POST /institutions/:bic/webhook/replay": pay,
   "gRPC WatchFeed": read,
+
+  // Whoever holds the bank's key must be able to revoke with any certificate that is left.
+  "GET /institutions/:bic/policy": bankRoles,
+  "POST /institutions/:bic/policy": bankRoles,
 
   "GET /desk/holds": screen,
   "GET /desk/holds/:id/decision": screen,

@@ -13,6 +13,7 @@ const TAGS = {
   Feeds: "Receive payments, reports and requests for decisions",
   Accounts: "Balances and statements",
   Institutions: "The participants",
+  Policy: "Who acts for your bank, and its controls",
   Desk: "Payments that screening has held for the compliance desk",
   Service: "Probes, metrics and this description",
   Webhooks: "Requests that gateways send to a bank",

@@ -46,6 +46,8 @@ import { serveFeed } from "./feed-handler.ts";
 import { OPENAPI_OPTIONS } from "./openapi.ts";
 import { getInstitutionsResponse } from "./participant-directory-handler.ts";
 import { getPendingResponse } from "./pending-payments-handler.ts";
+import { getPolicy, relayOrder } from "./policy-handlers.ts";
+import * as policy from "./policy-schemas.ts";
 import { gatewayProbes } from "./probes.ts";
 import { renderReference } from "./reference-page.ts";
 import * as schemas from "./schemas.ts";
@@ -95,7 +97,7 @@ async function createApp(
     return send(reply, withConnectionClose(problem(statusCode, `nothing was executed: ${message}`)));
   });
   app.setNotFoundHandler(({ url }, reply) => {
-    const allow = ["GET", "POST"].find((method) => app.findRoute({ method, url }));
+    const allow = ["GET", "POST"].filter((method) => app.findRoute({ method, url })).join(", ");
     if (allow) return send(reply, { ...problem(405, "the method is not allowed here"), headers: { allow } });
     return send(reply, URL.canParse(url, "http://gateway") ? NOT_FOUND : INVALID_PATH);
   });
@@ -127,6 +129,7 @@ async function createApp(
   addUploadRoutes(app, context);
   addInstitutionRoutes(app, context, serve, stopping);
   addWebhookRoutes(app, serve);
+  addPolicyRoutes(app, serve);
   addDeskRoutes(app, context);
   await app.ready();
   return app;
@@ -229,6 +232,13 @@ function addInstitutionRoutes(
         ),
       ),
     );
+}
+
+function addPolicyRoutes(scope: FastifyInstance, serve: Serve): void {
+  scope.get("/institutions/:bic/policy", { schema: policy.getPolicy }, (_, reply) => serve(reply, getPolicy));
+  scope.post("/institutions/:bic/policy", { schema: policy.relayOrder }, ({ raw }, reply) =>
+    serve(reply, (exchange) => relayOrder(exchange, raw)),
+  );
 }
 
 function addWebhookRoutes(scope: FastifyInstance, serve: Serve): void {

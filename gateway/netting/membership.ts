@@ -307,7 +307,7 @@ export class Membership {
     const signature = await signing!;
     const transaction = buildInstitutionTransaction(chainId, action, () => signature).bytes;
     const { validators, timeoutMs } = bank.scope();
-    if (!(await failOver(validators, now(), ({ client }) => client.submitNetting({ transaction }, { timeoutMs }))))
+    if (!(await failOver(validators, now(), ({ client }) => client.submitOrder({ transaction }, { timeoutMs }))))
       throw new Error(`no validator accepts the order ${action.kind}`);
   }
 

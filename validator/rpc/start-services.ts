@@ -64,7 +64,7 @@ export function startRpc(options: RpcOptions): Promise<RpcServer> {
     FindPending: 18 * maxMessagePayments + framingBytes,
     ProvideGenesis: maxGenesisBytes,
     SubmitGovernance: maxGovernanceBytes,
-    SubmitNetting: 128 << 10,
+    SubmitOrder: 128 << 10,
     ProvideState: maxStatePartBytes,
   };
   return startRpcServer({

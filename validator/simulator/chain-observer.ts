@@ -27,6 +27,8 @@ export function createChainObserver({ genesis, chainId }: Chain, recorder: Recor
   function advance({ state, executed: { height } }: SettlementLedger, time: number): void {
     if (state.netting !== tip.state.netting || state.institutions !== tip.state.institutions)
       recorder.record({ kind: "netting-orders", height, members: standingOrders(state) });
+    const banks = state.institutions === tip.state.institutions ? [] : ownPolicies(state);
+    if (banks.length > 0) recorder.record({ kind: "own-policies", height, banks });
     Object.assign(tip, { state, height, time });
   }
 
@@ -94,3 +96,13 @@ const standingOrders = ({ netting = [] }: ChainState) =>
   netting
     .flatMap(({ members }) => members)
     .map(({ bic, writer, notice }) => ({ bic, hasWriter: writer !== undefined, hasNotice: notice !== undefined }));
+
+/** The workloads let only the thief name a system so. */
+const ownPolicies = ({ institutions }: ChainState) =>
+  institutions
+    .map(({ bic, access, announced = [] }) => ({
+      bic,
+      hasAccess: access?.principals?.some(({ name }) => name === "thief") ?? false,
+      hasAnnounced: announced.some(({ by }) => by === "bank"),
+    }))
+    .filter(({ hasAccess, hasAnnounced }) => hasAccess || hasAnnounced);

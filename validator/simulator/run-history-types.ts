@@ -110,6 +110,12 @@ export type Fact = { readonly at: number } & (
       readonly height: number;
       readonly members: readonly { readonly bic: string; readonly hasWriter: boolean; readonly hasNotice: boolean }[];
     }
+  /** The banks that had systems or people, or announced changes, by their own orders after this block. */
+  | {
+      readonly kind: "own-policies";
+      readonly height: number;
+      readonly banks: readonly { readonly bic: string; readonly hasAccess: boolean; readonly hasAnnounced: boolean }[];
+    }
   /** The block moved money between these accounts and links: minor units, negative if it left. */
   | { readonly kind: "swept"; readonly height: number; readonly sweeps: readonly (readonly [number, number])[] }
   /** The chain is `here` among linked ones. By account: the hub's `openings`, and the credits that a restore has `undone`. */

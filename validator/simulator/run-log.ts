@@ -123,6 +123,8 @@ function describePartyFact(
       return `proposal ${fact.nonce} revokes ${fact.keys.map(shortHash).join(" ")}`;
     case "netting-orders":
       return `netting members after block ${fact.height}: ${JSON.stringify(fact.members)}`;
+    case "own-policies":
+      return `banks' own orders in force after block ${fact.height}: ${JSON.stringify(fact.banks)}`;
     case "linked":
       return `the chain is ${fact.here}, and bank ${fact.move.bank} may move to ${fact.move.to}`;
     case "swept":

@@ -43,7 +43,7 @@ scenario("a group is opened, prefunded, settled, verified, exported and closed f
   const cycle = signCycle(chainId, await group(), netted, { keys, proof: recorded.proofs.first });
   // An unused signature stands in for the bytes of 16 hybrid ones.
   cycle.signatures[2] = { expiresAt: 1, signature: base64(new Uint8Array(16 * 5_357)) };
-  await validator.submitNetting({ transaction: buildAgentTransaction(chainId, cycle, agent.sign).bytes });
+  await validator.submitOrder({ transaction: buildAgentTransaction(chainId, cycle, agent.sign).bytes });
   const range = await eventually(async () => {
     const response = await validator.getBlockRange({ fromHeight: 1n });
     expect(proveCycle(response, "retail", 1)).toBeDefined();

@@ -139,7 +139,7 @@ scenario("a revocation ends the thief's writer, and the bank's own takes over", 
   const theft = { kind: "register-netting-writer", ...order, writer: { id: "0".repeat(32), key: hpkeKey } } as const;
   const { sign } = keyFileSigner((await swarm.seeds()).get(bic)!);
   const { bytes } = buildInstitutionTransaction(digest(swarm.view.endpoints.chainId), theft, sign);
-  await swarm.validator(0).settlement.submitNetting({ transaction: bytes });
+  await swarm.validator(0).settlement.submitOrder({ transaction: bytes });
   await eventually(async () => expect((await member()).writer?.key).toBe(hpkeKey));
 
   await swarm.gateway(A).hold();

@@ -5,6 +5,7 @@ import type { Block, Height } from "../../../protocol/consensus/types.ts";
 import { executedReason, supersededReason } from "../../../protocol/ledger/governance-admission.ts";
 import { buildGovernanceReceipt } from "../../../protocol/ledger/proofs/chain-report-verification.ts";
 import { isExtensionAction } from "../../../protocol/ledger/state/governance/extension-actions.ts";
+import { isPolicyAction } from "../../../protocol/ledger/state/governance/policy-actions.ts";
 import {
   isProposal,
   parseTransaction,
@@ -31,9 +32,10 @@ export function withKnownOutcome(
   const isPast = answer.kind === "refused" && answer.reason === supersededReason;
   const receipt = isPast ? outcomes.find(transactionHash(transaction))?.receipt : undefined;
   if (!receipt) return answer;
-  // Clients of extensions wait for no receipt, so they get its reason here.
+  // Those who submit orders wait for no receipt, so they get its reason here.
   const parsed = parseTransaction(transaction);
-  const needsReason = parsed.kind === "ok" && !isProposal(parsed.value) && isExtensionAction(parsed.value.action);
+  const action = parsed.kind === "ok" && !isProposal(parsed.value) && parsed.value.action;
+  const needsReason = action && (isExtensionAction(action) || isPolicyAction(action));
   return { kind: "refused", reason: (needsReason && receipt.reason) || executedReason };
 }
 

@@ -87,7 +87,7 @@ const open = [
   "getFinalBlock",
   "submitGovernance",
   "getNetting",
-  "submitNetting",
+  "submitOrder",
 ];
 
 test.each(["CN=operator", "C=DE, O=Bank A, CN=gateway"])(
@@ -98,7 +98,7 @@ test.each(["CN=operator", "C=DE, O=Bank A, CN=gateway"])(
     for (const { localName } of [...SettlementService.methods, ...AdminService.methods]) {
       const request = limited[localName] ?? { transaction: Uint8Array.of(1, 2) };
       const outcomes = await Promise.all(clients.map((client) => outcomeOf(Object(client)[localName](request))));
-      const allowed = ["refreshProof", "submitNetting"].includes(localName) ? "InvalidArgument" : "ok";
+      const allowed = ["refreshProof", "submitOrder"].includes(localName) ? "InvalidArgument" : "ok";
       const denied = localName === "getPrivate" ? "NotFound" : "PermissionDenied";
       const expected = open.includes(localName)
         ? [allowed, allowed]
@@ -116,7 +116,7 @@ test("another site's netting agent reads groups and the directory, submits cycle
     const outcome = await outcomeOf(Object(agent)[localName](limited[localName] ?? {}));
     if (outcome !== "PermissionDenied") allowed.push(localName);
   }
-  expect(allowed.sort()).toEqual(["getDirectory", "getNetting", "submitNetting"]);
+  expect(allowed.sort()).toEqual(["getDirectory", "getNetting", "submitOrder"]);
 });
 
 test("all settlements are a site's own, and its own validators report the same for named institutions", async () => {

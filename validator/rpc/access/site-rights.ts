@@ -32,7 +32,7 @@ const siteMethods: ReadonlySet<string> = new Set([
   "GetDirectory",
   "GetAccounts",
   "GetNetting",
-  "SubmitNetting",
+  "SubmitOrder",
   "GetStatus",
   "WatchStatus",
   "GetIdentity",
@@ -42,7 +42,7 @@ const siteMethods: ReadonlySet<string> = new Set([
 ]);
 
 /** What a netting agent needs for a quorum when its own site has too little power. */
-const readerMethods: ReadonlySet<string> = new Set(["GetDirectory", "GetNetting", "SubmitNetting"]);
+const readerMethods: ReadonlySet<string> = new Set(["GetDirectory", "GetNetting", "SubmitOrder"]);
 
 const parsed = new WeakMap<readonly string[], readonly X509Certificate[]>();
 

@@ -2,12 +2,10 @@
 import { Code, type ConnectRouter } from "@connectrpc/connect";
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { canonicalJson } from "../../../protocol/ledger/canonical-json.ts";
-import { isProposal, parseTransaction } from "../../../protocol/ledger/state/governance/transaction.ts";
-import { isNettingAction } from "../../../protocol/netting/actions.ts";
 import type { NettingGroup } from "../../../protocol/netting/group.ts";
 import { SettlementService } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { type Caller, callerKey, mayActFor, mayOperate, siteOf } from "../access/authorization.ts";
-import { invalid, retryLater } from "../errors.ts";
+import { retryLater } from "../errors.ts";
 import type { SettlementOptions } from "./settlement.ts";
 
 type Options = Pick<SettlementOptions, "services" | "calls" | "readers" | "gateways" | "operators">;
@@ -44,22 +42,6 @@ export function routeNetting(router: ConnectRouter, { services, calls, readers, 
         height: BigInt(height),
         time: BigInt(time),
       };
-    }),
-  );
-
-  // Any known caller may relay: the signature decides what a transaction may do.
-  router.rpc(
-    SettlementService.method.submitNetting,
-    calls.unary(async ({ transaction }) => {
-      const parsed = parseTransaction(transaction);
-      if (parsed.kind === "refused") throw invalid("transaction", parsed.error.reason);
-      if (isProposal(parsed.value) || !isNettingAction(parsed.value.action))
-        throw invalid("transaction", "is neither a netting order nor a cycle");
-      const result = await services().submitGovernance(transaction);
-      if (result.kind === "refused") throw invalid("transaction", result.reason);
-      if (result.kind === "overloaded")
-        throw retryLater(Code.ResourceExhausted, "the pool of governance transactions is full", result.retryAfterMs);
-      return { transactionHash: result.hash };
     }),
   );
 }

@@ -54,6 +54,7 @@ import type { Watchers } from "../limits/streams.ts";
 import type { Middleware } from "../middleware.ts";
 import type { Metrics } from "../monitoring/metrics.ts";
 import type { Telemetry } from "../monitoring/payment-tracing.ts";
+import { routeOrders } from "./orders.ts";
 import { refreshBlock, refreshPayment } from "./refresh-proof.ts";
 import { settledBlockMessage } from "./settled-block-encoding.ts";
 import {
@@ -167,6 +168,7 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
   const { services, calls, metrics, telemetry } = options;
   const { unary } = calls;
   const { actsFor, maySubmit, isOperator, exists } = createAccessChecks(options);
+  routeOrders(router, services, calls);
 
   router.rpc(
     SettlementService.method.submit,

@@ -45,18 +45,23 @@ function paymentsOf({ facts, submitted }: History, { keys, institution }: FactOf
   );
 }
 
-/** Returns when the bank had a netting writer or a notice whose newest order the key had signed. */
+/** Returns when the bank had a netting writer, a notice, a system or an announced change whose newest order the key had signed. */
 function standingOrdersOf({ facts }: History, { keys, institution = -1 }: FactOf<"revocation">): readonly Effect[] {
   const bic = bicOf(institution);
   const orders = grantedActions(facts).filter(({ action }) => "bic" in action && action.bic === bic);
   return facts.flatMap((fact) => {
-    if (fact.kind !== "netting-orders") return [];
-    const { height, members } = fact;
+    if (fact.kind !== "netting-orders" && fact.kind !== "own-policies") return [];
+    const { height } = fact;
     const isSigned = (kind: string) =>
       orders
         .findLast((each) => each.action.kind === kind && each.height <= height)
         ?.signers.some((key) => keys.includes(key));
-    const member = members.find((each) => each.bic === bic);
+    if (fact.kind === "own-policies") {
+      const bank = fact.banks.find((each) => each.bic === bic);
+      if (bank?.hasAccess && isSigned("grant-access")) return [{ height, what: "its system has access" }];
+      return bank?.hasAnnounced && isSigned("set-controls") ? [{ height, what: "its change is announced" }] : [];
+    }
+    const member = fact.members.find((each) => each.bic === bic);
     if (member?.hasWriter && isSigned("register-netting-writer")) return [{ height, what: "its writer is registered" }];
     return member?.hasNotice && isSigned("give-netting-notice") ? [{ height, what: "its notice runs" }] : [];
   });

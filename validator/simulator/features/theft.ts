@@ -86,6 +86,7 @@ async function steal(world: HostileWorld, bank: number, id: string, probability:
   const profileOf = (node: number) =>
     ({ kind: "set-site-profile", site: siteOf(node), profile: { protocolVersion: 2 + epoch } }) as const;
   const delegate = { key: thief.key, limits: [{ currency: "EUR", perPaymentLimit: 1e9 }] };
+  const system = { name: "thief", roles: ["pay" as const], subjects: ["CN=thief"] };
   const rotation = { bic, currentKey: signer.key, key: keys.named("next").key, overlapSeconds: 86_400 };
   const attacks = [
     () => submit(anyMember(), { id: `stolen ${id}`, institution: bank, signer }),
@@ -94,6 +95,9 @@ async function steal(world: HostileWorld, bank: number, id: string, probability:
     () => request(drawOrder(world, bank, signer, "register-netting-writer")),
     () => request(drawOrder(world, bank, signer)),
     () => asBank({ kind: "delegate-institution", bic, delegate, signedAt: trueTime(swarm.world) - 2_000 }),
+    () => asBank({ kind: "grant-access", bic, principals: [system], signedAt: trueTime(swarm.world) - 2_000 }),
+    () =>
+      asBank({ kind: "set-controls", bic, controls: { personalDataDays: 1 }, signedAt: trueTime(swarm.world) - 1_000 }),
     () => dice.chance(0.3) && asBank({ kind: "rotate-institution", ...rotation }),
     () =>
       asSite(owned, "owner", {

@@ -3920,9 +3920,9 @@ export declare type SubmitGovernanceResponse = Message<"validator.v1.SubmitGover
 export declare const SubmitGovernanceResponseSchema: GenMessage<SubmitGovernanceResponse>;
 
 /**
- * @generated from message validator.v1.SubmitNettingRequest
+ * @generated from message validator.v1.SubmitOrderRequest
  */
-export declare type SubmitNettingRequest = Message<"validator.v1.SubmitNettingRequest"> & {
+export declare type SubmitOrderRequest = Message<"validator.v1.SubmitOrderRequest"> & {
   /**
    * Encoded like a governance transaction.
    *
@@ -3932,10 +3932,10 @@ export declare type SubmitNettingRequest = Message<"validator.v1.SubmitNettingRe
 };
 
 /**
- * Describes the message validator.v1.SubmitNettingRequest.
- * Use `create(SubmitNettingRequestSchema)` to create a new message.
+ * Describes the message validator.v1.SubmitOrderRequest.
+ * Use `create(SubmitOrderRequestSchema)` to create a new message.
  */
-export declare const SubmitNettingRequestSchema: GenMessage<SubmitNettingRequest>;
+export declare const SubmitOrderRequestSchema: GenMessage<SubmitOrderRequest>;
 
 /**
  * Serves gateways and institutions. The client certificate identifies the caller.
@@ -4150,14 +4150,14 @@ export declare const SettlementService: GenService<{
     output: typeof GetNettingResponseSchema;
   },
   /**
-   * Pools a bank's netting order or an agent's cycle. Fails with INVALID_ARGUMENT and the reason if the ledger would
-   * refuse it, or has executed it. GetNetting shows the outcome.
+   * Pools a bank's order on its access, its controls or netting, or an agent's cycle. Fails with INVALID_ARGUMENT and
+   * the reason if the ledger would refuse it, or has executed it. So a repeated call tells the outcome.
    *
-   * @generated from rpc validator.v1.SettlementService.SubmitNetting
+   * @generated from rpc validator.v1.SettlementService.SubmitOrder
    */
-  submitNetting: {
+  submitOrder: {
     methodKind: "unary";
-    input: typeof SubmitNettingRequestSchema;
+    input: typeof SubmitOrderRequestSchema;
     output: typeof SubmitGovernanceResponseSchema;
   },
   /**

@@ -13,6 +13,30 @@ export const keyMutants: readonly Mutant[] = [
     violates: ["revocation"],
   },
   {
+    name: "granted access survives revocation",
+    breaks: "a system that the thief has named keeps paying through gateways",
+    edits: [
+      {
+        file: "protocol/ledger/governance/banks/institution-keys.ts",
+        search: "dropOwnOrders(rotated, time)",
+        replace: "rotated",
+      },
+    ],
+    test: { file: "protocol/ledger/governance/banks/policy-changes.test.ts", title: "loses what a stolen key" },
+  },
+  {
+    name: "weakening does not wait",
+    breaks: "one order erases records before anyone can cancel it",
+    edits: [
+      {
+        file: "protocol/ledger/governance/banks/policy-changes.ts",
+        search: "weakens(name, from, to)",
+        replace: "false",
+      },
+    ],
+    test: { file: "protocol/ledger/governance/banks/policy-changes.test.ts", title: "only after the delay" },
+  },
+  {
     name: "revocation forestalled",
     breaks: "a thief who names governance's new key first keeps the stolen one",
     edits: [

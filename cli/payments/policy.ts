@@ -1,0 +1,106 @@
+/** `swarm bank policy` */
+import type { z } from "zod";
+import { orderOutcome, policy as policySchema } from "../../gateway/http/policy-bodies.ts";
+import type { Digest } from "../../protocol/consensus/types.ts";
+import { isPolicyAction, type PolicyAction } from "../../protocol/ledger/state/governance/policy-actions.ts";
+import { buildInstitutionTransaction } from "../../protocol/ledger/state/governance/transaction.ts";
+import { askGateway, GatewayError } from "../client/ask-gateway.ts";
+import type { GatewayAddress } from "../client/gateway-http.ts";
+import type { GatewayOptions, OpenAccess } from "../cluster/find-swarm-endpoints.ts";
+import { formatChange, readChange, readProposedChange } from "../governance/change-document.ts";
+import { signTransaction } from "../governance/sign-with-keys.ts";
+import { exitCodes } from "../output/exit-codes.ts";
+import { type Output, writeJson } from "../output/output.ts";
+import { table } from "../output/terminal-formatting.ts";
+import { runOnGateway } from "./run-on-gateway.ts";
+
+export type SignOptions = GatewayOptions & {
+  /** Reference to the bank's key. */
+  readonly sign: string;
+  /** Only prints the signed order. */
+  readonly print: boolean;
+};
+
+const pathOf = (bic: string) => `/institutions/${encodeURIComponent(bic)}/policy`;
+const readPolicy = (gateway: GatewayAddress, bic: string) =>
+  askGateway({ gateway, bic }, "GET", pathOf(bic), policySchema);
+
+export const showPolicy = (open: OpenAccess, bic: string, options: GatewayOptions, output: Output) =>
+  runOnGateway(open, options, output, async (gateway) => {
+    const policy = await readPolicy(gateway, bic);
+    if (output.json) return writeJson(output, policy);
+    for (const line of formatPolicy(policy)) output.line(line);
+  });
+
+/** Signs and sends the order in a file, or the one that a shorter command has made. */
+export async function orderPolicy(
+  open: OpenAccess,
+  source: { readonly filename: string } | PolicyAction,
+  options: SignOptions,
+  output: Output,
+) {
+  const change = "filename" in source ? readProposedChange([], source) : readChange(source);
+  if (change.kind === "failed") return output.fail(change.code, change.reason);
+  const { action } = change;
+  if (!isPolicyAction(action) || action.bic === undefined)
+    return output.fail(
+      exitCodes.usage,
+      "A bank orders grant-access, revoke-access, set-controls or cancel-changes here, with its `bic`.",
+    );
+  const { bic } = action;
+  return runOnGateway(open, options, output, async (gateway) => {
+    const chainId = (await readPolicy(gateway, bic)).chainId as Digest;
+    const dated = { signedAt: Date.now(), ...action };
+    const signed = await signTransaction(
+      options.sign,
+      ({ sign }) => buildInstitutionTransaction(chainId, dated, sign),
+      (_, drafted) => void output.error(formatChange(drafted)),
+    );
+    if (signed.kind === "failed") throw new GatewayError(signed.reason, true);
+    const line = Buffer.from(signed.bytes).toString("base64");
+    if (options.print) return output.line(line);
+    const outcome = await askGateway({ gateway, bic }, "POST", pathOf(bic), orderOutcome, line);
+    if (output.json) return writeJson(output, outcome);
+    output.line(action.kind === "set-controls" ? `${granted} ${mayWait(bic)}` : granted);
+  });
+}
+
+const granted = "Granted.";
+const mayWait = (bic: string) => `What weakens a control now waits: \`swarm bank policy show ${bic}\` says until when.`;
+
+/** A certificate would fill the screen. */
+const formatValue = (value: unknown): string =>
+  value === null || (Array.isArray(value) && value.length === 0)
+    ? "none"
+    : JSON.stringify(value).replace(/-----BEGIN CERTIFICATE-----[^"]*/g, "a certificate");
+
+function formatPolicy({
+  authorities,
+  principals,
+  controls,
+  announced,
+}: z.infer<typeof policySchema>): readonly string[] {
+  const titled = (...titles: readonly string[]) => titles.map((title) => ({ title }));
+  const grantor = (isOwn: boolean | undefined) => (isOwn ? "bank" : "governance");
+  const people = principals.map(({ name, roles, subjects = [], keys = [], selfGranted }) => [
+    name,
+    roles.join(", "),
+    grantor(selfGranted),
+    [...subjects, ...keys.map((key) => `key ${key.slice(0, 16)}…`)].join("; "),
+  ]);
+  const changes = announced.map(({ control, change, dueAt, by }) => [control, formatValue(change[control]), dueAt, by]);
+  return [
+    `Authorities: ${authorities.map(({ name }) => name).join(", ") || "none"}`,
+    "",
+    ...table(titled("system or person", "roles", "granted by", "certificates"), people),
+    "",
+    ...table(
+      titled("control", "in force"),
+      Object.entries(controls).map(([name, value]) => [name, formatValue(value)]),
+    ),
+    "",
+    ...(changes.length > 0
+      ? table(titled("announced", "next value", "takes effect", "signed by"), changes)
+      : ["No change is announced."]),
+  ];
+}

@@ -1,0 +1,71 @@
+/** A bank's policy: it reads its access and controls here, and has the gateway relay its signed orders on them. */
+
+import type { IncomingMessage } from "node:http";
+import { submitOrder } from "../../client/submit-order.ts";
+import { sleep } from "../../lib/async/sleep.ts";
+import { isPolicyAction } from "../../protocol/ledger/state/governance/policy-actions.ts";
+import { parseTransaction } from "../../protocol/ledger/state/governance/transaction.ts";
+import { controlOf } from "../../protocol/ledger/state/institutions/controls.ts";
+import type { Exchange } from "../api/exchange.ts";
+import { type HttpResponse, jsonResponse, problem, retryLater } from "../runtime/http-responses.ts";
+import { withConnectionClose } from "./upload.ts";
+
+/** The largest transaction with a hybrid signature fits, in base64. */
+const MAX_ORDER_BYTES = 80 * 1024;
+/** Pause between two questions about an order's outcome, ms. */
+const POLL_MS = 250;
+
+export async function getPolicy({ gateway, caller }: Exchange): Promise<HttpResponse> {
+  const directory = gateway.chains.directory();
+  const policy = directory?.institutions.get(caller.index)?.policy;
+  if (!directory || !policy) return retryLater(503, 1000, "the gateway does not know your policy yet; try again");
+  const { authorities = [], principals = [] } = policy.access;
+  const announced = policy.announced.map((each) => ({
+    control: controlOf(each),
+    change: each.change,
+    dueAt: new Date(each.dueAt).toISOString(),
+    by: each.by,
+  }));
+  // The hub's, since shards only copy a bank's policy.
+  const chainId = gateway.directory()?.chainDigest;
+  return jsonResponse({ chainId, authorities, principals, controls: policy.controls, announced });
+}
+
+/** The bank's key has signed the order, so the caller's certificate decides nothing but whose quota it uses. */
+export async function relayOrder(exchange: Exchange, request: IncomingMessage): Promise<HttpResponse> {
+  const { gateway, caller } = exchange;
+  if (!exchange.takeStream()) return withConnectionClose(retryLater(429, 1000, "too many of your requests wait"));
+  const text = await readOrder(request);
+  if (text === undefined) return withConnectionClose(problem(413, `an order has at most ${MAX_ORDER_BYTES} bytes`));
+  const transaction = Buffer.from(text, "base64");
+  const parsed = parseTransaction(transaction);
+  if (parsed.kind === "refused") return problem(400, "the body is no signed order in base64");
+  const { authority, action } = parsed.value;
+  if (authority !== "institution" || !isPolicyAction(action) || action.bic !== caller.institution.bic)
+    return problem(403, "a gateway relays only your own orders on your access and controls");
+  const { submitTimeoutMs } = gateway.config;
+  const signal = AbortSignal.any([gateway.signal, AbortSignal.timeout(submitTimeoutMs)]);
+  for (; !signal.aborted; await sleep(POLL_MS, signal)) {
+    const directory = gateway.directory();
+    const outcome = directory && (await submitOrder(gateway.validators, directory, transaction, submitTimeoutMs / 4));
+    if (outcome?.kind === "refused") return problem(409, `the validators refuse the ${outcome.reason}`);
+    if (outcome?.kind !== "granted") continue;
+    gateway.refreshDirectory();
+    return jsonResponse({ outcome: "granted" });
+  }
+  return retryLater(503, 1000, "no block has executed the order so far: send it again");
+}
+
+/** Returns undefined for a body that is too large, or that its client breaks off. */
+async function readOrder(request: IncomingMessage): Promise<string | undefined> {
+  let text = "";
+  try {
+    for await (const chunk of request.iterator({ destroyOnReturn: false })) {
+      text += chunk.toString("latin1");
+      if (text.length > MAX_ORDER_BYTES) return undefined;
+    }
+    return text;
+  } catch {
+    return undefined;
+  }
+}

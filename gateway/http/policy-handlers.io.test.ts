@@ -38,9 +38,9 @@ test("an order is granted, announced and cancelled, and a resend gets the same a
   const order = sign(erasure);
   expect(await post(order)).toEqual({ status: 200, outcome: "granted" });
   expect(await post(order)).toEqual({ status: 200, outcome: "granted" });
-  await expect.poll(announced, { timeout: 5_000 }).toMatchObject([{ control: "erasures", by: "bank" }]);
+  expect(await announced()).toMatchObject([{ control: "erasures", by: "bank" }]);
   expect((await post(sign({ kind: "cancel-changes", bic, controls: ["erasures"] }))).status).toBe(200);
-  await expect.poll(announced, { timeout: 5_000 }).toEqual([]);
+  expect(await announced()).toEqual([]);
 });
 
 test("a bank's certificate changes nothing without its key, and relays nothing else", async () => {

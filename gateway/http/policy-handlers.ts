@@ -50,7 +50,10 @@ export async function relayOrder(exchange: Exchange, request: IncomingMessage): 
     const outcome = directory && (await submitOrder(gateway.validators, directory, transaction, submitTimeoutMs / 4));
     if (outcome?.kind === "refused") return problem(409, `the validators refuse the ${outcome.reason}`);
     if (outcome?.kind !== "granted") continue;
-    gateway.refreshDirectory();
+    // Whoever reads the policy at this gateway next should find the change in it.
+    const knownUntil = () => gateway.directory()?.institutions.get(caller.index)?.policy?.policyAt ?? 0;
+    for (; !signal.aborted && knownUntil() < (action.signedAt ?? 0); await sleep(POLL_MS / 5, signal))
+      gateway.refreshDirectory();
     return jsonResponse({ outcome: "granted" });
   }
   return retryLater(503, 1000, "no block has executed the order so far: send it again");

@@ -117,7 +117,6 @@ export const institutionStateSchema = z.strictObject({
   certificateSubject: z.string().max(256),
   suspended: z.boolean(),
   ...policyShape,
-  policyAt: count.optional(),
   lei,
   secondReference,
   formerReferences: z

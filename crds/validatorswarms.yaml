@@ -3909,14 +3909,6 @@ spec:
                       format: int32
                       minimum: 1
                       maximum: 2147483647
-                    readers:
-                      description: "Subjects of client certificates (RFC 4514) that may read block ranges from validators and archivers: all amounts, but no personal data."
-                      type: array
-                      maxItems: 16
-                      items:
-                        type: string
-                        maxLength: 256
-                      x-kubernetes-list-type: set
                     networkPolicy:
                       description: "Whether only members, gateways and the operator can connect to validators. Default: `true`."
                       type: boolean

@@ -7,7 +7,7 @@ import { applyManifest } from "../cli/client/apply-manifest.ts";
 import { makeAuditorKeys } from "../cli/client/auditor-key-folder.ts";
 import { developmentAuditorDirectory, swarmDirectory } from "../cli/client/devnet-directory-layout.ts";
 import { paymentTable } from "../cli/client/payment-table.ts";
-import { startConsole } from "../cli/console/server.ts";
+import { consoleUrl, newConsoleToken, startConsole } from "../cli/console/server.ts";
 import { createConsoleSource } from "../cli/console/source/console-source.ts";
 import { followLinkAges, type LinkAge } from "../cli/live/link-ages.ts";
 import { type LiveStats, startLiveStats } from "../cli/live/live-stats.ts";
@@ -147,7 +147,8 @@ async function runSwarm(
   if (problems.length > 0) return usageError(problems.join("\n"));
 
   const port = cluster.ports.port("page");
-  const opened = openSwarmView({ api, namespace, swarm, directory, console: `http://127.0.0.1:${port}` });
+  const token = newConsoleToken();
+  const opened = openSwarmView({ api, namespace, swarm, directory, console: consoleUrl(port, token) });
   const { view } = opened;
   const logs = `Logs: ${view.layout.logs}`;
   const crashes = reportCrashes(opened);
@@ -160,7 +161,9 @@ async function runSwarm(
     }
     const live = startLiveStats(view);
     const source = createConsoleSource(opened, live);
-    const page = await startConsole(source, port, createDeskView(view)).catch((error: NodeJS.ErrnoException) => error);
+    const page = await startConsole(source, port, createDeskView(view), token).catch(
+      (error: NodeJS.ErrnoException) => error,
+    );
     if (page instanceof Error) {
       source.close();
       await live.close();

@@ -11,7 +11,7 @@ import { type Clock, systemClock } from "../operator/kube/clock.ts";
 import { leases } from "../operator/kube/kinds.ts";
 import type { Metrics } from "../operator/kube/metrics.ts";
 import { pathOf } from "../operator/kube/object-types-and-accessors.ts";
-import { archiveName, operatorName, tlsSecret } from "../operator/objects/names.ts";
+import { archiveName, operatorName, tlsSecretOf } from "../operator/objects/names.ts";
 import type { Platform } from "../operator/objects/platform-interface.ts";
 import { createReachLookup } from "../operator/observe/reach.ts";
 import { createValidatorClients } from "../operator/observe/validator-clients.ts";
@@ -131,7 +131,7 @@ export function createDevnetPlatform(addresses: Addresses, direct: boolean, secu
     image: sourcesImage,
     extensionsImage: sourcesImage,
     bindAddress: "127.0.0.1",
-    tlsSecret: secured ? tlsSecret : () => undefined,
+    tlsSecret: (swarm) => (secured ? tlsSecretOf(swarm, "validator") : undefined),
     trustsCallers: !secured,
     portsOf: addresses.pod,
     writerAddress(service) {

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { trustAnchorFile } from "../client/trusted-chain.ts";
 import { saveCredentials } from "../devnet/sites/site.ts";
 import { configMaps, secrets, validatorSwarms } from "../operator/kube/kinds.ts";
-import { anchorName, exportSubject, institutionKeys, relayerName } from "../operator/objects/names.ts";
+import { anchorName, institutionKeys, relayerName, tlsSubjectOf } from "../operator/objects/names.ts";
 import { hubName, type Peer, peerOf } from "../protocol/ledger/state/links/peer.ts";
 import { commandLine } from "./swarm/command-line.ts";
 import { govern, governorSeed } from "./swarm/governance.ts";
@@ -126,7 +126,7 @@ async function restoreBeside(former: Swarm, checkpoint: string, name: string): P
 async function runRelayer(hub: Swarm, shard: string): Promise<AsyncDisposable> {
   const folder = mkdtempSync(join(hub.directory, "relayer-"));
   const config = JSON.parse(await hub.objects.read(configMaps, relayerName(shard), "config.json"));
-  const tls = saveCredentials(folder, await hub.issue(exportSubject(hub.name, hub.namespace)));
+  const tls = saveCredentials(folder, await hub.issue(tlsSubjectOf(hub.name, hub.namespace, "relayer")));
   const file = join(folder, "config.json");
   writeFileSync(file, JSON.stringify({ ...config, tls, listen: undefined }));
   const program = join(import.meta.dirname, "../exporter/main.ts");

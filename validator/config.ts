@@ -40,7 +40,13 @@ const tls = z.strictObject({
   }),
   readers: z.array(z.string().min(1)).default([]).meta({
     description:
-      "Subjects of client certificates that may read block ranges: the amounts of all institutions, without personal data.",
+      "Subjects of client certificates that may read the amounts, balances and proofs of all institutions, without personal data. They submit nothing.",
+  }),
+  relayers: z.array(z.string().min(1)).default([]).meta({
+    description: "Subjects of client certificates that may read links, and carry their packets between chains.",
+  }),
+  agents: z.array(z.string().min(1)).default([]).meta({
+    description: "Subjects of client certificates that may read netting groups, and submit signed orders and cycles.",
   }),
   backups: z.array(z.string().min(1)).default([]).meta({
     description:

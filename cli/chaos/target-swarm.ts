@@ -40,7 +40,8 @@ export async function openRunningSwarm(
   const found = await findSwarm(cluster, named);
   if (found.kind === "failed") return found;
   const swarm = found.object.metadata.name;
-  const attached = await attachToSwarm(cluster, found.object, [
+  // An experiment pays for every bank, as gateways do.
+  const attached = await attachToSwarm(cluster, found.object, "gateway", [
     { verbs: ["get"], kind: pods, subresource: "log" },
     { verbs: ["get"], kind: secrets, name: institutionKeys(swarm) },
     ...injectorRights,

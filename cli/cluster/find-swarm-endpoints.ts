@@ -2,7 +2,7 @@
 import { linkOf } from "../../operator/api/spec/links.ts";
 import { configMaps, pods, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { isRecord, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
-import { anchorName, genesisName } from "../../operator/objects/names.ts";
+import { anchorName, genesisName, type Holder } from "../../operator/objects/names.ts";
 import { type GatewayAddress, gatewayWithTls } from "../client/gateway-http.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
@@ -65,7 +65,14 @@ async function discoverGateway(cluster: ClusterAccess, options: GatewayOptions):
       exitCodes.usage,
       `The gateways of swarm ${name} use certificates of your own authority. Add --ca, and --cert and --key if they ask for one.`,
     );
-  const wanted = { swarm: name, pods: [pod], port: "clients", files: options, hasForeignCertificate } as const;
+  const wanted = {
+    swarm: name,
+    pods: [pod],
+    port: "clients",
+    holder: "gateway",
+    files: options,
+    hasForeignCertificate,
+  } as const;
   const dialer = await openPodDialer(cluster, wanted);
   if (dialer.kind === "failed") return dialer;
   const { url, tls } = dialer.dial(pod, "clients") ?? {};
@@ -86,14 +93,18 @@ type FoundValidators = {
 };
 
 /** The swarm's validators and archivers that are running. */
-export function findValidators(open: OpenAccess, options: ValidatorOptions): Promise<FoundValidators | Failed> {
+export function findValidators(
+  open: OpenAccess,
+  options: ValidatorOptions,
+  holder: Holder,
+): Promise<FoundValidators | Failed> {
   return inCluster<FoundValidators>(open, "You can name validators with --validator URL.", async (cluster) => {
     const found = await findPods(cluster, options.swarm);
     if (found.kind === "failed") return found;
     const { name, owned } = found;
     const running = podsOf(name, owned, "validator").filter((pod) => portOf(cluster, pod, "rpc") !== undefined);
     if (running.length === 0) return failed(exitCodes.notFound, `No validator of swarm ${name} is running.`);
-    const dialer = await openPodDialer(cluster, { swarm: name, pods: running, port: "rpc", files: options });
+    const dialer = await openPodDialer(cluster, { swarm: name, pods: running, port: "rpc", holder, files: options });
     if (dialer.kind === "failed") return dialer;
     const reach = (all: readonly StoredObject[]) => all.flatMap((pod) => dialer.dial(pod, "rpc") ?? []);
     return { kind: "found", validators: reach(running), archives: reach(podsOf(name, owned, "archiver")) };

@@ -1,13 +1,20 @@
 /**
  * How every command reaches the services of a swarm's pods: directly on a devnet, through the API server in a cluster,
- * and with the swarm's certificate unless the user brings one.
+ * and with one of the swarm's certificates unless the user brings one.
  */
 import { connect as connectTcp } from "node:net";
 import { type ConnectionOptions, connect as connectTls, createSecureContext, type TLSSocket } from "node:tls";
 import { messageOf } from "../../operator/kube/api-client.ts";
 import { secrets } from "../../operator/kube/kinds.ts";
 import { arrayAt, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
-import { archiveName, archiverLabel, gatewayName, peersService, tlsSecret } from "../../operator/objects/names.ts";
+import {
+  archiveName,
+  archiverLabel,
+  gatewayName,
+  type Holder,
+  peersService,
+  tlsSecretOf,
+} from "../../operator/objects/names.ts";
 import { portAddress } from "../../operator/objects/pod.ts";
 import { tryReadFile } from "../client/read-file.ts";
 import { exitCodes } from "../output/exit-codes.ts";
@@ -44,7 +51,9 @@ export interface DialerOptions {
   /** The pods that will be called, and their port. */
   readonly pods: readonly StoredObject[];
   readonly port: PortName;
-  /** Files that replace those of the swarm's Secret. */
+  /** Whose certificate is presented. Only a command that submits needs another than the reader's. */
+  readonly holder: Holder;
+  /** Files that replace those of the holder's Secret. */
   readonly files?: ClientPems;
   /** The pods have a certificate of the user's own authority, `files.ca`, whose names are not known here. */
   readonly hasForeignCertificate?: boolean;
@@ -136,13 +145,13 @@ async function probePods(cluster: ClusterAccess, { pods, port: name }: DialerOpt
 
 type ReadPems = { readonly kind: "read"; readonly pems: ClientPems } | Failed;
 
-/** The swarm's own certificate may read everything, and submit for every institution. */
 async function readIdentity(cluster: ClusterAccess, options: DialerOptions): Promise<ReadPems> {
   const given = readPemFiles(options.files ?? {});
   if (given.kind === "failed") return given;
   const { cert, ca } = given.pems;
   if (options.hasForeignCertificate || (cert !== undefined && ca !== undefined)) return given;
-  const name = tlsSecret(options.swarm);
+  // A user with a certificate needs only the authority, which is in every holder's Secret.
+  const name = tlsSecretOf(options.swarm, cert === undefined ? options.holder : "reader");
   const secret = await getObject(cluster, secrets, name, `Secret ${name}`);
   if (secret.kind === "failed") return secret;
   const file = (key: string) => Buffer.from(textAt(secret.object["data"], key), "base64").toString();

@@ -1,6 +1,7 @@
 import type { ConnectionOptions } from "node:tls";
 import { type ClientTls, type Connection, connectValidator } from "../../client/connect.ts";
 import { equalTrust, type Trust } from "../../client/trust.ts";
+import type { Holder } from "../../operator/objects/names.ts";
 import type { Failed } from "./api-error-messages.ts";
 import { findValidators, type OpenAccess, type ValidatorOptions } from "./find-swarm-endpoints.ts";
 import { type PodEndpoint, readPemFiles } from "./pod-dialer.ts";
@@ -32,6 +33,7 @@ export const connectEndpoint = ({ url, nodeOptions = {}, isForwarded }: RpcEndpo
 export async function connectValidators(
   open: OpenAccess,
   options: ValidatorOptions & { readonly archive?: string },
+  holder: Holder = "reader",
 ): Promise<
   | {
       readonly kind: "found";
@@ -46,7 +48,7 @@ export async function connectValidators(
   const archives = options.archive === undefined ? undefined : [named(options.archive)];
   if (options.validator !== undefined)
     return { kind: "found", validators: [...new Set(options.validator)].map(named), archives: archives ?? [] };
-  const found = await findValidators(open, options);
+  const found = await findValidators(open, options, holder);
   if (found.kind === "failed") return found;
   const connect = (endpoint: PodEndpoint) => connectEndpoint(rpcEndpointOf(endpoint));
   return {

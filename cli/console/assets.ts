@@ -22,6 +22,7 @@ export function buildAssets(): ReadonlyMap<string, Asset> {
   const style = `${readFileSync(plotStyle, "utf8")}\n${read("style.css")}`;
   return new Map<string, Asset>([
     ["/", { type: "text/html; charset=utf-8", content: read("index.html") }],
+    ["/locked.html", { type: "text/html; charset=utf-8", content: read("locked.html") }],
     ["/style.css", { type: "text/css; charset=utf-8", content: style }],
     ["/main.js", { type: "text/javascript; charset=utf-8", content: bundleScript() }],
     ["/icon.svg", { type: "image/svg+xml", content: read("icon.svg") }],

@@ -27,7 +27,7 @@ export interface ConsoleOptions {
 export async function serveConsole(cluster: ClusterAccess, options: ConsoleOptions, output: Output): Promise<ExitCode> {
   const swarm = await findSwarm(cluster, options.swarm);
   if (swarm.kind === "failed") return output.fail(swarm.code, swarm.reason);
-  const attached = await attachToSwarm(cluster, swarm.object);
+  const attached = await attachToSwarm(cluster, swarm.object, "reader");
   if (attached.kind === "failed") return output.fail(attached.code, attached.reason);
   const { observer } = attached;
   await using cleanup = new AsyncDisposableStack();

@@ -1,8 +1,9 @@
 import { once } from "node:events";
 import { request } from "node:http";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { consoleRoute } from "../../testkit/console-route.ts";
 import type { ConsoleEvent, ConsoleSnapshot, ConsoleSource } from "./data-source.ts";
-import { type ConsoleServer, startConsole } from "./server.ts";
+import { type ConsoleServer, newConsoleToken, startConsole } from "./server.ts";
 
 const snapshot: ConsoleSnapshot = {
   swarm: {
@@ -44,13 +45,28 @@ beforeEach(async () => {
 afterEach(() => server.close());
 
 test("only a console with desks accepts anything but GET and HEAD", async () => {
-  expect((await fetch(server.url + release, { method: "POST" })).status).toBe(200);
+  expect((await fetch(consoleRoute(server.url, release), { method: "POST" })).status).toBe(200);
   const readOnly = await startConsole(source, 0);
   for (const method of ["POST", "PUT", "PATCH", "DELETE", "OPTIONS"])
     for (const path of [release, "/", "/desks", "/events", `/proof?uetr=${uetr}`])
-      expect((await fetch(readOnly.url + path, { method })).status, `${method} ${path}`).toBe(405);
-  expect(await (await fetch(`${readOnly.url}/desks`)).json()).toEqual([]);
+      expect((await fetch(consoleRoute(readOnly.url, path), { method })).status, `${method} ${path}`).toBe(405);
+  expect(await (await fetch(consoleRoute(readOnly.url, "/desks"))).json()).toEqual([]);
   await readOnly.close();
+});
+
+test("without its token no route gives data or takes a decision, and the page says where to find it", async () => {
+  const { origin, searchParams } = new URL(server.url);
+  const token = searchParams.get("token")!;
+  expect(token).toMatch(/^[\w-]{32}$/);
+  for (const query of ["", "token=", `token=${token.slice(1)}`, `token=${token}0`, `token=${newConsoleToken()}`]) {
+    for (const path of ["/", "/events", "/desks", "/proof", "/proof.bin", "/a-route-of-tomorrow"])
+      expect((await fetch(`${origin}${path}?uetr=${uetr}&${query}`)).status, `${path} ${query}`).toBe(401);
+    expect((await fetch(`${origin}${release}?${query}`, { method: "POST" })).status).toBe(401);
+  }
+  expect(listeners.size).toBe(0);
+  const page = await fetch(origin);
+  expect(await page.text()).toContain("This console needs its token");
+  expect((await fetch(server.url)).headers.get("referrer-policy")).toBe("no-referrer");
 });
 
 test.each([
@@ -61,7 +77,7 @@ test.each([
   ["cross-site", "document", "/", 200],
 ])("a %s %s of %s gets %i", async (site, destination, path, status) => {
   const headers = { "sec-fetch-site": site, "sec-fetch-dest": destination };
-  const [response] = await once(request(server.url + path, { headers }).end(), "response");
+  const [response] = await once(request(consoleRoute(server.url, path), { headers }).end(), "response");
   expect(response.resume().statusCode).toBe(status);
 });
 
@@ -75,12 +91,12 @@ test("the page loads no external resources and has no inline scripts", async () 
   expect(links.every((link) => link?.startsWith("/") || link?.startsWith("#"))).toBe(true);
   expect(page).not.toMatch(/ on\w+=| style=|<script>|<style/);
   for (const path of links.filter((link) => link?.startsWith("/")))
-    expect((await fetch(server.url + path)).status).toBe(200);
+    expect((await fetch(consoleRoute(server.url, path!))).status).toBe(200);
 });
 
 describe("invalid and cross-site requests", () => {
   const requestStatus = async (path: string, options: { method?: string; host?: string; origin?: string } = {}) => {
-    const url = new URL(path, server.url);
+    const url = new URL(consoleRoute(server.url, path));
     const headers = { host: options.host ?? url.host, origin: options.origin ?? url.origin };
     const [response] = await once(request(url, { method: options.method ?? "GET", headers }).end(), "response");
     return response.resume().statusCode;
@@ -105,16 +121,16 @@ describe("invalid and cross-site requests", () => {
 });
 
 test("proof lookup is case-insensitive, and the download is the raw proof", async () => {
-  const answer = await fetch(`${server.url}/proof?uetr=${uetr.toUpperCase()}`);
+  const answer = await fetch(consoleRoute(server.url, `/proof?uetr=${uetr.toUpperCase()}`));
   expect(await answer.json()).toEqual({ kind: "none", reason: `none for ${uetr}` });
-  const bytes = await fetch(`${server.url}/proof.bin?uetr=${uetr}`);
+  const bytes = await fetch(consoleRoute(server.url, `/proof.bin?uetr=${uetr}`));
   expect(bytes.headers.get("content-disposition")).toBe(`attachment; filename="${uetr}.proof"`);
   expect(new Uint8Array(await bytes.arrayBuffer())).toEqual(Uint8Array.of(1, 2, 3));
 });
 
 test("the event stream starts with a snapshot, sends live updates, and ends on disconnect", async () => {
   const disconnect = new AbortController();
-  const response = await fetch(`${server.url}/events`, { signal: disconnect.signal });
+  const response = await fetch(consoleRoute(server.url, "/events"), { signal: disconnect.signal });
   expect(response.headers.get("content-type")).toContain("text/event-stream");
   const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();
   let text = "";
@@ -132,7 +148,7 @@ test("the event stream starts with a snapshot, sends live updates, and ends on d
 
 test("limits the number of concurrent event streams", async () => {
   const disconnect = new AbortController();
-  const open = () => fetch(`${server.url}/events`, { signal: disconnect.signal });
+  const open = () => fetch(consoleRoute(server.url, "/events"), { signal: disconnect.signal });
   const responses = await Promise.all(Array.from({ length: 32 }, open));
   expect(responses.every(({ status }) => status === 200)).toBe(true);
   expect((await open()).status).toBe(503);

@@ -1,5 +1,10 @@
-/** Serves the page on the loopback address: its files, events, proofs and desks. */
+/**
+ * Serves the page on the loopback address: its files, events, proofs and desks. Every user of the machine can connect
+ * there, so all but the page's static files need the token. It travels in the query, because a browser would send a
+ * cookie to every other port of 127.0.0.1 too.
+ */
 
+import { hash, randomBytes, timingSafeEqual } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { checkHostAndOrigin } from "../../lib/net/host-origin-check.ts";
@@ -7,6 +12,7 @@ import { type Asset, buildAssets } from "./assets.ts";
 import type { ConsoleDesks, ConsoleEvent, ConsoleSource } from "./data-source.ts";
 
 export interface ConsoleServer {
+  /** The page's address with its token. Show it to the user, and write it nowhere else. */
   readonly url: string;
   readonly close: () => Promise<void>;
 }
@@ -29,8 +35,21 @@ const headers = {
   "cache-control": "no-store",
 };
 
+export const newConsoleToken = () => randomBytes(24).toString("base64url");
+
+export const consoleUrl = (port: number, token: string) => `http://127.0.0.1:${port}/?token=${token}`;
+
+/** Digests have one length, so the comparison takes the same time for every guess. */
+const hasToken = ({ searchParams }: URL, token: string) =>
+  timingSafeEqual(hash("sha256", searchParams.get("token") ?? "", "buffer"), hash("sha256", token, "buffer"));
+
 /** Listens on 127.0.0.1; rejects with the system's error when it cannot. Without `desks` no route changes anything. */
-export async function startConsole(source: ConsoleSource, port: number, desks?: ConsoleDesks): Promise<ConsoleServer> {
+export async function startConsole(
+  source: ConsoleSource,
+  port: number,
+  desks?: ConsoleDesks,
+  token = newConsoleToken(),
+): Promise<ConsoleServer> {
   let assets: ReadonlyMap<string, Asset> | undefined;
   const streams = new Set<ServerResponse>();
   const server = createServer({ requestTimeout: 10_000, maxHeaderSize: 16_384 }, (request, response) => {
@@ -43,16 +62,20 @@ export async function startConsole(source: ConsoleSource, port: number, desks?: 
   const handleRequest = async (request: IncomingMessage, response: ServerResponse) => {
     const refusal = checkHostAndOrigin(request) ?? checkFetchSite(request);
     if (refusal) return sendResponse(response, 403, "text/plain", `${refusal}\n`);
-    const [, bic, id = "", action = ""] = decisionPath.exec(request.url ?? "") ?? [];
-    if (desks && bic && request.method === "POST") return sendJson(response, 200, await desks.decide(bic, id, action));
-    if (request.method !== "GET" && request.method !== "HEAD")
-      return sendResponse(response, 405, "text/plain", "Only GET and HEAD.\n");
     const url = URL.parse(request.url ?? "/", "http://localhost");
     if (!url) return sendResponse(response, 400, "text/plain", "The path is not valid.\n");
     const { pathname } = url;
+    const [, bic, id = "", action = ""] = decisionPath.exec(pathname) ?? [];
+    const isDecision = desks && bic && request.method === "POST";
+    if (!isDecision && request.method !== "GET" && request.method !== "HEAD")
+      return sendResponse(response, 405, "text/plain", "Only GET and HEAD.\n");
     assets ??= buildAssets();
-    const asset = assets.get(pathname);
-    if (asset) return sendResponse(response, 200, asset.type, asset.content);
+    const isLocked = !hasToken(url, token);
+    const asset = assets.get(pathname === "/" && isLocked ? "/locked.html" : pathname);
+    if (asset) return sendResponse(response, pathname === "/" && isLocked ? 401 : 200, asset.type, asset.content);
+    if (isLocked)
+      return sendJson(response, 401, { reason: "The token is missing or wrong. Open the address in your terminal." });
+    if (isDecision) return sendJson(response, 200, await desks.decide(bic, id, action));
     if (pathname === "/events") return subscribe(request, response);
     if (pathname === "/desks") return sendJson(response, 200, (await desks?.list()) ?? []);
     return serveProof(source, url, response);
@@ -80,7 +103,7 @@ export async function startConsole(source: ConsoleSource, port: number, desks?: 
   const bound = address !== null && typeof address === "object" ? address.port : port;
 
   return {
-    url: `http://127.0.0.1:${bound}`,
+    url: consoleUrl(bound, token),
     close: async () => {
       const closed = Promise.withResolvers<void>();
       server.close(() => closed.resolve());
@@ -94,7 +117,7 @@ export async function startConsole(source: ConsoleSource, port: number, desks?: 
 /** A GET of another site's image or frame has no `Origin`. Such a site may only link to the page. */
 function checkFetchSite({ headers, url }: IncomingMessage): string | undefined {
   const site = headers["sec-fetch-site"] ?? "none";
-  const isLink = url === "/" && headers["sec-fetch-dest"] === "document";
+  const isLink = url?.split("?")[0] === "/" && headers["sec-fetch-dest"] === "document";
   return site === "none" || site === "same-origin" || isLink ? undefined : "cross-site requests are not allowed";
 }
 

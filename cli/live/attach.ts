@@ -2,7 +2,7 @@
 import { checkValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import { configMaps, pods, secrets, validatorSwarms } from "../../operator/kube/kinds.ts";
 import type { StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
-import { tlsSecret } from "../../operator/objects/names.ts";
+import { type Holder, tlsSecretOf } from "../../operator/objects/names.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import { listObjects } from "../cluster/api-reads.ts";
 import { openPodDialer } from "../cluster/pod-dialer.ts";
@@ -14,16 +14,17 @@ import { exitCodes } from "../output/exit-codes.ts";
 import { type LiveObserver, observeSwarm } from "./observer.ts";
 
 /** Forwarding is left to the dialer's probe, because the verbs that it needs depend on Kubernetes' version. */
-const rightsToFollow = (swarm: string): readonly Right[] => [
+const rightsToFollow = (swarm: string, holder: Holder): readonly Right[] => [
   ...[validatorSwarms, pods, configMaps].map((kind) => ({ verbs: ["list", "watch"], kind })),
   { verbs: ["get"], kind: pods, subresource: "portforward" },
-  { verbs: ["get"], kind: secrets, name: tlsSecret(swarm) },
+  { verbs: ["get"], kind: secrets, name: tlsSecretOf(swarm, holder) },
 ];
 
 /** `further` are the caller's own rights, so that the user learns of all missing ones at once. The caller closes it. */
 export async function attachToSwarm(
   cluster: ClusterAccess,
   { status: _, ...object }: StoredObject,
+  holder: Holder,
   further: readonly Right[] = [],
 ): Promise<{ readonly kind: "attached"; readonly observer: LiveObserver } | Failed> {
   const { name } = object.metadata;
@@ -33,12 +34,12 @@ export async function attachToSwarm(
       exitCodes.failed,
       `This release cannot read swarm ${name}. Use the plugin of the operator's release.`,
     );
-  const missing = await findMissingRights(cluster, [...rightsToFollow(name), ...further]);
+  const missing = await findMissingRights(cluster, [...rightsToFollow(name, holder), ...further]);
   if (missing) return missing;
   const owned = await listObjects(cluster, pods, `${instanceLabel}=${name}`);
   if (owned.kind === "failed") return owned;
   const validators = podsOf(name, owned.objects, "validator");
-  const dialer = await openPodDialer(cluster, { swarm: name, pods: validators, port: "rpc" });
+  const dialer = await openPodDialer(cluster, { swarm: name, pods: validators, port: "rpc", holder });
   if (dialer.kind === "failed") return dialer;
   const dial = (pod: StoredObject) => {
     const endpoint = dialer.dial(pod, "rpc");

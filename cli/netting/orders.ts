@@ -27,7 +27,8 @@ export async function sendOrder(
   output: Output,
 ): Promise<ExitCode> {
   const fail = ({ code, reason }: Failed) => output.fail(code, reason);
-  const found = await connectValidators(open, options);
+  // A reader submits nothing. The agents' certificate relays signed orders, and reads no more than netting groups.
+  const found = await connectValidators(open, options, "agent");
   if (found.kind === "failed") return fail(found);
   const read = await readGroups(found.validators, group);
   if (read.kind === "failed") return fail(read);

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { swarmDirectory } from "../../cli/client/devnet-directory-layout.ts";
-import { startConsole } from "../../cli/console/server.ts";
+import { consoleUrl, newConsoleToken, startConsole } from "../../cli/console/server.ts";
 import { createConsoleSource } from "../../cli/console/source/console-source.ts";
 import { startLiveStats } from "../../cli/live/live-stats.ts";
 import { cyan, dim, green, red } from "../../cli/output/terminal-formatting.ts";
@@ -49,9 +49,10 @@ export async function runBanks(options: BanksOptions): Promise<void> {
     progress(`${name} runs its own operator and certificate authority ${dim(`in ${place.directory}`)}`);
   }
   writeFileSync(file, wanted);
+  const token = newConsoleToken();
   const all = combineObservers(
     chainName,
-    sites.map((site) => site.observe(`http://127.0.0.1:${portBase + 1}`)),
+    sites.map((site) => site.observe(consoleUrl(portBase + 1, token))),
   );
   running.defer(all.close);
   const crashed: string[] = [];
@@ -67,7 +68,7 @@ export async function runBanks(options: BanksOptions): Promise<void> {
   await Promise.race([ended, foundAndPay(sites, options)]);
   if (options.once && crashed.length > 0) throw new Error(`Processes exited unexpectedly: ${crashed.join(", ")}.`);
   if (options.once || signal.aborted) return;
-  const page = await startConsole(source, portBase + 1, createDeskView(all.view));
+  const page = await startConsole(source, portBase + 1, createDeskView(all.view), token);
   running.defer(page.close);
   progress(`the console is at ${cyan(page.url)}`);
   running.defer(showDashboard(all, live, `SWARM_DIR=${join(root, sites[0]!.name)} npx swarm status`));

@@ -16,7 +16,7 @@ import { parseValidatorSwarm, type ValidatorSwarm } from "../../operator/api/val
 import { loadAuthority } from "../../operator/certificates/swarm-certificates.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
-import { gatewayName, swarmSubject } from "../../operator/objects/names.ts";
+import { gatewayName, tlsSubjectOf } from "../../operator/objects/names.ts";
 import { portAddress } from "../../operator/objects/pod.ts";
 import { signCard } from "../../operator/sites/card.ts";
 import type { JoinRequest } from "../../operator/sites/join.ts";
@@ -127,7 +127,7 @@ async function openSite(
   };
   await options.prepare?.(cluster);
   const swarm = await applySite(cluster, options, owner, signal);
-  const own = swarmSubject(name, namespace);
+  const own = tlsSubjectOf(name, namespace, "gateway");
   const clients = await Promise.all(
     swarm.spec.genesis.institutions.map(async ({ bic, certificateSubject = own }) => ({
       bic,

@@ -13,7 +13,7 @@ import {
   institutionKeys,
   operatorApp,
   swarmLabels,
-  tlsSecret,
+  tlsSecretOf,
 } from "../../operator/objects/names.ts";
 import { portAddress } from "../../operator/objects/pod.ts";
 import { restrictedContainer } from "../../operator/objects/pod-security-context.ts";
@@ -190,7 +190,7 @@ export async function testSecretAccess({ suite }: ScenarioContext): Promise<stri
     plane.kubectl([...args, "-n", namespace, `--kubeconfig=${kubeconfig}`]);
   const seen = await kubectlAsAuditor("get", "pods,vsw,swcp");
   assert(seen.code === 0, `it may not even see pods and swarms: ${seen.stderr}`);
-  const names = [`${swarm}-operator`, institutionKeys(swarm), tlsSecret(swarm)];
+  const names = [`${swarm}-operator`, institutionKeys(swarm), tlsSecretOf(swarm, "gateway")];
   for (const name of names) {
     const { code, stderr } = await kubectlAsAuditor("get", "secret", name);
     assert(code !== 0 && stderr.includes("Forbidden"), `${name} was not refused: ${stderr}`);

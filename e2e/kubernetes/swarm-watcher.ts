@@ -14,7 +14,7 @@ import {
   type StoredObject,
   textAt,
 } from "../../operator/kube/object-types-and-accessors.ts";
-import { seatLabel, tlsSecret } from "../../operator/objects/names.ts";
+import { seatLabel, tlsSecretOf } from "../../operator/objects/names.ts";
 import { portAddress } from "../../operator/objects/pod.ts";
 import { isSteady } from "../../testkit/swarm/status.ts";
 import { subscribeTo, waitForCondition } from "../../testkit/wait.ts";
@@ -97,9 +97,9 @@ export function watchBlocks(suite: Suite): BlockTimes {
   };
 }
 
-/** Connects to the validator with the longest history, as another pod of the swarm would. */
+/** Connects to the validator with the longest history, as a reader. */
 async function connectToOldestValidator(suite: Suite) {
-  const { data } = bodyOf(await suite.send("GET", pathOf(secrets, namespace, tlsSecret(swarm))));
+  const { data } = bodyOf(await suite.send("GET", pathOf(secrets, namespace, tlsSecretOf(swarm, "reader"))));
   const text = (name: string) => Buffer.from(textAt(data, name), "base64").toString("utf8");
   const oldest = (await listValidatorPods(suite)).find(
     ({ status, metadata }) => textAt(status, "phase") === "Running" && metadata.deletionTimestamp === undefined,

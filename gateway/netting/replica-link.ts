@@ -1,6 +1,6 @@
 /**
- * Carries `WriterApi` between replicas as JSON over HTTP. Both ends have the gateways' certificate. Validators may
- * have it too, so each request also needs a token that derives from the bank's key.
+ * Carries `WriterApi` between replicas as JSON over HTTP. Both ends have the gateways' certificate. Others have
+ * certificates of the same authority, so each request also needs a token that derives from the bank's key.
  */
 
 import { timingSafeEqual, X509Certificate } from "node:crypto";

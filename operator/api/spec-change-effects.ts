@@ -134,7 +134,6 @@ const rows: readonly Row[] = [
   ["tls.issuerRef", "live", "Validators and gateways load the new certificate while they run."],
   ["tls.selfManaged", "live", "Validators and gateways load the new certificate while they run."],
   ["security.runAsUser", "restart", atStart],
-  ["security.readers", "restart", atStart],
   ["security.fsGroup", "restart", atStart],
   ["security.networkPolicy", "live", ownObject],
   ["paused", "live", operatorOnly],

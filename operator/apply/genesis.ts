@@ -1,6 +1,6 @@
 /** Chooses a swarm's genesis: its own, or the one that `swarm site join` has handed over. */
 
-import { swarmSubject } from "../objects/names.ts";
+import { tlsSubjectOf } from "../objects/names.ts";
 import { inheritFromHub } from "../observe/hub-and-shards.ts";
 import type { Validators } from "../observe/validator-client-interface.ts";
 import type { MemberChange } from "../plan/governance-transaction-types.ts";
@@ -35,7 +35,7 @@ export async function cardInputOf(context: GenesisContext, members: readonly Mem
     members,
     operatorKey: operatorKey.key.publicKey,
     institutionKeys: institutions.keys,
-    swarmSubject: platform.tlsSecret(name) && swarmSubject(name, namespace),
+    swarmSubject: platform.tlsSecret(name) && tlsSubjectOf(name, namespace, "gateway"),
     connectivity: snapshot.connectivity,
   } as const;
 }

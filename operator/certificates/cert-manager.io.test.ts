@@ -74,13 +74,18 @@ test("requests all certificates, including the operator's, from the spec's issue
   expect(await ensure().result).toMatchObject({ kind: "refused", message: expect.stringContaining(own) });
   const requested = fixture.server.objects.list(resource, namespace).map((each) => Object(each["spec"]));
   const usages = ["digital signature", "server auth", "client auth"];
+  const ofClient = ["digital signature", "client auth"];
   expect(requested.map((each) => [each.secretName, each.commonName, each.subject?.organizations, each.usages])).toEqual(
     [
+      ["quickstart-agent-tls", "quickstart-agent", [namespace], ofClient],
       ["quickstart-archive-tls", "quickstart-archive", [namespace], usages],
-      ["quickstart-checkpoint-tls", "quickstart-checkpoint", [namespace], ["digital signature", "client auth"]],
-      ["quickstart-export-tls", "quickstart-export", [namespace], ["digital signature", "client auth"]],
-      [own, "validator-swarm-operator", undefined, ["digital signature", "client auth"]],
-      ["quickstart-tls", "quickstart", [namespace], usages],
+      ["quickstart-checkpoint-tls", "quickstart-checkpoint", [namespace], ofClient],
+      ["quickstart-export-tls", "quickstart-export", [namespace], ofClient],
+      ["quickstart-gateway-tls", "quickstart-gateway", [namespace], usages],
+      [own, "validator-swarm-operator", undefined, ofClient],
+      ["quickstart-reader-tls", "quickstart-reader", [namespace], ofClient],
+      ["quickstart-relayer-tls", "quickstart-relayer", [namespace], ofClient],
+      ["quickstart-validator-tls", "quickstart-validator", [namespace], usages],
     ],
   );
   expect(requested.every((each) => JSON.stringify(each.issuerRef) === JSON.stringify(issuerRef))).toBe(true);
@@ -92,7 +97,7 @@ test("requests all certificates, including the operator's, from the spec's issue
   expect(certificates.credentials(idOf(swarm))).toEqual(files);
   expect(certificates.credentials("bank/another")).toEqual({});
   // Existing Certificates are not written again, and the operator creates no authority of its own.
-  expect(fixture.server.requests.slice(before).map(({ verb }) => verb)).toEqual(Array(10).fill("get"));
+  expect(fixture.server.requests.slice(before).map(({ verb }) => verb)).toEqual(Array(18).fill("get"));
   expect(fixture.server.objects.list("/v1/secrets", namespace).map((each) => textAt(each["metadata"], "name"))).toEqual(
     [own],
   );
@@ -123,7 +128,7 @@ test("reports that cert-manager is missing", async () => {
 test("an edited Certificate is restored; issued certificates stay in use after cert-manager is removed", async () => {
   const files = await issueOwn();
   expect(await ensure().result).toEqual({ kind: "ensured" });
-  const path = { resource, namespace, name: "quickstart-tls" };
+  const path = { resource, namespace, name: "quickstart-gateway-tls" };
   fixture.server.objects.merge(path, { spec: { dnsNames: ["elsewhere"] } }, "kubectl-edit");
   expect(await ensure().result).toEqual({ kind: "ensured" });
   expect(Object(fixture.server.objects.get(path).body["spec"]).dnsNames).toContain("quickstart-gateway");

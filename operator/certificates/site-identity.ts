@@ -1,17 +1,21 @@
 /** The authorities and subjects by which other sites recognise this site's clients and servers. */
 import type { X509Certificate } from "node:crypto";
 import { leadsTo, parseCertificates, parsePemCertificates } from "../../lib/net/site-tls.ts";
-import { readerEntry, siteProfileSchema } from "../../protocol/ledger/state/membership/site.ts";
+import { siteProfileSchema, subjectEntry } from "../../protocol/ledger/state/membership/site.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { archiverCertificates } from "../objects/archiver.ts";
-import { exportSubject, operatorSubject, swarmSubject } from "../objects/names.ts";
+import { operatorSubject, tlsSubjectOf } from "../objects/names.ts";
 
-/** Returns `profile.subjects`: the operator, the validators and gateways, extensions, and the archivers. */
+/** Returns `profile.subjects`: those of the components that other sites call, or that call other sites. */
 export function siteSubjects(swarm: string, namespace: string, spec: ValidatorSwarmSpec): string[] {
-  const archivers = archiverCertificates(swarm, namespace, spec).map(({ subject }) => subject);
-  // Listed from the start, so that those who may only create an extension cause no change on the chain.
-  const reader = readerEntry(exportSubject(swarm, namespace));
-  return [operatorSubject, swarmSubject(swarm, namespace), reader, ...archivers].slice(0, 16);
+  return [
+    subjectEntry("server", tlsSubjectOf(swarm, namespace, "validator")),
+    subjectEntry("gateway", tlsSubjectOf(swarm, namespace, "gateway")),
+    subjectEntry("operator", operatorSubject),
+    // Listed from the start, so that those who may only create a NettingAgent cause no change on the chain.
+    subjectEntry("agent", tlsSubjectOf(swarm, namespace, "agent")),
+    ...archiverCertificates(swarm, namespace, spec).map(({ subject }) => subjectEntry("archiver", subject)),
+  ].slice(0, 16);
 }
 
 /**

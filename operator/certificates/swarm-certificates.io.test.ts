@@ -19,7 +19,7 @@ import {
   textAt,
 } from "../kube/object-types-and-accessors.ts";
 import { createWriter } from "../kube/writer.ts";
-import { checkpointSubject, checkpointTlsSecret, operatorSubject, swarmSubject } from "../objects/names.ts";
+import { operatorSubject, tlsSecretOf, tlsSubjectOf } from "../objects/names.ts";
 import { createCertificates } from "./swarm-certificates.ts";
 
 const day = 86_400_000;
@@ -96,49 +96,54 @@ async function tryHandshake(
   }
 }
 
-test("the certificate authenticates a swarm's pods to the operator, and has no other names", async () => {
+test("a certificate authenticates one component's pods to the operator, and has no other's names", async () => {
   const certificates = operator();
   expect(certificates.credentials(idOf(swarm))).toEqual({});
   expect(await certificates.ensure(swarm, spec, writer())).toEqual({ kind: "ensured" });
-  const pod = await secret("quickstart-tls");
+  const pod = await secret("quickstart-gateway-tls");
   const own = certificates.credentials(idOf(swarm));
-  expect(await tryHandshake(pod, own, "quickstart-eu-west-0-g1.quickstart-peers.default.svc")).toBe(
-    `hello ${operatorSubject}`,
-  );
+  const seat = "quickstart-eu-west-0-g1.quickstart-peers.default.svc";
+  const validator = await secret("quickstart-validator-tls");
+  expect(await tryHandshake(validator, own, seat)).toBe(`hello ${operatorSubject}`);
+  expect(await tryHandshake(validator, own)).toContain("does not match");
+  for (const other of [seat, "main.quickstart-archive.default.svc"])
+    expect(await tryHandshake(pod, own, other)).toContain("does not match");
   expect(await tryHandshake(pod, own)).toBe(`hello ${operatorSubject}`);
   expect(await tryHandshake(pod, own, "quickstart-gateway.other.svc")).toContain("does not match");
   // A pod's certificate must be neither an operator's nor an authority's.
   const certificate = new X509Certificate(pod["tls.crt"] ?? "");
   // `validator/rpc/access/authorization.ts` reads subjects in this order, and recognises gateways by this one.
-  expect(certificate.subject.split("\n").reverse().join(",")).toBe(swarmSubject(swarm.metadata.name, namespace));
+  expect(certificate.subject.split("\n").reverse().join(",")).toBe(
+    tlsSubjectOf(swarm.metadata.name, namespace, "gateway"),
+  );
   expect(certificate.ca).toBe(false);
 });
 
 test("every swarm has a certificate for reading checkpoints, whose name validators compare with", async () => {
   const certificates = operator();
   expect(await certificates.ensure(swarm, spec, writer())).toEqual({ kind: "ensured" });
-  const { "tls.crt": text = "" } = await secret(checkpointTlsSecret(swarm.metadata.name));
+  const { "tls.crt": text = "" } = await secret(tlsSecretOf(swarm.metadata.name, "checkpoint"));
   // `validator/rpc/access/authorization.ts` reads subjects in this order, the most specific part first.
   const subject = new X509Certificate(text).subject.split("\n").reverse().join(",");
-  expect(subject).toBe(checkpointSubject(swarm.metadata.name, namespace));
+  expect(subject).toBe(tlsSubjectOf(swarm.metadata.name, namespace, "checkpoint"));
   // It has no DNS names, which must not make the next check reissue it.
   now += 11 * 60_000;
   expect(await certificates.ensure(swarm, spec, writer())).toEqual({ kind: "ensured" });
-  expect((await secret(checkpointTlsSecret(swarm.metadata.name)))["tls.crt"]).toBe(text);
+  expect((await secret(tlsSecretOf(swarm.metadata.name, "checkpoint")))["tls.crt"]).toBe(text);
 });
 
 test("after two thirds of its life it is renewed, by the same authority, also by another operator", async () => {
   // The test begins in the past, so that TLS, which uses the machine's clock, finds all certificates valid.
   now -= 61 * day;
   await operator().ensure(swarm, spec, writer());
-  const first = await secret("quickstart-tls");
+  const first = await secret("quickstart-gateway-tls");
   now += 50 * day;
   await operator().ensure(swarm, spec, writer());
-  expect(await secret("quickstart-tls")).toEqual(first);
+  expect(await secret("quickstart-gateway-tls")).toEqual(first);
   now += 11 * day;
   const next = operator();
   await next.ensure(swarm, spec, writer());
-  const second = await secret("quickstart-tls");
+  const second = await secret("quickstart-gateway-tls");
   expect(second["tls.crt"]).not.toBe(first["tls.crt"]);
   // Pods that have not reloaded their Secret and an operator with the former authority certificate still trust each
   // other.
@@ -149,32 +154,32 @@ test("after two thirds of its life it is renewed, by the same authority, also by
 
 test("a user-provided Secret is left alone; a deleted one is recreated", async () => {
   const data = { "tls.crt": "eA==", "tls.key": "eA==" };
-  const metadata = { name: "quickstart-tls" };
+  const metadata = { name: "quickstart-gateway-tls" };
   await create(secrets, { apiVersion: "v1", kind: "Secret", metadata, data, type: "kubernetes.io/tls" });
   const certificates = operator();
   await certificates.ensure(swarm, spec, writer());
-  expect((await secret("quickstart-tls"))["tls.crt"]).toBe("x");
-  const path = pathOf(secrets, namespace, "quickstart-tls");
+  expect((await secret("quickstart-gateway-tls"))["tls.crt"]).toBe("x");
+  const path = pathOf(secrets, namespace, "quickstart-gateway-tls");
   await server.client("person").request({ method: "DELETE", path, signal, deadlineMs });
   now += 11 * 60_000;
   await certificates.ensure(swarm, spec, writer());
-  expect((await secret("quickstart-tls"))["tls.crt"]).toContain("CERTIFICATE");
+  expect((await secret("quickstart-gateway-tls"))["tls.crt"]).toContain("CERTIFICATE");
 });
 
 test("the operator's Secret is renewed even after a backup tool has rewritten it", async () => {
   await operator().ensure(swarm, spec, writer());
-  const path = pathOf(secrets, namespace, "quickstart-tls");
+  const path = pathOf(secrets, namespace, "quickstart-gateway-tls");
   const body = { type: "application/merge-patch+json", value: { data: { "tls.crt": "eA==" } } } as const;
   await server.client("person").request({ method: "PATCH", path, body, signal, deadlineMs });
   expect(await operator().ensure(swarm, spec, writer())).toEqual({ kind: "ensured" });
-  expect((await secret("quickstart-tls"))["tls.crt"]).toContain("CERTIFICATE");
+  expect((await secret("quickstart-gateway-tls"))["tls.crt"]).toContain("CERTIFICATE");
 });
 
 test("of two operators that begin at once, both end with one authority", async () => {
   const operators = [operator(), operator()];
   const results = await Promise.all(operators.map((each) => each.ensure(swarm, spec, writer())));
   expect(results).toEqual([{ kind: "ensured" }, { kind: "ensured" }]);
-  const pod = await secret("quickstart-tls");
+  const pod = await secret("quickstart-gateway-tls");
   for (const each of operators) {
     expect(await tryHandshake(pod, each.credentials(idOf(swarm)))).toContain("hello");
   }

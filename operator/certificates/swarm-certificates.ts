@@ -1,7 +1,8 @@
 /**
  * Issues the certificates between the operator, gateways and validators of a cluster, from an authority of the
- * operator's own. The authority's key is in one Secret of the operator's namespace. Each swarm's certificate is in the
- * Secret that its pods mount; it is renewed after two thirds of its life, and validators reload it without a restart.
+ * operator's own. The authority's key is in one Secret of the operator's namespace. Each component of a swarm has its
+ * certificate in a Secret that only its pods mount. It is renewed after two thirds of its life, and reloaded without
+ * a restart.
  */
 
 import { X509Certificate } from "node:crypto";
@@ -26,19 +27,17 @@ import type { WriteResult, Writer } from "../kube/writer.ts";
 import { archiverCertificates } from "../objects/archiver.ts";
 import { ownedMetadata, userMetadataPatch } from "../objects/metadata.ts";
 import {
-  checkpointSubject,
-  checkpointTlsSecret,
-  exportSubject,
-  exportTlsSecret,
   gatewayName,
+  type Holder,
+  holders,
   operatorApp,
   operatorSubject,
   operatorTlsSecret,
   peersService,
   swarmLabels,
   swarmOf,
-  swarmSubject,
-  tlsSecret,
+  tlsSecretOf,
+  tlsSubjectOf,
 } from "../objects/names.ts";
 import type { Credentials } from "../observe/reports/connection.ts";
 import { type Authority, createAuthority, type IssuedCertificate, openAuthority } from "./authority.ts";
@@ -165,12 +164,18 @@ export function createCertificates(options: CertificateOptions): Certificates {
 
 function desiredCertificates(name: string, namespace: string, spec: ValidatorSwarmSpec): readonly DesiredCertificate[] {
   const gateway = `${gatewayName(name)}.${namespace}`;
-  const names = [`*.${peersService(name)}.${namespace}.svc`, gatewayName(name), gateway, `${gateway}.svc`];
+  // A client accepts a server by its name, so no certificate has the names of two components.
+  const names: Partial<Record<Holder, readonly string[]>> = {
+    validator: [`*.${peersService(name)}.${namespace}.svc`],
+    gateway: [gatewayName(name), gateway, `${gateway}.svc`],
+  };
   return [
-    { secret: tlsSecret(name), subject: swarmSubject(name, namespace), names },
-    // A SwarmCheckpoint or an extension can be created at any time.
-    { secret: checkpointTlsSecret(name), subject: checkpointSubject(name, namespace), names: [] },
-    { secret: exportTlsSecret(name), subject: exportSubject(name, namespace), names: [] },
+    // All are issued at once, because a SwarmCheckpoint, an extension or a shard can be created at any time.
+    ...holders.map((holder) => ({
+      secret: tlsSecretOf(name, holder),
+      subject: tlsSubjectOf(name, namespace, holder),
+      names: names[holder] ?? [],
+    })),
     ...archiverCertificates(name, namespace, spec),
   ];
 }

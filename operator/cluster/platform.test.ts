@@ -48,10 +48,12 @@ test("a validator accepts its configuration: TLS for callers, and peers dialled 
     key: "var/lib/swarm/tls/tls.key",
     ca: "var/lib/swarm/tls/ca.crt",
     operators: ["CN=validator-swarm-operator"],
-    gateways: ["CN=quickstart,O=bank"],
+    gateways: ["CN=quickstart-gateway,O=bank"],
     backups: ["CN=quickstart-checkpoint,O=bank"],
     archivers: ["CN=quickstart-archive,O=bank"],
-    readers: ["CN=quickstart-export,O=bank"],
+    readers: ["CN=quickstart-export,O=bank", "CN=quickstart-reader,O=bank"],
+    relayers: ["CN=quickstart-relayer,O=bank"],
+    agents: ["CN=quickstart-agent,O=bank"],
   });
 });
 
@@ -63,7 +65,7 @@ test("its pod has that port and mounts the swarm's certificate, the headless ser
   const items = ["ca.crt", "tls.crt", "tls.key"].map((key) => ({ key, path: key }));
   expect(arrayAt(pod["spec"], "volumes")).toContainEqual({
     name: "tls",
-    secret: { secretName: "quickstart-tls", items },
+    secret: { secretName: "quickstart-validator-tls", items },
   });
   const service = serviceObject(swarm, spec, "quickstart-peers", "peers");
   expect(arrayAt(service["spec"], "ports")).toContainEqual({ name: "p2p", port: p2p, targetPort: "p2p" });

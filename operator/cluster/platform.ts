@@ -1,5 +1,5 @@
 /** A Kubernetes cluster as a platform: every pod has its own address, and the headless Service gives it a name. */
-import { archiveName, peersService, tlsSecret } from "../objects/names.ts";
+import { archiveName, peersService, tlsSecretOf } from "../objects/names.ts";
 import type { PeerTarget, Platform } from "../objects/platform-interface.ts";
 import { defaultExtensionsImage } from "./default-extensions-image.ts";
 
@@ -23,7 +23,7 @@ export function clusterPlatform(
     extensionsImage,
     operatorNamespace,
     bindAddress: "::",
-    tlsSecret,
+    tlsSecret: (swarm) => tlsSecretOf(swarm, "validator"),
     trustsCallers: false,
     portsOf: (_, p2p) => ({ p2p, ...ports }),
     writerAddress: (service, namespace) => ({

@@ -193,7 +193,7 @@ test("a flood of exports gets a bounded number of pods and series, and each of t
 });
 
 test.each([
-  { keySecret: "quickstart-tls" },
+  { keySecret: "quickstart-gateway-tls" },
   { keySecret: "quickstart-archive-eu-zone-tls" },
   { keySecret: "quickstart-institutions" },
   { keySecret: "signing" },
@@ -208,7 +208,7 @@ test.each([
 test("an export that is changed to the swarm's certificate loses its pod", async () => {
   createExport("books");
   await reaches(swarmExports, "books", "AwaitingExporter");
-  change(swarmExports, "books", { credentialsSecret: "quickstart-tls" });
+  change(swarmExports, "books", { credentialsSecret: "quickstart-gateway-tls" });
   await reaches(swarmExports, "books", "ReferenceForbidden");
   expect(exists(deployments, "quickstart-export-books")).toBe(false);
 });

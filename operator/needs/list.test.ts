@@ -47,7 +47,7 @@ test("the README's resource needs nothing but volumes, so it starts as printed",
 
 test("certificates are needed where neither the operator nor cert-manager issues them", () => {
   const titles = (spec: ValidatorSwarmSpec) => needsOf(spec, { issuesCertificates: false }).map(titleOf);
-  const certificates = ["archive-eu-zone-tls", "archive-tls", "checkpoint-tls", "tls"].map(
+  const certificates = ["archive-eu-zone-tls", "archive-tls", "checkpoint-tls", "gateway-tls", "validator-tls"].map(
     (end) => `Secret bank-${end}`,
   );
   expect(titles(production).filter((title) => title.endsWith("-tls"))).toEqual(certificates);

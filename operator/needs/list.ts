@@ -8,13 +8,12 @@ import { ungranted } from "../objects/gateway.ts";
 import { servedInstitutions } from "../objects/gateway-placement.ts";
 import { wrappingKeyFiles } from "../objects/mounts.ts";
 import {
-  checkpointTlsSecret,
   componentOf,
   delegateKey,
-  exportTlsSecret,
+  holders,
   institutionKeys,
   operatorKeySecret,
-  tlsSecret,
+  tlsSecretOf,
   webhooksName,
   wrappingKeySecret,
 } from "../objects/names.ts";
@@ -86,14 +85,13 @@ function madeByOperator(input: NeedsInput, objects: readonly KubeObject[]): Read
   const { name, namespace = "" } = swarm.metadata;
   const hub = linkOf({ spec })?.hub.swarm;
   const certificates = [
-    tlsSecret(name),
-    checkpointTlsSecret(name),
+    ...holders.map((holder) => tlsSecretOf(name, holder)),
     ...archiverCertificates(name, namespace, spec).map(({ secret }) => secret),
   ];
   const madeSecrets = [
     ...(issuesCertificates || spec.tls.issuerRef ? certificates : []),
     // That one is among the hub's own certificates.
-    ...(hub === undefined ? [] : [exportTlsSecret(hub)]),
+    ...(hub === undefined ? [] : [tlsSecretOf(hub, "relayer")]),
     ...(spec.storage.wrappingKeySecretName === undefined ? [wrappingKeySecret(name)] : []),
     ...(isNewTrial(input) && spec.authority.keySecretName === undefined ? [operatorKeySecret(name)] : []),
   ];

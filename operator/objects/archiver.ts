@@ -192,10 +192,8 @@ function startupConfig({ swarm, spec }: ArchiverInput, instance: Instance, platf
   const { name, namespace = "" } = swarm.metadata;
   const destination = destinationConfig(instance.destination, "data");
   const trails = trailBucketOf(spec, instance);
-  const roles = {
-    operators: [operatorSubject],
-    ...clientSubjects(name, namespace, spec),
-  };
+  const { gateways, readers } = clientSubjects(name, namespace, spec);
+  const roles = { operators: [operatorSubject], gateways, readers };
   return {
     zone: instance.name,
     listen: { host: platform.bindAddress, port: addressOf(swarm, instance, platform).port },

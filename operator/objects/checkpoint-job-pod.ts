@@ -33,7 +33,7 @@ import {
   secretMount,
   tlsFilesOf,
 } from "./mounts.ts";
-import { type Component, checkpointTlsSecret, swarmLabels } from "./names.ts";
+import { type Component, swarmLabels, tlsSecretOf } from "./names.ts";
 import type { Platform } from "./platform-interface.ts";
 import { isOnLostNode, keyExchangeEnv } from "./pod.ts";
 import { buildPod } from "./workload.ts";
@@ -187,7 +187,7 @@ function runPod(input: RunInput, platform: Platform): KubeObject {
       configMount(name),
       ...(destination.pvc ? [claimMount("checkpoints", input.claim)] : []),
       secretMount("store-keys", destination.s3?.credentialsSecret),
-      secretMount("tls", isSecured ? checkpointTlsSecret(swarm.metadata.name) : undefined),
+      secretMount("tls", isSecured ? tlsSecretOf(swarm.metadata.name, "checkpoint") : undefined),
     ],
     outgoing: { settings: spec.outgoing, buckets: [destination.s3] },
     pod: { restartPolicy: "Never", terminationGracePeriodSeconds: 10 },

@@ -11,7 +11,7 @@ import type { Extension, WantedObject } from "./extension.ts";
 import { livenessProbe } from "./liveness-probe.ts";
 import { ownedMetadata } from "./metadata.ts";
 import { configMount, mountPath, relativePath, secretMount, tlsFilesOf } from "./mounts.ts";
-import { configAnnotation, exporterName, exportLabel, exportTlsSecret, swarmLabels } from "./names.ts";
+import { configAnnotation, exporterName, exportLabel, swarmLabels, tlsSecretOf } from "./names.ts";
 import type { Platform } from "./platform-interface.ts";
 import { allocatorEnv, keyExchangeEnv } from "./pod.ts";
 import { buildDeployment, type Workload } from "./workload.ts";
@@ -105,7 +105,11 @@ function exporterDeployment(input: FollowerInput, exported: Export, platform: Pl
     access: spec,
     container: exporterContainer(image, startup.listen.port, spec),
     requests: { cpu: "50m", memory: "256Mi" },
-    mounts: [configMount(own), secretMount("tls", startup.tls && exportTlsSecret(name)), sinkMount(exported.spec)],
+    mounts: [
+      configMount(own),
+      secretMount("tls", startup.tls && tlsSecretOf(name, "export")),
+      sinkMount(exported.spec),
+    ],
     // No sink speaks HTTP, so an exporter has no use for the proxy's password.
     outgoing: { settings: { trustedAuthorities: spec.outgoing?.trustedAuthorities } },
   };

@@ -33,6 +33,7 @@ import {
   institutionsAnnotation,
   revisionAnnotation,
   swarmLabels,
+  tlsSecretOf,
   webhooksName,
   writerName,
 } from "./names.ts";
@@ -319,7 +320,7 @@ function buildGreenDeployment(input: GatewayInput, green: GatewayRelease, platfo
   );
 }
 
-/** `secret`: that of the swarm's own certificate, if it has one. */
+/** `secret`: that of the gateways' own certificate, if they have one. */
 function certificateMounts({ gateway }: ValidatorSwarmSpec, secret: string | undefined): readonly Mounts[] {
   const own = secret === undefined ? undefined : gateway.tls;
   return [
@@ -366,7 +367,11 @@ function workloadOf(
       ...(component === "gateway" && { lifecycle: { preStop: { sleep: { seconds: 5 } } } }),
     },
     requests: defaultRequests(spec).gateway,
-    mounts: [configMount(gatewayName(swarmName)), keys, ...certificateMounts(spec, platform.tlsSecret(swarmName))],
+    mounts: [
+      configMount(gatewayName(swarmName)),
+      keys,
+      ...certificateMounts(spec, platform.tlsSecret(swarmName) && tlsSecretOf(swarmName, "gateway")),
+    ],
     outgoing: { settings: spec.outgoing, kmsRoleArn: spec.outgoing?.kms?.gatewayRoleArn },
     placements: [zonePlacement(spec)],
     // The name is fixed: an editor of the spec must not get the token of an account of their choice.

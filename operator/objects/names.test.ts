@@ -8,13 +8,17 @@ test("detects swarms whose object names could collide", () => {
       : [],
   );
   expect(ends.length).toBeGreaterThan(8);
-  // `a-operator-tls` is a name of swarm `a`, and of swarm `a-operator`.
+  // An ending that ends in another would give two swarms the same name for an object.
   const shared = ends.flatMap((one) =>
     ends.filter((other) => other !== one && one.endsWith(other)).map((other) => one.slice(0, -other.length)),
   );
-  expect(shared).toContain("-checkpoint");
   for (const suffix of shared) {
     expect(names.collidingNames("a")).toContain(`a${suffix}`);
     expect(names.collidingNames(`a${suffix}`)).toContain("a");
   }
+});
+
+test("no certificate of one swarm has the Secret or the subject of another's", () => {
+  const ends = [...names.holders, "operator", "archive"];
+  expect(ends.filter((one) => ends.some((other) => one.endsWith(`-${other}`)))).toEqual([]);
 });

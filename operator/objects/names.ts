@@ -194,7 +194,7 @@ export function identityOf({ metadata }: StoredObject): IdentityLabels | undefin
   return { name: metadata.name, seat, generation };
 }
 
-/** Suffixes that turn a swarm's name into that of one of its Services or certificates. */
+/** Suffixes that turn a swarm's name into that of one of its Services, or into the start of its objects' names. */
 const suffixes = ["-peers", "-gateway", "-writer", "-checkpoint", "-archive", "-export", "-operator"];
 /** Names of other swarms whose objects would have the same names as those of this one. */
 export const collidingNames = (swarm: string): readonly string[] =>
@@ -215,20 +215,20 @@ export const writerName = (swarm: string) => `${swarm}-writer`;
 export const peersService = (swarm: string) => `${swarm}-peers`;
 /** Secret with the operator's ed25519 seed under `key`, hexadecimal. */
 export const operatorKeySecret = (swarm: string) => `${swarm}-governance`;
-/** Secret with the certificate of a swarm's validators and gateways: `ca.crt`, `tls.crt`, `tls.key`. */
-export const tlsSecret = (swarm: string) => `${swarm}-tls`;
+/** Those who have a certificate of their own in every swarm. `reader` is that of people, and of their tools. */
+export const holders = ["validator", "gateway", "checkpoint", "export", "relayer", "agent", "reader"] as const;
+export type Holder = (typeof holders)[number];
+/** Secret with a holder's certificate: `ca.crt`, `tls.crt`, `tls.key`. */
+export const tlsSecretOf = (swarm: string, holder: Holder) => `${swarm}-${holder}-tls`;
+/** Subject of that certificate, RFC 4514. Validators and archivers give each subject the rights of one role. */
+export const tlsSubjectOf = (swarm: string, namespace: string, holder: Holder) =>
+  `CN=${swarm}-${holder},O=${namespace}`;
 /** Secret with the operator's client certificate for a swarm that has its own issuer. */
 export const operatorTlsSecret = (swarm: string) => `${swarm}-operator-tls`;
 /** Subject of the operator's certificate, RFC 4514. Validators accept a genesis and governance only from it. */
 export const operatorSubject = "CN=validator-swarm-operator";
-/** Subject of a swarm's own certificate. Its gateways act for every institution. */
-export const swarmSubject = (swarm: string, namespace: string) => `CN=${swarm},O=${namespace}`;
 /** Volume that checkpoints are written to. */
 export const checkpointVolume = (swarm: string) => `${swarm}-checkpoints`;
-/** Secret with the certificate that reads checkpoints; same files as in `tlsSecret`. */
-export const checkpointTlsSecret = (swarm: string) => `${swarm}-checkpoint-tls`;
-/** Subject of that certificate. The swarm's validators give checkpoints only to it and to the operator. */
-export const checkpointSubject = (swarm: string, namespace: string) => `CN=${swarm}-checkpoint,O=${namespace}`;
 /** Secret with the key that wraps the keys on volumes, unless the spec names another. */
 export const wrappingKeySecret = (swarm: string) => `${swarm}-wrapping-key`;
 /** Secret with the ed25519 seeds that gateways sign with, each as `<BIC>.hex`. */
@@ -242,7 +242,7 @@ export const webhooksName = (swarm: string) => `${swarm}-webhooks`;
 export const archiveName = (swarm: string) => `${swarm}-archive`;
 /** On archivers' pods: their host name. */
 export const archiverLabel = qualified("archiver");
-/** Secret with an archiver's certificate; same files as in `tlsSecret`. `zone`: "" for the main archiver. */
+/** Secret with an archiver's certificate; same files as in `tlsSecretOf`. `zone`: "" for the main archiver. */
 export const archiveTlsSecret = (swarm: string, zone = "") =>
   `${swarm}-archive${zone && `-${zone.toLowerCase()}-zone`}-tls`;
 export const archiveSubject = (swarm: string, namespace: string, zone = "") =>
@@ -257,9 +257,6 @@ export const nettingGroupLabel = qualified("netting-group");
 /** The labels that name the pod of an extension. */
 export const extensionLabels = [exportLabel, nettingGroupLabel];
 export const extensionComponents: readonly Component[] = ["exporter", "netting-agent"];
-/** Secret with the certificate of exporters and netting agents, which may read block ranges but no personal data. */
-export const exportTlsSecret = (swarm: string) => `${swarm}-export-tls`;
-export const exportSubject = (swarm: string, namespace: string) => `CN=${swarm}-export,O=${namespace}`;
 
 /** The Deployment and ConfigMap of a shard's relayer. */
 export const relayerName = (swarm: string) => `${swarm}-relayer`;
@@ -269,17 +266,10 @@ export const authoritySecret = `${operatorName}-authority`;
 
 /** Whether a Secret has one of the names under which a swarm keeps keys, with or without its spec saying so. */
 export function isSecretOf(swarm: string, secret: string): boolean {
-  const names = [
-    operatorKeySecret,
-    institutionKeys,
-    wrappingKeySecret,
-    tlsSecret,
-    operatorTlsSecret,
-    checkpointTlsSecret,
-    exportTlsSecret,
-  ];
+  const keys = [operatorKeySecret, institutionKeys, wrappingKeySecret, operatorTlsSecret].map((of) => of(swarm));
+  const certificates = holders.map((holder) => tlsSecretOf(swarm, holder));
   const isOfArchiver = secret.startsWith(`${archiveName(swarm)}-`) && secret.endsWith("-tls");
-  return isOfArchiver || names.some((nameFor) => nameFor(swarm) === secret);
+  return isOfArchiver || [...keys, ...certificates].includes(secret);
 }
 
 /** Returns `eu-0` for the identity `eu-0-g2`. */

@@ -3,6 +3,7 @@ import { gatewayProgram } from "../../gateway/runtime/config.ts";
 import { parseConfig } from "../../lib/service/config.ts";
 import { siteSchema } from "../../protocol/ledger/state/membership/site.ts";
 import { readQuickstart, storedSwarm } from "../api/testing/quickstart.ts";
+import { siteSubjects } from "../certificates/site-identity.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
 import { textAt } from "../kube/object-types-and-accessors.ts";
 import { gatewayObjects } from "./gateway.ts";
@@ -18,7 +19,12 @@ const identity = { name: "own-0-g1", seat: "own-0", generation: 1 };
 function build(hosts: Readonly<Record<string, string>>, institutions = bics) {
   const sites = Object.entries({ own: "own.example", ...hosts }).map(([name, host]) => {
     const endpoints = host ? [{ seat: `${name}-0`, p2p: [`/dns/${host}/tcp/1`], rpc: `https://${host}:2` }] : [];
-    return siteSchema.parse({ name, institutions, regions: [{ name, weight: 12 }], profile: { endpoints } });
+    return siteSchema.parse({
+      name,
+      institutions,
+      regions: [{ name, weight: 12 }],
+      profile: { endpoints, subjects: siteSubjects(name, "bank", spec) },
+    });
   });
   const directory = { sites, members: sites.map(({ name }) => ({ id: `${name}-0`, site: name, power: 12 })) };
   const releases = { serving: { revision: "", spec }, green: undefined };
@@ -51,4 +57,8 @@ test("gateways need the keys of their site's institutions only, and restart when
   const { gateway, workloads } = build({ b: "b.example" }, bics.slice(0, 1));
   expect(gateway.institutions.map(({ bic }) => bic)).toEqual(bics.slice(0, 1));
   expect(workloads).not.toEqual(build({ b: "b.example" }).workloads);
+});
+
+test("of another site's certificates, only its validators' counts as a seat", () => {
+  expect(build({ b: "b.example" }).gateway.sites?.["b"]?.subjects).toEqual(["CN=b-validator,O=bank"]);
 });

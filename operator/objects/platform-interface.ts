@@ -45,7 +45,7 @@ export interface Platform {
     asked: { readonly port?: number | undefined; readonly grpcPort?: number | undefined },
   ) => { readonly clients: number; readonly grpc: number; readonly metrics: number };
   /**
-   * Secret of type kubernetes.io/tls, with `ca.crt`, that a swarm's pods use as servers and to verify callers;
+   * Secret of type kubernetes.io/tls, with `ca.crt`, that a swarm's validators use as servers and to verify callers;
    * undefined for unencrypted connections, which only the loopback address allows.
    */
   readonly tlsSecret: (swarm: string) => string | undefined;

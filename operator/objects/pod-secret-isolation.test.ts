@@ -61,11 +61,10 @@ function seenBy(spec: JsonRecord | undefined): readonly string[] {
 test("of the Secrets that a spec names, pods get the keys that they need, and no others", () => {
   const { validator, gateway, checkpoint } = podsOf(full);
   const tls = ["ca.crt", "tls.crt", "tls.key"];
-  const own = tls.map((key) => `bank-tls/${key}`);
   const proxy = ["proxy/password", "proxy/username"];
   expect(seenBy(validator)).toEqual([
     "bank-ca/ca.crt",
-    ...own,
+    ...tls.map((key) => `bank-validator-tls/${key}`),
     "bank-wrapping-key/wrapping.key",
     "bank-wrapping-key/wrapping.key.previous",
     "headers/headers",
@@ -73,8 +72,8 @@ test("of the Secrets that a spec names, pods get the keys that they need, and no
   ]);
   expect(seenBy(gateway)).toEqual([
     "bank-ca/ca.crt",
+    ...tls.map((key) => `bank-gateway-tls/${key}`),
     "bank-institutions/*",
-    ...own,
     "ca/ca.crt",
     "headers/headers",
     ...proxy,

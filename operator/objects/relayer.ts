@@ -7,7 +7,7 @@ import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import { exporterContainer } from "./exporter.ts";
 import { ownedMetadata } from "./metadata.ts";
 import { configMount, secretMount, tlsFilesOf } from "./mounts.ts";
-import { exportTlsSecret, relayerName, swarmLabels } from "./names.ts";
+import { relayerName, swarmLabels, tlsSecretOf } from "./names.ts";
 import type { Platform } from "./platform-interface.ts";
 import type { ClientInput } from "./validator-list.ts";
 import { buildDeployment, type Workload } from "./workload.ts";
@@ -30,7 +30,7 @@ export function relayerObjects(shard: ClientInput, link: LinkSpec, hub: ClientIn
     sources: sourcesOf(shard, platform),
     link: { name: link.name, hub: sourcesOf(hub, platform) },
   };
-  // The pod has the hub's reader certificate, so the shard's spec chooses only where it runs, and no code.
+  // The pod has the certificate of the hub's relayers, so the shard's spec chooses only where it runs, and no code.
   const { nodeSelector, tolerations, priorityClassName, imagePullPolicy } = spec.podTemplate;
   const workload: Workload = {
     swarm,
@@ -40,7 +40,7 @@ export function relayerObjects(shard: ClientInput, link: LinkSpec, hub: ClientIn
     access: spec,
     container: exporterContainer(platform.extensionsImage, config.listen.port, spec),
     requests: { cpu: "50m", memory: "128Mi" },
-    mounts: [configMount(name), secretMount("tls", config.tls && exportTlsSecret(link.hub.swarm))],
+    mounts: [configMount(name), secretMount("tls", config.tls && tlsSecretOf(link.hub.swarm, "relayer"))],
   };
   const metadata = ownedMetadata(swarm, name, swarmLabels(swarm.metadata.name, "relayer"));
   const data = { "config.json": `${JSON.stringify(config, undefined, 2)}\n` };

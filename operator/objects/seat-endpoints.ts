@@ -1,6 +1,6 @@
 /** Where seats are reached from other sites: this site's own addresses, and those that the others have published. */
 import { isIP } from "node:net";
-import type { Site, SiteProfile } from "../../protocol/ledger/state/membership/site.ts";
+import { type Site, type SiteProfile, serverTrustOf } from "../../protocol/ledger/state/membership/site.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { arrayAt, isRecord, type KubeObject, textAt } from "../kube/object-types-and-accessors.ts";
 
@@ -62,9 +62,4 @@ export function remoteSeats(own: string, directory: SiteDirectory | undefined) {
 
 /** Returns `sites` of a gateway's or archiver's configuration. */
 export const trustBySite = (seats: ReturnType<typeof remoteSeats>) =>
-  Object.fromEntries(
-    seats.map(({ site: { name, profile } }) => [
-      name,
-      { authorities: profile.authorities, subjects: profile.subjects },
-    ]),
-  );
+  Object.fromEntries(seats.map(({ site: { name, profile } }) => [name, serverTrustOf(profile)]));

@@ -16,14 +16,7 @@ import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import type { IdentityLabels } from "../plan/observed-state-types.ts";
 import { annotated, ownedMetadata } from "./metadata.ts";
 import { relativePath, tlsFilesOf, wrappingKeyFile } from "./mounts.ts";
-import {
-  archiveSubject,
-  checkpointSubject,
-  configAnnotation,
-  identityLabels,
-  operatorSubject,
-  regionAnnotation,
-} from "./names.ts";
+import { archiveSubject, configAnnotation, identityLabels, operatorSubject, regionAnnotation } from "./names.ts";
 import type { Platform } from "./platform-interface.ts";
 import { remoteSeats, type SiteDirectory } from "./seat-endpoints.ts";
 import { clientSubjects } from "./validator-list.ts";
@@ -144,7 +137,6 @@ function rpcTls(swarm: string, namespace: string, spec: ValidatorSwarmSpec) {
     key,
     ca,
     operators: [operatorSubject],
-    backups: [checkpointSubject(swarm, namespace)],
     archivers: [archiveSubject(swarm, namespace)],
     ...clientSubjects(swarm, namespace, spec),
   };

@@ -3,7 +3,7 @@
 import type { ValidatorSwarmSpec, ValidatorSwarmStatus } from "../api/validator-swarm.ts";
 import type { StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { IdentityLabels } from "../plan/observed-state-types.ts";
-import { exportSubject, swarmSubject } from "./names.ts";
+import { type Holder, tlsSubjectOf } from "./names.ts";
 import type { Platform } from "./platform-interface.ts";
 import { remoteSeats, type SiteDirectory, trustBySite } from "./seat-endpoints.ts";
 
@@ -63,13 +63,21 @@ export function identitiesOf({ seats, rollout }: ValidatorSwarmStatus) {
 }
 
 /**
- * Returns the subjects that a swarm's validators and archivers know as gateways and readers. A shard adds its
- * hub's, so that gateways and relayers need one certificate, and a new shard restarts nothing at the hub.
+ * Returns the subjects of a swarm's clients by their role at its validators. They follow from names alone, so that no
+ * editor can give a role to another subject. A shard adds its hub's, so that gateways, exporters and relayers need one
+ * certificate, and a new shard restarts nothing at the hub.
  */
-export function clientSubjects(swarm: string, namespace: string, { links = [], security }: ValidatorSwarmSpec) {
-  const swarms = [swarm, ...links.map(({ hub }) => hub.swarm)];
+export function clientSubjects(swarm: string, namespace: string, { links = [] }: ValidatorSwarmSpec) {
+  const own = (holder: Holder) => [tlsSubjectOf(swarm, namespace, holder)];
+  const withHub = (holder: Holder) => [
+    ...own(holder),
+    ...links.map(({ hub }) => tlsSubjectOf(hub.swarm, namespace, holder)),
+  ];
   return {
-    gateways: swarms.map((name) => swarmSubject(name, namespace)),
-    readers: [...swarms.map((name) => exportSubject(name, namespace)), ...security.readers],
+    gateways: withHub("gateway"),
+    readers: [...withHub("export"), ...own("reader")],
+    relayers: withHub("relayer"),
+    agents: own("agent"),
+    backups: own("checkpoint"),
   };
 }

@@ -17,7 +17,7 @@ import type { ValidatorSwarmStatus } from "../../operator/api/status.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import { type JsonRecord, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { mainContainerName } from "../../operator/objects/containers.ts";
-import { type Component, swarmSubject } from "../../operator/objects/names.ts";
+import { type Component, tlsSubjectOf } from "../../operator/objects/names.ts";
 import { type Bank, openBank } from "../bank/bank.ts";
 import { waitForCondition } from "../wait.ts";
 import { afterCurrentTest, createSwarmDirectory } from "./directory.ts";
@@ -201,7 +201,7 @@ async function openSwarm(
   resources.defer(observer.close);
   const { name, namespace, api, cluster, issue } = site;
   const pods = podsOf({ site, observer, held });
-  const tls = await issue(swarmSubject(name, namespace));
+  const tls = await issue(tlsSubjectOf(name, namespace, "gateway"));
 
   const banks = new Map<string, Bank>();
   function bank(bic: string): Bank {

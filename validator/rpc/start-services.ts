@@ -47,7 +47,8 @@ export function startRpc(options: RpcOptions): Promise<RpcServer> {
   const { config, host, metrics, log, telemetry } = options;
   const watchers = createWatchers(config.limits.watchers);
   const { operators = [], gateways = [], backups = [], archivers = [], readers = [] } = config.tls ?? {};
-  const named = [...operators, ...gateways, ...backups, ...readers];
+  const { relayers = [], agents = [] } = config.tls ?? {};
+  const named = [...operators, ...gateways, ...backups, ...readers, ...relayers, ...agents];
   const hasRole = (caller: Caller) => mayOperate(caller, named) || archiverZoneOf(caller, archivers) !== undefined;
   const knows = (caller: Caller) => hasRole(caller) || isKnownCaller(caller, [], () => host.services()?.directory());
   const calls = createMiddleware({ metrics, log, knows, note: host.note });
@@ -82,7 +83,7 @@ export function startRpc(options: RpcOptions): Promise<RpcServer> {
     metrics,
     log,
     routes: (router) => {
-      const roles = { operators, gateways, readers, archivers };
+      const roles = { operators, gateways, readers, archivers, relayers, agents };
       routeSettlement(router, {
         services: () => requireServices(host),
         calls,

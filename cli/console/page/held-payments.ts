@@ -2,13 +2,14 @@
 import type { ConsoleDesk } from "../data-source.ts";
 import { byId, html, setText } from "./dom.ts";
 import { formatMoney } from "./format.ts";
+import { withToken } from "./token.ts";
 
 const pollMs = 3_000;
 
 export async function followDesks(isConnected: () => boolean): Promise<never> {
   for (let shown = "[]"; ; await new Promise((resolve) => setTimeout(resolve, pollMs))) {
     if (document.hidden || !isConnected()) continue;
-    const text = await fetch("/desks")
+    const text = await fetch(withToken("/desks"))
       .then((response) => (response.ok ? response.text() : shown))
       .catch(() => shown);
     // Replacing equal rows would take the focus from their buttons.
@@ -33,7 +34,7 @@ function renderRow(bic: string, { id, uetr, to, amount, currency, verdict, deadl
     const button = html("button", { type: "button", class: "quiet", "aria-label": `${label} ${uetr}` }, label);
     button.addEventListener("click", async () => {
       if (!confirm(`${label} ${money} to ${to}? This is final.`)) return;
-      const result = await fetch(`/desks/${bic}/${id}/${label.toLowerCase()}`, { method: "POST" })
+      const result = await fetch(withToken(`/desks/${bic}/${id}/${label.toLowerCase()}`), { method: "POST" })
         .then((response) => response.json())
         .catch(() => "No answer. Try again.");
       setText(byId("desk-result", HTMLElement), result);

@@ -15,6 +15,7 @@ import { createRegions } from "./region-cards.ts";
 import { createRollout } from "./rollout-progress-panel.ts";
 import { showSites } from "./sites-panel.ts";
 import { createStatTiles } from "./stat-tiles.ts";
+import { withToken } from "./token.ts";
 import { createTopology } from "./topology.ts";
 
 const health = byId("health", HTMLElement);
@@ -147,7 +148,7 @@ function evaluateHealth(
   return { level: "good", text: "Settling, every seat votes" };
 }
 
-const events = new EventSource("/events");
+const events = new EventSource(withToken("/events"));
 void followDesks(() => events.readyState === EventSource.OPEN);
 events.addEventListener("message", ({ data }: MessageEvent<string>) => {
   const event: ConsoleEvent = JSON.parse(data);
@@ -156,5 +157,7 @@ events.addEventListener("message", ({ data }: MessageEvent<string>) => {
 });
 events.addEventListener("error", () => {
   health.dataset["level"] = "bad";
-  setText(health, "Disconnected, trying again");
+  // A browser gives up when it is refused, as it is by a console that has started again with another token.
+  const isRefused = events.readyState === EventSource.CLOSED;
+  setText(health, isRefused ? "Disconnected: open the address in your terminal" : "Disconnected, trying again");
 });

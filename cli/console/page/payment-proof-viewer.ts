@@ -3,6 +3,7 @@ import type { ConsoleLookup, ConsolePayment, ConsoleProofStep } from "../data-so
 import { byId, html, setText } from "./dom.ts";
 import { formatCount, formatMoney } from "./format.ts";
 import { renderTimeline } from "./payment-timeline.ts";
+import { withToken } from "./token.ts";
 
 const uetrPattern = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/;
 
@@ -38,7 +39,7 @@ export function createProof(): ProofView {
     attempts.replaceChildren(...(proof.attempts ?? []).flatMap(renderAttempt));
     if (proof.kind === "none") return setStatus(proof.reason, "bad");
     setStatus("", proof.verified ? "good" : "bad");
-    const target = { href: `/proof.bin?uetr=${encodeURIComponent(uetr)}`, download: `${uetr}.proof` };
+    const target = { href: withToken(`/proof.bin?uetr=${encodeURIComponent(uetr)}`), download: `${uetr}.proof` };
     const link = html("a", target, `Download the proof (${formatCount(proof.bytes)} bytes)`);
     message.replaceChildren(html("strong", {}, proof.verdict), " ", link);
     steps.replaceChildren(...proof.steps.map(renderStep));
@@ -61,7 +62,7 @@ export function createProof(): ProofView {
 
 async function fetchProof(uetr: string): Promise<ConsoleLookup> {
   try {
-    const response = await fetch(`/proof?uetr=${encodeURIComponent(uetr)}`);
+    const response = await fetch(withToken(`/proof?uetr=${encodeURIComponent(uetr)}`));
     return await response.json();
   } catch {
     return { kind: "none", reason: "The swarm does not answer. Is it still running?" };

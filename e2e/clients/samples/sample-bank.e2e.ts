@@ -1,4 +1,5 @@
 /** The sample banks and their guide, against `npm start`. */
+
 import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
@@ -12,6 +13,7 @@ import { connect } from "../../../examples/bank/gateway.ts";
 import { instantPayment } from "../../../examples/bank/messages.ts";
 import { runProcess } from "../../../lib/testing/run-process.ts";
 import { paymentFile } from "../../../testkit/bank/payments.ts";
+import { consoleRoute } from "../../../testkit/console-route.ts";
 import { runDocCommands } from "../../../testkit/docs/command-runner.ts";
 import { startDevnetProcess } from "../../../testkit/docs/devnet-process.ts";
 import { install } from "../../../testkit/programs/programs.ts";
@@ -193,19 +195,19 @@ test("the guide's banks pay over mutual TLS, each at its own site", async () => 
     sites.kill("SIGINT");
     await ended;
   });
-  let isReady = false;
+  let page = "";
   for await (const line of createInterface(sites.stdout)) {
-    isReady = line.includes("the console is at");
-    if (isReady) break;
+    page = /the console is at (http:\S+)/.exec(line)?.[1] ?? "";
+    if (page) break;
   }
-  expect(isReady).toBe(true);
+  expect(page).not.toBe("");
   for (const [language, command] of samples) {
     await runDocCommands("integration/connect-a-bank.md#use-mutual-tls", terminalOf(command));
     expect(read("stockholm.log"), language).toMatch(/^booked pacs\.008/m);
   }
   // The console reads other sites' accounts too.
   let events = "";
-  const { body } = await fetch(`http://127.0.0.1:${portBase + 1}/events`, { signal: AbortSignal.timeout(60_000) });
+  const { body } = await fetch(consoleRoute(page, "/events"), { signal: AbortSignal.timeout(60_000) });
   for await (const chunk of body!.pipeThrough(new TextDecoderStream())) {
     events += chunk;
     if (/"accounts".*\n/.test(events)) break;

@@ -106,7 +106,7 @@ async function openPage(browser: Browser, url: string): Promise<OpenPage> {
   });
   page.on("pageerror", (error) => errors.push(error.message));
   page.on("request", (request) => {
-    if (!request.url().startsWith(url)) errors.push(`external request: ${request.url()}`);
+    if (!request.url().startsWith(new URL(url).origin)) errors.push(`external request: ${request.url()}`);
   });
   await page.goto(url);
   await page.locator("#blocks li").first().waitFor();

@@ -1,4 +1,5 @@
 /** Serves the console with a prepared rollout status on top of a real swarm's snapshot. */
+
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ConsoleEvent, ConsoleRollout, ConsoleShadow, ConsoleSnapshot } from "../../../cli/console/data-source.ts";
@@ -6,6 +7,7 @@ import { startConsole } from "../../../cli/console/server.ts";
 import { describeRollout } from "../../../cli/console/source/rollout-view.ts";
 import { readStatus, type ValidatorSwarmStatus } from "../../../operator/api/status.ts";
 import { parseValidatorSwarm } from "../../../operator/api/validator-swarm.ts";
+import { consoleRoute } from "../../../testkit/console-route.ts";
 
 const quickstart = join(import.meta.dirname, "../../../manifests/quickstart.yaml");
 export const regions = ["eu-west", "us-east", "ap-south", "eu-north"];
@@ -82,7 +84,7 @@ function statusOf({ seats }: ConsoleSnapshot, rollout: unknown): ValidatorSwarmS
 
 async function fetchSnapshot(url: string): Promise<ConsoleSnapshot> {
   const controller = new AbortController();
-  const { body } = await fetch(`${url}/events`, { signal: controller.signal });
+  const { body } = await fetch(consoleRoute(url, "/events"), { signal: controller.signal });
   let text = "";
   for await (const chunk of body?.pipeThrough(new TextDecoderStream()) ?? []) {
     text += chunk;

@@ -5,7 +5,7 @@ import { connectValidator } from "../../../client/connect.ts";
 import { writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
 import { startStopwatch } from "../../../lib/testing/cpu-speed-clock.ts";
 import { utcDayOf } from "../../../lib/utc-day.ts";
-import { exportSubject } from "../../../operator/objects/names.ts";
+import { tlsSubjectOf } from "../../../operator/objects/names.ts";
 import { buildPacketMessage, stalePacketCode } from "../../../protocol/codec/link-packet.ts";
 import { messageHeaderLength, recordLength } from "../../../protocol/codec/payment-message.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
@@ -52,7 +52,7 @@ scenario("a forged, a misaddressed and a replayed packet get a clear error and c
   await grown();
   const { swarms, market } = await started();
   await using stack = new AsyncDisposableStack();
-  const tls = await swarms.hub.issue(exportSubject("hub", swarms.hub.namespace));
+  const tls = await swarms.hub.issue(tlsSubjectOf("hub", swarms.hub.namespace, "relayer"));
   const asRelayer = (name: string) =>
     stack.use(connectValidator(swarms.chain(name).validator(0).url, { tls: () => tls })).settlement;
   const [hub, p1, p2] = [asRelayer("hub"), asRelayer("p1"), asRelayer("p2")];

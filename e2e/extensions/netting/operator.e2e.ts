@@ -7,13 +7,12 @@ import { cpSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect } from "vitest";
 import { kubeletLayout } from "../../../devnet/kubelet/directory-layout.ts";
-import { saveCredentials } from "../../../devnet/sites/site.ts";
 import { connectAgent, memberTokens } from "../../../gateway/netting/agent-client.ts";
 import { developmentProver } from "../../../netting/testing/development-prover.ts";
 import { syncUntil, testMember } from "../../../netting/testing/member.ts";
-import { nettingAgents, persistentVolumeClaims, pods, secrets, services } from "../../../operator/kube/kinds.ts";
+import { nettingAgents, persistentVolumeClaims, pods, services } from "../../../operator/kube/kinds.ts";
 import type { Kind } from "../../../operator/kube/object-types-and-accessors.ts";
-import { exportTlsSecret, institutionKeys } from "../../../operator/objects/names.ts";
+import { institutionKeys } from "../../../operator/objects/names.ts";
 import { keyNamed } from "../../../protocol/ledger/testing/netting.ts";
 import { scenario, step, useCleanup, useSwarm } from "../../../testkit/scenario.ts";
 import { createAgent, readExtension } from "../../../testkit/swarm/extensions.ts";
@@ -59,10 +58,7 @@ const opened = step("an agent added to a running swarm follows its group once th
   const metrics = () => swarm.pods("netting-agent")[0]!.metrics();
   await eventually(async () => expect(await metrics()).toContain('swarm_netting_following{group="retail"} 0'));
 
-  // A reader's certificate is enough for members and the auditor.
-  const read = (file: string) => objects.read(secrets, exportTlsSecret(swarm.name), file);
-  const reader = { ca: await read("ca.crt"), cert: await read("tls.crt"), key: await read("tls.key") };
-  commands = await groupOf(swarm, saveCredentials(join(directory, "reader"), reader));
+  commands = await groupOf(swarm);
   await commands.open(hybridKey("agent").key, "10.00:500.00", `--verifying-key ${prover.keys}/verifying.key`);
   await eventually(async () => expect(await metrics()).toContain('swarm_netting_following{group="retail"} 1'));
 });

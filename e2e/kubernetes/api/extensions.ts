@@ -32,7 +32,10 @@ async function testDataTeam({ plane, kubectl }: Suite): Promise<void> {
   expect(await refusalOf("SwarmExport", { image: "validator-swarm-extensions:2" })).toBe("");
 
   const forbidden = [
-    [{ credentialsSecret: "quickstart-tls" }, "spec.credentialsSecret: you may not use the Secret quickstart-tls."],
+    [
+      { credentialsSecret: "quickstart-gateway-tls" },
+      "spec.credentialsSecret: you may not use the Secret quickstart-gateway-tls.",
+    ],
     [{ caSecret: "other" }, "you may not use the Secret other."],
     [{ podTemplate: { serviceAccountName: "archive" } }, "you may not use the ServiceAccount archive."],
     [{ podTemplate: { priorityClassName: "high" } }, "you may not use the PriorityClass high."],

@@ -52,7 +52,7 @@ export function randomSettings(isFull: boolean) {
   const swarm = some({
     inheritedMetadata: some(metadata),
     exposure: merged(service, some({ announce: oneOf([{ seat: "quickstart-eu-west-0", host: "seat.example.org" }]) })),
-    security: some({ networkPolicy: fc.boolean(), readers: oneOf(["CN=auditor"]) }),
+    security: some({ networkPolicy: fc.boolean() }),
     imagePullSecrets: oneOf([{ name: "registry" }]),
     podTemplate: some({ ...metadata, ...scheduling }),
     gateway: some({

@@ -2,6 +2,7 @@
  * The plugin's commands on a swarm behind a real API server, as a user with few rights. The pods are processes of this
  * machine, but the plugin does not know that: it reaches them only through the API server.
  */
+
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, symlinkSync } from "node:fs";
@@ -13,6 +14,7 @@ import { listenLocally } from "../../../lib/testing/free-port.ts";
 import { runProcess } from "../../../lib/testing/run-process.ts";
 import { configOfFile } from "../../../operator/kube/kube-config.ts";
 import { browserTimeoutMs, openBrowser } from "../../../testkit/browser.ts";
+import { consoleRoute } from "../../../testkit/console-route.ts";
 import { issueClient, issueServer } from "../../../testkit/control-plane/certificates.ts";
 import type { PlaneForDevnet } from "../../../testkit/control-plane/devnet-node.ts";
 import { servePortForwarding } from "../../../testkit/control-plane/port-forward-server.ts";
@@ -29,7 +31,7 @@ type Rule = readonly [verbs: string, resources: string, name?: string];
 
 /** As docs/reference/cli.md lists them. */
 const toFind: readonly Rule[] = [["list", "validatorswarms,pods"]];
-const toReadCertificate: Rule = ["get", "secrets", "quickstart-tls"];
+const toReadCertificate: Rule = ["get", "secrets", "quickstart-reader-tls"];
 const toReach: readonly Rule[] = [...toFind, toReadCertificate, ["get,create", "pods/portforward"]];
 const toFollow: readonly Rule[] = [...toReach, ["list,watch", "validatorswarms,pods,configmaps"]];
 const toCheck: readonly Rule[] = [...toFollow, ["get", "pods/log"], ["get", "secrets"]];
@@ -95,7 +97,7 @@ export function defineCommandScenarios(suite: Suite<PlaneForDevnet>, directory: 
     await serveKubeletApi(suite, defer);
   });
   const pay = lazy(async () => {
-    const { swarm } = await as("payer", ...toReach);
+    const { swarm } = await as("payer", ...toReach, ["get", "secrets", "quickstart-gateway-tls"]);
     expect(await swarm("submit", "--today", join(root, "manifests/samples/first-payment.xml"))).toMatch(/^0: .*ACSC/);
   });
 
@@ -151,8 +153,9 @@ async function testConsole({ options }: Shell, pay: () => Promise<void>, defer: 
   defer(() => child.kill("SIGKILL"));
   const ended = once(child, "exit");
   const [url] = await Promise.race([once(createInterface(child.stdout), "line"), ended]);
-  expect(url).toMatch(/^http:\/\/127\.0\.0\.1:\d+$/);
-  const decision = await fetch(`${url}/desks/QSWADEFFXXX/${"0".repeat(32)}/release`, { method: "POST" });
+  expect(url).toMatch(/^http:\/\/127\.0\.0\.1:\d+\/\?token=[\w-]{32}$/);
+  expect((await fetch(new URL("/events", url))).status).toBe(401);
+  const decision = await fetch(consoleRoute(url, `/desks/QSWADEFFXXX/${"0".repeat(32)}/release`), { method: "POST" });
   expect(decision.status).toBe(405);
 
   await using browser = await openBrowser();

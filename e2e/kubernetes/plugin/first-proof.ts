@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { runProcess } from "../../../lib/testing/run-process.ts";
+import { consoleRoute } from "../../../testkit/console-route.ts";
 import type { Terminal } from "../../../testkit/docs/command-runner.ts";
 
 /** The payment of manifests/samples/first-payment.xml. */
@@ -24,7 +25,7 @@ export async function testFirstProof({ directory, env }: Terminal, namespace: st
     stdio: ["ignore", "pipe", "inherit"],
   });
   const [url] = await Promise.race([once(createInterface(child.stdout), "line"), once(child, "exit")]);
-  const shown = await (await fetch(`${url}/proof?uetr=${uetr}`)).text();
+  const shown = await (await fetch(consoleRoute(url, `/proof?uetr=${uetr}`))).text();
   assert(shown.includes('"verified":true'), shown);
   return verdict;
 }

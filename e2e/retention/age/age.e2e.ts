@@ -239,7 +239,7 @@ const newSeats = step(`day ${replacementDay}: every seat gets new keys and a new
 const oldAge = step(`to day ${lastDay}, on certificates that the operator has renewed`, async () => {
   await newSeats();
   await liveUntil(lastDay);
-  for (const secret of ["production-tls", "production-archive-tls"]) {
+  for (const secret of ["production-validator-tls", "production-gateway-tls", "production-archive-tls"]) {
     const { validFromDate } = new X509Certificate(await swarm.objects.read(secrets, secret, "tls.crt"));
     expect(validFromDate.getTime()).toBeGreaterThan(Date.now() - 90 * dayMs);
   }
@@ -340,9 +340,9 @@ check("the residency report names the zone's validators, the gateways and the ar
   const { holders, gaps } = JSON.parse(lines.trim().split("\n").at(-1)!);
   expect(gaps).toEqual([]);
   expect([...new Set(holders.map(({ role, name }: Record<string, string>) => `${role} ${name}`))].sort()).toEqual([
-    "reader CN=production,O=default",
     "reader CN=production-archive,OU=zone-EU,O=default",
-    "sender CN=production,O=default",
+    "reader CN=production-gateway,O=default",
+    "sender CN=production-gateway,O=default",
     "validator production-eu-north-0",
     "validator production-eu-west-0",
   ]);

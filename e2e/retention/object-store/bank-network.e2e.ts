@@ -140,7 +140,7 @@ scenario("the bank's authority admits no client, even with the subject of one", 
   const ask = (identity: object) =>
     once(get(`${swarm.gateway(0).url}/readyz`, { ...swarm.tls, ...identity, agent: false }), "response");
   expect((await ask({}))[0].resume().statusCode).toBe(200);
-  await expect(ask(await issueCertificate(network.authority, "CN=quickstart,O=default"))).rejects.toThrow();
+  await expect(ask(await issueCertificate(network.authority, "CN=quickstart-gateway,O=default"))).rejects.toThrow();
 });
 
 scenario("a gateway that has never reached a key in KMS says why, until it does", async () => {

@@ -25,12 +25,12 @@ const found = lazy(async () => {
   const { code, stdout, stderr } = await runProcess("npm", ["start", "--", ...args, "--once"], within(directory));
   expect(code, stderr).toBe(0);
   expect(stdout).toMatch(founded);
-  return { args, consoleUrl: `http://127.0.0.1:${base + 1}` };
+  return args;
 });
 scenario("four banks found a chain, and their own gateways settle and deliver in all 12 directions", found);
 
 scenario("a second start continues the chain, and the console shows sites, the turn and a proposal", async () => {
-  const { args, consoleUrl } = await found();
+  const args = await found();
   const child = spawn(process.execPath, ["devnet/start.ts", ...args], {
     ...within(directory),
     stdio: ["ignore", "pipe", "inherit"],
@@ -51,7 +51,7 @@ scenario("a second start continues the chain, and the console shows sites, the t
   });
   await using browser = await openBrowser();
   const page = await (await browser.newContext()).newPage();
-  await page.goto(consoleUrl);
+  await page.goto(/the console is at (http:\S+)/.exec(output)![1]!);
   const key = join(folderOf("stockholm"), "owner.hex");
   expect(
     await swarm("stockholm", "governance", "propose", "stockholm", "expel", "singapore", "--sign", key),

@@ -1,7 +1,7 @@
 /** Settings of pods: images, resources, labels, security. */
 
 import { z } from "zod";
-import { anyText, integer, listMap, objectName, quantityOrNumber, setOf, text } from "./schema-field-builders.ts";
+import { integer, listMap, objectName, quantityOrNumber, text } from "./schema-field-builders.ts";
 
 /** Reference to a container image; on the devnet, the digest of a program bundle. */
 export const image = () =>
@@ -48,10 +48,6 @@ export const security = z
     }),
     fsGroup: integer(1, 2_147_483_647).nullable().default(65_532).meta({
       description: "Group ID that owns the volumes. null: the cluster chooses it, as OpenShift requires.",
-    }),
-    readers: setOf(anyText(256), 16).default([]).meta({
-      description:
-        "Subjects of client certificates (RFC 4514) that may read block ranges from validators and archivers: all amounts, but no personal data.",
     }),
     networkPolicy: z
       .boolean()

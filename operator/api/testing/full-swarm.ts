@@ -69,7 +69,6 @@ const written = withEdits(quickstart, {
     destination: { objectStore: "locked" },
   },
   "spec.archive.personalData": { erasures: [{ bic: "QSWADEFFXXX", day: "2027-01-31" }] },
-  "spec.security": { readers: ["CN=books"] },
   "spec.archive.auditGigabytes": 15,
   "spec.archive.podTemplate": podTemplate,
   "spec.archive.keyStore": "keys",

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { agentSchema } from "../../../netting/config.ts";
-import { readerEntry, siteSchema } from "../../../protocol/ledger/state/membership/site.ts";
+import { siteSchema, subjectEntry } from "../../../protocol/ledger/state/membership/site.ts";
 import { nettingAgentApi } from "../../api/netting-agent.ts";
 import { sampleExtension } from "../../api/testing/extensions.ts";
 import { fullSpec as spec } from "../../api/testing/full-swarm.ts";
@@ -45,5 +45,5 @@ test("at one of several sites the agent asks the others too, and they are told t
     unlistedPower: 12,
     sites: { b: {} },
   });
-  expect(siteSubjects("a", "bank", spec)).toContain(readerEntry("CN=a-export,O=bank"));
+  expect(siteSubjects("a", "bank", spec)).toContain(subjectEntry("agent", "CN=a-agent,O=bank"));
 });

@@ -10,7 +10,7 @@ import type { Extension, WantedObject } from "../extension.ts";
 import { probesAfterStart } from "../liveness-probe.ts";
 import { ownedMetadata, withGivenAnnotations } from "../metadata.ts";
 import { claimMount, configMount, mountPath, relativePath, secretMount, tlsFilesOf } from "../mounts.ts";
-import { configAnnotation, exportTlsSecret, nettingGroupLabel, swarmLabels } from "../names.ts";
+import { configAnnotation, nettingGroupLabel, swarmLabels, tlsSecretOf } from "../names.ts";
 import type { Platform } from "../platform-interface.ts";
 import { allocatorEnv, keyExchangeEnv } from "../pod.ts";
 import { type ClientInput, validatorsOf } from "../validator-list.ts";
@@ -105,7 +105,7 @@ function agentDeployment(
       configMount(own),
       claimMount("data", own),
       secretMount("agent-key", agent.keySecret),
-      secretMount("tls", startup.tls && exportTlsSecret(swarm.metadata.name)),
+      secretMount("tls", startup.tls && tlsSecretOf(swarm.metadata.name, "agent")),
       ...(agent.provingKeysClaim ? [claimMount("proving-keys", agent.provingKeysClaim, { readOnly: true })] : []),
     ],
   };

@@ -2,10 +2,12 @@
  * Follows the chain through other sites while no validator here does: before the site is admitted, and after it has
  * lost its seats. Their reports count only as far as the light client verifies them.
  */
+
 import { ConnectError } from "@connectrpc/connect";
 import type { LightClient, TrackedTransaction } from "../../../client/light-client.ts";
 import { sanitizeText } from "../../../client/sanitize-text.ts";
 import { readFinalHeader } from "../../../protocol/ledger/proofs/chain-report-verification.ts";
+import { serverTrustOf } from "../../../protocol/ledger/state/membership/site.ts";
 import type { Clock } from "../../kube/clock.ts";
 import { remoteSeats } from "../../objects/seat-endpoints.ts";
 import type { RemoteView } from "../../plan/observed-state-types.ts";
@@ -25,7 +27,7 @@ export function seatsOfOthers(
 ): readonly (RemoteSeat & RemoteCalls)[] {
   return remoteSeats(own, directory).map(({ rpc, site }) => ({
     site: site.name,
-    ...remoteCalls(rpc, { tls: credentials, pinnedTo: site.profile }),
+    ...remoteCalls(rpc, { tls: credentials, pinnedTo: serverTrustOf(site.profile) }),
   }));
 }
 

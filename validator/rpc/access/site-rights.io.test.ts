@@ -12,14 +12,21 @@ import {
   issueCertificate,
   makeAuthority,
 } from "../../../lib/testing/certificates.ts";
-import { readerEntry, type Site } from "../../../protocol/ledger/state/membership/site.ts";
+import { type Site, subjectEntry } from "../../../protocol/ledger/state/membership/site.ts";
 import { AdminService, SettlementService } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { allInstitutions } from "../services/settlement.ts";
 import { createClients, paymentBundle, paymentMessage, scriptedServices, startTlsServer } from "../testing/servers.ts";
 
 // All have the same subject, as operators' authorities do.
 const [own, payer, third] = await Promise.all([makeAuthority(), makeAuthority(), makeAuthority()]);
-const subjects = ["CN=operator", "CN=gateway,O=Bank A,C=DE", readerEntry("CN=agent")];
+const subjects = [
+  "CN=operator",
+  "CN=gateway,O=Bank A,C=DE",
+  subjectEntry("agent", "CN=agent"),
+  subjectEntry("server", "CN=seat"),
+  subjectEntry("archiver", "CN=archiver"),
+  subjectEntry("operator", "CN=controller"),
+];
 const der = ({ cert }: Issued) => new X509Certificate(cert).raw.toString("base64");
 const siteOf = (name: string, institutions: string[], ...authorities: string[]): Site => ({
   name,
@@ -217,4 +224,20 @@ test.each(["application/proto", "application/json"])("tiny frames keep no packet
   }
   expect(slow.closed).toBe(false);
   expect(held() - before).toBeLessThan(1e6);
+});
+
+test("another site's seats call nothing, its archivers submit nothing, and its operator reads no payment", async () => {
+  const { as } = await serve();
+  const isAnswered = (call: Promise<unknown>) => call.then(Boolean, () => false);
+  async function rightsOf(subject: string) {
+    const client = await as(payer, subject);
+    return {
+      status: await isAnswered(client.getStatus({})),
+      submit: await isAnswered(client.submit({ message: paymentMessage(0) })),
+      payload: await isAnswered(client.getPrivate({ messages: [new Uint8Array(32).fill(2)] })),
+    };
+  }
+  expect(await rightsOf("CN=seat")).toEqual({ status: false, submit: false, payload: false });
+  expect(await rightsOf("CN=archiver")).toEqual({ status: false, submit: false, payload: true });
+  expect(await rightsOf("CN=controller")).toEqual({ status: true, submit: false, payload: false });
 });

@@ -1,7 +1,7 @@
 /** The rights of other sites' clients. They follow the key that signed a certificate, whatever its subject says. */
 import type { X509Certificate } from "node:crypto";
 import { leadsTo, parseCertificates, subjectOf } from "../../../lib/net/site-tls.ts";
-import { readerEntry, type Site } from "../../../protocol/ledger/state/membership/site.ts";
+import { type Site, type SubjectRole, subjectEntry } from "../../../protocol/ledger/state/membership/site.ts";
 
 export interface SiteRights {
   /** Name of the site; several joined by `+` if they publish the same authority and subject. */
@@ -13,7 +13,7 @@ export interface SiteRights {
 }
 
 /** Each limits the caller to its institutions, or is public to members. */
-const siteMethods: ReadonlySet<string> = new Set([
+const gatewayMethods = [
   "Submit",
   "WatchSettlements",
   "RequestBlocks",
@@ -39,10 +39,20 @@ const siteMethods: ReadonlySet<string> = new Set([
   "GetChainReport",
   "GetFinalBlock",
   "SubmitGovernance",
-]);
+];
 
-/** What a netting agent needs for a quorum when its own site has too little power. */
-const readerMethods: ReadonlySet<string> = new Set(["GetDirectory", "GetNetting", "SubmitOrder"]);
+/** What each kind of another site's clients may call. Its seats call nothing here, so `server` is not among them. */
+const clientRoles: readonly { role: SubjectRole; methods: readonly string[]; actsForInstitutions: boolean }[] = [
+  { role: "gateway", methods: gatewayMethods, actsForInstitutions: true },
+  { role: "archiver", methods: ["GetPrivate", "GetSeal"], actsForInstitutions: true },
+  // An agent needs these for a quorum when its own site has too little power.
+  { role: "agent", methods: ["GetDirectory", "GetNetting", "SubmitOrder"], actsForInstitutions: false },
+  {
+    role: "operator",
+    methods: ["GetStatus", "GetIdentity", "GetChainReport", "GetFinalBlock", "SubmitGovernance"],
+    actsForInstitutions: false,
+  },
+];
 
 const parsed = new WeakMap<readonly string[], readonly X509Certificate[]>();
 
@@ -57,14 +67,16 @@ function authoritiesOf({ profile: { authorities } }: Site): readonly X509Certifi
  */
 export function siteRightsOf(path: readonly X509Certificate[], sites: readonly Site[]): SiteRights | undefined {
   const subject = path[0] ? subjectOf(path[0]) : "";
-  const vouchingFor = (entry: string) =>
-    sites.filter((site) => site.profile.subjects.includes(entry) && leadsTo(path, authoritiesOf(site)));
-  const granting = vouchingFor(subject);
-  const issuers = [...new Set([...granting, ...vouchingFor(readerEntry(subject))])];
-  if (issuers.length === 0) return undefined;
+  const grants = sites.flatMap((site) =>
+    clientRoles
+      .filter(({ role }) => site.profile.subjects.includes(subjectEntry(role, subject)))
+      .filter(() => leadsTo(path, authoritiesOf(site)))
+      .map((grant) => ({ ...grant, site })),
+  );
+  if (grants.length === 0) return undefined;
   return {
-    name: issuers.map(({ name }) => name).join("+"),
-    institutions: new Set(granting.flatMap(({ institutions }) => institutions)),
-    methods: granting.length > 0 ? siteMethods : readerMethods,
+    name: [...new Set(grants.map(({ site }) => site.name))].join("+"),
+    institutions: new Set(grants.flatMap((grant) => (grant.actsForInstitutions ? grant.site.institutions : []))),
+    methods: new Set(grants.flatMap(({ methods }) => methods)),
   };
 }

@@ -7,12 +7,13 @@ import { callerKey, mayOperate } from "../access/authorization.ts";
 import { forbidden, retryLater } from "../errors.ts";
 import type { SettlementOptions } from "./settlement.ts";
 
-type Options = Pick<SettlementOptions, "services" | "calls" | "readers" | "gateways" | "operators">;
+type Options = Pick<SettlementOptions, "services" | "calls" | "readers" | "gateways" | "operators" | "relayers">;
 
-export function routeLinks(router: ConnectRouter, { services, calls, readers, gateways, operators }: Options): void {
+export function routeLinks(router: ConnectRouter, options: Options): void {
+  const { services, calls, readers, gateways, operators, relayers = [] } = options;
   /** Totals show every bank's flows, as block ranges do. */
   function requireReader(context: HandlerContext): void {
-    if (!mayOperate(context.values.get(callerKey), [...readers, ...gateways, ...operators]))
+    if (!mayOperate(context.values.get(callerKey), [...readers, ...relayers, ...gateways, ...operators]))
       throw forbidden("read links");
   }
 

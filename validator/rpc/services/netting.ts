@@ -8,16 +8,18 @@ import { type Caller, callerKey, mayActFor, mayOperate, siteOf } from "../access
 import { retryLater } from "../errors.ts";
 import type { SettlementOptions } from "./settlement.ts";
 
-type Options = Pick<SettlementOptions, "services" | "calls" | "readers" | "gateways" | "operators">;
+type Options = Pick<SettlementOptions, "services" | "calls" | "readers" | "gateways" | "operators" | "agents">;
 
 /** Agents and gateways poll far more often than a group changes. */
 const encoded = new WeakMap<NettingGroup, string>();
 const encode = (group: NettingGroup) => encoded.get(group) ?? encoded.set(group, canonicalJson(group)).get(group);
 
-export function routeNetting(router: ConnectRouter, { services, calls, readers, gateways, operators }: Options): void {
+export function routeNetting(router: ConnectRouter, options: Options): void {
+  const { services, calls, readers, gateways, operators, agents = [] } = options;
+
   function mayRead(caller: Caller, { members }: NettingGroup): boolean {
     // Another site's validators hold the same state, and its agent needs a quorum of responses.
-    if (siteOf(caller) || mayOperate(caller, [...readers, ...gateways, ...operators])) return true;
+    if (siteOf(caller) || mayOperate(caller, [...readers, ...agents, ...gateways, ...operators])) return true;
     const directory = services().directory();
     return mayActFor(
       caller,

@@ -4,19 +4,27 @@ import { isPolicyAction } from "../../../protocol/ledger/state/governance/policy
 import { isProposal, parseTransaction } from "../../../protocol/ledger/state/governance/transaction.ts";
 import { isNettingAction } from "../../../protocol/netting/actions.ts";
 import { SettlementService } from "../../../protocol/proto/validator/v1/validator_pb.js";
-import type { ValidatorServices } from "../../driver/service-interfaces.ts";
-import { invalid, retryLater } from "../errors.ts";
-import type { Middleware } from "../middleware.ts";
+import { type Caller, callerKey, mayActFor, mayOperate, siteOf } from "../access/authorization.ts";
+import { forbidden, invalid, retryLater } from "../errors.ts";
+import type { SettlementOptions } from "./settlement.ts";
 
-/** Any known caller may relay: the signature decides what a transaction may do. */
-export function routeOrders(
-  router: ConnectRouter,
-  services: () => ValidatorServices,
-  calls: Pick<Middleware, "unary">,
-): void {
+type Options = Pick<SettlementOptions, "services" | "calls" | "gateways" | "operators" | "agents">;
+
+/** The signature decides what a transaction may do. */
+export function routeOrders(router: ConnectRouter, options: Options): void {
+  const { services, calls, gateways, operators, agents = [] } = options;
+
+  /** Any bank may relay an order, and whoever serves banks. Those that only read or keep copies may not. */
+  function mayRelay(caller: Caller): boolean {
+    if (siteOf(caller) || mayOperate(caller, [...agents, ...gateways, ...operators])) return true;
+    const directory = services().directory();
+    return mayActFor(caller, [...directory.institutions.keys()], directory);
+  }
+
   router.rpc(
     SettlementService.method.submitOrder,
-    calls.unary(async ({ transaction }) => {
+    calls.unary(async ({ transaction }, context) => {
+      if (!mayRelay(context.values.get(callerKey))) throw forbidden("submit orders");
       const parsed = parseTransaction(transaction);
       if (parsed.kind === "refused") throw invalid("transaction", parsed.error.reason);
       const { action } = parsed.value;

@@ -105,11 +105,15 @@ export interface ReadOptions {
   readonly calls: Middleware;
   /** Absent where there is no audit trail. */
   readonly auditAccess?: AuditPrivateAccess;
-  /** Client subjects that may read block ranges. */
+  /** Client subjects that may read everything but personal data. */
   readonly readers: readonly string[];
   readonly archivers?: readonly string[];
+  /** Client subjects that may carry packets between chains. */
+  readonly relayers?: readonly string[];
+  /** Client subjects of netting agents. */
+  readonly agents?: readonly string[];
   readonly watchers: Watchers;
-  /** Client subjects that may read everything. */
+  /** Client subjects that may govern. They read what `readers` do. */
   readonly operators: readonly string[];
   /** Client subjects that may act for every institution. */
   readonly gateways: readonly string[];
@@ -124,22 +128,23 @@ const maxPrivateResponseBytes = 4 << 20;
 /** Stands for every institution in `WatchSettlements`. */
 export const allInstitutions = 0xffff_ffff;
 
-function createAccessChecks({ services, gateways, operators, readers }: ReadOptions) {
+function createAccessChecks({ services, gateways, operators, readers, relayers = [] }: ReadOptions) {
   const actsForAll = (context: HandlerContext): boolean => mayOperate(context.values.get(callerKey), gateways);
   const actsFor = (context: HandlerContext, institutions: readonly number[]): boolean =>
     actsForAll(context) || mayActFor(context.values.get(callerKey), institutions, services().directory());
   /** Returns whether the caller may submit the message. For a bundle it must act for the institution of every entry. */
   const maySubmit = (context: HandlerContext, { header, records }: PaymentMessage): boolean => {
-    if (isPacket({ header })) return mayOperate(context.values.get(callerKey), [...readers, ...operators]);
+    if (isPacket({ header })) return mayOperate(context.values.get(callerKey), relayers);
     if (header.kind !== creditBundle) return actsFor(context, [header.institution]);
     return actsForAll(context) || [...institutionsOf(records).values()].every((each) => actsFor(context, [each]));
   };
-  const isOperator = (context: HandlerContext): boolean => mayOperate(context.values.get(callerKey), operators);
+  const readersOfAll = [...operators, ...readers];
+  const readsAll = (context: HandlerContext): boolean => mayOperate(context.values.get(callerKey), readersOfAll);
   /** Returns whether the institution exists. Requests may contain any u32. */
   const exists = (institution: number): boolean => institution < services().directory().institutions.length;
-  /** Returns whether the caller may read a message's outcome: its sender, credited institutions, operators. */
+  /** Returns whether the caller may read a message's outcome: its sender, credited institutions, readers. */
   const mayRead = async (context: HandlerContext, institution: number, messageIdHash: Uint8Array): Promise<boolean> => {
-    if (isOperator(context) || actsFor(context, [institution])) return true;
+    if (readsAll(context) || actsFor(context, [institution])) return true;
     const state = await services().message(institution, messageIdHash);
     const { creditors = [], asked = [] } = (state.kind === "settled" && state.outcome) || {};
     return actsFor(context, [...creditors, ...asked]);
@@ -161,14 +166,14 @@ function createAccessChecks({ services, gateways, operators, readers }: ReadOpti
       throw forbidden("read this payment");
     return state;
   };
-  return { actsForAll, actsFor, maySubmit, isOperator, exists, mayRead, readBundle, readPayment };
+  return { actsForAll, actsFor, maySubmit, readsAll, exists, mayRead, readBundle, readPayment };
 }
 
 export function routeSettlement(router: ConnectRouter, options: SettlementOptions): void {
   const { services, calls, metrics, telemetry } = options;
   const { unary } = calls;
-  const { actsFor, maySubmit, isOperator, exists } = createAccessChecks(options);
-  routeOrders(router, services, calls);
+  const { actsFor, maySubmit, readsAll, exists } = createAccessChecks(options);
+  routeOrders(router, options);
 
   router.rpc(
     SettlementService.method.submit,
@@ -218,7 +223,7 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
   router.rpc(
     SettlementService.method.getAccounts,
     unary(({ institution }, context) => {
-      if (!isOperator(context) && !(exists(institution) && actsFor(context, [institution])))
+      if (!readsAll(context) && !(exists(institution) && actsFor(context, [institution])))
         throw forbidden("read these accounts");
       return accountsMessage(services().accounts(institution));
     }),
@@ -229,13 +234,13 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
 export function routeReads(router: ConnectRouter, options: ReadOptions): void {
   const { services } = options;
   const { stream } = options.calls;
-  const { actsForAll, actsFor, isOperator } = createAccessChecks(options);
+  const { actsForAll, actsFor, readsAll } = createAccessChecks(options);
 
   router.rpc(
     SettlementService.method.watchSettlements,
     stream(async function* ({ institution, bics, fromHeight }, context) {
       const caller = context.values.get(callerKey);
-      const isPrivileged = isOperator(context) || actsForAll(context);
+      const isPrivileged = readsAll(context) || actsForAll(context);
       const only = institution === allInstitutions ? undefined : institution;
       const named = bics.length > 0 ? new Set(bics) : undefined;
       // Looked up for each block, because the chain may admit an institution or give it to another site.
@@ -294,6 +299,9 @@ function routePrivatePayloads(router: ConnectRouter, options: ReadOptions): void
       function asAllowed(found: PrivateResult): PrivateResult {
         // Absent payloads and those of others get the same answer, so that a caller learns nothing by asking.
         const isTheirs = found.kind === "none" || actsFor(context, [found.institution, ...found.creditors]);
+        // A reader gets the signed records, which are in every block range too, and none of the customers' data.
+        if (!isTheirs && found.kind === "found" && mayOperate(context.values.get(callerKey), options.readers))
+          return { ...found, content: new Uint8Array(0) };
         if (!isTheirs) return { kind: "none", reason: "no private payload of this message for this caller" };
         if (found.kind !== "found") return found;
         options.auditAccess?.(context.values.get(callerKey), found.zone ?? "", "read");
@@ -358,7 +366,7 @@ function routeRanges(router: ConnectRouter, options: ReadOptions): void {
 /** Routes the queries for messages and payments. Each answer says which blocks it covers. */
 function routeLookups(router: ConnectRouter, options: ReadOptions): void {
   const { services, calls } = options;
-  const { actsFor, isOperator, exists, mayRead, readBundle, readPayment } = createAccessChecks(options);
+  const { actsFor, readsAll, exists, mayRead, readBundle, readPayment } = createAccessChecks(options);
 
   router.rpc(
     SettlementService.method.getMessage,
@@ -381,7 +389,7 @@ function routeLookups(router: ConnectRouter, options: ReadOptions): void {
         for (const id of ids) requireLength("message_id_hashes", id, 32);
         // Each id may cost a reply of thousands of receipts.
         if (new Set(ids.map((id) => toHex(id))).size < ids.length) throw invalid("message_id_hashes", "must differ");
-        if (!isOperator(context) && !actsFor(context, [institution])) throw forbidden("read these messages");
+        if (!readsAll(context) && !actsFor(context, [institution])) throw forbidden("read these messages");
         const unknown = () => ids.map(() => ({ kind: "unknown" }) as const);
         const states = exists(institution) ? await services().messages(institution, ids, context.signal) : unknown();
         return { messages: states.map(messageStateMessage) };
@@ -405,7 +413,7 @@ function routeLookups(router: ConnectRouter, options: ReadOptions): void {
     calls.unary(({ institution, sender, ...ids }, context) =>
       withHorizon(services, async () => {
         const query = { ...parseIds(ids), sender };
-        if (!isOperator(context) && !actsFor(context, [institution])) throw forbidden("read this payment");
+        if (!readsAll(context) && !actsFor(context, [institution])) throw forbidden("read this payment");
         const found = await services().received(institution, query, context.signal);
         // A search that was cut short does not show that there is no such payment.
         if (context.signal.aborted) throw callerGone();
@@ -418,7 +426,7 @@ function routeLookups(router: ConnectRouter, options: ReadOptions): void {
     SettlementService.method.findPayments,
     calls.unary(({ institution, ids, withPending }, context) =>
       withHorizon(services, async () => {
-        if (!isOperator(context) && !actsFor(context, [institution])) throw forbidden("read these payments");
+        if (!readsAll(context) && !actsFor(context, [institution])) throw forbidden("read these payments");
         const payments = parseIdPairs(ids);
         // In this order, a payment that is executed meanwhile is found by one of the two searches.
         const pending = withPending ? [...(await services().pending(institution, payments, context.signal))] : [];
@@ -439,7 +447,7 @@ const maxNumbersPerCall = 64;
 
 function routeFollowUps(router: ConnectRouter, options: ReadOptions): void {
   const { services, calls } = options;
-  const { actsFor, isOperator } = createAccessChecks(options);
+  const { actsFor, readsAll } = createAccessChecks(options);
   router.rpc(
     SettlementService.method.findFollowUps,
     calls.unary(({ original, occurrence, debtor, creditor, returns, numbers }, context) =>
@@ -450,7 +458,7 @@ function routeFollowUps(router: ConnectRouter, options: ReadOptions): void {
         const sender = ownerIn(services().directory(), debtor);
         const receiver = ownerIn(services().directory(), creditor);
         if (sender === undefined || receiver === undefined) throw invalid("debtor", "both accounts must exist");
-        if (!isOperator(context) && !actsFor(context, [sender, receiver])) throw forbidden("read these payments");
+        if (!readsAll(context) && !actsFor(context, [sender, receiver])) throw forbidden("read these payments");
         const sequence = { type: returns ? "return" : "notice", original, occurrence, debtor, creditor } as const;
         const followUps = [];
         for (const number of numbers) {
@@ -469,7 +477,7 @@ function routeFollowUps(router: ConnectRouter, options: ReadOptions): void {
 /** An id cannot be guessed, so a caller that has one may read its result. Only the parties get the payment. */
 function routeFindPending(router: ConnectRouter, options: ReadOptions): void {
   const { services, calls } = options;
-  const { actsFor, isOperator } = createAccessChecks(options);
+  const { actsFor, readsAll } = createAccessChecks(options);
   const toStatus = (context: HandlerContext, found: PendingState) => {
     if (found.kind === "unknown") return { state: PendingStatus_State.UNKNOWN };
     if (found.kind === "resolved")
@@ -480,7 +488,7 @@ function routeFindPending(router: ConnectRouter, options: ReadOptions): void {
         reasonCode: found.reasonCode,
       };
     const { payment } = found;
-    const isParty = payment && (isOperator(context) || actsFor(context, [payment.sender, payment.receiver]));
+    const isParty = payment && (readsAll(context) || actsFor(context, [payment.sender, payment.receiver]));
     return { state: PendingStatus_State.PENDING, ...(isParty && { payment: pendingMessage(payment) }) };
   };
   router.rpc(
@@ -501,11 +509,11 @@ const maxPageSize = 1_000;
 
 function routeListPending(router: ConnectRouter, options: SettlementOptions): void {
   const { services, calls } = options;
-  const { actsFor, isOperator } = createAccessChecks(options);
+  const { actsFor, readsAll } = createAccessChecks(options);
   router.rpc(
     SettlementService.method.listPending,
     calls.unary(({ institution, pageToken, pageSize, toDecide, underReview }, context) => {
-      if (!isOperator(context) && !actsFor(context, [institution])) throw forbidden("read these payments");
+      if (!readsAll(context) && !actsFor(context, [institution])) throw forbidden("read these payments");
       if (!/^(\d{1,16}\.\d{1,6})?$/.test(pageToken)) throw invalid("page_token", "is not that of an earlier page");
       const [height = 0, position = 0] = pageToken.split(".").map(Number);
       const size = Math.min(pageSize || maxPageSize, maxPageSize);

@@ -39,7 +39,7 @@ export const siteProfileSchema = z
     endpoints: z.array(seatEndpointSchema).max(maxMembers).default([]),
     /** Certificate authorities, DER in base64. More than one during a rotation. */
     authorities: z.array(z.base64().max(3_072)).max(3).default([]),
-    /** Subjects (RFC 4514) that may use the site's rights, because its authority may serve other swarms too. */
+    /** Subjects (RFC 4514) with their roles (`subjectEntry`), because its authority may serve other swarms too. */
     subjects: z.array(z.string().min(1).max(256)).max(16).default([]),
     /** The newest protocol version that all of its seats know and will not roll back from. */
     protocolVersion: z.int().min(1).default(1),
@@ -190,8 +190,18 @@ export function checkSitesDisjoint(sites: readonly Site[]): string {
 export const sortSites = (sites: readonly Site[]): readonly Site[] =>
   sites.toSorted((a, b) => (a.name < b.name ? -1 : 1));
 
-/**
- * Returns the entry of `profile.subjects` for a reader: a client that acts for no institution and counts as no server.
- * No certificate's subject begins like this.
- */
-export const readerEntry = (subject: string) => `reader:${subject}`;
+/** What a subject of a site is to the other sites: a seat's server, or one kind of client. */
+export type SubjectRole = "server" | "gateway" | "archiver" | "agent" | "operator";
+
+/** Returns the entry of `profile.subjects` that gives a subject one role. No certificate's subject begins like a role. */
+export const subjectEntry = (role: SubjectRole, subject: string) =>
+  role === "gateway" ? subject : `${role}:${subject}`;
+
+/** Returns the certificates under which a site's seats answer. Those of its clients are not among them. */
+export function serverTrustOf({ authorities, subjects }: SiteProfile) {
+  const prefix = subjectEntry("server", "");
+  return {
+    authorities,
+    subjects: subjects.flatMap((each) => (each.startsWith(prefix) ? each.slice(prefix.length) : [])),
+  };
+}

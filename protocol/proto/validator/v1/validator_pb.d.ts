@@ -4139,8 +4139,8 @@ export declare const SettlementService: GenService<{
     output: typeof GetArchiveStateResponseSchema;
   },
   /**
-   * Returns netting groups as of the newest settled block: all to readers, gateways and operators, and to an
-   * institution those that it is a member of.
+   * Returns netting groups as of the newest settled block: all to readers, agents, gateways and operators, and to
+   * an institution those that it is a member of.
    *
    * @generated from rpc validator.v1.SettlementService.GetNetting
    */
@@ -4161,7 +4161,7 @@ export declare const SettlementService: GenService<{
     output: typeof SubmitGovernanceResponseSchema;
   },
   /**
-   * Returns this chain's ends of its links as of the newest settled block, to readers, gateways and operators.
+   * Returns this chain's ends of its links as of the newest settled block, to readers, relayers, gateways and operators.
    *
    * @generated from rpc validator.v1.SettlementService.GetLinks
    */
@@ -4171,7 +4171,7 @@ export declare const SettlementService: GenService<{
     output: typeof GetLinksResponseSchema;
   },
   /**
-   * Returns a link's newest packet, which a reader gives to the other chain's Submit. UNAVAILABLE: there is none yet.
+   * Returns a link's newest packet, which a relayer gives to the other chain's Submit. UNAVAILABLE: there is none yet.
    *
    * @generated from rpc validator.v1.SettlementService.GetPacket
    */

@@ -1,0 +1,68 @@
+/** What each component of a swarm may do at a validator, with the subjects and roles that the operator configures. */
+import { Code, ConnectError } from "@connectrpc/connect";
+import { afterAll, expect, test, vi } from "vitest";
+import { issueCertificate, makeAuthority } from "../../../lib/testing/certificates.ts";
+import { allInstitutions } from "../services/settlement.ts";
+import { createClients, paymentMessage, scriptedServices, startTlsServer } from "../testing/servers.ts";
+
+const authority = await makeAuthority();
+const { services } = scriptedServices();
+const roles = ["operators", "gateways", "archivers", "backups", "readers", "relayers", "agents"];
+const subjects = Object.fromEntries(roles.map((role) => [role, [`CN=${role}`]]));
+const server = await startTlsServer(services, await issueCertificate(authority, "CN=seat"), authority.cert, subjects);
+afterAll(server.rpc.close);
+
+const as = async (role: string) =>
+  createClients(server.url, { ca: authority.cert, ...(await issueCertificate(authority, `CN=${role}`)) });
+type Clients = Awaited<ReturnType<typeof as>>;
+
+const messages = [new Uint8Array(32).fill(2)];
+const denied = new ConnectError("nothing was given", Code.PermissionDenied);
+
+/** A call counts as allowed unless it is denied: whether the scripted validator can serve it does not matter here. */
+const calls: Readonly<Record<string, (clients: Clients) => Promise<unknown>>> = {
+  pay: ({ settlement }) => settlement.submit({ message: paymentMessage(0) }),
+  order: ({ settlement }) => settlement.submitOrder({}),
+  govern: ({ admin }) => admin.submitGovernance({ transaction: Uint8Array.of(1, 2) }),
+  async "read customers"({ settlement }) {
+    const { contents } = await settlement.getPrivate({ messages }).catch(() => ({ contents: [] }));
+    if (!contents.some(({ length }) => length > 0)) throw denied;
+  },
+  "read payloads in bulk": ({ admin }) => admin.readPrivatePayloads({})[Symbol.asyncIterator]().next(),
+  "report an archive": ({ admin }) => admin.reportArchive({}),
+  "read balances": ({ settlement }) => settlement.getAccounts({ institution: 0 }),
+  async "watch settlements"({ settlement }) {
+    for await (const _ of settlement.watchSettlements({ fromHeight: 1n, institution: allInstitutions })) break;
+  },
+  "read blocks": ({ settlement }) => settlement.getBlockRange({ fromHeight: 1n }),
+  "read links": ({ settlement }) => settlement.getLinks({}),
+  "restore a state": ({ admin }) => admin.provideState({}),
+};
+const reads = ["read balances", "watch settlements", "read blocks", "read links"];
+
+test.each([
+  ["seat", []],
+  ["gateways", ["pay", "order", "read customers", ...reads]],
+  ["archivers", ["read payloads in bulk", "report an archive", "read blocks"]],
+  ["backups", ["restore a state"]],
+  ["readers", reads],
+  ["relayers", ["read links"]],
+  ["agents", ["order"]],
+  ["operators", ["order", "govern", ...reads, "restore a state"]],
+])("the certificate of %s may only %j", async (role, expected) => {
+  const clients = await as(role);
+  const allowed: string[] = [];
+  for (const [name, call] of Object.entries(calls)) {
+    const code = await call(clients).catch((error) => ConnectError.from(error).code);
+    if (code !== Code.PermissionDenied) allowed.push(name);
+  }
+  expect(allowed).toEqual(expected);
+});
+
+test("a reader gets a payment's signed records without its customers", async () => {
+  const signed = paymentMessage(0);
+  const found = { kind: "found", content: Buffer.from("Erika"), signed, institution: 0, creditors: [1] } as const;
+  vi.spyOn(services, "privatePayload").mockResolvedValueOnce(found);
+  const answer = await (await as("readers")).settlement.getPrivate({ messages });
+  expect([answer.signed, answer.contents].map(([bytes]) => bytes?.length)).toEqual([signed.length, 0]);
+});

@@ -74,7 +74,7 @@ function cachedOutcomes(block: RangeBlock, { directory }: ArchiveSnapshot) {
 async function search<Found>(
   snapshot: ArchiveSnapshot,
   hash: Uint8Array,
-  sender: number | undefined,
+  { sender, withoutSenders, skipsUnpaid }: Pick<ReceivedQuery, "sender" | "withoutSenders" | "skipsUnpaid">,
   match: (block: RangeBlock, settled: boolean) => Found | undefined,
 ) {
   const { head, blobs } = snapshot;
@@ -84,9 +84,10 @@ async function search<Found>(
       `the archive's index has reached block ${head.indexed} of ${head.height}`,
       10_000,
     );
-  const hits = (await searchIndex(blobs, head.index, hash)).filter(
-    (hit) => sender === undefined || hit.sender === (sender & 0xffff),
-  );
+  // Each hit costs the read of a block.
+  const hits = (await searchIndex(blobs, head.index, hash))
+    .filter((hit) => sender === undefined || hit.sender === (sender & 0xffff))
+    .filter((hit) => !withoutSenders?.has(hit.sender) && (hit.settled || !skipsUnpaid));
   hits.sort((a, b) => Number(b.settled) - Number(a.settled) || b.height - a.height);
   for (const { height, settled } of hits) {
     const block = await snapshot.blockAt(height);
@@ -101,7 +102,7 @@ export async function findArchivedMessage(
   institution: number,
   messageIdHash: Uint8Array,
 ): Promise<MessageState> {
-  const found = await search(snapshot, indexHash("message", messageIdHash), institution, (block, settled) =>
+  const found = await search(snapshot, indexHash("message", messageIdHash), { sender: institution }, (block, settled) =>
     cachedOutcomes(block, snapshot)
       .values()
       .flatMap((message) => (institution === multipleInstitutions ? [message] : outcomesOf(message)))
@@ -122,12 +123,13 @@ export async function findArchivedMessage(
 export async function findArchivedPayment(snapshot: ArchiveSnapshot, query: ReceivedQuery, receiver?: number) {
   const isTheirs = ({ sender, record }: PaymentReceipt) =>
     sender === (query.sender ?? sender) &&
+    !query.withoutSenders?.has(sender) &&
     (receiver === undefined || snapshot.directory.owners[readRecord(record, 0).creditor] === receiver);
   const found = await mapConcurrently(["uetr", "reference"] as const, async (kind) => {
     const id = query[kind];
     if (!id) return undefined;
     const findBest = (ignored: readonly number[]) =>
-      search(snapshot, indexHash(kind, id), query.sender, (block, settled) =>
+      search(snapshot, indexHash(kind, id), query, (block, settled) =>
         pickReceipt(
           paymentReceipts(block)
             .filter((each) => isReceived(each.code) === settled && matchesAt(each.record, recordOffset[kind], id, 16))
@@ -154,7 +156,7 @@ export async function findArchivedFollowUp(
 ): Promise<PaymentState> {
   const hasNumber = (each: PaymentReceipt) =>
     each.sender === sender && matchesAt(each.record, recordOffset.reference, reference, 16);
-  const found = await search(snapshot, indexHash("reference", reference), sender, (block) =>
+  const found = await search(snapshot, indexHash("reference", reference), { sender }, (block) =>
     paymentReceipts(block).filter(hasNumber).toArray().at(-1),
   );
   return found ? stateOf(found, found.block.height) : { kind: "unknown" };
@@ -174,7 +176,7 @@ function stateOf({ code, messageIdHash, record, resolution }: PaymentReceipt, he
 }
 
 export async function findArchivedPending(snapshot: ArchiveSnapshot, id: Uint8Array): Promise<PendingState> {
-  const found = await search(snapshot, indexHash("pending", id), undefined, (block, isResolved) =>
+  const found = await search(snapshot, indexHash("pending", id), {}, (block, isResolved) =>
     paymentReceipts(block).find((each) => each.id && isPending(each.code) !== isResolved && bytesEqual(each.id, id)),
   );
   if (!found?.resolution) return { kind: found ? "pending" : "unknown" };

@@ -60,6 +60,13 @@ async function readPages(
     found.next = page.next;
     found.note ??= page.note;
     if (page.next === undefined || found.payments.length >= limit || performance.now() > endsAt) return found;
+    // A UETR has found each bank's payment at once. Reading all blocks for the rest is left to whoever asks for it.
+    if (
+      !after &&
+      !date &&
+      page.payments.some(({ uetr, statedUetr }) => [uetr, statedUetr].includes(reference?.toLowerCase() ?? ""))
+    )
+      return found;
     if (!output.json) output.error(`${found.payments.length} found; searching on with --after ${page.next} …`);
   }
 }

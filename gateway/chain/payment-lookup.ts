@@ -12,6 +12,7 @@ import {
 import type { PaymentIds } from "../iso20022/payment-ids.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
+import type { SenderFilter } from "./each-sender.ts";
 import { agreeOn, archiveScope, type LookupScope } from "./message-lookup.ts";
 
 /** Stands for the height of a payment that is held, queued or scheduled. */
@@ -95,12 +96,13 @@ export async function readPayment(
   side: "sent" | "received",
   { uetr, reference = "" }: PaymentIds,
   minHeight: number,
+  from: SenderFilter = {},
 ): Promise<AgreedPayment | "no-quorum" | undefined> {
   const { institution, timeoutMs } = scope;
   let mayBeForgotten = false;
   const id = uetr === undefined ? { reference: uuidToBytes(reference) } : { uetr: uuidToBytes(uetr) };
   const method = side === "sent" ? "getPayment" : "getReceivedPayment";
-  const ask = oncePerValidator((client) => client[method]({ institution, ...id }, { timeoutMs }));
+  const ask = oncePerValidator((client) => client[method]({ institution, ...id, ...from }, { timeoutMs }));
   const executed = (answer: GetPaymentResponse): AgreedPayment | undefined => {
     if (answer.state !== State.SETTLED) return undefined;
     const { sender, height, reason, messageIdHash } = answer;
@@ -134,7 +136,7 @@ export async function readPayment(
   // A second reference may be used again after the duplicate window, so only a UETR identifies an older payment.
   const archive = uetr === undefined ? undefined : archiveScope(scope);
   if (archive === undefined || (agreed && (side === "received" || agreed.messageIdHash.some(Boolean)))) return agreed;
-  const archived = await readPayment(archive, side, { uetr }, 0);
+  const archived = await readPayment(archive, side, { uetr }, 0, from);
   if (archived === "no-quorum") return agreed ?? (mayBeForgotten ? archived : undefined);
   return agreed && archived?.height !== agreed.height ? agreed : archived;
 }

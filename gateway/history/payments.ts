@@ -4,6 +4,7 @@ import { bytesEqual } from "../../protocol/codec/binary-reader-writer.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
 import { isPending, isRejection } from "../../protocol/ledger/state/receipt-codes.ts";
 import { readBlockTime } from "../chain/block-history.ts";
+import { findOfEachSender } from "../chain/each-sender.ts";
 import { HELD, receiptAt } from "../chain/message-outcome.ts";
 import { shardOf } from "../chain/participant-directory.ts";
 import type { AgreedPayment } from "../chain/payment-lookup.ts";
@@ -149,11 +150,15 @@ async function reportOnAgreed(query: PaymentQuery, wanted: ReportedPayment, agre
 
 async function findReceived(query: PaymentQuery, wanted: ReportedPayment, isOwn: boolean): Promise<Answer> {
   if (query.isSentOnly) return absent(PAYMENT, query.recent.height);
-  const received = await readPayment(query, "received", wanted, query.recent.height);
-  if (received === "no-quorum") return UNDECIDED;
+  const { payments, end } = await findOfEachSender<AgreedPayment, "no-quorum" | undefined>((from) =>
+    readPayment(query, "received", wanted, query.recent.height, from),
+  );
+  // The first to settle stays the answer, whatever other banks send under its UETR later.
+  const [settled] = payments.filter(({ reason }) => reason === 0).sort((a, b) => a.height - b.height);
   // A queue shows that its bank is short of funds, so the creditor learns of a queued payment only once it settles.
   // A notice is no payment, and its sender may give it any UETR as its id.
-  if (!received || !(received.reason === 0 || received.pending?.reason === HELD)) return notFound(query, wanted);
+  const received = settled ?? payments.find(({ pending }) => pending?.reason === HELD);
+  if (!received) return end === "no-quorum" ? UNDECIDED : notFound(query, wanted);
   if (!mayHavePaid(query, received.sender)) return UNDECIDED;
   const [own] = (await wasSettled(query, [{ uetr: wanted.uetr, since: 0 }])) ?? [];
   if (own === undefined || isLive(own)) return UNDECIDED;

@@ -70,7 +70,7 @@ export async function withFollowUps({ gateway, caller }: Exchange, status: HttpR
   const ids = { uetr: body.uetr };
   const sent = await findOnAnyRoute(scope, "sent", ids);
   const isSent = sent === undefined || (typeof sent === "object" && sent.code === 0);
-  const payment = isSent ? sent : await findOnAnyRoute(scope, "received", ids);
+  const payment = isSent ? sent : await findOnAnyRoute(scope, "received", ids, scope.directory.institution(body.from));
   if (typeof payment !== "object" || !isTransfer(payment.record)) return status;
   // A status from the ledger's ids alone lacks the currency, and so the date.
   body.payments[0].settlementDate ??= dateOf(scope, payment);

@@ -231,7 +231,7 @@ export class BankWriter implements WriterApi, MemberBank {
   }
 
   async findPayment({ uetr, reference = "" }: PaymentIds): Promise<NettedPayments> {
-    const order = "state IN ('open', 'settled') DESC, state = 'received', id DESC";
+    const order = "state IN ('open', 'settled') DESC, state = 'received', iif(state = 'received', id, -id)";
     const sql = `SELECT * FROM payments WHERE ${uetr ? "uetr" : "reference"} = ? ORDER BY ${order} LIMIT 1`;
     const rows = await this.options.tables.all<StoredPayment>(sql, uetr ?? reference);
     return this.whenFinal(await this.withFile(rows));

@@ -7,6 +7,7 @@ import {
   type GetPaymentResponse,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
+import type { SenderFilter } from "../chain/each-sender.ts";
 import { agreeOn, archiveScope } from "../chain/message-lookup.ts";
 import { NO_RECEIPT } from "../chain/message-outcome.ts";
 import type { PaymentIds } from "../iso20022/payment-ids.ts";
@@ -83,16 +84,16 @@ const unpaidIn = (reply: GetPaymentResponse | undefined) =>
 
 /**
  * Finds the payment that the bank sent or received with an id. One that settled or waits comes before one that was
- * rejected, which is known only briefly, or to the archive. `sender`: of a received one; default: any.
+ * rejected, which is known only briefly, or to the archive. `from`: the senders of a received one.
  */
-export function findById(scope: SearchScope, side: Side, ids: PaymentIds, sender?: number): Promise<Lookup> {
+export function findById(scope: SearchScope, side: Side, ids: PaymentIds, from?: SenderFilter): Promise<Lookup> {
   const { institution, timeoutMs } = scope;
   const id = { uetr: uuidToBytes(ids.uetr ?? ""), reference: uuidToBytes(ids.reference ?? "") };
   return withRetries<Lookup>(async () => {
     const ask = oncePerValidator(async (client) =>
       side === "sent"
         ? { ...(await client.getPayment({ institution, ...id }, { timeoutMs })), sender: institution }
-        : client.getReceivedPayment({ institution, sender, ...id }, { timeoutMs }),
+        : client.getReceivedPayment({ institution, ...from, ...id }, { timeoutMs }),
     );
     const askForPaid: AskForRecord = async (client) => {
       const reply = await ask(client);

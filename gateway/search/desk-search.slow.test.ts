@@ -1,6 +1,6 @@
 /** `GET /payments`, and `swarm bank payments` on top of it. */
 import { Code } from "@connectrpc/connect";
-import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { runProcess } from "../../lib/testing/run-process.ts";
 import { utcDayOf } from "../../lib/utc-day.ts";
@@ -139,6 +139,47 @@ test("a UETR finds what its id does not lead to: an unchecked return, and with a
   await forge(1, {});
   expect(await find(`reference=${uetrAt(9)}`, payee)).toEqual([5]);
   expect(await find(`reference=${uetrAt(1)}&date=${today}`, payee)).toEqual([1, 1]);
+});
+
+/** Has validators forget all blocks and ids so far, which then only the archive has. */
+async function archiveAll(): Promise<void> {
+  const archived = it.swarm.validator.services.horizon();
+  const archive = await it.swarm.startArchive();
+  it.swarm.validator.keptFrom = archived.height + 1;
+  it.swarm.validator.forgetUpTo(archived);
+  await it.swarm.pass(morning + 1_000);
+  await it.restart(archive.settings, undefined, () => morning + 1_000);
+}
+
+describe.each(["validators", "the archive"])("whatever another bank sends under a payment's UETR, at %s", (source) => {
+  const age = () => (source === "validators" ? undefined : archiveAll());
+  const sendersOf = async (number: number) =>
+    (await page(`reference=${uetrAt(number)}`, payee)).payments.map(({ from }: { from: string }) => from).sort();
+  const statusOf = async (number: number) => (await it.get(`/payments/${uetrAt(number)}`, payee)).json();
+
+  test("the first page has every bank's payment, and the status stays that of the first", async () => {
+    await forge(5, {});
+    await it.post(writeFile({ messageId: "LATER", payments: [{ uetr: uetrAt(5), transactionId: "LATER" }] }));
+    await it.post(writeRecall({ uetr: uetrAt(5) }));
+    await forge(1, {});
+    await age();
+    for (const number of [1, 5]) expect(await sendersOf(number)).toEqual([payer, stranger]);
+    expect(await statusOf(1)).toMatchObject({ from: payer });
+    expect(await statusOf(5)).toMatchObject({ from: stranger, followUps: [] });
+  });
+
+  test("a notice does not hide the payment", async () => {
+    await forge(1, {}, { type: "notice" });
+    await age();
+    expect(await sendersOf(1)).toEqual([payer]);
+    expect(await statusOf(1)).toMatchObject({ status: "ACSC", from: payer });
+  });
+});
+
+test("another bank's payment under a UETR does not hide what only the blocks have", async () => {
+  await forge(5, { version: "pacs.004.001.10", statedUetr: uetrAt(9) }, { type: "return" });
+  await it.post(writeFile({ messageId: "LATER", payments: [{ uetr: uetrAt(9), transactionId: "LATER" }] }));
+  expect(await find(`reference=${uetrAt(9)}`, payee)).toEqual([5, 9]);
 });
 
 /** Gives the bank a netting writer, where 5 and 6 have settled in the newest block, and 7 to 9 are open. */

@@ -3,6 +3,7 @@
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { identityOf } from "../../protocol/ledger/bookings.ts";
 import { currencyByNumber, currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
+import { findOfEachSender } from "../chain/each-sender.ts";
 import { idHashOf } from "../chain/id-hash.ts";
 import { idProfileOf } from "../chain/participant-directory.ts";
 import { isDeliveredAs } from "../delivery/delivery-id.ts";
@@ -11,7 +12,7 @@ import { institutionTransferIds } from "../iso20022/messages/pacs009.ts";
 import { parseDecimal, toMinorUnits } from "../iso20022/money.ts";
 import { idOfStatedUetr, idsOf, type PaymentIds } from "../iso20022/payment-ids.ts";
 import { isUetr, normalizeUuid, uuidFromBytes } from "../iso20022/uetr.ts";
-import { findById } from "./by-id.ts";
+import { findById, type Lookup } from "./by-id.ts";
 import { dateOf } from "./history.ts";
 import { counterpartyOf, type KnownPayment, movedBy, type SearchScope, type Side } from "./known-payment.ts";
 import { awaitNewestBlock, heightsOfDay, scanPayments, withFields } from "./scan.ts";
@@ -92,18 +93,27 @@ function idsFor(scope: SearchScope, side: Side, { reference: text = "", counterp
   return ids.flatMap(({ reference }) => (reference ? { reference } : []));
 }
 
+/** Returns the payment of each bank that has used the id, and what is known of further ones. */
+async function findAllById(scope: SearchScope, side: Side, ids: PaymentIds, sender?: number): Promise<Lookup[]> {
+  if (side === "sent" || sender !== undefined) return [await findById(scope, side, ids, { sender })];
+  const { payments, end } = await findOfEachSender<KnownPayment, Exclude<Lookup, KnownPayment>>((from) =>
+    findById(scope, side, ids, from),
+  );
+  return [...payments, end === "endless" ? undefined : end];
+}
+
 /** Finds what the ledger's ids lead to, at any age. Undefined if a source does not answer. */
 async function findByIds(scope: SearchScope, query: DeskQuery) {
   const sides = query.direction ? [query.direction] : (["sent", "received"] as const);
   const lookups = sides.flatMap((side) =>
     idsFor(scope, side, query).map(async (ids) => {
-      const found = await findById(scope, side, ids, side === "sent" ? undefined : query.counterparty);
+      const ofSenders = await findAllById(scope, side, ids, query.counterparty);
       // A bank learns of a payment to it only once that has settled.
-      if (typeof found === "object" && side === "received" && found.code !== 0) return "none";
-      return typeof found === "object" ? withFields(scope, found) : found;
+      const visible = ofSenders.filter((one) => typeof one !== "object" || side === "sent" || one.code === 0);
+      return Promise.all(visible.map(async (one) => (typeof one === "object" ? withFields(scope, one) : one)));
     }),
   );
-  const found = await Promise.all(lookups);
+  const found = (await Promise.all(lookups)).flat();
   const ofFile = sides.includes("sent") ? await findByMessageId(scope, query.reference ?? "") : [];
   if (found.includes(undefined) || ofFile === undefined) return undefined;
   return {
@@ -164,9 +174,13 @@ export async function searchPayments(scope: SearchScope, query: DeskQuery): Prom
   const pruned = scope.books ? await scope.books.prunedHeight() : 0;
   if (booked === undefined || pruned === undefined) return undefined;
 
-  // An id leads to one payment. Old rejections, unchecked returns and other uses of a UETR are only in the blocks.
+  // Old rejections, unchecked returns and notices are only in the blocks, which a UETR that has led somewhere spares.
   const isUetrAlone = normalizeUuid(reference ?? "") !== undefined && date === undefined;
-  const isAnswered = isUetrAlone && [...direct.values(), ...unsettled, ...booked].some(isWanted);
+  const answers = isUetrAlone && !after ? [...direct.values(), ...unsettled, ...booked].filter(isWanted) : [];
+  const isComplete = answers.some(({ sender }) => sender === scope.institution || counterparty !== undefined);
+  // Any other bank could hide those with a payment under the same UETR, so its payment leaves them to the next page.
+  const postponed = !isComplete && answers.length > 0 && booked.length === 0 ? { height: last } : undefined;
+  const isAnswered = isComplete || postponed !== undefined;
   const wasListed = ({ height, position = 0 }: KnownPayment) =>
     height === after?.height && position > (after.position ?? position);
   const isNew = (one: KnownPayment) => !wasListed(one) && isWanted(one) && !direct.has(nameOf(one));
@@ -182,7 +196,7 @@ export async function searchPayments(scope: SearchScope, query: DeskQuery): Prom
     // Filtering comes last, so that the books' limit cannot hide the rest of a span.
     payments: [...(after ? [] : direct.values()), ...all.slice(0, limit).filter(isWanted)],
     foundById: after ? 0 : direct.size,
-    next: all[limit] ?? (scanned.first > first ? { height: scanned.first - 1 } : undefined),
+    next: all[limit] ?? (scanned.first > first ? { height: scanned.first - 1 } : postponed),
     hasGaps: isAnswered ? foundById.hasGaps : scanned.unreadUpTo > 0 || pruned >= scanned.first,
   };
 }

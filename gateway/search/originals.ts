@@ -19,7 +19,15 @@ import { uuidFromBytes } from "../iso20022/uetr.ts";
 import { OVERRIDING_REASONS } from "../outcomes/idempotency.ts";
 import { lookUpAll } from "../runtime/concurrent-lookups.ts";
 import { findById, type Lookup } from "./by-id.ts";
-import { foundOn, homesOf, isTransfer, type KnownPayment, type SearchScope, type Side } from "./known-payment.ts";
+import {
+  type BooksQuery,
+  foundOn,
+  homesOf,
+  isTransfer,
+  type KnownPayment,
+  type SearchScope,
+  type Side,
+} from "./known-payment.ts";
 import { awaitNewestBlock, heightsOfDay, SCAN_BUDGET, scanPayments, scanWaiting, withFields } from "./scan.ts";
 import type { DeepScanner } from "./scan-types.ts";
 
@@ -133,11 +141,17 @@ function idsOfQuote({ directory }: SearchScope, quote: Quote): readonly PaymentI
 
 const isLive = (found: Lookup): found is KnownPayment => typeof found === "object" && !isRejection(found.code);
 
+/** Asks about one sender at a time, so that another's payments with the same references cannot use up the limit. */
+async function searchBooksOf(scope: SearchScope, side: Side, sender: number | undefined, query: BooksQuery) {
+  const counterparty = side === "received" ? scope.directory.institutions.get(sender ?? -1)?.bic : undefined;
+  return scope.books ? scope.books.search({ ...query, side, counterparty }) : [];
+}
+
 /** Finds a payment by one id, on the ledger or off it. */
 export async function findOnAnyRoute(scope: SearchScope, side: Side, ids: PaymentIds, sender?: number) {
-  const onLedger = await findById(scope, side, ids, sender);
+  const onLedger = await findById(scope, side, ids, { sender });
   if (isLive(onLedger) || ids.uetr === undefined || scope.books === undefined) return onLedger;
-  const booked = await scope.books.search({ texts: [ids.uetr], side, limit: 100 });
+  const booked = await searchBooksOf(scope, side, sender, { texts: [ids.uetr], limit: 100 });
   if (booked === undefined) return undefined;
   const own = booked.filter(
     (one) => uuidFromBytes(one.record.uetr) === ids.uetr && one.sender === (sender ?? one.sender),
@@ -208,8 +222,10 @@ async function findByScan(
   { date, span, quotes, needed }: Pass,
   continuation?: Continuation,
 ) {
-  const query = { texts: quotes.flatMap(textsOf), side, limit: SCAN_BUDGET.found };
-  const booked = scope.books ? await scope.books.search(query) : [];
+  const booksBySender = await lookUpAll([...Map.groupBy(quotes, ({ sender }) => sender)], ([sender, some]) =>
+    searchBooksOf(scope, side, sender, { texts: some.flatMap(textsOf), limit: SCAN_BUDGET.found }),
+  );
+  const booked = booksBySender?.flat();
   const pruned = scope.books ? await scope.books.prunedHeight() : 0;
   if (booked === undefined || pruned === undefined) return undefined;
   const byText = Map.groupBy(quotes, (quote) => withoutRange(textsOf(quote)[0]));

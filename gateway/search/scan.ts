@@ -220,7 +220,7 @@ export async function withFields(asker: SearchScope, payment: KnownPayment): Pro
   const side = sender === scope.institution ? "sent" : "received";
   if (side === "sent" && pending) return { ...payment, fields: (await withPayloads(scope, [pending]))[0]?.fields };
   const isWanted = (one: KnownPayment) => bytesEqual(one.record.commitment, record.commitment);
-  const scanned = await scanPayments(scope, [height, height], { side, messageIdHash, isWanted });
+  const scanned = await scanPayments(scope, [height, height], { side, sender, messageIdHash, isWanted });
   return scanned && foundOn(scope, scanned.payments[0] ?? payment);
 }
 

@@ -131,6 +131,10 @@ export interface Horizon {
 export interface ReceivedQuery extends PaymentIds {
   /** Absent: any institution. */
   readonly sender?: number | undefined;
+  /** Institutions whose payments are not wanted. */
+  readonly withoutSenders?: ReadonlySet<number>;
+  /** Does not look for what was rejected, or awaits its block. */
+  readonly skipsUnpaid?: boolean;
 }
 
 export interface ReceivedPayment {

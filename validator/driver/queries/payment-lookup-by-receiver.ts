@@ -29,6 +29,7 @@ export function createReceivedPaymentLookup(
     for (const sender of senders) {
       if (sender % lookupsPerSlice === 0) await clock.yield();
       if (signal.aborted) return undefined;
+      if (query.withoutSenders?.has(sender)) continue;
       // The two ids may be of different payments, of which only one is the receiver's.
       for (const id of [{ uetr: query.uetr }, { reference: query.reference }]) {
         const rank = rankOf(receiver, sender, id);
@@ -48,7 +49,8 @@ export function createReceivedPaymentLookup(
   }
 
   async function findRecent(receiver: number, query: ReceivedQuery, signal: AbortSignal): Found {
-    const tried = new Set<number>();
+    if (query.skipsUnpaid) return undefined;
+    const tried = new Set(query.withoutSenders);
     for (const digest of [...batches.recentDigests()].reverse()) {
       await clock.yield();
       if (signal.aborted) return undefined;

@@ -410,9 +410,9 @@ function routeLookups(router: ConnectRouter, options: ReadOptions): void {
 
   router.rpc(
     SettlementService.method.getReceivedPayment,
-    calls.unary(({ institution, sender, ...ids }, context) =>
+    calls.unary(({ institution, sender, withoutSenders, skipsUnpaid, ...ids }, context) =>
       withHorizon(services, async () => {
-        const query = { ...parseIds(ids), sender };
+        const query = { ...parseIds(ids), sender, withoutSenders: new Set(withoutSenders), skipsUnpaid };
         if (!readsAll(context) && !actsFor(context, [institution])) throw forbidden("read this payment");
         const found = await services().received(institution, query, context.signal);
         // A search that was cut short does not show that there is no such payment.

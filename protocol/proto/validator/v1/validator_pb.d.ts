@@ -1184,6 +1184,20 @@ export declare type GetReceivedPaymentRequest = Message<"validator.v1.GetReceive
    * @generated from field: optional uint32 sender = 4;
    */
   sender?: number | undefined;
+
+  /**
+   * Any bank can use an id. To find every payment with it, ask again without the senders of those that were found.
+   *
+   * @generated from field: repeated uint32 without_senders = 5;
+   */
+  withoutSenders: number[];
+
+  /**
+   * Does not look for what was rejected or awaits its block. A bank can send any number of those under one id.
+   *
+   * @generated from field: bool skips_unpaid = 6;
+   */
+  skipsUnpaid: boolean;
 };
 
 /**

@@ -54,7 +54,7 @@ test("a file settles, is delivered to the creditor's bank and reported to the se
   expect((await it.feedOf("QSWBUS33XXX"))[0]!.xml).toContain('<IntrBkSttlmAmt Ccy="USD">12.34</IntrBkSttlmAmt>');
   const [final] = await it.feedOf("QSWADEFFXXX", "", "reports");
   expect(final!.xml).toBe(report);
-  expect(await (await it.get("/metrics")).text()).toContain('gateway_files_total{result="accepted"} 1');
+  expect(await it.metrics()).toContain('gateway_files_total{result="accepted"} 1');
 });
 
 test("a file that waits for its block is neither reported nor delivered", async () => {
@@ -213,7 +213,7 @@ test("an unknown residency zone submits nothing, and the file is accepted once t
     const refused = await it.post(writeFile(), asSender, query);
     expect([refused.status, await refused.text()]).toEqual([503, expect.stringContaining("no residency zone EUU")]);
   }
-  const ready = await (await it.get("/readyz")).text();
+  const ready = it.warnings();
   expect(ready).toMatch("QSWADEFFXXX cannot send: the chain has no residency zone EUU");
   expect(it.swarm.submissions).toEqual([]);
   await it.serve(["QSWADEFFXXX"], { zone: "EU" });
@@ -407,7 +407,7 @@ test("one bank's slow uploads and idle readers leave capacity for the others", a
     return file;
   };
   const slow = Array.from({ length: 3 }, startUpload);
-  await expect.poll(async () => (await it.get("/metrics")).text()).toMatch(/^gateway_files_in_flight 3$/m);
+  await expect.poll(it.metrics).toMatch(/^gateway_files_in_flight 3$/m);
   expect((await it.post(writeFile())).status).toBe(429);
   slow.push(startUpload());
   const [refused] = (await Promise.race(slow.map((file) => once(file, "response")))) as [IncomingMessage];

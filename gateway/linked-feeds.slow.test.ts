@@ -272,9 +272,9 @@ test("a sender that cannot read a shard calls the webhook's state unknown, and t
   const { config } = it.gateway;
   await it.stop();
   it.swarm.chain("p1").scriptAll({ getDirectory: fail });
-  const { port, close } = await serveGateway(config);
+  const { gateway, port, close } = await serveGateway(config);
   const get = (path: string) => fetch(`http://127.0.0.1:${port}${path}`, { headers: asPayee });
-  const metrics = async () => (await get("/metrics")).text();
+  const metrics = async () => (await gateway.metrics.scrape()).text;
   const isPushing = async () => /^gateway_webhook_lag_blocks.*"feed".*"p2"/m.test(await metrics());
   await expect.poll(isPushing).toBe(true);
   const answer = await get(`/institutions/${payee}/webhook`);

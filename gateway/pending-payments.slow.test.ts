@@ -115,7 +115,7 @@ function pushTo(
 test("a sender's requests beyond its share of memory are counted as failed", async () => {
   const [webhook, stop, ids] = [await listen(), new AbortController(), await hold(3)];
   const running = pushTo(webhook, { isSender: () => true, maxOpenRequests: 256, signal: stop.signal }, 1);
-  await expect.poll(async () => (await it.get("/metrics")).text()).toContain(`{bic="${payee}",result="failed"} 2`);
+  await expect.poll(it.metrics).toContain(`{bic="${payee}",result="failed"} 2`);
   await until(() => webhook.calls.length > 0);
   expect(webhook.calls).toMatchObject([{ id: ids[0] }]);
   stop.abort();

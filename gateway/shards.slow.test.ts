@@ -35,7 +35,7 @@ test("a bank pays at its home, and both banks get the status", async () => {
   expect(await ask("/messages/FILE-1")).toBe("200 ACSC");
   expect(await ask(`/payments/${uetrAt(1)}`, payee)).toBe("200 ACSC");
   expect(await ask(`/payments/${uetrAt(2)}`)).toBe("404");
-  expect(await (await it.get("/metrics")).text()).toContain(`{shard="p1"} ${it.swarm.chain("p1").height}\n`);
+  expect(await it.metrics()).toContain(`{shard="p1"} ${it.swarm.chain("p1").height}\n`);
 });
 
 test("shards come and go without a restart, and none is left out of a denial", async () => {
@@ -55,7 +55,7 @@ test("shards come and go without a restart, and none is left out of a denial", a
 test("the probe names a bank whose home lacks its residency zone, although the hub has it", async () => {
   it.swarm.chain("p1").scriptAll({ getDirectory: async (_, truth) => ({ ...(await truth()), zones: [] }) });
   await it.serve([payer, payee], { zone: "EU" });
-  const ready = await (await it.get("/readyz")).text();
+  const ready = it.warnings();
   expect(ready).toMatch(`${payer} cannot send: the chain has no residency zone EU`);
   expect(ready).not.toMatch(payee);
   expect([await send(writeFile()), submitted("p1")]).toEqual(["503", 0]);

@@ -59,7 +59,13 @@ spec:
     matchExpressions: [{ key: app.kubernetes.io/component, operator: In, values: [gateway, green-gateway] }]
   policyTypes: [Ingress]
   ingress:
-    - ports: [{ port: clients, protocol: TCP }, { port: grpc, protocol: TCP }, { port: metrics, protocol: TCP }]
+    - ports: [{ port: clients, protocol: TCP }, { port: grpc, protocol: TCP }]
+    # Metrics have each bank's volume and sanctions refusals. Name the namespaces of Prometheus and of the operator.
+    - ports: [{ port: metrics, protocol: TCP }]
+      from:
+        - namespaceSelector:
+            matchExpressions: [{ key: kubernetes.io/metadata.name, operator: In, values: [monitoring, validator-swarm-system] }]
+        - podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm-operator } }
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -74,7 +80,9 @@ spec:
         - podSelector:
             matchLabels: { app.kubernetes.io/name: validator-swarm }
             matchExpressions: [{ key: app.kubernetes.io/component, operator: In, values: [gateway, green-gateway] }]
+    # Namespace of Prometheus.
     - ports: [{ port: metrics, protocol: TCP }]
+      from: [{ namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: monitoring } } }]
 ---
 # A separate policy, because kube-router (and so k3s) mixes up incoming and outgoing rules within one policy.
 apiVersion: networking.k8s.io/v1

@@ -14,7 +14,6 @@ const screen = ["screen"] as const;
 export const permissions: Readonly<Record<string, Needed>> = {
   "GET /healthz": "anyone",
   "GET /readyz": "anyone",
-  "GET /metrics": "anyone",
   "GET /openapi.json": "anyone",
   "GET /docs": "anyone",
 

@@ -28,7 +28,7 @@ describe.skipIf(!hasSoftHsm)(`a PKCS #11 token (${needsSoftHsm})`, () => {
     await it.restart();
     expect((await it.post(file())).status).toBe(503);
     const ready = await it.get("/readyz");
-    expect([ready.status, await ready.text()]).toEqual([200, expect.stringContaining(`${bic} cannot send`)]);
+    expect([ready.status, it.warnings()]).toEqual([200, expect.stringContaining(`${bic} cannot send`)]);
     const other = "QSWBUS33XXX";
     const theirs = writeFile({ instructingAgent: other, payments: [{ debtorAgent: other }] });
     expect((await it.post(theirs, { "x-institution": other })).status).toBe(200);
@@ -36,7 +36,7 @@ describe.skipIf(!hasSoftHsm)(`a PKCS #11 token (${needsSoftHsm})`, () => {
     device.addToken("bank");
     device.addKey("bank", "pay", seed);
     await expect.poll(async () => (await it.post(file())).status).toBe(200);
-    expect(await (await it.get("/readyz")).text()).toBe("ready\n");
+    expect(it.warnings()).toBe("");
     const { message } = it.swarm.submissions.at(-1)!;
     const parsed = unwrap(parseMessage(message));
     const { signature } = parsed.header;

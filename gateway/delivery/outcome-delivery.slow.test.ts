@@ -113,9 +113,7 @@ test("a webhook gets each delivery until it acknowledges it, also across a resta
   await startPushing(it.base);
   await it.submit(writeFile());
   await it.swarm.settle();
-  await expect
-    .poll(async () => (await it.get("/metrics")).text(), { timeout: 20_000 })
-    .toContain('{result="delivered"} 1');
+  await expect.poll(it.metrics, { timeout: 20_000 }).toContain('{result="delivered"} 1');
   await until(() => it.settledHeight() === 1);
   await it.restart({}, url);
   await it.submit(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(2) }] }));
@@ -136,7 +134,7 @@ test("unacknowledged entries count as webhook lag, even if the other feed is up 
   const payments = [{ uetr: uetrAt(2), debtorAgent: bank, creditorAgent: "QSWADEFFXXX" }];
   await it.submit(writeFile({ instructingAgent: bank, payments }), { "x-institution": bank });
   await it.swarm.settle();
-  const metrics = async () => (await it.get("/metrics")).text();
+  const { metrics } = it;
   await expect.poll(metrics).toMatch(/^gateway_webhooks_total\{result="delivered"\} 1$/m);
   await expect.poll(metrics).toContain('gateway_webhook_lag_blocks{bic="QSWDSESSXXX",feed="feed",shard=""} 1');
   close();
@@ -217,7 +215,7 @@ test("a message whose private payload is lost blocks nothing else", async () => 
   expect((await it.get("/messages/FILE-1")).status).toBe(410);
   expect(await (await it.get(`/payments/${uetrAt(1)}`)).json()).toMatchObject({ status: "ACSC" });
   expect(await it.feedOf("QSWDSESSXXX")).toMatchObject([{ kind: "erased", height: 1 }]);
-  expect(await (await it.get("/metrics")).text()).toContain('gateway_deliveries_total{kind="erased"} 1');
+  expect(await it.metrics()).toContain('gateway_deliveries_total{kind="erased"} 1');
 });
 
 test("a bank whose payments cannot be fetched keeps no other waiting, and gets them after a restart", async () => {

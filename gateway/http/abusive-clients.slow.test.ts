@@ -61,7 +61,7 @@ test("a payment that is throttled for too many in flight keeps its connection", 
   const slow = request(`${it.base}/iso20022`, { method: "POST", headers: { ...asSender, "content-length": 2 ** 20 } });
   slow.on("error", () => {});
   slow.write("<");
-  await expect.poll(async () => (await it.get("/metrics")).text()).toMatch(/^gateway_files_in_flight 1$/m);
+  await expect.poll(it.metrics).toMatch(/^gateway_files_in_flight 1$/m);
   const refused = await it.post(writeFile());
   expect([refused.status, refused.headers.get("connection")]).toEqual([429, "keep-alive"]);
   slow.destroy();

@@ -1,4 +1,4 @@
-/** What a gateway's probes answer. Both the client port and the metrics port serve them, without authentication. */
+/** What a gateway's probes answer. They need no certificate, on either port. */
 
 import type { Probes } from "../../lib/service/probes.ts";
 import { directoryAtHome, type GatewayContext } from "../api/handler-context.ts";
@@ -6,10 +6,16 @@ import { isUnavailable } from "../chain/chains.ts";
 import { missingZoneError } from "../chain/participant-directory.ts";
 import { outsideZoneError } from "../runtime/config.ts";
 
+/** For the metrics port, which banks must not reach: its answers name banks. */
 export const gatewayProbes = (gateway: GatewayContext): Probes => ({
   scrape: () => gateway.metrics.scrape(),
   ready: () => whyNotReady(gateway) || (gateway.writerNotReady() ?? ""),
   warnings: () => listWhoCannotSend(gateway),
+});
+
+/** For the banks' port. A load balancer gets the same verdict there, with no word about any bank. */
+export const probesForBanks = (gateway: GatewayContext): Pick<Required<Probes>, "ready"> => ({
+  ready: () => whyNotReady(gateway) || (gateway.writerNotReady() ? "the netting journals are not open" : ""),
 });
 
 const whyUnfit = ({ notReady, lagging }: GatewayContext) => notReady() ?? lagging();

@@ -103,7 +103,18 @@ test("a message id with reserved characters is found at its location", async () 
 
 test("an internal error is a 500 that does not reveal its cause", async () => {
   vi.spyOn(it.gateway.messages, "find").mockRejectedValueOnce(new Error("secret"));
-  vi.spyOn(it.gateway.metrics, "scrape").mockRejectedValueOnce(new Error("secret"));
-  for (const path of ["/messages/A", "/metrics"])
-    expect(await (await it.get(path)).json()).toEqual({ status: 500, detail: expect.not.stringContaining("secret") });
+  const answer = await it.get("/messages/A");
+  expect(await answer.json()).toEqual({ status: 500, detail: expect.not.stringContaining("secret") });
+});
+
+test("the banks' port has no metrics, and its probes name no bank", async () => {
+  const [payer, third] = ["QSWADEFFXXX", "QSWCSGSGXXX"];
+  await it.post(writeFile());
+  vi.spyOn(it.gateway, "withoutKey").mockReturnValue([payer]);
+  expect([await it.metrics(), it.warnings()]).toEqual([expect.stringContaining(payer), expect.stringContaining(payer)]);
+  expect((await it.get("/metrics", third)).status).toBe(404);
+  expect(await (await it.get("/readyz", third)).text()).toBe("ready\n");
+  vi.spyOn(it.gateway, "writerNotReady").mockReturnValue(`the netting journals of ${payer} cannot be opened`);
+  const unready = await it.get("/readyz", third);
+  expect([unready.status, await unready.text()]).toEqual([503, expect.not.stringContaining(payer)]);
 });

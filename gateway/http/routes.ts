@@ -17,7 +17,7 @@ import { serializerCompiler, validatorCompiler, type ZodTypeProvider } from "fas
 import type { Logger } from "pino";
 import { z } from "zod";
 import { checkHostAndOrigin } from "../../lib/net/host-origin-check.ts";
-import { probeRoutes } from "../../lib/service/probes.ts";
+import { healthRoutes } from "../../lib/service/probes.ts";
 import { parseTraceparent } from "../../lib/tracing/traceparent.ts";
 import { admit, type Caller, certificateOf, EXPIRED } from "../api/authentication.ts";
 import { answerFailure } from "../api/documents.ts";
@@ -48,7 +48,7 @@ import { getInstitutionsResponse } from "./participant-directory-handler.ts";
 import { getPendingResponse } from "./pending-payments-handler.ts";
 import { getPolicy, relayOrder } from "./policy-handlers.ts";
 import * as policy from "./policy-schemas.ts";
-import { gatewayProbes } from "./probes.ts";
+import { probesForBanks } from "./probes.ts";
 import { renderReference } from "./reference-page.ts";
 import * as schemas from "./schemas.ts";
 import { getSearchResponse, withFollowUps } from "./search-handler.ts";
@@ -110,11 +110,9 @@ async function createApp(
   app.addHook("onRoute", (route) => guardRoute(context, route));
 
   await app.register(swagger, OPENAPI_OPTIONS);
-  const probes = probeRoutes(gatewayProbes(gateway));
-  for (const path of ["/healthz", "/readyz", "/metrics"] as const)
-    app.get(path, { schema: schemas.probes[path], exposeHeadRoute: true }, async (_, reply) =>
-      send(reply, await probes[path]()),
-    );
+  const probes = healthRoutes(probesForBanks(gateway));
+  for (const path of ["/healthz", "/readyz"] as const)
+    app.get(path, { schema: schemas.probes[path], exposeHeadRoute: true }, (_, reply) => send(reply, probes[path]()));
   let document: readonly Buffer[] | undefined;
   app.get("/openapi.json", { schema: schemas.getOpenApi }, (_, reply) => {
     document ??= [Buffer.from(JSON.stringify(app.swagger()))];

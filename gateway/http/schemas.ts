@@ -516,7 +516,6 @@ function describePublic(operationId: string, summary: string, response: object) 
 export const probes = {
   "/healthz": describePublic("getLiveness", "Liveness", { 200: describeText("Alive") }),
   "/readyz": describePublic("getReadiness", "Readiness", { 200: describeText("Ready"), 503: describeText("Why not") }),
-  "/metrics": describePublic("getMetrics", "Metrics", { 200: describeText("Prometheus text format") }),
 };
 
 export const getOpenApi = describePublic("getOpenApi", "This document", {

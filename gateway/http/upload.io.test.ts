@@ -76,8 +76,8 @@ test("a bank's waiting files get 429 at their bound, and leave places to other b
   const refused = await it.post(payment(4));
   expect([refused.status, refused.headers.get("retry-after")]).toEqual([429, "1"]);
   expect(await submitAs(other, 5)).toBe(202);
-  await expect.poll(async () => (await it.get("/metrics")).text()).toMatch(/^gateway_files_in_flight 0$/m);
-  expect(await (await it.get("/metrics")).text()).toMatch(/^gateway_files_waiting 19$/m);
+  await expect.poll(it.metrics).toMatch(/^gateway_files_in_flight 0$/m);
+  expect(await it.metrics()).toMatch(/^gateway_files_waiting 19$/m);
   await it.settle();
   expect([(await waiting).status, await reported()]).toEqual([200, Array(18).fill("ACSC")]);
   await until(() => it.served.quotas.outcomes.used === 0);

@@ -24,6 +24,7 @@ const largest = sized({ usual: 8 * 1024 * 1024, long: 66_000_000 });
 const root = sharedFolder();
 let swarm: SteppedSwarm;
 let gateway: ProgramProcess;
+let metricsUrl: string;
 let base: string;
 let pushed = 0;
 /** Webhook that receives Stockholm's deliveries. */
@@ -41,6 +42,7 @@ async function startGateway(): Promise<void> {
   await writeToDisk(webhook.secretFile, `whsec_${"A".repeat(32)}`);
   const config = {
     listen: { port: 0 },
+    metrics: { port: 0 },
     validators: swarm.validators,
     institutions: BANKS.map((bic) => ({ bic, keyFile: keyOf(bic), ...(bic === "QSWDSESSXXX" ? { webhook } : {}) })),
     dataDir: join(folder, "data"),
@@ -50,7 +52,8 @@ async function startGateway(): Promise<void> {
   const meter = ["--import", join(import.meta.dirname, "../testing/event-loop-meter.ts")];
   const args = [...meter, join(import.meta.dirname, "../main.ts"), "--config", join(folder, "config.json")];
   gateway = startProgram(args, { stdio: ["ignore", "pipe", "pipe", "ipc"] });
-  const { port } = await gateway.logged("started");
+  const { port, metricsPort } = await gateway.logged("started");
+  metricsUrl = `http://127.0.0.1:${metricsPort}/metrics`;
   await gateway.logged("directory agreed");
   base = `http://127.0.0.1:${port}`;
   await startPushing(base);
@@ -118,7 +121,7 @@ test("large files settle, and are reported, delivered and asked for", async () =
     const messageId = `SETTLES-${attempt}`;
     expect(await post(LARGE_FILES["payments"]!(largest, messageId))).toBe(200);
     await expect
-      .poll(async () => (await get("/metrics")).text())
+      .poll(async () => (await fetch(metricsUrl)).text())
       .toContain(`gateway_settled_height{shard=""} ${swarm.height}\n`);
     const paths = ["/institutions/QSWADEFFXXX/reports", `/messages/${messageId}`, `/payments/${uetrAt(1)}`];
     for (const path of paths) expect((await (await get(path)).text()).length).toBeGreaterThan(0);

@@ -24,7 +24,7 @@ test("a dry run gives the same verdicts as a submission, and executes nothing", 
   const seen = await dryRun.json();
   expect(it.swarm.submissions).toEqual([]);
   expect((await it.get("/messages/FILE-1")).status).toBe(404);
-  expect(await (await it.get("/metrics")).text()).not.toMatch(/gateway_(files|payments|refusals)_total\{[^}]*\} [1-9]/);
+  expect(await it.metrics()).not.toMatch(/gateway_(files|payments|refusals)_total\{[^}]*\} [1-9]/);
 
   const answer = await it.post(writeFile(file), inJson);
   const {

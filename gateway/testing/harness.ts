@@ -16,6 +16,7 @@ import { decodePolicy } from "../../protocol/ledger/state/institutions/policy.ts
 import type { FeedEntry } from "../../testkit/bank/connection.ts";
 import { type SteppedOptions, SteppedSwarm } from "../../testkit/virtual-time/stepped-swarm.ts";
 import { type Gateway, openGateway } from "../gateway.ts";
+import { gatewayProbes } from "../http/probes.ts";
 import { gatewayProgram } from "../runtime/config.ts";
 import { createGatewayServers } from "../servers.ts";
 import { BANKS, bankSeed, delegateSeed } from "./directory-fixture.ts";
@@ -60,6 +61,10 @@ export interface Harness {
   submit(body: string, headers?: Record<string, string>): Promise<Response>;
   withdraw(body: string, headers?: Record<string, string>): Promise<Response>;
   get(path: string, bic?: string, headers?: Record<string, string>): Promise<Response>;
+  /** Returns what the metrics port serves as `/metrics`. */
+  metrics(): Promise<string>;
+  /** Returns the faults that its `/readyz` lists. */
+  warnings(): string;
   feedOf(bic: string, query?: string, feed?: "feed" | "reports" | "requests"): Promise<readonly ReadEntry[]>;
   statusOf(messageId?: string, bic?: string): Promise<ReadStatus>;
   settledHeight(): number;
@@ -236,6 +241,8 @@ export function harness(
     withdraw: (body, headers) => it.post(body, headers, "/withdrawals"),
     get: (path, bic = "QSWADEFFXXX", headers = {}) =>
       fetchChecked(`${it.base}${path}`, { headers: { "x-institution": bic, ...headers } }),
+    metrics: async () => (await it.gateway.metrics.scrape()).text,
+    warnings: () => gatewayProbes(it.gateway).warnings!().join("\n"),
     async feedOf(bic, query = "", feed = "feed") {
       const page = await (await it.get(`/institutions/${bic}/${feed}${query}`, bic)).json();
       return page.entries ?? assert.fail(page.detail);

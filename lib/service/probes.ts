@@ -34,9 +34,8 @@ export const textAnswer = (status: number, ...lines: readonly string[]): Answer 
   body: `${lines.join("\n")}\n`,
 });
 
-/** Returns the answers of the three probes by path, for a server that has other paths too. */
-export function probeRoutes({ scrape, alive, ready, warnings }: Probes) {
-  const cachedScrape = cacheScrape(scrape);
+/** Returns the answers about health and readiness by path, for a server that has other paths too. */
+export function healthRoutes({ alive, ready, warnings }: Omit<Probes, "scrape">) {
   return {
     "/healthz": () => {
       const fault = alive?.();
@@ -46,16 +45,20 @@ export function probeRoutes({ scrape, alive, ready, warnings }: Probes) {
       const fault = ready?.();
       return textAnswer(fault ? 503 : 200, fault || "ready", ...(warnings?.() ?? []));
     },
-    "/metrics": async () => {
-      const { contentType, text } = await cachedScrape();
-      return { status: 200, type: contentType, body: text };
-    },
   } satisfies Routes;
 }
 
 /** Starts listening. Rejects with the system's error if that fails. */
 export async function serveProbes(address: Address, probes: Probes) {
-  const routes = { ...probes.routes, ...probeRoutes(probes) };
+  const cachedScrape = cacheScrape(probes.scrape);
+  const routes = {
+    ...probes.routes,
+    ...healthRoutes(probes),
+    "/metrics": async () => {
+      const { contentType, text } = await cachedScrape();
+      return { status: 200, type: contentType, body: text };
+    },
+  };
   const server = createServer(
     { headersTimeout: 5_000, requestTimeout: 10_000, keepAliveTimeout: 30_000, maxHeaderSize: 8_192 },
     limitPipelining(async (request, response) => {

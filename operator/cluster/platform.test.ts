@@ -137,10 +137,13 @@ test("a gateway accepts its configuration, with certificates for clients and val
   expect(arrayAt(template.spec, "volumes").map((each) => textAt(each, "name"))).toContain("tls");
 });
 
-test("the policies for a closed namespace open every port of a gateway", () => {
+test("the policies for a closed namespace open every port of a gateway, but not its metrics to banks", () => {
   const text = readFileSync(new URL("../../manifests/network-policies.yaml", import.meta.url), "utf8");
   const policy = parseAllDocuments(text).find((one) => one.getIn(["metadata", "name"]) === "swarm-gateway-clients");
-  const opened = arrayAt(policy?.toJS().spec.ingress[0], "ports").map((each) => textAt(each, "port"));
+  const portsOf = (rule: unknown) => arrayAt(rule, "ports").map((each) => textAt(each, "port"));
+  const rules = arrayAt(policy?.toJS().spec, "ingress");
+  expect(rules.filter((rule) => arrayAt(rule, "from").length === 0).flatMap(portsOf)).toEqual(["clients", "grpc"]);
+  const opened = rules.flatMap(portsOf);
   const served = arrayAt(mainContainer(gatewaysOf(spec).template), "ports").map((each) => textAt(each, "name"));
   expect(opened.sort()).toEqual(served.sort());
 });

@@ -61,7 +61,6 @@ export async function prepareCalls(swarm: Swarm): Promise<readonly Row[]> {
     ["officer", "getScreenedParticipants", {}, 200],
     [stockholm, "getLiveness", {}, 200],
     [stockholm, "getReadiness", {}, 200],
-    [stockholm, "getMetrics", {}, 200],
     [stockholm, "getReference", {}, 200],
     [stockholm, "getOpenApi", {}, 200],
 

@@ -49,9 +49,7 @@ test("a delivery is signed, has the credentials of its URL, and gets more time a
   await it.post(writeFile());
   await it.restart({ submitTimeoutMs: 500 }, url.replace("//", "//bank:s%40fe@"));
   await startPushing(it.base);
-  await expect
-    .poll(async () => (await it.get("/metrics")).text(), { timeout: 20_000 })
-    .toContain('{result="delivered"} 1');
+  await expect.poll(it.metrics, { timeout: 20_000 }).toContain('{result="delivered"} 1');
   expect(seen[0]).toMatchObject({ isSigned: true, authorization: `Basic ${btoa("bank:s@fe")}` });
   expect(seen[1]).toEqual(seen[0]);
 });

@@ -55,9 +55,7 @@ const read = async (path: string) => (await it.get(path, payee)).json();
 const status = () => read(`/institutions/${payee}/webhook`);
 const feedStatus = async () => (await status()).feeds[0];
 const stoppedMetric = async (feed = "feed") =>
-  (await (await it.get("/metrics")).text()).match(
-    `\ngateway_webhook_stopped{bic="${payee}",feed="${feed}",shard=""} (.)`,
-  )?.[1];
+  (await it.metrics()).match(`\ngateway_webhook_stopped{bic="${payee}",feed="${feed}",shard=""} (.)`)?.[1];
 async function replay(query: string, headers = {}): Promise<number> {
   const request = { method: "POST", headers: { "x-institution": payee, ...headers } };
   return (await fetchChecked(`${it.base}/institutions/${payee}/webhook/replay?${query}`, request)).status;
@@ -134,7 +132,7 @@ test("a sender whose entries are refused delays only itself, also beyond its que
   await until(() => bank.taken.length === 2);
   const lastError = { reason: "HTTP 422", from: hostile };
   await expect.poll(feedStatus, patiently).toMatchObject({ state: "failing", backlog: { entries: 15 }, lastError });
-  expect(await (await it.get("/metrics")).text()).toContain(`_backlog_entries{bic="${payee}",feed="feed",shard=""} 15`);
+  expect(await it.metrics()).toContain(`_backlog_entries{bic="${payee}",feed="feed",shard=""} 15`);
   refused = "";
   await expect.poll(feedStatus, patiently).toMatchObject({ state: "current", backlog: { entries: 0 } });
   // A block may have a file's messages in any order.

@@ -1768,56 +1768,12 @@ spec:
                       format: int32
                       minimum: 1
                       maximum: 300
-                    retentionDays:
-                      description: "How long blocks are kept, and with them status and proof of their payments, days. Default: `3653`."
-                      type: integer
-                      format: int32
-                      minimum: 1
-                      maximum: 36500
                     auditGigabytes:
-                      description: "Size beyond which a filed audit trail loses its oldest records, for a store without lifecycle rules. At least one more than `audit.gigabytes` is kept. Default: no limit."
+                      description: "Size beyond which a filed audit trail loses its oldest records, for a store without lifecycle rules. At least one more than `audit.gigabytes` is kept, and what the chain's control `trailGigabytes` demands, which begins with this value. Default: no limit."
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 20
-                    personalData:
-                      description: Retention and erasure of private payloads.
-                      type: object
-                      properties:
-                        retentionDays:
-                          description: "How long names, accounts and remittance information are kept, days; at most as long as blocks. Lowering it erases for good. Default: `1827`."
-                          type: integer
-                          format: int32
-                          minimum: 1
-                          maximum: 36500
-                        erasures:
-                          description: Personal data to erase once its day has ended. An erasure cannot be undone; its entry may then be removed.
-                          type: array
-                          maxItems: 1000
-                          items:
-                            type: object
-                            required:
-                              - bic
-                              - day
-                            properties:
-                              bic:
-                                description: The institution that sent the payments.
-                                type: string
-                                maxLength: 11
-                                x-kubernetes-validations:
-                                  - rule: self.matches('^[A-Z0-9]{4}[A-Z]{2}[A-Z0-9]{2}[A-Z0-9]{3}$')
-                                    message: Must be a BIC of 11 characters, such as QSWADEFFXXX.
-                              day:
-                                description: UTC day on which the payments were executed.
-                                type: string
-                                maxLength: 10
-                                x-kubernetes-validations:
-                                  - rule: self.matches('^2[0-9]{3}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$')
-                                    message: Must be a date such as 2027-01-31.
-                          x-kubernetes-list-type: map
-                          x-kubernetes-list-map-keys:
-                            - bic
-                            - day
                     podTemplate:
                       description: Pods of the archivers. That of a zone runs in the zone's regions, whatever `nodeSelector` and `affinity` say.
                       type: object
@@ -4171,6 +4127,14 @@ spec:
                   message: "This cannot be removed: validators keep their blocks until they are archived. Name another destination."
                   reason: FieldValueForbidden
                   fieldPath: .archive
+                - rule: "!has(self.archive) || !has(oldSelf.archive) || oldSelf.archive.zones.all(o, self.archive.zones.exists(z, z.name == o.name) || !self.regions.exists(r, has(r.zones) && o.name in r.zones))"
+                  message: "A zone cannot be removed while a region is in it: validators would delete its payments unarchived. Name another destination."
+                  reason: FieldValueForbidden
+                  fieldPath: .archive.zones
+                - rule: "!has(self.audit) || (has(self.audit.gigabytes) ? self.audit.gigabytes : 2) > 0 || (has(oldSelf.audit) && (has(oldSelf.audit.gigabytes) ? oldSelf.audit.gigabytes : 2) == 0)"
+                  message: The audit trail cannot be turned off. Keep at least 1 GB of it.
+                  reason: FieldValueForbidden
+                  fieldPath: .audit.gigabytes
                 - rule: has(self.links) == has(oldSelf.links) && (!has(self.links) || self.links[0].name == oldSelf.links[0].name)
                   message: A chain is a shard of one name from its start, or never. Set it back, or start a new swarm.
                   reason: FieldValueForbidden

@@ -148,10 +148,8 @@ spec:
       priorityClassName: settlement
     destination: { objectStore: checkpoints }
 
-  # Payments stay provable for ten years, and their personal data readable for five. That of the EU stays in the EU.
+  # The chain says for how long payments are kept: see `genesis.controls`. Personal data of the EU stays in the EU.
   archive:
-    retentionDays: 3653
-    personalData: { retentionDays: 1827 }
     destination: { objectStore: archive }
     keyStore: keys
     # In another region, so that payments go on while the first store is away.
@@ -185,6 +183,10 @@ spec:
   authority:
     keySecretName: production-operator
   genesis:
+    # Payments stay provable for ten years, and their personal data readable for five. No later edit shortens that.
+    controls:
+      retentionDays: 3653
+      personalDataDays: 1827
     # Any two of these keys together can create money, add banks and change who governs. Keep their private keys offline.
     governance:
       threshold: 2

@@ -7,7 +7,9 @@ import {
   defaultControls,
   type SomeControls,
 } from "../protocol/ledger/state/institutions/controls.ts";
+import { strongestLock, weakestLock } from "../protocol/ledger/state/institutions/locks.ts";
 import { controlsFor, findObjections, widen } from "../protocol/permitted-settings.ts";
+import { bucketNamed } from "./api/spec/object-stores.ts";
 import type { ValidatorSwarmSpec } from "./api/validator-swarm.ts";
 import { servedInstitutions } from "./objects/gateway-placement.ts";
 
@@ -18,7 +20,25 @@ type Bank = Genesis["institutions"][number];
 export function firstControls(spec: ValidatorSwarmSpec, bic: string): SomeControls | undefined {
   const settings = servedInstitutions(spec).find((each) => each.bic === bic) ?? {};
   const bank = spec.genesis.institutions.find((each) => each.bic === bic);
-  return withoutDefaults({ ...controlsFor(settings), ...(bank && statedControls(spec.genesis, bank)) });
+  return withoutDefaults({
+    ...controlsFor(settings),
+    ...storeControls(spec),
+    ...(bank && statedControls(spec.genesis, bank)),
+  });
+}
+
+/** Returns the tightest controls that all of the spec's stores meet. */
+function storeControls(spec: ValidatorSwarmSpec): SomeControls {
+  const { archive, checkpoints } = spec;
+  const lockOf = (store: string | undefined) => (store === undefined ? null : bucketNamed(spec, store).objectLock);
+  const stores = (archive ? [archive, ...archive.zones] : []).flatMap(({ destination, second }) =>
+    second ? [destination.objectStore, second.objectStore] : [destination.objectStore],
+  );
+  return {
+    lock: weakestLock(stores.map(lockOf)),
+    backupLock: lockOf(checkpoints?.destination.objectStore),
+    trailGigabytes: archive?.auditGigabytes,
+  };
 }
 
 /** Returns the controls that `spec.genesis` states. The others come from fields that may change later. */
@@ -50,9 +70,15 @@ export function mergeFirstControls(
 ): SomeControls | undefined | "conflict" {
   const a = controlsOf({ controls: one });
   const b = controlsOf({ controls: other });
-  const merged = { ...a, ...widen(a, b) };
+  // The strictest of any bank applies to every site's stores anyway.
+  const ofStores = {
+    lock: strongestLock([a.lock, b.lock]),
+    backupLock: strongestLock([a.backupLock, b.backupLock]),
+    trailGigabytes: a.trailGigabytes && b.trailGigabytes && Math.max(a.trailGigabytes, b.trailGigabytes),
+  };
+  const merged = { ...a, ...widen(a, b), ...ofStores };
   const agree =
-    isDeepStrictEqual(merged, { ...b, ...widen(a, b) }) &&
+    isDeepStrictEqual(merged, { ...b, ...widen(a, b), ...ofStores }) &&
     [widen(a, b), widen(b, a)].every((both) => [a, b].every((each) => findObjections(both, each).length === 0)) &&
     (a.headerSigners === null) === (b.headerSigners === null);
   return agree ? withoutDefaults(merged) : "conflict";

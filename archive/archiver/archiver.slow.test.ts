@@ -10,6 +10,7 @@ import { concat, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { timelessClock } from "../../protocol/crypto/followed-chain.ts";
 import { verifyRange } from "../../protocol/ledger/proofs/block-range.ts";
 import { verifyProof } from "../../protocol/ledger/proofs/settlement-proof.ts";
+import type { SomeControls } from "../../protocol/ledger/state/institutions/controls.ts";
 import { receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
 import { createSignedChain, restorePoint } from "../../protocol/ledger/testing/signed-chain.ts";
 import { eraBlocks } from "../../protocol/ledger/trees/receipt-history-tree.ts";
@@ -19,15 +20,21 @@ import { openDirectoryStore } from "../stores/directory-store.ts";
 import { createBlobReader } from "./blobs.ts";
 import { type ArchiverSettings, archiverSchema } from "./config.ts";
 import { openKeyDirectory } from "./destination.ts";
-import { archiveFolder, headKey, loadHead, openHeads } from "./head.ts";
+import { type ArchiveHead, archiveFolder, headKey, loadHead, openHeads } from "./head.ts";
 import { openDataKeys } from "./personal-data.ts";
 import { connectSource } from "./sources.ts";
-import { expectServed, runArchiver, serveChain, settingsFor } from "./testing/archive-fixture.ts";
+import {
+  createControlledChain,
+  expectServed,
+  runArchiver,
+  serveChain,
+  settingsFor,
+} from "./testing/archive-fixture.ts";
 import { verifyArchive } from "./verify.ts";
 import { adoptHead, extendArchive, resetIndex } from "./writer.ts";
 
-async function setUp(changes: Partial<ArchiverSettings> = {}) {
-  const served = await serveChain();
+async function setUp(changes: Partial<ArchiverSettings> = {}, controls?: SomeControls) {
+  const served = await serveChain(controls && createControlledChain(controls));
   const folder = temporaryFolder();
   const settings = { ...settingsFor(served.chain.genesis, [served.url], folder), ...changes };
   const store = openDirectoryStore(folder);
@@ -163,7 +170,12 @@ test("a head that the store's writer made hides no payment and erases nothing", 
   const running = await start();
   await running.sync();
   const head = (await loadHead(store, chain.chainId))!;
-  const forged = { ...head, sequence: head.sequence + 1, index: undefined, expiredBefore: "2999-01-01" };
+  const forged = {
+    ...head,
+    sequence: head.sequence + 1,
+    index: undefined,
+    expiredBefore: { QSWADEFFXXX: "2999-01-01" },
+  };
   await openHeads(store, store).commit(chain.chainId, forged);
   const restarted = await start();
   for (const { sync } of [running, restarted]) await expect(sync()).rejects.toThrow("is not signed with");
@@ -229,8 +241,7 @@ test("after the loss of its signing key, an archive is served again once it is a
 });
 
 test("missing payloads are listed, and supplied weeks and a restart later, unless they were erased", async () => {
-  const erasures: { bic: string; day: string }[] = [];
-  const { chain, pay, start, payloads, reports, verify } = await setUp({ personalData: { erasures } });
+  const { chain, pay, setControls, start, payloads, reports, verify } = await setUp();
   pay("erased");
   chain.skip(1, 1);
   const [late, never] = [pay("late", { payments: 3 }), pay("never")];
@@ -246,7 +257,8 @@ test("missing payloads are listed, and supplied weeks and a restart later, unles
     await first.sync();
   }
   await first.stop();
-  erasures.push({ bic: "QSWADEFFXXX", day: "2026-01-01" });
+  setControls({ erasures: ["2026-01-01"] });
+  chain.skip(1, 3);
   payloads.set(toHex(late.messages[0]!), late.content);
   const restarted = await start();
   await restarted.sync();
@@ -272,7 +284,8 @@ test("an archiver that dies at any write, and two at once, leave one complete ar
     const stores = {
       unlocked,
       blobs: createBlobReader(unlocked),
-      keys: openDataKeys(keyStore),
+      keys: (head: ArchiveHead) => openDataKeys(keyStore, head),
+      followLock() {},
       heads: openHeads(unlocked, keyStore),
     };
     await extendArchive({ chain, config, ...stores, sources: [source], onProblem: expect.fail }).catch(() => deaths++);
@@ -307,14 +320,8 @@ test("begins with the oldest kept block, and then stops at a forged or pruned on
 });
 
 test("personal data is erased by bank and day, then expires; proofs last until the blocks expire", async () => {
-  const erasures = [
-    { bic: "QSWADEFFXXX", day: "2026-01-01" },
-    { bic: "QSWBUS33XXX", day: "2026-01-02" },
-  ];
-  const { chain, pay, start, folder, reports, verify } = await setUp({
-    retentionDays: 30,
-    personalData: { retentionDays: 10, erasures },
-  });
+  const controls = { retentionDays: 30, personalDataDays: 10, erasures: ["2026-01-01"] };
+  const { chain, pay, setControls, start, folder, reports, verify } = await setUp({}, controls);
   const first = pay("first");
   const archiver = await start();
   const { client, sync } = archiver;
@@ -328,20 +335,20 @@ test("personal data is erased by bank and day, then expires; proofs last until t
   await expectServed(archiver, chain, first);
   const second = await after(1);
   await after(2);
-  erasures.length = 0;
+  setControls({ erasures: [] });
   await sync();
   await expect(client.getPrivate(first)).rejects.toMatchObject({ code: Code.FailedPrecondition });
   await expectServed(archiver, chain, second);
-  expect(globSync("data-keys/2026-01-01/*", { cwd: folder })).toEqual([]);
+  expect(globSync("data-keys/*/2026-01-01/*", { cwd: folder })).toEqual([]);
   expect(reports.at(-1)?.erased).toContain("2026-01-01/QSWADEFFXXX");
   await after(11);
   await expect(client.getPrivate(second)).rejects.toMatchObject({ code: Code.FailedPrecondition });
-  expect(globSync("data-keys/*/*", { cwd: folder })).toHaveLength(1);
+  expect(globSync("data-keys/*/*/*", { cwd: folder })).toHaveLength(1);
   expect(verifyProof((await client.getProof(first)).proof, chain.anchor, timelessClock).kind).toBe("settled");
   await expectServed(archiver, chain, await after(25));
   expect(await client.getPayment(first)).toMatchObject({
     state: State.UNKNOWN,
-    horizon: { forgottenUntil: BigInt(chain.now() - 30 * 86_400_000) },
+    horizon: { forgottenUntil: BigInt(Date.parse("2026-01-10")) },
   });
   await expect(client.getBlockRange({ fromHeight: 1n })).rejects.toMatchObject({ code: Code.OutOfRange });
   expect(globSync("archive/**/private/**/*-*", { cwd: folder })).toHaveLength(2);

@@ -1,5 +1,6 @@
 /** The archiver: follows validators into an object store, and serves what is there (docs/operations/archive.md). */
 
+import { isDeepStrictEqual } from "node:util";
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { createSourceOrder } from "../../client/source-order.ts";
 import { createMutex } from "../../lib/async/mutex.ts";
@@ -7,12 +8,16 @@ import { sleep } from "../../lib/async/sleep.ts";
 import { readTls, type TlsPems } from "../../lib/service/tls-files.ts";
 import { type Failure, StoreError } from "../../protocol/checkpoint/errors.ts";
 import { followedChainOf } from "../../protocol/crypto/followed-chain.ts";
+import { demandedLock, strongestLock } from "../../protocol/ledger/state/institutions/locks.ts";
 import type { Log } from "../../validator/rpc/monitoring/logging.ts";
 import { archiveTrails } from "../checkpoint/trail-archive.ts";
+import { withLeastLock } from "../stores/least-lock.ts";
 import { mapConcurrently, type ObjectStore } from "../stores/object-store.ts";
 import { type ArchiverConfig, type ArchiverSettings, archiverSchema } from "./config.ts";
 import { type Connections, openConnections, renewConnections } from "./connections.ts";
+import { fetchCurrentControls } from "./current-controls.ts";
 import { chooseForReading, Destination, openArchiveStores, openStore, summarize, textOf } from "./destination.ts";
+import { leastTrailBytes } from "./retention.ts";
 import { startArchiveServer } from "./server.ts";
 import type { ArchiveSource } from "./sources.ts";
 import { trimTrails } from "./trail-retention.ts";
@@ -74,19 +79,23 @@ function createTrailFiler(
   };
 }
 
-/** Starts serving and archiving. A function as `settings` is called for each round. Rejects if they are invalid. */
+/**
+ * Starts serving and archiving. A function as `settings` is called for each round. Rejects if they are invalid. `now`
+ * returns ms since the Unix epoch.
+ */
 export async function startArchiver(
   settings: ArchiverSettings | (() => unknown),
   log: Log = () => {},
+  now: () => number = Date.now,
 ): Promise<Archiver> {
   const readSettings = () => archiverSchema.parse(typeof settings === "function" ? settings() : settings);
   let config = readSettings();
   let chain = followedChainOf(config);
   const stopping = new AbortController();
   const { signal } = stopping;
-  const trails = config.trails && (await openStore(config.trails, signal));
+  const trails = config.trails && withLeastLock(await openStore(config.trails, signal), trailLock);
   const stores = await openArchiveStores(config, signal, log);
-  const destinations = stores.map((each) => new Destination(each, () => chain, log));
+  const destinations = stores.map((each) => new Destination(each, { chain: () => chain, zone: config.zone, now, log }));
   for (const each of destinations) each.other = destinations.find((other) => other !== each);
   const serving = () => chooseForReading(destinations);
   const height = () => Math.max(...destinations.map((each) => each.height));
@@ -120,6 +129,14 @@ export async function startArchiver(
     }
   }
 
+  function trailLock() {
+    const { institutions } = serving().snapshot?.directory ?? chain.genesis;
+    const isInArchive = isDeepStrictEqual(config.trails, config.destination);
+    return strongestLock([
+      demandedLock(institutions, "backupLock"),
+      isInArchive ? demandedLock(institutions, "lock") : null,
+    ]);
+  }
   const trailFiler = trails && createTrailFiler(trails, chain.chainId, signal, log, destinations[0]!.onProblem);
   let trailFault = "";
   async function fileTrails(): Promise<void> {
@@ -135,8 +152,16 @@ export async function startArchiver(
   async function trimFiledTrails(): Promise<void> {
     const { validators, trailBytes } = config;
     if (!trails || trailBytes === undefined) return;
+    const destination = serving();
+    await destination.refresh();
+    if (!destination.snapshot) return;
+    using connections = openConnections(config, config.tls && readTls(config.tls), signal);
+    const current = await fetchCurrentControls(chain, connections.own(), destination.snapshot, now);
+    if (current.kind === "withheld") return;
+    const maxBytes = Math.max(trailBytes, leastTrailBytes(current.banks));
+    if (!Number.isFinite(maxBytes)) return;
     for (const { identity } of validators)
-      if (!signal.aborted) await trimTrails(trails, `audit/${chain.chainId}/${identity}`, trailBytes);
+      if (!signal.aborted) await trimTrails(trails, `audit/${chain.chainId}/${identity}`, maxBytes);
   }
 
   // Separate loops, so that a backlog of blocks does not delay the trails, nor one destination the other.

@@ -9,16 +9,17 @@ import { decodeRange } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import { parseHandoverSet, trustedSetOf } from "../../protocol/ledger/proofs/validator-set-handover.ts";
 import { ArchiveDamageError, type BlobReader } from "./blobs.ts";
 import { type HeightSpan, type Place, readMissing, walkCatalog } from "./catalog.ts";
-import type { Heads } from "./head.ts";
+import type { ArchiveHead, Heads } from "./head.ts";
 import { type DataKeys, type PrivateWriter, readPrivateChunk } from "./personal-data.ts";
 import { readArchivedRange } from "./queries.ts";
+import { hasExpired } from "./retention.ts";
 import type { ArchiveSnapshot } from "./snapshot.ts";
 import type { FetchedRange, FollowerState } from "./sources.ts";
 
 export interface OtherDestination {
   readonly heads: Heads;
   readonly blobs: BlobReader;
-  readonly keys: DataKeys;
+  readonly keys: (head: ArchiveHead) => DataKeys;
   /** Its newest trusted snapshot; undefined while it has none. */
   readonly snapshot: ArchiveSnapshot | undefined;
 }
@@ -49,7 +50,7 @@ export async function copyNextRange(
 /** Copies the private payloads of these heights, unless erased or expired. Returns those that the other lacks too. */
 export async function copyPrivatePayloads(
   { blobs, head }: ArchiveSnapshot,
-  keys: DataKeys,
+  keys: OtherDestination["keys"],
   { first, last }: Heights,
   writer: PrivateWriter,
 ): Promise<Place[]> {
@@ -60,7 +61,7 @@ export async function copyPrivatePayloads(
     const isWanted = (height: number) => height >= first && height <= Math.min(last, segment.last);
     missing.push((await readMissing(blobs, segment)).filter(([height]) => isWanted(height)));
     for (const [owner, chunks] of Map.groupBy(segment.privates.filter(overlaps), (chunk) => chunk.owner)) {
-      const vault = owner >= head.expiredBefore && (await keys.open(owner));
+      const vault = !hasExpired(head.expiredBefore, owner) && (await keys(head).open(owner));
       if (!vault) continue;
       for (const chunk of chunks)
         await writer.add((await readPrivateChunk(blobs, vault, chunk)).filter(({ height }) => isWanted(height)));

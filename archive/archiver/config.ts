@@ -9,7 +9,6 @@ import { maxIdentities } from "../../protocol/ledger/state/membership/seat-limit
 import { destinationSchema } from "../stores/destination.ts";
 
 const subjects = z.array(z.string().min(1)).default([]).describe("Subjects of client certificates with this role.");
-const days = z.int().min(1).max(36_500);
 
 export const archiverSchema = z.strictObject({
   genesis: z.string().describe("Text of the genesis document."),
@@ -79,30 +78,9 @@ export const archiverSchema = z.strictObject({
     .positive()
     .optional()
     .describe(
-      "Size beyond which a filed trail loses its oldest records. It must exceed the validators' `audit.bytes`.",
+      "Size beyond which a filed trail loses its oldest records, as far as the chain's control `trailGigabytes` permits. It must exceed the validators' `audit.bytes`.",
     ),
   intervalSeconds: z.number().positive().max(3_600).default(60).describe("Pause between rounds."),
-  retentionDays: days.default(3_653).describe("How long the data is kept."),
-  personalData: z
-    .strictObject({
-      retentionDays: days.default(1_827).describe("How long the data is kept."),
-      erasures: z
-        .array(
-          z.strictObject({
-            bic: z
-              .string()
-              .regex(/^[A-Z0-9]{11}$/)
-              .describe("The institution's BIC."),
-            day: z
-              .string()
-              .regex(/^\d{4}-\d\d-\d\d$/)
-              .describe("The day, YYYY-MM-DD."),
-          }),
-        )
-        .default([])
-        .describe("Personal data to erase before its time."),
-    })
-    .prefault({}),
 });
 
 export type ArchiverConfig = z.output<typeof archiverSchema>;

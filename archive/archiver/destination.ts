@@ -1,19 +1,24 @@
 /** One destination of an archiver: a complete archive with its own heads and keys, and what is known of its state. */
 
+import { isDeepStrictEqual } from "node:util";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { createMutex } from "../../lib/async/mutex.ts";
 import { createWrappingKeyReader } from "../../lib/keys/wrapping-key-file.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { type FollowedChain, timelessClock } from "../../protocol/crypto/followed-chain.ts";
+import { demandedLock, type Lock } from "../../protocol/ledger/state/institutions/locks.ts";
 import { retryLater } from "../../validator/rpc/errors.ts";
 import type { Log } from "../../validator/rpc/monitoring/logging.ts";
 import { openDirectoryStore } from "../stores/directory-store.ts";
+import { withLeastLock } from "../stores/least-lock.ts";
 import { ArchiveDamageError, createBlobReader } from "./blobs.ts";
 import type { ArchiverConfig } from "./config.ts";
-import { erasePersonalData, removeExpired } from "./expiry.ts";
+import { fetchCurrentControls, honourEarlierChains, type Withheld } from "./current-controls.ts";
+import { destroyDue, findDestroyed } from "./expiry.ts";
 import { headKey, openHeads } from "./head.ts";
 import { KeyRing } from "./key-ring.ts";
 import { openDataKeys } from "./personal-data.ts";
+import { type Banks, type Due, findDue, hasEnded, hasExpired, nothingDue } from "./retention.ts";
 import { type ArchiveSnapshot, checkTrust, openSnapshot } from "./snapshot.ts";
 import type { KeyStore } from "./stored-secrets.ts";
 import { countRecentlyMissing, createSupplementer } from "./supplements.ts";
@@ -46,7 +51,7 @@ export function openKeyDirectory(
   return { ...store, ring: new KeyRing(store, createWrappingKeyReader(wrappingKeyFile), log) };
 }
 
-interface Stores extends Pick<WriterContext, "blobs" | "unlocked" | "keys" | "heads"> {
+interface Stores extends Pick<WriterContext, "blobs" | "unlocked" | "keys" | "heads" | "followLock"> {
   readonly ring: KeyRing | undefined;
 }
 
@@ -54,7 +59,8 @@ interface Stores extends Pick<WriterContext, "blobs" | "unlocked" | "keys" | "he
 export function openArchiveStores(config: ArchiverConfig, signal?: AbortSignal, log?: Log): Promise<Stores[]> {
   async function open({ destination, keys }: Pick<ArchiverConfig, "destination" | "keys">): Promise<Stores> {
     const { s3 } = destination;
-    const store = await openStore(destination, signal);
+    let lock: Lock = null;
+    const store = withLeastLock(await openStore(destination, signal), () => lock);
     const keyStore: KeyStore =
       keys.directory === undefined
         ? await openStore(keys, signal)
@@ -62,7 +68,10 @@ export function openArchiveStores(config: ArchiverConfig, signal?: AbortSignal, 
     return {
       blobs: createBlobReader(store),
       unlocked: await openStore(s3 ? { s3: { ...s3, objectLock: undefined } } : destination, signal),
-      keys: openDataKeys(keyStore),
+      keys: (head) => openDataKeys(keyStore, head),
+      followLock(banks) {
+        lock = demandedLock(banks, "lock");
+      },
       heads: openHeads(store, keyStore),
       ring: keyStore.ring,
     };
@@ -72,18 +81,35 @@ export function openArchiveStores(config: ArchiverConfig, signal?: AbortSignal, 
 
 type Round = Pick<WriterContext, "config" | "sources" | "otherSites">;
 
+interface Surroundings {
+  readonly chain: () => FollowedChain;
+  /** The archiver's residency zone. */
+  readonly zone: string;
+  /** Returns ms since the Unix epoch. */
+  readonly now: () => number;
+  readonly log: Log;
+}
+
 export class Destination {
   readonly stores: Stores;
   other: Destination | undefined;
   /** The newest snapshot that follows from the anchor. */
   snapshot: ArchiveSnapshot | undefined;
   /** What validators may delete; undefined until the stores have been read. */
-  progress: (Awaited<ReturnType<typeof erasePersonalData>> & { readonly height: number }) | undefined;
+  progress: (Awaited<ReturnType<typeof findDestroyed>> & { readonly height: number }) | undefined;
   missingPayloads = 0;
   /** Why the last round could not use a store; "" if it could. */
   storeFault = "";
   private readonly chain: () => FollowedChain;
+  private readonly zone: string;
+  private readonly now: () => number;
   private readonly log: Log;
+  /** What this process has last destroyed in full. */
+  private destroyed = nothingDue;
+  /** Why records that are due are kept; "" if none is. */
+  private whyKept = "";
+  /** Owners that only the other destination has erased, and of which this one has no key. */
+  private readonly neverHad = new Set<string>();
   private readonly loads = createMutex();
   private readonly supplement = createSupplementer();
   private whyNoSnapshot = retryLater(Code.Unavailable, "the archive has no block yet", retryMs);
@@ -91,9 +117,11 @@ export class Destination {
   private fault = { message: "", until: 0 };
   private avoidedUntil = 0;
 
-  constructor(stores: Stores, chain: () => FollowedChain, log: Log) {
+  constructor(stores: Stores, { chain, zone, now, log }: Surroundings) {
     this.stores = stores;
     this.chain = chain;
+    this.zone = zone;
+    this.now = now;
     this.log = log;
   }
 
@@ -118,7 +146,7 @@ export class Destination {
 
   /** The last round's failure, or a recent fault; "" if there is none. */
   get problem(): string {
-    return this.roundFailure || (performance.now() < this.fault.until ? this.fault.message : "");
+    return this.roundFailure || this.whyKept || (performance.now() < this.fault.until ? this.fault.message : "");
   }
 
   /** Notes a fault that does not stop the archiving. */
@@ -130,7 +158,7 @@ export class Destination {
   /** An erasure counts as soon as either destination has carried it out. `owner`: `YYYY-MM-DD/BIC`. */
   readonly isErased = (owner: string): boolean =>
     [this.progress, this.other?.progress].some(
-      (each) => each && (owner < each.expiredBefore || each.erased.includes(owner)),
+      (each) => each && (hasExpired(each.expiredBefore, owner) || each.erased.includes(owner)),
     );
 
   /** Sends readers to the other destination for a while. */
@@ -161,11 +189,18 @@ export class Destination {
     const known = this.snapshot?.head.sequence ?? -1;
     const head = await this.stores.heads.load(chainId);
     if ((head?.sequence ?? -1) < known) throw new ArchiveDamageError(headKey(chainId, known), "is missing");
+    // Validators would count its blocks as archived, and delete the payloads that it lacks.
+    if (head && head.zone !== this.zone)
+      throw new StoreError(
+        `${this.stores.blobs.store.name} has the archive of ${head.zone ? `zone ${head.zone}` : "the main archiver"}: name another bucket or prefix`,
+      );
     const next = head && head.sequence > known && (await openSnapshot(this.stores.blobs, head));
     if (!next) return;
     const untrusted = checkTrust(next, anchor, timelessClock);
-    if (untrusted === undefined) this.snapshot = next;
-    else
+    if (untrusted === undefined) {
+      this.snapshot = next;
+      this.stores.followLock(next.directory.institutions);
+    } else
       this.whyNoSnapshot = retryLater(
         Code.Unavailable,
         `the archive's newest header is not trusted: ${untrusted}`,
@@ -196,8 +231,9 @@ export class Destination {
         return extendArchive(context);
       })
       .catch(note);
-    // Erasure does not wait for validators to answer.
-    await this.deleteDue(config).catch(note);
+    // A destination that is full may need a deletion before it can go on.
+    if (isBehind !== true) await this.deleteDue(context).catch(note);
+    await this.readProgress().catch(note);
     await this.fillGaps(context, hadGaps && !isBehind).catch(note);
     this.roundFailure = failures.length > 0 ? textOf(failures[0]) : "";
     this.storeFault = failures.find((each) => each instanceof StoreError)?.message ?? "";
@@ -205,20 +241,50 @@ export class Destination {
     return isBehind === true;
   }
 
-  private async deleteDue({ personalData }: Round["config"]): Promise<void> {
-    const { blobs, keys } = this.stores;
+  private dueUnder(banks: Banks, { head }: ArchiveSnapshot): Due {
+    const { restored, time } = this.chain().genesis;
+    return findDue(banks, head.time, restored ? 0 : time);
+  }
+
+  private async deleteDue({ chain, sources, other, blobs }: WriterContext): Promise<void> {
     await this.refresh();
-    const head = this.snapshot?.head;
-    if (!head) return;
-    const erased = await erasePersonalData(
-      blobs,
-      keys,
-      head,
-      personalData.erasures,
-      this.other?.progress?.erased ?? [],
-    );
-    this.progress = { ...erased, height: head.height };
-    await removeExpired(blobs, this.chain().chainId, head);
+    const { snapshot } = this;
+    if (!snapshot) return;
+    const expected = this.dueUnder(snapshot.directory.institutions, snapshot);
+    const isSettled = [nothingDue, this.destroyed].some((each) => isDeepStrictEqual(each, expected));
+    this.whyKept = "";
+    // An archiver without validators only serves.
+    if (isSettled || [...sources].length === 0) return;
+    const keep = ({ reason }: Withheld) => {
+      this.whyKept = `nothing expires or is erased, because ${reason}`;
+      this.log("archive-failed", { error: this.whyKept });
+    };
+    const current = await fetchCurrentControls(chain, sources, snapshot, this.now);
+    if (current.kind === "withheld") return keep(current);
+    const earlier = await honourEarlierChains(other ? [blobs, other.blobs] : [blobs], snapshot.head, current.banks);
+    if (earlier.kind === "withheld") return keep(earlier);
+    const due = this.dueUnder(current.banks, snapshot);
+    if (await destroyDue(this.stores, chain.chainId, snapshot.head, due, earlier.honoured)) this.destroyed = due;
+  }
+
+  private async readProgress(): Promise<void> {
+    await this.refresh();
+    const { snapshot } = this;
+    if (!snapshot) return;
+    const { head, blobs, directory } = snapshot;
+    const keys = this.stores.keys(head);
+    this.progress = { ...(await findDestroyed(blobs, keys, head)), height: head.height };
+    // The other's tombstones are no order: whoever can write one store of keys must not be able to empty both.
+    const own = new Set([...this.progress.erased, ...this.neverHad]);
+    for (const owner of this.other?.progress?.erased ?? []) {
+      const isOrdered = () =>
+        directory.institutions.some(({ bic, controls }) =>
+          controls?.erasures?.some((day) => `${day}/${bic}` === owner),
+        );
+      if (own.has(owner) || !hasEnded(owner, head.time) || isOrdered()) continue;
+      if (!(await keys.has(owner))) this.neverHad.add(owner);
+      else this.whyKept ||= `only the other destination has erased ${owner}, which the bank's erasures do not list`;
+    }
   }
 
   private async fillGaps(context: WriterContext, isDue: boolean): Promise<void> {
@@ -269,11 +335,10 @@ export function summarize(destinations: readonly Destination[]) {
   return {
     height: highest(known.map(({ height }) => height)),
     dropUpTo: highest(known.map(({ dropUpTo }) => dropUpTo)),
-    expiredBefore:
-      known
-        .map(({ expiredBefore }) => expiredBefore)
-        .sort()
-        .at(-1) ?? "",
+    // Sorted by day, so that a bank's latest one prevails.
+    expiredBefore: Object.fromEntries(
+      known.flatMap(({ expiredBefore }) => Object.entries(expiredBefore)).sort(([, a], [, b]) => a.localeCompare(b)),
+    ),
     erased: [...new Set(known.flatMap(({ erased }) => erased))],
     time: highest(destinations.map(({ snapshot }) => snapshot?.head.time ?? 0)),
     missingPayloads: BigInt(chooseForReading(destinations).missingPayloads),

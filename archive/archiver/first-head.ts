@@ -9,6 +9,7 @@ import { type ArchiveHead, archiveFolder, emptyHead, type Heads } from "./head.t
 
 interface FirstHeadContext {
   readonly chain: FollowedChain;
+  readonly config: { readonly zone: string };
   readonly heads: Heads;
   readonly blobs: BlobReader;
   readonly other?: OtherDestination | undefined;
@@ -27,13 +28,14 @@ export async function firstHead(context: FirstHeadContext): Promise<ArchiveHead>
 }
 
 /** Begins where the other destination does, to be filled from it. `documents`: the genesis of each earlier chain. */
-async function beginEmpty({ chain, other }: FirstHeadContext) {
-  const emptyFrom = (from: number): ArchiveHead => ({ ...emptyHead, from, height: from - 1, indexed: from - 1 });
+async function beginEmpty({ chain, config, other }: FirstHeadContext) {
+  const empty = { ...emptyHead, zone: config.zone, origin: chain.chainId };
+  const emptyFrom = (from: number): ArchiveHead => ({ ...empty, from, height: from - 1, indexed: from - 1 });
   const theirs = await findBeginning(chain, other);
   if (other && theirs && theirs !== "unknown") {
-    const { from, geneses, earlierChains } = theirs;
+    const { from, geneses, earlierChains, origin, honoured } = theirs;
     const documents = await Promise.all(geneses.slice(0, earlierChains.length).map(other.blobs.bytes));
-    return { head: { ...emptyFrom(from), earlierChains }, documents };
+    return { head: { ...emptyFrom(from), earlierChains, origin, honoured }, documents };
   }
   const from = (chain.genesis.restored?.height ?? 0) + 1;
   return { head: { ...emptyFrom(from), beganAlone: from > 1 && theirs === "unknown" }, documents: [] };
@@ -67,9 +69,12 @@ async function continueEarlierChain(
     onProblem?.(`the archive of chain ${chainId} lacks the restored height ${height}, and is not continued`);
     return undefined;
   }
-  const { from, forgottenUntil, beganAlone = false, index, expiredBefore, geneses } = earlier;
+  const { zone, origin, from, forgottenUntil, beganAlone = false, index, expiredBefore, honoured, geneses } = earlier;
   return {
     ...emptyHead,
+    zone,
+    origin,
+    honoured,
     from,
     forgottenUntil,
     beganAlone,

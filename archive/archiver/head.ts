@@ -10,10 +10,15 @@ import type { ObjectStore } from "../stores/object-store.ts";
 import { ArchiveDamageError, type BlobRef, compressBlob, expandBlob, numberPath } from "./blobs.ts";
 import type { CatalogEntry } from "./catalog.ts";
 import type { IndexRef } from "./id-index.ts";
+import type { ExpiredBefore } from "./retention.ts";
 import { createSecret, type KeyStore, readSecret } from "./stored-secrets.ts";
 
 export interface ArchiveHead {
   readonly sequence: number;
+  /** Residency zone whose private payloads the archive has; "" for those of no zone. */
+  readonly zone: string;
+  /** Id of the first chain in the archive, under which its data keys are stored. */
+  readonly origin: string;
   /** Heights from `from` up to `height` are kept. */
   readonly from: number;
   readonly height: number;
@@ -43,8 +48,9 @@ export interface ArchiveHead {
   readonly indexed: number;
   /** Index objects that only earlier heads name. */
   readonly garbage: readonly string[];
-  /** Personal data of UTC days (`YYYY-MM-DD`) before this one has expired. */
-  readonly expiredBefore: string;
+  readonly expiredBefore: ExpiredBefore;
+  /** Digests of the earlier chains' last directories, once this chain's controls have been as strict as those. */
+  readonly honoured: readonly string[];
   /** Chains that this one was restored from, whose objects it continues to use. */
   readonly earlierChains: readonly string[];
   /** Genesis documents of those chains and of this one, oldest first. */
@@ -53,6 +59,8 @@ export interface ArchiveHead {
 
 export const emptyHead: ArchiveHead = {
   sequence: 0,
+  zone: "",
+  origin: "",
   from: 1,
   height: 0,
   time: 0,
@@ -60,7 +68,8 @@ export const emptyHead: ArchiveHead = {
   catalog: [],
   indexed: 0,
   garbage: [],
-  expiredBefore: "",
+  expiredBefore: {},
+  honoured: [],
   earlierChains: [],
   geneses: [],
 };

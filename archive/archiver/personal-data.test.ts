@@ -9,7 +9,7 @@ const owners = ["2026-01-01/QSWADEFFXXX", "2026-01-01/QSWBUS33XXX"];
 
 test("each owner's items come back in order, from chunks of at most 256 KiB unless one item is larger", async () => {
   const store = openDirectoryStore(temporaryFolder());
-  const keys = openDataKeys(store);
+  const keys = openDataKeys(store, { origin: "ab".repeat(32) });
   const writer = createPrivateWriter(store, keys, randomUUID);
   const items = Array.from({ length: 120 }, (_, at): OwnedItem => {
     const content = randomBytes(at === 51 ? 300_000 : 170 * at);

@@ -16,6 +16,7 @@ import { ArchiveDamageError, type BlobReader, compressBlob, createPack, expandBl
 import type { DecidedPayment } from "./block-contents.ts";
 import type { PrivateChunk } from "./catalog.ts";
 import { dataKeysFolder } from "./key-ring.ts";
+import { type ExpiredBefore, hasExpired, latestExpiry } from "./retention.ts";
 import { createSecret, type KeyStore, readSecret } from "./stored-secrets.ts";
 
 export const dataOwner = (time: number, sender: number, { institutions }: ProvenDirectory): string =>
@@ -23,10 +24,22 @@ export const dataOwner = (time: number, sender: number, { institutions }: Proven
 
 export type DataKeys = ReturnType<typeof openDataKeys>;
 
-export function openDataKeys(store: KeyStore) {
-  const keyOf = (owner: string) => `${dataKeysFolder}${owner}`;
-  /** A tombstone distinguishes an erased key from a lost one, and outlasts the erasure's entry in the spec. */
-  const markerOf = (owner: string) => `erased/${owner}`;
+const ownerPattern = /^\d{4}-\d\d-\d\d\/[A-Z0-9]{11}$/;
+
+/**
+ * `origin` is the id of the archive's first chain. Anyone who may create a swarm can point it at this store, with a
+ * retention of one day, so each chain has folders of its own.
+ */
+export function openDataKeys(store: KeyStore, { origin }: { readonly origin: string }) {
+  const keyOf = (owner: string) => `${dataKeysFolder}${origin}/${owner}`;
+  /** A tombstone distinguishes an erased key from a lost one, and outlasts the erasure's entry in the controls. */
+  const markerOf = (owner: string) => `erased/${origin}/${owner}`;
+
+  /** Another store may have been given a prefix inside this one, so other names are skipped. */
+  async function* ownersIn(folder: string): AsyncGenerator<string> {
+    for await (const { key } of store.list(folder))
+      if (ownerPattern.test(key.slice(folder.length))) yield key.slice(folder.length);
+  }
 
   /** Returns undefined if the owner's data is erased. Rejects with `ArchiveDamageError` if the key is lost. */
   async function open(owner: string): Promise<Vault | undefined> {
@@ -42,29 +55,28 @@ export function openDataKeys(store: KeyStore) {
       throw new StoreError(`${store.name} does not delete ${key}: the store for keys must have no lock`);
   }
 
-  const destroyed = new Set<string>();
+  const listErased = () => Array.fromAsync(ownersIn(markerOf("")));
   return {
     open,
     async openOrCreate(owner: string): Promise<Vault | undefined> {
       if (!(await store.get(markerOf(owner), 1))) await createSecret(store, keyOf(owner));
       return open(owner);
     },
-    /** Destroys the keys of these owners and of days before `expiredBefore`. Returns all erased owners since that day. */
-    async erase(owners: readonly string[], expiredBefore: string): Promise<string[]> {
-      const marked = new Set(
-        await Array.fromAsync(store.list(markerOf("")), ({ key }) => key.slice(markerOf("").length)),
-      );
-      const erased = [...marked.union(new Set(owners))].filter((owner) => owner >= expiredBefore).sort();
-      for (const owner of erased) {
+    has: async (owner: string): Promise<boolean> => (await store.get(keyOf(owner), 1)) !== undefined,
+    /** Returns the owners that have a tombstone, ascending. */
+    listErased,
+    /** Destroys the keys of these owners, and those that have expired. */
+    async destroyDue(erasures: readonly string[], expiredBefore: ExpiredBefore): Promise<void> {
+      const marked = new Set(await listErased());
+      for (const owner of erasures.filter((each) => !hasExpired(expiredBefore, each))) {
         if (!marked.has(owner)) await store.put(markerOf(owner), Buffer.from(new Date().toISOString()));
-        if (!destroyed.has(owner)) await destroy(keyOf(owner));
-        destroyed.add(owner);
+        await destroy(keyOf(owner));
       }
-      for await (const { key } of store.list(keyOf(""))) {
-        if (key >= keyOf(expiredBefore)) break;
-        await destroy(key);
+      const end = latestExpiry(expiredBefore);
+      for await (const owner of ownersIn(keyOf(""))) {
+        if (owner >= end) break;
+        if (hasExpired(expiredBefore, owner)) await destroy(keyOf(owner));
       }
-      return erased;
     },
   };
 }
@@ -185,7 +197,7 @@ export function ownedItems(
 /** Decrypts a chunk. Rejects with `ArchiveDamageError` or `StoreError`. */
 export async function readPrivateChunk(blobs: BlobReader, vault: Vault, { owner, ref }: PrivateChunk) {
   const plain = vault.open(contextOf(owner), await blobs.raw(ref));
-  if (!plain) throw new ArchiveDamageError(ref.key, `cannot be decrypted with data-keys/${owner}`);
+  if (!plain) throw new ArchiveDamageError(ref.key, `cannot be decrypted with the data key of ${owner}`);
   const input = createReader(expandBlob(plain));
   const items: OwnedItem[] = [];
   while (input.remaining > 0 && !input.failed)

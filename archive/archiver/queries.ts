@@ -56,6 +56,7 @@ import { blockOutcomes, type PaymentReceipt, paymentReceipts, supersedes } from 
 import { type HeightSpan, mayInvolve, walkCatalog } from "./catalog.ts";
 import { indexHash, searchIndex } from "./id-index.ts";
 import { type DataKeys, dataOwner, readPrivateChunk } from "./personal-data.ts";
+import { hasExpired } from "./retention.ts";
 import { type ArchiveSnapshot, segmentAt } from "./snapshot.ts";
 
 const outcomeCache = new WeakMap<RangeBlock, ReturnType<typeof blockOutcomes>>();
@@ -326,7 +327,7 @@ export async function readArchivedPrivate(
   const whole = block.messages[at]!.signed;
   const creditors = payloadReaders(whole, codes, found.entry, (account) => snapshot.directory.owners[account] ?? -1);
   const owner = dataOwner(block.time, institution, snapshot.directory);
-  if (owner < snapshot.head.expiredBefore) return { kind: "erased", institution, creditors };
+  if (hasExpired(snapshot.head.expiredBefore, owner)) return { kind: "erased", institution, creditors };
   const offset = found.entry ?? 0;
   const records = whole.records.subarray(offset * entryLength);
   const signed = found.entry === undefined ? whole.bytes : records.subarray(0, entryLength);

@@ -48,9 +48,8 @@ async function expectServedAlone({ chain }: ServedChain, folder: string, paid: R
 
 test("while a destination is away for days, the other frees the validators and serves, and later fills it", async () => {
   const [served, first, second] = [await serveChain(), newFolder(), newFolder()];
-  const { chain, pay, payloads, reports } = served;
-  const erasures: { bic: string; day: string }[] = [];
-  const settings = () => ({ ...settingsOf(served, first, second), personalData: { erasures } });
+  const { chain, pay, setControls, payloads, reports } = served;
+  const settings = settingsOf(served, first, second);
   const erased = pay("erased");
   chain.skip(1, 1);
   const late = pay("late");
@@ -61,7 +60,7 @@ test("while a destination is away for days, the other frees the validators and s
   await expectServed(before, chain, erased);
   await before.stop();
 
-  erasures.push({ bic: "QSWADEFFXXX", day: "2026-01-01" });
+  setControls({ erasures: ["2026-01-01"] });
   payloads.set(toHex(late.messages[0]!), late.content);
   chain.skip(eraBlocks, 3);
   const during = pay("during", { payments: 3 });
@@ -71,11 +70,10 @@ test("while a destination is away for days, the other frees the validators and s
   await expectServed(archiver, chain, during);
 
   prune(served);
-  erasures.length = 0;
   bringBack();
   await archiver.sync();
   expect(reports.at(-1)?.problem).toBe("");
-  expect(globSync("data-keys/2026-01-01/*", { cwd: first })).toEqual([]);
+  expect(globSync("data-keys/*/2026-01-01/*", { cwd: first })).toEqual([]);
   await expectServedAlone(served, first, [late, during]);
 });
 

@@ -76,7 +76,7 @@ function createKeyCache() {
     async (owner: string) => {
       if (isErased(owner)) return undefined;
       const name = `${stores.heads.publicKey()} ${owner} ${head.sequence} ${Math.floor(performance.now() / keyReuseMs)}`;
-      return (await loadKey(name, async () => ({ vault: await stores.keys.open(owner) }))).vault;
+      return (await loadKey(name, async () => ({ vault: await stores.keys(head).open(owner) }))).vault;
     };
 }
 

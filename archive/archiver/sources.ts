@@ -111,6 +111,7 @@ export async function fetchNextRange(
   sources: Iterable<ArchiveSource>,
   state: FollowerState,
   anchor: TrustAnchor,
+  patienceMs = timeoutMs,
 ): Promise<FetchedRange | undefined> {
   // An archiver without validators only serves.
   if ([...sources].length === 0) return undefined;
@@ -122,6 +123,7 @@ export async function fetchNextRange(
   };
   const result = await fetchRange(sources, {
     requests: [request],
+    timeoutMs: patienceMs,
     async verify(response) {
       const checked = checkResponse(response, state, anchor);
       if (typeof checked === "string") return checked;

@@ -27,12 +27,11 @@ const patienceMs = 10_000;
 const roundMs = 3 * patienceMs;
 
 const isRecent = (head: ArchiveHead, { time }: CatalogEntry) => time > head.time - recentMs;
-const keepsPersonalData = (head: ArchiveHead, { last, time }: CatalogEntry) =>
-  last >= head.from && time >= (Date.parse(head.expiredBefore) || 0);
+const isKept = (head: ArchiveHead, { last }: CatalogEntry) => last >= head.from;
 
 /** Returns the number of payments of the last seven days whose private payload is missing. */
 export const countRecentlyMissing = ({ blobs, head }: ArchiveSnapshot): Promise<number> =>
-  countMissing(blobs, head.catalog, (entry) => isRecent(head, entry) && keepsPersonalData(head, entry));
+  countMissing(blobs, head.catalog, (entry) => isRecent(head, entry) && isKept(head, entry));
 
 interface SupplementContext extends WriterContext {
   /** `owner`: `YYYY-MM-DD/BIC`. */
@@ -57,7 +56,7 @@ export function createSupplementer() {
     let { catalog } = head;
     for (const pass of passes) {
       const isNext = (entry: CatalogEntry) =>
-        entry.missing > 0 && entry.last > pass.after && keepsPersonalData(head, entry) && pass.matches(head, entry);
+        entry.missing > 0 && entry.last > pass.after && isKept(head, entry) && pass.matches(head, entry);
       for (let left = pass.segmentsPerRound; left > 0 && performance.now() < deadline; left--) {
         const segment = await findSegment(snapshot, isNext);
         pass.after = segment?.last ?? 0;
@@ -92,7 +91,7 @@ async function fetchMissing(
   const { chain, config, blobs, keys, otherSites, isErased } = context;
   const { directory, newest } = snapshot;
   const missing = new Map((await readMissing(blobs, segment)).map((place) => [nameOf(place), place]));
-  const supplement = createPrivateWriter(blobs.store, keys, () =>
+  const supplement = createPrivateWriter(blobs.store, keys(snapshot.head), () =>
     uniqueKey(`${archiveFolder(chain.chainId)}/private`, segment.last),
   );
   const writer: PrivateWriter = {

@@ -112,7 +112,7 @@ test("validators of every region serve all bookings, and each archiver stores on
     time: 0,
     height: 1,
     dropUpTo: 0,
-    expiredBefore: "",
+    expiredBefore: {},
     erased,
     problem: "",
   });

@@ -1,6 +1,5 @@
-/** Extends the archive by one commit: a segment of new blocks, their index entries, and what has expired. */
+/** Extends the archive by one commit: a segment of new blocks, and their index entries. */
 
-import { utcDayOf } from "../../lib/utc-day.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { concat, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { rootFromPath } from "../../protocol/codec/merkle.ts";
@@ -22,12 +21,13 @@ import { ArchiveDamageError, type BlobReader, createPack, isStoreFault, uniqueKe
 import { indexEntriesOf, institutionMask } from "./block-contents.ts";
 import { appendToCatalog, joinSpans, type Place, type Segment } from "./catalog.ts";
 import type { ArchiverConfig } from "./config.ts";
-import { findHeightsAt, removeBelow } from "./expiry.ts";
+import { removeBelow } from "./expiry.ts";
 import { findBeginning, firstHead } from "./first-head.ts";
 import { type ArchiveHead, archiveFolder, type Heads, loadHead } from "./head.ts";
 import { extendIndex } from "./id-index.ts";
 import { createPrivateWriter, type DataKeys, type PrivateWriter } from "./personal-data.ts";
 import { fetchFromOtherSites, type OtherSites } from "./remote-payloads.ts";
+import type { Banks } from "./retention.ts";
 import { archiveSeal, copySeal } from "./seals.ts";
 import { type ArchiveSnapshot, openSnapshot, segmentAt } from "./snapshot.ts";
 import {
@@ -43,12 +43,14 @@ import {
 
 export interface WriterContext {
   readonly chain: FollowedChain;
-  readonly config: Pick<ArchiverConfig, "zone" | "zones" | "retentionDays" | "personalData">;
+  readonly config: Pick<ArchiverConfig, "zone" | "zones">;
   readonly blobs: BlobReader;
   /** The destination without Object Lock. */
   readonly unlocked: ObjectStore;
-  readonly keys: DataKeys;
+  readonly keys: (head: ArchiveHead) => DataKeys;
   readonly heads: Heads;
+  /** Makes `blobs` and `heads` write with the lock that these banks demand. */
+  readonly followLock: (banks: Banks) => void;
   readonly other?: OtherDestination | undefined;
   readonly sources: Iterable<ArchiveSource>;
   readonly otherSites?: OtherSites | undefined;
@@ -65,17 +67,25 @@ export async function extendArchive(context: WriterContext): Promise<boolean> {
   const { chain, heads, unlocked } = context;
   const before = await heads.load(chain.chainId);
   if (!before) {
+    await learnLock(context);
     await heads.commit(chain.chainId, await firstHead(context));
     return true;
   }
   const appended = await appendNext(context, { ...before, sequence: before.sequence + 1, garbage: [] });
-  const head = await applyRetention(context, await indexNextSegment(context, appended.head));
+  const head = await indexNextSegment(context, appended.head);
   if (head.height === before.height && head.indexed === before.indexed) return false;
   if (!(await heads.commit(chain.chainId, head))) return false;
   // Readers have had one interval to leave the head before. An object that stays only takes space.
   for (const key of before.garbage)
     await unlocked.remove(key).catch((error: Error) => context.onProblem(error.message));
   return appended.isBehind || (head.indexed > before.indexed && head.indexed < head.height);
+}
+
+/** The first head has no records, so it does not wait for a validator to say how it is to be locked. */
+async function learnLock({ chain, sources, other, followLock }: WriterContext): Promise<void> {
+  const state = followerStateOf(chain, chain.genesis.restored?.height ?? 0, undefined);
+  const known = other?.snapshot ?? (await fetchNextRange(sources, state, chain.anchor).catch(() => undefined));
+  if (known) followLock(known.directory.institutions);
 }
 
 interface Appended {
@@ -135,7 +145,7 @@ async function appendFromValidators(context: WriterContext, head: ArchiveHead): 
   }
 }
 
-function followerStateOf(
+export function followerStateOf(
   { genesis, chainId }: FollowedChain,
   height: number,
   snapshot: ArchiveSnapshot | undefined,
@@ -171,6 +181,7 @@ async function appendSegment(context: WriterContext, head: ArchiveHead, origin: 
   const newest = fetched.at(-1);
   if (!oldest || !newest) return { head, isBehind: false };
   const { height, range } = newest;
+  context.followLock(newest.directory.institutions);
   const pack = createPack(uniqueKey(`${archiveFolder(chain.chainId)}/blocks`, height));
   const ranges = fetched.map(({ range: { first, last, blocks }, directory, response }) => ({
     first,
@@ -179,7 +190,7 @@ async function appendSegment(context: WriterContext, head: ArchiveHead, origin: 
     ref: pack.add(response.range),
   }));
   const era = await eraSoFar(blobs, head, oldest.range);
-  const { privates, missing } = await storePrivatePayloads(context, origin, fetched);
+  const { privates, missing } = await storePrivatePayloads(context, head, origin, fetched);
   const segment: Segment = {
     sequence: head.sequence,
     ranges,
@@ -234,10 +245,11 @@ async function eraSoFar(blobs: BlobReader, head: ArchiveHead, { first, firstPath
 
 async function storePrivatePayloads(
   { chain, blobs, keys }: WriterContext,
+  head: ArchiveHead,
   origin: Origin,
   fetched: readonly FetchedRange[],
 ) {
-  const writer = createPrivateWriter(blobs.store, keys, () =>
+  const writer = createPrivateWriter(blobs.store, keys(head), () =>
     uniqueKey(`${archiveFolder(chain.chainId)}/private`, fetched.at(-1)!.height),
   );
   const missing: (readonly Place[])[] = [];
@@ -334,18 +346,6 @@ async function indexNextSegment(
     onProblem(error.message);
     return head;
   }
-}
-
-/** Ages count by the chain's time, so that a wrong clock on this machine deletes nothing. */
-async function applyRetention({ blobs, config }: WriterContext, head: ArchiveHead): Promise<ArchiveHead> {
-  const ago = (days: number) => Math.max(0, head.time - days * 86_400_000);
-  const day = utcDayOf(ago(Math.min(config.personalData.retentionDays, config.retentionDays)));
-  const expiredBefore = [day, head.expiredBefore].sort()[1]!;
-  const cutoff = ago(config.retentionDays);
-  const from = (await findHeightsAt(blobs, head, cutoff))?.first ?? head.from;
-  if (from <= head.from) return { ...head, expiredBefore };
-  const catalog = head.catalog.filter(({ last }) => last >= from);
-  return { ...head, expiredBefore, from, catalog, forgottenUntil: Math.max(cutoff, head.forgottenUntil) };
 }
 
 /** Commits this head again without its index. The running archiver then builds that from the blocks. */

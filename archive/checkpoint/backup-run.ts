@@ -4,6 +4,7 @@ import { sleep } from "../../lib/async/sleep.ts";
 import { createTransferDeadline } from "../../lib/async/transfer-deadline.ts";
 import { type Failure, failed, StoreError } from "../../protocol/checkpoint/errors.ts";
 import type { RunOutcome } from "../../protocol/checkpoint/pod-termination-message.ts";
+import { withLeastLock } from "../stores/least-lock.ts";
 import type { ObjectStore } from "../stores/object-store.ts";
 import type { CheckpointConfig } from "./config.ts";
 import { rehearseRestore, withScratchVolume } from "./restore-rehearsal.ts";
@@ -50,7 +51,8 @@ export async function runBackup(options: RunOptions): Promise<RunOutcome> {
   const verified = config.verify ? await catchStoreError(runVerification(options, key, digest)) : {};
   if (verified.failure) return { written, ...verified };
   onStep({ written, ...verified, failure: killed("stored the audit trails") });
-  const archived = await catchStoreError(runTrailArchival(options));
+  const store = withLeastLock(options.store, () => result.lock);
+  const archived = await catchStoreError(runTrailArchival({ ...options, store }));
   onStep({ written, ...verified, failure: killed("removed old checkpoints"), ...archived });
   const removed = await catchStoreError(pruneIfConfigured(options));
   // A rejected audit trail takes precedence over a pruning failure.

@@ -127,12 +127,15 @@ export async function pruneCheckpoints(store: ObjectStore, options: PruneOptions
   // A new chunk without a manifest may belong to a checkpoint that is being written.
   const before = options.now - pruneGraceMs;
   for await (const { key, modified } of store.list(chunkPrefix)) {
-    if (needed.has(references.numbers.get(key) ?? -1) || modified > before) continue;
+    if (!isChunkKey(key) || needed.has(references.numbers.get(key) ?? -1) || modified > before) continue;
     if ((await store.remove(key, before)).kind === "held") pruned.held += 1;
     else pruned.chunks += 1;
   }
   return { kind: "pruned", ...pruned, kept: own.length - pruned.manifests };
 }
+
+/** Another store may have been given a prefix inside this one. */
+const isChunkKey = (key: string) => key === chunkKey(key.slice(-64));
 
 interface ManifestReferences {
   readonly key: string;

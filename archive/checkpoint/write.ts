@@ -20,10 +20,12 @@ import { encodeBlock, encodeHeader } from "../../protocol/codec/block.ts";
 import { encodeCertificate } from "../../protocol/codec/certificate.ts";
 import { type Block, height as toHeight } from "../../protocol/consensus/types.ts";
 import { type TrustedSet, trustedSetOf } from "../../protocol/ledger/proofs/validator-set-handover.ts";
+import { demandedLock, type Lock } from "../../protocol/ledger/state/institutions/locks.ts";
 import { decodeSeals, verifySeals } from "../../protocol/seals/seal.ts";
 import { type CheckpointPart, importCheckpoint } from "../../validator/driver/catch-up/checkpoint-verification.ts";
 import { encodeHandovers } from "../../validator/driver/catch-up/handover-transfer.ts";
 import type { Store } from "../../validator/storage/types.ts";
+import { withLeastLock } from "../stores/least-lock.ts";
 import { mapConcurrently, type ObjectStore, storeConcurrency, writeAndVerify } from "../stores/object-store.ts";
 import { checkTail, isBatchOf } from "./post-checkpoint-block-check.ts";
 import type { Source, SourceHead, SourcePart } from "./validator-checkpoint-reader.ts";
@@ -67,6 +69,8 @@ export interface WrittenCheckpoint {
   readonly chunks: number;
   /** Number of chunks that were there already. */
   readonly reused: number;
+  /** The least Object Lock that its state demands. */
+  readonly lock: Lock;
 }
 
 /** Writes a checkpoint. Rejects with `StoreError` or `StorageFaultError` when the destination or the volume fails. */
@@ -129,7 +133,8 @@ export async function writeCheckpoint(options: WriteOptions): Promise<WrittenChe
       },
     };
     await chunks.flush();
-    return await commitManifest(options, encodeManifest(manifest), chunks.written);
+    const lock = demandedLock(checked.ledger.state.institutions, "backupLock");
+    return await commitManifest(options, encodeManifest(manifest), chunks.written, lock);
   } finally {
     await stream.return?.();
   }
@@ -143,16 +148,21 @@ function isValidSeal(bytes: Uint8Array, trusted: TrustedSet): boolean {
 
 /** Reads back the chunks that were written, whose digests are given, then writes the manifest and reads it back. */
 async function commitManifest(
-  { store, onProgress }: WriteOptions,
+  { store: configured, onProgress }: WriteOptions,
   bytes: Uint8Array,
   written: ReadonlySet<string>,
+  lock: Lock,
 ): Promise<WrittenCheckpoint | Failure> {
+  const store = withLeastLock(configured, () => lock);
+  // The chunks were stored before the state was known, so a stronger lock has to reach those that were reused too.
+  const needsStrongerLock = lock !== null && configured.lockedAtLeast?.(lock) !== configured;
   const manifest = JSON.parse(new TextDecoder().decode(bytes)) as Manifest;
   const distinct = [...new Map(chunksOf(manifest).map((chunk) => [chunk.digest, chunk])).values()];
   let read = 0;
   let size = 0;
   async function check(chunk: Chunk): Promise<Failure | undefined> {
-    if (written.has(chunk.digest) && !(await store.retain(chunkKey(chunk.digest), chunk.digest, chunk.size))) {
+    const isUnchecked = needsStrongerLock || written.has(chunk.digest);
+    if (isUnchecked && !(await store.retain(chunkKey(chunk.digest), chunk.digest, chunk.size))) {
       const found = await readChunk(store, chunk);
       return found.kind === "failed" ? found : failed("Corrupted", `chunk ${chunk.digest} changed while it was read`);
     }
@@ -170,7 +180,7 @@ async function commitManifest(
   const digest = sha256Hex(bytes);
   await writeAndVerify(store, key, bytes);
   const reused = distinct.length - written.size;
-  return { kind: "written", manifest, key, digest, bytes: size + bytes.length, chunks: distinct.length, reused };
+  return { kind: "written", manifest, key, digest, bytes: size + bytes.length, chunks: distinct.length, reused, lock };
 }
 
 interface ChunkWriter {

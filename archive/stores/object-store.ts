@@ -2,6 +2,7 @@
 
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { sha256Hex } from "../../protocol/checkpoint/manifest.ts";
+import type { Lock } from "../../protocol/ledger/state/institutions/locks.ts";
 
 export interface StoredObject {
   readonly key: string;
@@ -44,6 +45,8 @@ export interface ObjectStore {
   list(prefix: string): AsyncIterable<StoredObject>;
   /** Says whether the store locks every new object unasked. False also if it does not tell. */
   locksByDefault?(): Promise<boolean>;
+  /** Returns the store with at least this Object Lock: itself if it has that. Absent if it cannot lock. */
+  lockedAtLeast?(lock: NonNullable<Lock>): ObjectStore;
   /** Removes an object, if it was written before the time `before`, ms since the Unix epoch. */
   remove(key: string, before?: number): Promise<Removal>;
 }

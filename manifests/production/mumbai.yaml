@@ -93,10 +93,8 @@ spec:
       priorityClassName: settlement
     destination: { objectStore: checkpoints }
 
-  # Payments stay provable for ten years, and their personal data readable for five.
+  # The chain says for how long payments are kept: see `genesis.controls`.
   archive:
-    retentionDays: 3653
-    personalData: { retentionDays: 1827 }
     destination: { objectStore: archive }
     keyStore: keys
     # In another region, so that payments go on while the first store is away.
@@ -123,6 +121,10 @@ spec:
   authority:
     keySecretName: production-operator
   genesis:
+    # Payments stay provable for ten years, and their personal data readable for five. No later edit shortens that.
+    controls:
+      retentionDays: 3653
+      personalDataDays: 1827
     # Both sites outside the EU serve these banks, so each lists them alike.
     # A client that presents a certificate with this subject can send payments for the institution. The authorities that
     # may issue it are in `clients-ca.crt`, in the same Secret as the institutions' keys.

@@ -5,7 +5,6 @@ import { idOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import { archiverObjects, certificateOfArchiver, type FollowerInput, zonesWithoutStore } from "../objects/archiver.ts";
 import type { WantedObject } from "../objects/extension.ts";
 import type { Component } from "../objects/names.ts";
-import { withErasuresOfHub } from "../observe/hub-and-shards.ts";
 import { readDirectory } from "../sites/records.ts";
 import type { ApplyContext } from "./context.ts";
 import { type EnsureResult, ensured } from "./ensure-result.ts";
@@ -23,8 +22,7 @@ export async function ensureArchivers(
 ): Promise<EnsureResult> {
   const { swarm, spec, platform, objects } = context;
   if (!spec.archive || chain.genesis === "") return ensured;
-  const archive = withErasuresOfHub(objects, swarm, spec.archive);
-  const input = { swarm, spec, archive, ...chain, directory: readDirectory(swarm, objects) };
+  const input = { swarm, spec, archive: spec.archive, ...chain, directory: readDirectory(swarm, objects) };
   // The operator lists no Secrets, so only its Deployment leads to the certificate of a former archiver.
   const withdrawCertificate = async ({ kind, metadata }: StoredObject) =>
     (kind === deployments.kind && withdraw?.(certificateOfArchiver(metadata.name))) || ensured;

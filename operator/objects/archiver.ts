@@ -232,7 +232,7 @@ function otherSitesOf({ swarm: { metadata }, directory }: ArchiverInput) {
 function configOf(input: ArchiverInput, instance: Instance, platform: Platform) {
   const { swarm, spec, genesis, anchor, identities } = input;
   const { name, namespace = "" } = swarm.metadata;
-  const { intervalSeconds, retentionDays, personalData, auditGigabytes } = input.archive;
+  const { intervalSeconds, auditGigabytes } = input.archive;
   return {
     ...startupConfig(input, instance, platform),
     zones: zonesToArchive(spec).filter((zone) => regionsOf(spec, zone).length > 0),
@@ -245,8 +245,6 @@ function configOf(input: ArchiverInput, instance: Instance, platform: Platform) 
     ...(auditGigabytes && { trailBytes: 1e9 * Math.max(auditGigabytes, (spec.audit?.gigabytes ?? 2) + 1) }),
     log: { level: spec.monitoring.logLevel },
     intervalSeconds,
-    retentionDays,
-    personalData,
     genesis,
     anchor,
   };

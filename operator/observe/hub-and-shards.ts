@@ -60,18 +60,6 @@ export function findHub(objects: ObjectCache, shard: StoredObject, { name, hub: 
   return { kind: "found", id, spec: checked.swarm.spec, status } as const;
 }
 
-type Archive = NonNullable<ValidatorSwarmSpec["archive"]>;
-
-/** Adds the hub's erasures to a shard's own: a bank's personal data is in the archive of each home that it has had. */
-export function withErasuresOfHub(objects: ObjectCache, swarm: StoredObject, archive: Archive): Archive {
-  const id = hubIdOf(swarm);
-  const hub = id && objects.get(validatorSwarms, id);
-  const checked = hub ? checkValidatorSwarm(hub, true) : undefined;
-  if (!checked || checked.kind === "invalid") return archive;
-  const erasures = [...archive.personalData.erasures, ...(checked.swarm.spec.archive?.personalData.erasures ?? [])];
-  return { ...archive, personalData: { ...archive.personalData, erasures } };
-}
-
 interface FoundingContext {
   readonly objects: ObjectCache;
   readonly swarm: StoredObject;

@@ -222,7 +222,7 @@ test("a sender that fills the space for payloads neither delays nor displaces an
   expect(filesOf(1)).toHaveLength(1);
 
   const erased = [`${utcDayOf(filesOf(1)[0]!.time)}/${swarm.chain.genesis.institutions[1]!.bic}`];
-  const report = { zone: "", zones: [], height, time: 0, dropUpTo: 0, expiredBefore: "", problem: "", erased };
+  const report = { zone: "", zones: [], height, time: 0, dropUpTo: 0, expiredBefore: {}, problem: "", erased };
   await awaitResult(
     swarm,
     store.reportArchive(report).then(() => true),

@@ -131,7 +131,7 @@ test("the chain ticks while a learner shadows it, and while erased data may be i
 
   const swarm = await restingSwarm({ parameters: { checkpointInterval: 4 } });
   const { settledHeight } = swarm.status(0);
-  const report = { zone: "", zones: [], time: 0, expiredBefore: "", erased: [], problem: "" };
+  const report = { zone: "", zones: [], time: 0, expiredBefore: {}, erased: [], problem: "" };
   void swarm.driver(2).services.reportArchive({ ...report, height: settledHeight, dropUpTo: settledHeight });
   expect(await blocksIn(swarm, 21_000)).toBeGreaterThanOrEqual(20);
   await swarm.until(() => swarm.status(0).restedMs > 5_000, 30_000);
@@ -172,7 +172,7 @@ test("an erasure of an old day empties the log as soon as on a ticking chain", a
   const { disk, store } = swarm.nodes[2]!;
   const logFiles = () => [...disk.files().keys()].filter((path) => path.includes("/log/"));
   const [segment] = logFiles();
-  const report = { zone: "", zones: [], time: 0, expiredBefore: "", erased: [], problem: "" };
+  const report = { zone: "", zones: [], time: 0, expiredBefore: {}, erased: [], problem: "" };
   void store?.reportArchive({ ...report, height: swarm.status(0).settledHeight, dropUpTo: 12 });
   await swarm.world.runFor(5 * checkpointInterval * 1_000);
   expect(logFiles()).not.toContain(segment);

@@ -8,7 +8,9 @@ import { canonicalJson } from "../../../protocol/ledger/canonical-json.ts";
 import { type BlockRange, encodeRange } from "../../../protocol/ledger/proofs/block-range-codec.ts";
 import { decodeProof, verifyProof } from "../../../protocol/ledger/proofs/settlement-proof.ts";
 import type { Genesis } from "../../../protocol/ledger/state/genesis.ts";
-import { createSignedChain, type SignedChain } from "../../../protocol/ledger/testing/signed-chain.ts";
+import type { SomeControls } from "../../../protocol/ledger/state/institutions/controls.ts";
+import { delegating, testGenesis } from "../../../protocol/ledger/testing/chain.ts";
+import { createSignedChain, membersNamed, type SignedChain } from "../../../protocol/ledger/testing/signed-chain.ts";
 import { GetMessageResponse_State as State } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { BlockPrunedError } from "../../../validator/driver/service-interfaces.ts";
 import {
@@ -34,13 +36,25 @@ export const settingsFor = (genesis: Genesis, urls: readonly string[], folder: s
   intervalSeconds: 3_600,
 });
 
-export async function runArchiver(settings: Parameters<typeof startArchiver>[0]) {
-  const archiver = await startArchiver(settings);
+/** Returns a chain whose banks all begin with these controls. Another `name` gives another chain. */
+export function createControlledChain(controls: SomeControls, name = "seat"): SignedChain {
+  const institutions = delegating().institutions!.map((bank) => ({ ...bank, controls }));
+  return createSignedChain(testGenesis({ members: membersNamed(name), institutions }));
+}
+
+/** The chain that was served last, by the text of its genesis. */
+const servedChains = new Map<string, SignedChain>();
+
+/** The archiver's clock shows the time of its chain, if that is served. */
+export async function runArchiver(settings: ArchiverSettings | (() => ArchiverSettings)) {
+  const { genesis } = typeof settings === "function" ? settings() : settings;
+  const archiver = await startArchiver(settings, undefined, servedChains.get(genesis)?.now);
   onTestFinished(archiver.stop);
   return { ...archiver, client: createClients(`http://127.0.0.1:${archiver.port}`).settlement };
 }
 
 export async function serveChain(chain = createSignedChain()) {
+  servedChains.set(canonicalJson(chain.genesis), chain);
   const delegate = signerNamed("any");
   const made = createMessages({ chainId: chain.chainId, institutions: [delegate], delegate, wall: chain.now });
   const payloads = new Map<string, Uint8Array>();
@@ -96,7 +110,10 @@ export async function serveChain(chain = createSignedChain()) {
       second: made.reference(id, 0),
     };
   }
-  return { chain, url, pay, payloads, reports, faults };
+  /** Governance sets controls of the bank that `pay` debits. */
+  const setControls = (controls: SomeControls) =>
+    chain.execute([], [{ kind: "set-controls", bic: "QSWADEFFXXX", controls }]);
+  return { chain, url, pay, setControls, payloads, reports, faults };
 }
 
 export type ServedChain = Awaited<ReturnType<typeof serveChain>>;

@@ -100,7 +100,7 @@ export function openBucket(options: S3Options): Bucket {
       },
     );
     if (!refused) return;
-    const message = `bucket ${Bucket} has no Object Lock, which most stores give a bucket only when it is made: name one that has it, or take objectLock out of the destination`;
+    const message = `bucket ${Bucket} has no Object Lock, which most stores give a bucket only when it is made: name one that has it, or take objectLock out of the destination unless the chain demands a lock`;
     throw new StoreError(message, { reason: "NotLocked" });
   }
 

@@ -1,6 +1,7 @@
 /** A store in an S3 bucket, or in one of a compatible service, with versions and Object Lock where available. */
 
 import { sha256Hex } from "../../../protocol/checkpoint/manifest.ts";
+import { type Lock, strongestLock } from "../../../protocol/ledger/state/institutions/locks.ts";
 import { type ObjectStore, pruneGraceMs, type Removal } from "../object-store.ts";
 import { openBucket, type S3Options, statusOf } from "./bucket.ts";
 import { createLocks, notLockedError } from "./object-lock.ts";
@@ -58,7 +59,17 @@ export function openS3Store(options: S3Options): ObjectStore & { readonly close:
     return { kind: "removed" };
   }
 
-  return {
+  /** By mode and days. Only governance makes another one necessary. */
+  const stricter = new Map<string, ReturnType<typeof openS3Store>>();
+  function lockedAtLeast(least: NonNullable<Lock>): ObjectStore {
+    const { mode, days } = strongestLock([objectLock, least])!;
+    if (mode === objectLock?.mode && days === objectLock.days) return store;
+    const key = `${mode} ${days}`;
+    if (!stricter.has(key)) stricter.set(key, openS3Store({ ...options, objectLock: { mode, days } }));
+    return stricter.get(key)!;
+  }
+
+  const store: ReturnType<typeof openS3Store> = {
     name: `bucket ${name}`,
     put: async (key, bytes) => void (await put(key, bytes)),
     get: async (key, maxBytes) => (await read(key, undefined, maxBytes))?.bytes,
@@ -78,9 +89,13 @@ export function openS3Store(options: S3Options): ObjectStore & { readonly close:
     },
     list,
     locksByDefault: locks.hasDefaultRetention,
+    lockedAtLeast,
     remove,
-    close: bucket.close,
+    close() {
+      for (const each of [bucket, ...stricter.values()]) each.close();
+    },
   };
+  return store;
 }
 
 /** True when pruning skips the object for at least half of `pruneGraceMs`, because it is recent or locked. */

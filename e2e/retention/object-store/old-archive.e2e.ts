@@ -9,6 +9,7 @@ import { createBlobReader, createPack, uniqueKey } from "../../../archive/archiv
 import { loadHead, openHeads } from "../../../archive/archiver/head.ts";
 import { extendIndex } from "../../../archive/archiver/id-index.ts";
 import {
+  createControlledChain,
   expectServed,
   runArchiver,
   serveChain,
@@ -56,14 +57,13 @@ async function addIndexBallast(store: ObjectStore, keys: ObjectStore, chainId: s
 
 scenario("two archivers for 400 days", async () => {
   const { createBucket, optionsFor, endpoint, saveCredentials, versionsOf, lockOf } = await fixture();
-  const { chain, url, pay } = await serveChain();
+  const { chain, url, pay } = await serveChain(createControlledChain({ erasures: ["2026-01-21"] }));
   const folder = saveCredentials();
   const [bucket, keys] = [await createBucket(), await createBucket()];
   const settingsAt = (at: string, validators: string[]) => ({
     ...settingsFor(chain.genesis, validators, folder),
     destination: { s3: { bucket, endpoint: at, credentials: folder, objectLock: locked() } },
     keys: { s3: { bucket: keys, endpoint: at, credentials: folder } },
-    personalData: { erasures: [{ bic: "QSWADEFFXXX", day: "2026-01-21" }] },
   });
   const first = pay("first", { payments: 1_000 });
   const both = [await runArchiver(settingsAt(endpoint, [url])), await runArchiver(settingsAt(endpoint, [url]))];
@@ -79,7 +79,8 @@ scenario("two archivers for 400 days", async () => {
     payments: 1_020,
     faults: [],
   });
-  expect((await versionsOf(keys, "data-keys/2026-01-")).map(({ Key }) => Key?.slice(18, 20))).toEqual(["01"]);
+  const ofJanuary = await versionsOf(keys, `data-keys/${chain.chainId}/2026-01-`);
+  expect(ofJanuary.map(({ Key }) => Key?.split("/")[2])).toEqual(["2026-01-01"]);
   expect(await lockOf(bucket, (await loadHead(store, chain.chainId))!.catalog[0]!.ref.key)).toMatchObject({
     mode: "GOVERNANCE",
   });

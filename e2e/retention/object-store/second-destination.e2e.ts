@@ -5,6 +5,7 @@ import { type AddressInfo, connect, createServer } from "node:net";
 import { expect, onTestFinished } from "vitest";
 import { loadHead } from "../../../archive/archiver/head.ts";
 import {
+  createControlledChain,
   expectServed,
   runArchiver,
   serveChain,
@@ -44,10 +45,13 @@ scenario(
   "while the first store hangs, the second frees the validators, serves and erases, and then fills it",
   async () => {
     const { createBucket, optionsFor, endpoint, saveCredentials, versionsOf, lockOf } = await fixture();
-    const { chain, url, pay, payloads, reports, faults } = await serveChain();
+    const { chain, url, pay, setControls, payloads, reports, faults } = await serveChain(
+      createControlledChain({ lock: locked() }),
+    );
     const credentials = saveCredentials();
+    // The stores are configured without a lock, as an editor could. The chain demands one.
     const storesAt = async (at: string) => ({
-      destination: { s3: { bucket: await createBucket(), endpoint: at, credentials, objectLock: locked() } },
+      destination: { s3: { bucket: await createBucket(), endpoint: at, credentials } },
       keys: { s3: { bucket: await createBucket(), endpoint: at, credentials } },
     });
     const proxy = await startProxy(endpoint);
@@ -55,24 +59,18 @@ scenario(
     const second = await storesAt(endpoint);
     const headOf = ({ destination }: typeof first) =>
       loadHead(openS3Store(optionsFor(destination.s3.bucket)), chain.chainId);
-    const keysOfFirstDay = ({ keys }: typeof first) => versionsOf(keys.s3.bucket, "data-keys/2026-01-01/");
-    const erasures: { bic: string; day: string }[] = [];
+    const keysOfFirstDay = ({ keys }: typeof first) =>
+      versionsOf(keys.s3.bucket, `data-keys/${chain.chainId}/2026-01-01/`);
     const common = settingsFor(chain.genesis, [url], credentials);
     pay("erased");
     chain.skip(1, 1);
     const before = pay("before");
-    const archiver = await runArchiver(() => ({
-      ...common,
-      ...first,
-      second,
-      intervalSeconds: 1,
-      personalData: { erasures },
-    }));
+    const archiver = await runArchiver({ ...common, ...first, second, intervalSeconds: 1 });
     await archiver.sync();
     for (const stores of [first, second]) expect(await keysOfFirstDay(stores)).toHaveLength(1);
 
     const resume = proxy.hang();
-    erasures.push({ bic: "QSWADEFFXXX", day: "2026-01-01" });
+    setControls({ erasures: ["2026-01-01"] });
     chain.skip(eraBlocks, 3);
     const during = pay("during", { payments: 3 });
     await eventually(() => expect(reports.at(-1)?.height).toBe(Number(during.height)));
@@ -81,10 +79,9 @@ scenario(
     await eventually(async () => expect(await keysOfFirstDay(second)).toEqual([]));
     expect((await headOf(first))?.height).toBe(Number(before.height));
 
-    // Now only the second destination has those blocks, their payloads and the erasure.
+    // Now only the second destination has those blocks and their payloads.
     faults.keptFrom = Number(during.height) + 1;
     payloads.clear();
-    erasures.length = 0;
     resume();
     await eventually(archiver.sync);
     expect(reports.at(-1)?.problem).toBe("");
@@ -94,9 +91,9 @@ scenario(
       const store = openS3Store(optionsFor(bucket));
       const verdict = await verifyArchive({ store, anchor: chain.anchor, clock: timelessClock });
       expect(verdict).toMatchObject({ from: 1, payments: 5, missingPayloads: 0, faults: [] });
-      expect(await lockOf(bucket, (await headOf(stores))!.catalog.at(-1)!.ref.key)).toMatchObject({
-        mode: "GOVERNANCE",
-      });
+      const versions = await versionsOf(bucket, `archive/v1/${chain.chainId}/`);
+      for (const { Key = "" } of versions.filter(({ Key }) => !Key?.includes("/index/")))
+        expect([Key, (await lockOf(bucket, Key)).mode]).toEqual([Key, "GOVERNANCE"]);
       expect(await keysOfFirstDay(stores)).toEqual([]);
       const alone = await runArchiver({ ...common, ...stores, validators: [] });
       await alone.sync();

@@ -163,6 +163,17 @@ export const changeRules: readonly ChangeRule[] = [
     sentence: "This cannot be removed: validators keep their blocks until they are archived. Name another destination.",
   },
   {
+    field: "archive.zones",
+    cel: "!has(self.archive) || !has(oldSelf.archive) || oldSelf.archive.zones.all(o, self.archive.zones.exists(z, z.name == o.name) || !self.regions.exists(r, has(r.zones) && o.name in r.zones))",
+    sentence:
+      "A zone cannot be removed while a region is in it: validators would delete its payments unarchived. Name another destination.",
+  },
+  {
+    field: "audit.gigabytes",
+    cel: "!has(self.audit) || self.audit.gigabytes > 0 || (has(oldSelf.audit) && oldSelf.audit.gigabytes == 0)",
+    sentence: "The audit trail cannot be turned off. Keep at least 1 GB of it.",
+  },
+  {
     // The hub may change, because a restored one has another name. Only set-link moves the trust.
     field: "links",
     cel: "has(self.links) == has(oldSelf.links) && (!has(self.links) || self.links[0].name == oldSelf.links[0].name)",

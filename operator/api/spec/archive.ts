@@ -2,7 +2,7 @@
 
 import { z } from "zod";
 import { podTemplate } from "./pod-template.ts";
-import { bic, integer, listMap, objectName, residencyZone, shortName, text } from "./schema-field-builders.ts";
+import { integer, listMap, objectName, residencyZone, shortName } from "./schema-field-builders.ts";
 import { namedDestination } from "./storage.ts";
 
 const stores = () => ({
@@ -34,13 +34,6 @@ const zone = z.strictObject({
   }),
 });
 
-const erasure = z.strictObject({
-  bic: bic().meta({ description: "The institution that sent the payments." }),
-  day: text(/^2[0-9]{3}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$/, 10, "must be a date such as 2027-01-31").meta({
-    description: "UTC day on which the payments were executed.",
-  }),
-});
-
 export const archive = z.strictObject({
   ...stores(),
   zones: listMap(zone, ["name"], 8).default([]).meta({
@@ -48,26 +41,10 @@ export const archive = z.strictObject({
       "Stores inside residency zones, for their private payloads. Each gets an archiver in the zone's regions. With an object store, every zone of an institution needs an entry; with pvc, it gets a volume by default.",
   }),
   intervalSeconds: integer(1, 300).default(60).meta({ description: "Time between two writes of new blocks, seconds." }),
-  retentionDays: integer(1, 36_500)
-    .default(3_653)
-    .meta({ description: "How long blocks are kept, and with them status and proof of their payments, days." }),
   auditGigabytes: integer(1, 20).optional().meta({
     description:
-      "Size beyond which a filed audit trail loses its oldest records, for a store without lifecycle rules. At least one more than `audit.gigabytes` is kept. Default: no limit.",
+      "Size beyond which a filed audit trail loses its oldest records, for a store without lifecycle rules. At least one more than `audit.gigabytes` is kept, and what the chain's control `trailGigabytes` demands, which begins with this value. Default: no limit.",
   }),
-  personalData: z
-    .strictObject({
-      retentionDays: integer(1, 36_500).default(1_827).meta({
-        description:
-          "How long names, accounts and remittance information are kept, days; at most as long as blocks. Lowering it erases for good.",
-      }),
-      erasures: listMap(erasure, ["bic", "day"], 1_000).default([]).meta({
-        description:
-          "Personal data to erase once its day has ended. An erasure cannot be undone; its entry may then be removed.",
-      }),
-    })
-    .prefault({})
-    .meta({ description: "Retention and erasure of private payloads." }),
   podTemplate: podTemplate("archiver").meta({
     description:
       "Pods of the archivers. That of a zone runs in the zone's regions, whatever `nodeSelector` and `affinity` say.",

@@ -68,7 +68,6 @@ const written = withEdits(quickstart, {
     podTemplate,
     destination: { objectStore: "locked" },
   },
-  "spec.archive.personalData": { erasures: [{ bic: "QSWADEFFXXX", day: "2027-01-31" }] },
   "spec.archive.auditGigabytes": 15,
   "spec.archive.podTemplate": podTemplate,
   "spec.archive.keyStore": "keys",

@@ -20,6 +20,29 @@ export const invalidChanges: readonly InvalidSpec[] = [
     message: "This cannot be removed: validators keep their blocks until they are archived. Name another destination.",
   },
   {
+    name: "a shorter retention",
+    before: { ...started, "spec.genesis.controls": { retentionDays: 3_653 } },
+    set: { "spec.genesis.controls": { retentionDays: 1 } },
+    field: "spec.genesis",
+    message:
+      "This cannot change: the chain has started from it. Set it back and change institutions, accounts or governance keys by a governance transaction.",
+  },
+  {
+    name: "a zone without its archiver",
+    before: { "spec.regions.0.zones": ["CH"], "spec.archive.zones": [{ name: "CH", destination: { pvc: {} } }] },
+    set: { "spec.archive.zones": [] },
+    field: "spec.archive.zones",
+    message:
+      "A zone cannot be removed while a region is in it: validators would delete its payments unarchived. Name another destination.",
+  },
+  {
+    name: "an audit trail that is turned off",
+    before: started,
+    set: { "spec.audit": { gigabytes: 0 } },
+    field: "spec.audit.gigabytes",
+    message: "The audit trail cannot be turned off. Keep at least 1 GB of it.",
+  },
+  {
     name: "another opening balance",
     before: started,
     set: { "spec.genesis.accounts.0.balance": "1.00" },

@@ -243,7 +243,7 @@ test("records that an archiver has not confirmed are kept up to twice the quota"
     height: 1,
     time: 0,
     dropUpTo: 0,
-    expiredBefore: "",
+    expiredBefore: {},
     erased: [],
     problem: "",
   });

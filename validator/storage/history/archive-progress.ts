@@ -18,8 +18,8 @@ const reportSchema = z.object({
   zones: z.array(z.string()),
   /** Blocks up to this height may hold erased or expired personal data. */
   dropUpTo: z.number(),
-  /** Personal data of UTC days (`YYYY-MM-DD`) before this one has expired. */
-  expiredBefore: z.string(),
+  /** By BIC: the personal data that the bank sent on earlier UTC days (`YYYY-MM-DD`) has expired. */
+  expiredBefore: z.record(z.string(), z.string()),
   /** `YYYY-MM-DD/BIC` for each day on which a sender's personal data is erased. */
   erased: z.array(z.string()),
   /** The archiver's current failure; "" if there is none. */
@@ -91,7 +91,9 @@ export async function openArchiveProgress(disk: Disk, path: string, isExpected: 
     },
     isErased(bic, time) {
       const day = utcDayOf(time);
-      return reports.some(({ expiredBefore, erased }) => day < expiredBefore || erased.includes(`${day}/${bic}`));
+      return reports.some(
+        ({ expiredBefore, erased }) => day < (expiredBefore[bic] ?? "") || erased.includes(`${day}/${bic}`),
+      );
     },
     async record(report) {
       // An archiver that cannot read its store reports only its problem, which must not undo an erasure.

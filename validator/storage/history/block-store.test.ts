@@ -201,7 +201,7 @@ async function openArchived(disk: SimDisk, historyBytes: number, blocks = 0): Pr
   return store;
 }
 
-const report = { zone: "", zones: ["EU"], time: 0, height: 0, dropUpTo: 0, expiredBefore: "", erased: [], problem: "" };
+const report = { zone: "", zones: ["EU"], time: 0, height: 0, dropUpTo: 0, expiredBefore: {}, erased: [], problem: "" };
 
 test("blocks that an archiver lacks stay beyond the bound, even on a full volume", async () => {
   const disk = createSimDisk(createRandom(1));

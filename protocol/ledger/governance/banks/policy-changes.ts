@@ -152,8 +152,8 @@ export function inheritControls(
   { institutions }: ChainState,
   given: SomeControls | undefined,
 ): SomeControls | undefined {
-  const { delaySeconds, retentionDays, lock } = institutions[0]?.controls ?? {};
-  const controls = { delaySeconds, retentionDays, lock, ...given };
+  const { delaySeconds, retentionDays, lock, backupLock, trailGigabytes } = institutions[0]?.controls ?? {};
+  const controls = { delaySeconds, retentionDays, lock, backupLock, trailGigabytes, ...given };
   return namesIn(controls).length > 0 ? controls : undefined;
 }
 

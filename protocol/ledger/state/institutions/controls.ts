@@ -10,6 +10,7 @@ const listOf = <Item extends z.ZodType>(item: Item, max: number) =>
   z.array(item).max(max).refine(isDistinct, "names an entry twice");
 const url = z.string().regex(/^https?:\/\/[!"$-?A-~]{1,248}$/, "must be an http or https URL without credentials");
 const days = z.int().min(1).max(36_500);
+const lock = z.strictObject({ mode: z.enum(["Governance", "Compliance"]), days }).nullable();
 /** The reference of the case. */
 const hold = z
   .string()
@@ -50,8 +51,12 @@ const fields = {
   allowUnknownOriginals: z.boolean(),
   /** How long archives keep blocks. They are shared, so the longest time of any bank counts. */
   retentionDays: days,
-  /** The least Object Lock of an archive in an object store. null: none is demanded. */
-  lock: z.strictObject({ mode: z.enum(["Governance", "Compliance"]), days }).nullable(),
+  /** The least Object Lock of archives, which therefore cannot be on volumes. null: none is demanded. */
+  lock,
+  /** The same for checkpoints and filed audit trails. */
+  backupLock: lock,
+  /** The least that is kept of each filed audit trail, GB. null: all of it. */
+  trailGigabytes: z.int().min(1).max(100_000).nullable(),
   /** How long archives keep the names and accounts in the payments that the bank has sent. */
   personalDataDays: days,
   /** UTC days whose personal data is to be erased. */
@@ -88,6 +93,10 @@ const unlessNone =
   (from: Value | null, to: Value | null) =>
     from !== null && (to === null || weakens(from, to));
 
+const loosensLock = unlessNone<NonNullable<Controls["lock"]>>(
+  (from, to) => to.days < from.days || (from.mode === "Compliance" && to.mode !== from.mode),
+);
+
 const rules: { readonly [Name in ControlName]: Rule<Controls[Name]> } = {
   // Three days span a weekend.
   delaySeconds: { initial: 3 * 86_400, weakens: lowers, isGoverned: true },
@@ -107,9 +116,11 @@ const rules: { readonly [Name in ControlName]: Rule<Controls[Name]> } = {
   headerSigners: { initial: null, weakens: unlessNone(adds) },
   allowUnknownOriginals: { initial: false, weakens: (from, to) => to && !from },
   retentionDays: { initial: 3_653, weakens: lowers, isGoverned: true },
-  lock: {
+  lock: { initial: null, weakens: loosensLock, isGoverned: true },
+  backupLock: { initial: null, weakens: loosensLock, isGoverned: true },
+  trailGigabytes: {
     initial: null,
-    weakens: unlessNone((from, to) => to.days < from.days || (from.mode === "Compliance" && to.mode !== from.mode)),
+    weakens: (from, to) => to !== null && (from === null || to < from),
     isGoverned: true,
   },
   personalDataDays: { initial: 1_827, weakens: lowers },

@@ -2435,11 +2435,11 @@ export declare type ReportArchiveRequest = Message<"validator.v1.ReportArchiveRe
   dropUpTo: bigint;
 
   /**
-   * Personal data of UTC days (YYYY-MM-DD) before this one has expired.
+   * By BIC: the personal data that the bank sent on earlier UTC days (YYYY-MM-DD) has expired.
    *
-   * @generated from field: string expired_before = 5;
+   * @generated from field: map<string, string> expired_before = 5;
    */
-  expiredBefore: string;
+  expiredBefore: { [key: string]: string };
 
   /**
    * YYYY-MM-DD/BIC for each day on which a sender's personal data is erased.

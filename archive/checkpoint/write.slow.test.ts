@@ -55,6 +55,26 @@ async function verify(directory: string, key: string, expected: Parameters<typeo
 }
 
 describe("writing", () => {
+  test("the lock that the state demands reaches every chunk, and a volume gets no manifest", async () => {
+    const backupLock = { mode: "Compliance", days: 35 } as const;
+    const { parts, chainId } = await recordCheckpoint({ messages: 2, controls: { backupLock } });
+    const directory = folder();
+    await expect(write(parts, directory, chainId)).rejects.toMatchObject({ reason: "NotLocked" });
+    expect(await readdir(directory)).toEqual(["chunks"]);
+
+    const volume = openDirectoryStore(directory);
+    const locks = new Map<string, unknown>();
+    const lockedAtLeast: ObjectStore["lockedAtLeast"] = (lock) => ({
+      ...volume,
+      retain(key, ...content) {
+        locks.set(key, lock);
+        return volume.retain(key, ...content);
+      },
+    });
+    await writeParts(parts, folder(), { store: { ...volume, lockedAtLeast }, chainId, notBelow: 0 });
+    expect(locks).toEqual(new Map(await Array.fromAsync(volume.list(""), ({ key }) => [key, backupLock] as const)));
+  });
+
   test("a validator's checkpoint is written, read back, restored and replayed to a certified root", async () => {
     const { result, directory } = await writeRecorded();
     expect(result.manifest).toMatchObject({ chainId: recorded.chainId, epoch: 1 });

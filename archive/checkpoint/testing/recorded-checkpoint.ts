@@ -1,6 +1,7 @@
 /** A validator's checkpoint recorded from a swarm in virtual time, after a change of epoch. */
 
 import type { Failure } from "../../../protocol/checkpoint/errors.ts";
+import type { SomeControls } from "../../../protocol/ledger/state/institutions/controls.ts";
 import type { BackupPart } from "../../../validator/driver/service-interfaces.ts";
 import { createSwarm, type Swarm } from "../../../validator/driver/testing/swarm.ts";
 import { openDirectoryStore } from "../../stores/directory-store.ts";
@@ -25,13 +26,15 @@ export interface RecordingOptions {
   readonly epochs?: number;
   /** Whether members keep audit trails. */
   readonly trails?: boolean;
+  /** What governance sets for every bank before the checkpoint. */
+  readonly controls?: SomeControls;
 }
 
 const interval = 8;
 
 /** Runs four members until one of them has a proven checkpoint with later blocks. */
 export async function recordCheckpoint(options: RecordingOptions = {}): Promise<RecordedCheckpoint> {
-  const { seed = 1, messages = 12, replay = 4, epochs = 1, trails = false } = options;
+  const { seed = 1, messages = 12, replay = 4, epochs = 1, trails = false, controls } = options;
   const swarm = createSwarm({ seed, parameters: { checkpointInterval: interval }, trails });
   await swarm.startAll();
   const status = () => swarm.driver(0).services.status();
@@ -43,6 +46,8 @@ export async function recordCheckpoint(options: RecordingOptions = {}): Promise<
       120_000,
     );
   }
+  if (controls)
+    await swarm.driver(0).services.submitGovernance(swarm.governance(epochs, { kind: "set-controls", controls }).bytes);
   let sent = 0;
   for (; sent < messages; sent++) {
     swarm.submit(sent % 4, swarm.message({ id: `m${sent}`, payments: 5, institution: sent % 4 }));

@@ -34,6 +34,7 @@ import { searchDisks } from "../../../testkit/faults/disk-search.ts";
 import { readWrappingKeys } from "../../../testkit/faults/stolen-key.ts";
 import { scenario, step, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { isLong, sized } from "../../../testkit/size.ts";
+import { govern } from "../../../testkit/swarm/governance.ts";
 import { frankfurt, newYork, singapore, stockholm } from "../../../testkit/swarm/manifests.ts";
 import { isSteady } from "../../../testkit/swarm/status.ts";
 import type { Swarm } from "../../../testkit/swarm/swarm.ts";
@@ -208,8 +209,8 @@ const firstDay = step("day 0: three payments, whose IBANs the search finds only 
 const busyDay = step(`day 1: an erasure, then ${blocks} fast blocks`, async () => {
   await firstDay();
   await moveToDay(1);
-  const erasures = erased.map(({ from }) => ({ bic: from, day: utcDayOf(start) }));
-  await swarm.patchSpec({ archive: { personalData: { erasures } } });
+  for (const { from } of erased)
+    await govern(swarm, { kind: "set-controls", bic: from, controls: { erasures: [utcDayOf(start)] } });
   const options = { count: Number.POSITIVE_INFINITY, intervalMs: 40, currency: "USD" };
   const payments = swarm.bank(newYork).pay(swarm.bank(singapore), options);
   await waitForBlocks(swarm, blocks, 600_000);

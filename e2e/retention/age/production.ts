@@ -10,6 +10,7 @@ import { type Bank, openBank } from "../../../testkit/bank/bank.ts";
 import { startObjectStore } from "../../../testkit/servers/s3.ts";
 import { isLong } from "../../../testkit/size.ts";
 import { commandLine } from "../../../testkit/swarm/command-line.ts";
+import { oneGovernor } from "../../../testkit/swarm/governance.ts";
 import { withFourSeats } from "../../../testkit/swarm/manifests.ts";
 import { objectsOf } from "../../../testkit/swarm/objects.ts";
 import { reservePorts } from "../../../testkit/swarm/ports.ts";
@@ -41,6 +42,9 @@ function readManifest(auditorKey: string) {
   // Otherwise one would be due at each jump of the date.
   spec.checkpoints.schedule = "0 0 1 */3 *";
   spec.audit = { auditorKey };
+  // The test orders erasures, and does not wait three days for them.
+  spec.genesis.governance = oneGovernor;
+  spec.genesis.controls.delaySeconds = 1;
   for (const signer of [...spec.genesis.institutions, spec.genesis.delegate]) signer.key = undefined;
   return { ...manifest, spec };
 }

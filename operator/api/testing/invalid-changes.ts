@@ -30,7 +30,7 @@ export const invalidChanges: readonly InvalidSpec[] = [
   {
     name: "a zone without its archiver",
     before: { "spec.regions.0.zones": ["CH"], "spec.archive.zones": [{ name: "CH", destination: { pvc: {} } }] },
-    set: { "spec.archive.zones": [] },
+    set: { "spec.regions.0.zones": ["CH"] },
     field: "spec.archive.zones",
     message:
       "A zone cannot be removed while a region is in it: validators would delete its payments unarchived. Name another destination.",

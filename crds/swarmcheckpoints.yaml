@@ -90,7 +90,7 @@ spec:
                   minimum: 1
                   maximum: 9007199254740991
                 destination:
-                  description: "Where the checkpoint is written: exactly one of pvc and s3. Default: the swarm's `checkpoints.destination`."
+                  description: "Where the checkpoint is written: exactly one of pvc and s3. A bucket must lie in one of the swarm's `objectStores`. Default: the swarm's `checkpoints.destination`."
                   type: object
                   properties:
                     pvc:
@@ -117,6 +117,7 @@ spec:
                       type: object
                       required:
                         - bucket
+                        - credentialsSecret
                       properties:
                         bucket:
                           description: Name of the bucket.
@@ -143,17 +144,12 @@ spec:
                           default: ""
                           maxLength: 63
                         credentialsSecret:
-                          description: Secret in the swarm's namespace, with the static keys `accessKeyId` and `secretAccessKey`.
+                          description: Secret with the static keys `accessKeyId` and `secretAccessKey`. No swarm may use it.
                           type: string
                           maxLength: 253
                           x-kubernetes-validations:
                             - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                               message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
-                        roleArn:
-                          description: Role that pods assume with a token of their ServiceAccount, instead of `credentialsSecret`. Without both, they use the identity that the platform gives that account.
-                          type: string
-                          pattern: ^arn:[A-Za-z0-9:/_+=,.@-]+$
-                          maxLength: 512
                         objectLock:
                           description: "Object Lock of the written objects. Default: none."
                           type: object
@@ -176,9 +172,9 @@ spec:
                       x-kubernetes-validations:
                         - rule: has(self.endpoint) || (has(self.region) && self.region != '')
                           message: The store has no address. Set region for AWS, or endpoint for another store.
-                        - rule: "!has(self.roleArn) || !has(self.credentialsSecret)"
-                          message: A store takes either a role or static keys. Remove roleArn or credentialsSecret.
-                          fieldPath: .roleArn
+                        - rule: "!has(self.prefix) || !self.prefix.matches('(archive/v1|data-keys|begun|chunks|manifests|verified|[./]|audit/[0-9a-f]{64})/')"
+                          message: This prefix could lead into an archive, a key store, an audit trail or a checkpoint. Choose one without archive/v1/, data-keys/, begun/, chunks/, manifests/, verified/, audit/CHAIN/, ./ and //.
+                          fieldPath: .prefix
                 verifyByRestore:
                   description: "Whether the checkpoint is verified: restored into a scratch validator that replays blocks up to a later certified state root. Default: `true`."
                   type: boolean

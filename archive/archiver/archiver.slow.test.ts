@@ -147,6 +147,19 @@ test("every changed, missing or truncated object is named, and never read as not
   expect((await verify())?.faults).toEqual([expect.stringContaining("heads/ is missing")]);
 });
 
+test("a stray object among the heads stops no archiver", async () => {
+  const { chain, pay, start, store } = await setUp();
+  const paid = pay("first");
+  const before = await start();
+  await before.sync();
+  await before.stop();
+  await store.put(`${archiveFolder(chain.chainId)}/heads/0chunks/00/00`, Buffer.from("a chunk of a checkpoint"));
+  const later = pay("second");
+  const archiver = await start();
+  await archiver.sync();
+  for (const each of [paid, later]) await expectServed(archiver, chain, each);
+});
+
 test("a lost index stops no blocks, and is built again", async () => {
   const { chain, pay, start, folder, store, reports } = await setUp();
   const paid = pay("first");
@@ -374,7 +387,7 @@ test("a restored chain serves the earlier chain's payments up to the restored he
   for (const each of [chain, restored.chain]) expect(await verify(each)).toMatchObject({ payments: 3, faults: [] });
 });
 
-test("over TLS a reader gets ranges only, and a stranger nothing", async () => {
+test("over TLS a reader gets no personal data, and a stranger nothing", async () => {
   const { chain, pay, start, settings, folder } = await setUp();
   const paid = pay("first");
   await (await start()).sync();

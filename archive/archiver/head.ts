@@ -82,10 +82,14 @@ export const headKey = (chainId: string, sequence: number): string =>
 
 const maxHeadBytes = 4 << 20;
 
-async function firstKey(store: ObjectStore, prefix: string): Promise<string | undefined> {
-  for await (const { key } of store.list(prefix)) return key;
+/** `shape` is that of the key after the prefix. */
+async function firstKey(store: ObjectStore, prefix: string, shape = /^/): Promise<string | undefined> {
+  for await (const { key } of store.list(prefix)) if (shape.test(key.slice(prefix.length))) return key;
   return undefined;
 }
+
+/** An object of another name is no head, and under Object Lock nobody could remove it. */
+const headName = /^\d{3}(\/\d{3}){3}$/;
 
 const signedBytes = (key: string, body: Uint8Array) =>
   concat(Buffer.from(`validator-swarm/v1/archive-head/${key}`), body);
@@ -101,7 +105,7 @@ export interface SignedHead extends ArchiveHead {
  */
 export async function loadHead(store: ObjectStore, chainId: string): Promise<SignedHead | undefined> {
   const heads = `${archiveFolder(chainId)}/heads/`;
-  const key = await firstKey(store, heads);
+  const key = await firstKey(store, heads, headName);
   if (key === undefined) {
     if ((await firstKey(store, `${archiveFolder(chainId)}/blocks/`)) === undefined) return undefined;
     throw new ArchiveDamageError(heads, "is missing");

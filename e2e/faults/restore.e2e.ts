@@ -33,15 +33,17 @@ async function payerBalance({ settlement }: Validator): Promise<number> {
 
 /** Returns what survives the loss of the swarm. */
 async function backUpUnderLoad(server: ObjectStoreServer) {
-  await using swarm = await startSwarm("quickstart", spec, { prepare: storeCredentials(server) });
+  const s3 = bucketOf(server, bucket);
+  const objectLock = { mode: "Compliance", days: 1 };
+  // The swarm only offers the store. The checkpoint brings the credentials.
+  const objectStores = [{ name: "offered", bucket, endpoint: s3.endpoint, objectLock }];
+  await using swarm = await startSwarm("quickstart", { ...spec, objectStores }, { prepare: storeCredentials(server) });
   const opening = await payerBalance(swarm.validator(0));
   const load = await startLoad(swarm, 300, paymentsPerMessage);
   onTestFinished(load.stop);
   const began = scaledNow();
   const sendUntil = (messages: number) => eventually(() => expect(load.acknowledged.size).toBeGreaterThan(messages));
   await sendUntil(33);
-  const s3 = bucketOf(server, bucket);
-  const objectLock = { mode: "Compliance", days: 1 };
   const checkpoint = await takeCheckpoint(swarm, "before-disaster", { s3: { ...s3, objectLock } });
   const { proof } = await swarm.validator(0).settlement.getProof({ institution: 0, uetr: load.series.uetr(0, 0) });
   // Payments after the checkpoint are lost with the volumes, acknowledged or not.

@@ -650,8 +650,62 @@ spec:
         variables.chosen_gateway_podTemplate_annotations[1]) && !variables.podAnnotations.exists(one, one == '*' ||
         it.startsWith(one + '=') || it.startsWith(one + '/')))
     - name: mustAsk
-      expression: request.resource.resource in ["swarmexports","nettingagents"] && variables.specs[0] != variables.specs[1] &&
+      expression: variables.specs[0] != variables.specs[1] &&
         !authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed()
+    - name: namedSecret
+      expression: variables.specs.map(spec, [spec.?authority.?keySecretName.orValue('')].filter(name, name != '').map(name,
+        'authority.keySecretName=' + name) + [spec.?storage.?wrappingKeySecretName.orValue('')].filter(name, name !=
+        '').map(name, 'storage.wrappingKeySecretName=' + name) + spec.?imagePullSecrets.orValue([]).map(it,
+        it.?name.orValue('')).filter(name, name != '').map(name, 'imagePullSecrets[].name=' + name) +
+        [spec.?monitoring.?tracing.?headersSecretName.orValue('')].filter(name, name != '').map(name,
+        'monitoring.tracing.headersSecretName=' + name) + [spec.?gateway.?tls.?secretName.orValue('')].filter(name, name
+        != '').map(name, 'gateway.tls.secretName=' + name) +
+        [spec.?gateway.?tls.?clientCaSecretName.orValue('')].filter(name, name != '').map(name,
+        'gateway.tls.clientCaSecretName=' + name) + spec.?gateway.?institutions.orValue([]).map(it,
+        it.?screening.?secretName.orValue('')).filter(name, name != '').map(name,
+        'gateway.institutions[].screening.secretName=' + name) + spec.?outgoing.?trustedAuthorities.orValue([]).map(it,
+        it.?secretName.orValue('')).filter(name, name != '').map(name, 'outgoing.trustedAuthorities[].secretName=' +
+        name) + [spec.?outgoing.?proxy.?credentialsSecret.orValue('')].filter(name, name != '').map(name,
+        'outgoing.proxy.credentialsSecret=' + name) + spec.?objectStores.orValue([]).map(it,
+        it.?credentialsSecret.orValue('')).filter(name, name != '').map(name, 'objectStores[].credentialsSecret=' +
+        name) + [spec.?destination.?s3.?credentialsSecret.orValue('')].filter(name, name != '').map(name,
+        'destination.s3.credentialsSecret=' + name) + [spec.?credentialsSecret.orValue('')].filter(name, name !=
+        '').map(name, 'credentialsSecret=' + name) + [spec.?caSecret.orValue('')].filter(name, name != '').map(name,
+        'caSecret=' + name) + [spec.?keySecret.orValue('')].filter(name, name != '').map(name, 'keySecret=' + name))
+    - name: askedSecret
+      expression: variables.namedSecret[0].filter(it, object.kind != 'ValidatorSwarm' || !(it in variables.namedSecret[1]))
+    - name: namedServiceAccount
+      expression: variables.specs.map(spec, spec.?archive.?zones.orValue([]).map(it,
+        it.?serviceAccountName.orValue('')).filter(name, name != '').map(name, 'archive.zones[].serviceAccountName=' +
+        name) + [spec.?podTemplate.?serviceAccountName.orValue('')].filter(name, name != '').map(name,
+        'podTemplate.serviceAccountName=' + name) +
+        [spec.?gateway.?podTemplate.?serviceAccountName.orValue('')].filter(name, name != '').map(name,
+        'gateway.podTemplate.serviceAccountName=' + name) +
+        [spec.?archive.?podTemplate.?serviceAccountName.orValue('')].filter(name, name != '').map(name,
+        'archive.podTemplate.serviceAccountName=' + name) +
+        [spec.?checkpoints.?podTemplate.?serviceAccountName.orValue('')].filter(name, name != '').map(name,
+        'checkpoints.podTemplate.serviceAccountName=' + name))
+    - name: askedServiceAccount
+      expression: variables.namedServiceAccount[0].filter(it, object.kind != 'ValidatorSwarm' || !(it in
+        variables.namedServiceAccount[1]))
+    - name: namedPriorityClass
+      expression: variables.specs.map(spec, [spec.?podTemplate.?priorityClassName.orValue('')].filter(name, name !=
+        '').map(name, 'podTemplate.priorityClassName=' + name) +
+        [spec.?gateway.?podTemplate.?priorityClassName.orValue('')].filter(name, name != '').map(name,
+        'gateway.podTemplate.priorityClassName=' + name) +
+        [spec.?archive.?podTemplate.?priorityClassName.orValue('')].filter(name, name != '').map(name,
+        'archive.podTemplate.priorityClassName=' + name) +
+        [spec.?checkpoints.?podTemplate.?priorityClassName.orValue('')].filter(name, name != '').map(name,
+        'checkpoints.podTemplate.priorityClassName=' + name))
+    - name: askedPriorityClass
+      expression: variables.namedPriorityClass[0].filter(it, object.kind != 'ValidatorSwarm' || !(it in
+        variables.namedPriorityClass[1]))
+    - name: namedPersistentVolumeClaim
+      expression: variables.specs.map(spec, [spec.?provingKeysClaim.orValue('')].filter(name, name != '').map(name,
+        'provingKeysClaim=' + name))
+    - name: askedPersistentVolumeClaim
+      expression: variables.namedPersistentVolumeClaim[0].filter(it, object.kind != 'ValidatorSwarm' || !(it in
+        variables.namedPersistentVolumeClaim[1]))
   validations:
     - expression: size(variables.refused_repositories) == 0
       messageExpression: "variables.refused_repositories[0].split('=')[0] + ' is not allowed: an image runs with the keys of
@@ -780,46 +834,103 @@ spec:
       messageExpression: "variables.refused_gateway_podTemplate_annotations[0].split('=')[0] + ' is not allowed: some
         annotations make other programs of a cluster mount or copy Secrets. The administrator of the operator can add it
         to editorPolicy.podAnnotations.'"
-    - expression: "!variables.mustAsk || variables.specs[0].?credentialsSecret.orValue('') == '' ||
-        authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.specs[0].?credentialsSecre\
-        t.orValue('')).check('use').allowed() ||
-        authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.specs[0].?credentialsSecre\
-        t.orValue('')).check('get').allowed()"
-      messageExpression: "'spec.credentialsSecret: you may not use the Secret ' +
-        variables.specs[0].?credentialsSecret.orValue('') + '. An administrator of the namespace can grant you the verb
-        use on it.'"
-    - expression: "!variables.mustAsk || variables.specs[0].?caSecret.orValue('') == '' ||
-        authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.specs[0].?caSecret.orValue\
-        ('')).check('use').allowed() ||
-        authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.specs[0].?caSecret.orValue\
-        ('')).check('get').allowed()"
-      messageExpression: "'spec.caSecret: you may not use the Secret ' + variables.specs[0].?caSecret.orValue('') + '. An
-        administrator of the namespace can grant you the verb use on it.'"
-    - expression: "!variables.mustAsk || variables.specs[0].?keySecret.orValue('') == '' ||
-        authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.specs[0].?keySecret.orValu\
-        e('')).check('use').allowed() ||
-        authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.specs[0].?keySecret.orValu\
-        e('')).check('get').allowed()"
-      messageExpression: "'spec.keySecret: you may not use the Secret ' + variables.specs[0].?keySecret.orValue('') + '. An
-        administrator of the namespace can grant you the verb use on it.'"
-    - expression: "!variables.mustAsk || variables.specs[0].?provingKeysClaim.orValue('') == '' ||
-        authorizer.group('').resource('persistentvolumeclaims').namespace(request.namespace).name(variables.specs[0].?p\
-        rovingKeysClaim.orValue('')).check('use').allowed()"
-      messageExpression: "'spec.provingKeysClaim: you may not use the PersistentVolumeClaim ' +
-        variables.specs[0].?provingKeysClaim.orValue('') + '. An administrator of the namespace can grant you the verb
-        use on it.'"
-    - expression: "!variables.mustAsk || variables.specs[0].?podTemplate.?serviceAccountName.orValue('') == '' ||
-        authorizer.group('').resource('serviceaccounts').namespace(request.namespace).name(variables.specs[0].?podTempl\
-        ate.?serviceAccountName.orValue('')).check('use').allowed()"
-      messageExpression: "'spec.podTemplate.serviceAccountName: you may not use the ServiceAccount ' +
-        variables.specs[0].?podTemplate.?serviceAccountName.orValue('') + '. An administrator of the namespace can grant
-        you the verb use on it.'"
-    - expression: "!variables.mustAsk || variables.specs[0].?podTemplate.?priorityClassName.orValue('') == '' ||
-        authorizer.group('scheduling.k8s.io').resource('priorityclasses').namespace(request.namespace).name(variables.s\
-        pecs[0].?podTemplate.?priorityClassName.orValue('')).check('use').allowed()"
-      messageExpression: "'spec.podTemplate.priorityClassName: you may not use the PriorityClass ' +
-        variables.specs[0].?podTemplate.?priorityClassName.orValue('') + '. An administrator of the namespace can grant
-        you the verb use on it.'"
+    - expression: size(variables.askedSecret) <= 0 || !variables.mustAsk ||
+        authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.askedSecret[0].split('=')[1]).check('use').allowed()
+        ||
+        authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.askedSecret[0].split('=')[1]).check('get').allowed()
+      messageExpression: "'spec.' + variables.askedSecret[0].split('=')[0] + ': you may not use the Secret ' +
+        variables.askedSecret[0].split('=')[1] + '. An administrator of the namespace can grant you the verb use on
+        it.'"
+    - expression: size(variables.askedSecret) <= 1 || !variables.mustAsk ||
+        authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.askedSecret[1].split('=')[1]).check('use').allowed()
+        ||
+        authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.askedSecret[1].split('=')[1]).check('get').allowed()
+      messageExpression: "'spec.' + variables.askedSecret[1].split('=')[0] + ': you may not use the Secret ' +
+        variables.askedSecret[1].split('=')[1] + '. An administrator of the namespace can grant you the verb use on
+        it.'"
+    - expression: size(variables.askedSecret) <= 2 || !variables.mustAsk ||
+        authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.askedSecret[2].split('=')[1]).check('use').allowed()
+        ||
+        authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.askedSecret[2].split('=')[1]).check('get').allowed()
+      messageExpression: "'spec.' + variables.askedSecret[2].split('=')[0] + ': you may not use the Secret ' +
+        variables.askedSecret[2].split('=')[1] + '. An administrator of the namespace can grant you the verb use on
+        it.'"
+    - expression: size(variables.askedSecret) <= 3 || !variables.mustAsk ||
+        authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.askedSecret[3].split('=')[1]).check('use').allowed()
+        ||
+        authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.askedSecret[3].split('=')[1]).check('get').allowed()
+      messageExpression: "'spec.' + variables.askedSecret[3].split('=')[0] + ': you may not use the Secret ' +
+        variables.askedSecret[3].split('=')[1] + '. An administrator of the namespace can grant you the verb use on
+        it.'"
+    - expression: size(variables.askedSecret) <= 4 || !variables.mustAsk ||
+        authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.askedSecret[4].split('=')[1]).check('use').allowed()
+        ||
+        authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.askedSecret[4].split('=')[1]).check('get').allowed()
+      messageExpression: "'spec.' + variables.askedSecret[4].split('=')[0] + ': you may not use the Secret ' +
+        variables.askedSecret[4].split('=')[1] + '. An administrator of the namespace can grant you the verb use on
+        it.'"
+    - expression: size(variables.askedSecret) <= 5 || !variables.mustAsk ||
+        authorizer.group('').resource('secrets').namespace(request.namespace).check('use').allowed() ||
+        authorizer.group('').resource('secrets').namespace(request.namespace).check('get').allowed()
+      messageExpression: "'One change can name at most 5 further objects of the kind Secret, unless you may use all in the
+        namespace. Add them in several steps.'"
+    - expression: size(variables.askedServiceAccount) <= 0 || !variables.mustAsk ||
+        authorizer.group('').resource('serviceaccounts').namespace(request.namespace).name(variables.askedServiceAccount[0].split('=')[1]).check('use').allowed()
+      messageExpression: "'spec.' + variables.askedServiceAccount[0].split('=')[0] + ': you may not use the ServiceAccount ' +
+        variables.askedServiceAccount[0].split('=')[1] + '. An administrator of the namespace can grant you the verb use
+        on it.'"
+    - expression: size(variables.askedServiceAccount) <= 1 || !variables.mustAsk ||
+        authorizer.group('').resource('serviceaccounts').namespace(request.namespace).name(variables.askedServiceAccount[1].split('=')[1]).check('use').allowed()
+      messageExpression: "'spec.' + variables.askedServiceAccount[1].split('=')[0] + ': you may not use the ServiceAccount ' +
+        variables.askedServiceAccount[1].split('=')[1] + '. An administrator of the namespace can grant you the verb use
+        on it.'"
+    - expression: size(variables.askedServiceAccount) <= 2 || !variables.mustAsk ||
+        authorizer.group('').resource('serviceaccounts').namespace(request.namespace).name(variables.askedServiceAccount[2].split('=')[1]).check('use').allowed()
+      messageExpression: "'spec.' + variables.askedServiceAccount[2].split('=')[0] + ': you may not use the ServiceAccount ' +
+        variables.askedServiceAccount[2].split('=')[1] + '. An administrator of the namespace can grant you the verb use
+        on it.'"
+    - expression: size(variables.askedServiceAccount) <= 3 || !variables.mustAsk ||
+        authorizer.group('').resource('serviceaccounts').namespace(request.namespace).name(variables.askedServiceAccount[3].split('=')[1]).check('use').allowed()
+      messageExpression: "'spec.' + variables.askedServiceAccount[3].split('=')[0] + ': you may not use the ServiceAccount ' +
+        variables.askedServiceAccount[3].split('=')[1] + '. An administrator of the namespace can grant you the verb use
+        on it.'"
+    - expression: size(variables.askedServiceAccount) <= 4 || !variables.mustAsk ||
+        authorizer.group('').resource('serviceaccounts').namespace(request.namespace).check('use').allowed()
+      messageExpression: "'One change can name at most 4 further objects of the kind ServiceAccount, unless you may use all in
+        the namespace. Add them in several steps.'"
+    - expression: size(variables.askedPriorityClass) <= 0 || !variables.mustAsk ||
+        authorizer.group('scheduling.k8s.io').resource('priorityclasses').namespace(request.namespace).name(variables.askedPriorityClass[0].split('=')[1]).check('use').allowed()
+      messageExpression: "'spec.' + variables.askedPriorityClass[0].split('=')[0] + ': you may not use the PriorityClass ' +
+        variables.askedPriorityClass[0].split('=')[1] + '. An administrator of the namespace can grant you the verb use
+        on it.'"
+    - expression: size(variables.askedPriorityClass) <= 1 || !variables.mustAsk ||
+        authorizer.group('scheduling.k8s.io').resource('priorityclasses').namespace(request.namespace).name(variables.askedPriorityClass[1].split('=')[1]).check('use').allowed()
+      messageExpression: "'spec.' + variables.askedPriorityClass[1].split('=')[0] + ': you may not use the PriorityClass ' +
+        variables.askedPriorityClass[1].split('=')[1] + '. An administrator of the namespace can grant you the verb use
+        on it.'"
+    - expression: size(variables.askedPriorityClass) <= 2 || !variables.mustAsk ||
+        authorizer.group('scheduling.k8s.io').resource('priorityclasses').namespace(request.namespace).name(variables.askedPriorityClass[2].split('=')[1]).check('use').allowed()
+      messageExpression: "'spec.' + variables.askedPriorityClass[2].split('=')[0] + ': you may not use the PriorityClass ' +
+        variables.askedPriorityClass[2].split('=')[1] + '. An administrator of the namespace can grant you the verb use
+        on it.'"
+    - expression: size(variables.askedPriorityClass) <= 3 || !variables.mustAsk ||
+        authorizer.group('scheduling.k8s.io').resource('priorityclasses').namespace(request.namespace).name(variables.askedPriorityClass[3].split('=')[1]).check('use').allowed()
+      messageExpression: "'spec.' + variables.askedPriorityClass[3].split('=')[0] + ': you may not use the PriorityClass ' +
+        variables.askedPriorityClass[3].split('=')[1] + '. An administrator of the namespace can grant you the verb use
+        on it.'"
+    - expression: size(variables.askedPriorityClass) <= 4 || !variables.mustAsk ||
+        authorizer.group('scheduling.k8s.io').resource('priorityclasses').namespace(request.namespace).check('use').allowed()
+      messageExpression: "'One change can name at most 4 further objects of the kind PriorityClass, unless you may use all in
+        the namespace. Add them in several steps.'"
+    - expression: size(variables.askedPersistentVolumeClaim) <= 0 || !variables.mustAsk ||
+        authorizer.group('').resource('persistentvolumeclaims').namespace(request.namespace).name(variables.askedPersistentVolumeClaim[0].split('=')[1]).check('use').allowed()
+      messageExpression: "'spec.' + variables.askedPersistentVolumeClaim[0].split('=')[0] + ': you may not use the
+        PersistentVolumeClaim ' + variables.askedPersistentVolumeClaim[0].split('=')[1] + '. An administrator of the
+        namespace can grant you the verb use on it.'"
+    - expression: size(variables.askedPersistentVolumeClaim) <= 1 || !variables.mustAsk ||
+        authorizer.group('').resource('persistentvolumeclaims').namespace(request.namespace).check('use').allowed()
+      messageExpression: "'One change can name at most 1 further objects of the kind PersistentVolumeClaim, unless you may use
+        all in the namespace. Add them in several steps.'"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

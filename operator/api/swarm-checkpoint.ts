@@ -16,7 +16,7 @@ export const checkpointSpec = z.strictObject({
     .meta({ description: "Height of the checkpoint, blocks. Default: the newest when work on it begins." }),
   destination: destination.optional().meta({
     description:
-      "Where the checkpoint is written: exactly one of pvc and s3. Default: the swarm's `checkpoints.destination`.",
+      "Where the checkpoint is written: exactly one of pvc and s3. A bucket must lie in one of the swarm's `objectStores`. Default: the swarm's `checkpoints.destination`.",
   }),
   verifyByRestore: z.boolean().default(true).meta({
     description:

@@ -4,6 +4,7 @@ import { decodeOutcome } from "../../protocol/checkpoint/pod-termination-message
 import { checkpointDestination, type Destination } from "../api/spec/storage.ts";
 import { checkSwarmCheckpoint, readCheckpointStatus, type SwarmCheckpoint } from "../api/swarm-checkpoint.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import { refuseReferences } from "../extensions/admission.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import { persistentVolumeClaims, pods, swarmCheckpoints } from "../kube/kinds.ts";
 import { idOf, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
@@ -11,6 +12,7 @@ import { isAbandoned, readTermination } from "../objects/checkpoint-job-pod.ts";
 import { checkpointLabel, scheduledLabel } from "../objects/names.ts";
 import { podProgress, type Surroundings } from "../objects/workload-progress.ts";
 import type { CheckpointPolicy, ObservedCheckpoint, ObservedRun, RunResult } from "../plan/checkpoints/input.ts";
+import { refuseOwnBucket } from "./own-bucket.ts";
 
 /** A valid SwarmCheckpoint. */
 export interface ReadCheckpoint {
@@ -35,14 +37,20 @@ export function observeCheckpoints(
   { now, warningOf }: Pick<Surroundings, "now" | "warningOf">,
 ): ObservedCheckpoints {
   const id = idOf(swarm);
-  const checkpoints = objects.childrenOf(swarmCheckpoints, id).flatMap((object) => parseCheckpoint(object, spec) ?? []);
+  const checkpoints = objects
+    .childrenOf(swarmCheckpoints, id)
+    .flatMap((object) => parseCheckpoint(object, spec, objects) ?? []);
   const names = new Map(checkpoints.map(({ object }) => [object.metadata.uid, object.metadata.name]));
   const around = { claims: objects.childrenOf(persistentVolumeClaims, id), now, warningOf };
   const runs = objects.childrenOf(pods, id).flatMap((pod) => readRun(pod, names, around) ?? []);
   return { checkpoints, runs };
 }
 
-function parseCheckpoint(object: StoredObject, swarm: ValidatorSwarmSpec): ReadCheckpoint | undefined {
+function parseCheckpoint(
+  object: StoredObject,
+  swarm: ValidatorSwarmSpec,
+  objects: ObjectCache,
+): ReadCheckpoint | undefined {
   const parsed = checkSwarmCheckpoint(object, true);
   if (parsed.kind === "invalid") return undefined;
   const { spec } = parsed.checkpoint;
@@ -59,6 +67,9 @@ function parseCheckpoint(object: StoredObject, swarm: ValidatorSwarmSpec): ReadC
     verify: spec.verifyByRestore,
     height: spec.height,
     hasDestination: destination !== undefined,
+    forbidden:
+      refuseReferences(objects, metadata.namespace, object)?.message ??
+      (spec.destination?.s3 && refuseOwnBucket(spec.destination.s3, swarm)),
     // A checkpoint with a damaged status starts over.
     status: readCheckpointStatus(object["status"]),
   };

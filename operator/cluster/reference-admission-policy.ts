@@ -1,54 +1,71 @@
 /**
- * The operator gives a pod whatever an extension names, so the right to edit one would otherwise be the
- * right to use every Secret, volume and account of the namespace. These parts of the editors' admission policy ask the
- * API server whether the author may use each of them.
+ * The operator gives a pod whatever a resource names, so the right to edit one would otherwise be the right to use
+ * every Secret, volume and account of the namespace. These parts of the editors' admission policy ask the API server
+ * whether the author may use each of them.
  */
-import { extensionKinds } from "../kube/kinds.ts";
+import { references, type Target } from "../api/references.ts";
 
-interface Reference {
-  /** Path in the spec. */
-  readonly field: string;
-  readonly kind: "Secret" | "PersistentVolumeClaim" | "ServiceAccount" | "PriorityClass";
-}
-
-export const references: readonly Reference[] = [
-  { field: "credentialsSecret", kind: "Secret" },
-  { field: "caSecret", kind: "Secret" },
-  { field: "keySecret", kind: "Secret" },
-  { field: "provingKeysClaim", kind: "PersistentVolumeClaim" },
-  // It may have cloud permissions, such as those of the archive.
-  { field: "podTemplate.serviceAccountName", kind: "ServiceAccount" },
-  // A pod of a high class can preempt a validator.
-  { field: "podTemplate.priorityClassName", kind: "PriorityClass" },
-];
-
-const inNamespace = (plural: string) => `authorizer.group('').resource('${plural}').namespace(request.namespace)`;
-
-const resources = {
-  Secret: inNamespace("secrets"),
-  PersistentVolumeClaim: inNamespace("persistentvolumeclaims"),
-  ServiceAccount: inNamespace("serviceaccounts"),
-  PriorityClass: "authorizer.group('scheduling.k8s.io').resource('priorityclasses').namespace(request.namespace)",
-};
+const inNamespace = (plural: string, group = "") =>
+  `authorizer.group('${group}').resource('${plural}').namespace(request.namespace)`;
 
 /**
- * No name is exempt because the object has it already: another change, such as that of a broker, could send the Secret
- * elsewhere. Whoever may create pods can use all of them anyway.
+ * An expression can afford two checks of the authorizer, and a request 28. So each name has a validation of its own,
+ * and `max` bounds the names of one request. Kubernetes knows nothing of cloud roles: each trusts a ServiceAccount.
+ */
+const targets = [
+  { target: "Secret", resource: inNamespace("secrets"), verbs: ["use", "get"], max: 5 },
+  { target: "ServiceAccount", resource: inNamespace("serviceaccounts"), verbs: ["use"], max: 4 },
+  { target: "PriorityClass", resource: inNamespace("priorityclasses", "scheduling.k8s.io"), verbs: ["use"], max: 4 },
+  { target: "PersistentVolumeClaim", resource: inNamespace("persistentvolumeclaims"), verbs: ["use"], max: 1 },
+] as const;
+
+/** CEL for the list of `FIELD=NAME` of one field of `spec`. */
+function entriesOf(field: string): string {
+  const [outer, inItem] = `.${field}`.replaceAll(".", ".?").split("[]");
+  const names = inItem ? `spec${outer}.orValue([]).map(it, it${inItem}.orValue(''))` : `[spec${outer}.orValue('')]`;
+  return `${names}.filter(name, name != '').map(name, '${field}=' + name)`;
+}
+
+function fieldsNaming(wanted: Target): readonly string[] {
+  const rows = Object.values(references).flat();
+  return [...new Set(rows.filter(({ target }) => target === wanted).map(({ field }) => field))];
+}
+
+/**
+ * A swarm's editor is asked only about what a field names anew, because the allowlists decide where a swarm's Secrets
+ * go. For other kinds no name is exempt: another change, such as that of a database's settings, could send the Secret
+ * elsewhere. Whoever may create pods can use everything anyway.
  */
 export const referenceVariables = [
   {
     name: "mustAsk",
-    expression: `request.resource.resource in ${JSON.stringify(extensionKinds.map(({ plural }) => plural))} && variables.specs[0] != variables.specs[1] && !${inNamespace("pods")}.check('create').allowed()`,
+    expression: `variables.specs[0] != variables.specs[1] && !${inNamespace("pods")}.check('create').allowed()`,
   },
+  ...targets.flatMap(({ target }) => [
+    {
+      name: `named${target}`,
+      expression: `variables.specs.map(spec, ${fieldsNaming(target).map(entriesOf).join(" + ")})`,
+    },
+    {
+      name: `asked${target}`,
+      expression: `variables.named${target}[0].filter(it, object.kind != 'ValidatorSwarm' || !(it in variables.named${target}[1]))`,
+    },
+  ]),
 ];
 
-/** An expression can afford two checks of the authorizer, so each field has its own. */
-export const referenceValidations = references.map(({ field, kind }) => {
-  const name = `variables.specs[0].?${field.replaceAll(".", ".?")}.orValue('')`;
-  const verbs = kind === "Secret" ? ["use", "get"] : ["use"];
-  const allowed = verbs.map((verb) => `${resources[kind]}.name(${name}).check('${verb}').allowed()`);
-  return {
-    expression: `!variables.mustAsk || ${name} == '' || ${allowed.join(" || ")}`,
-    messageExpression: `'spec.${field}: you may not use the ${kind} ' + ${name} + '. An administrator of the namespace can grant you the verb use on it.'`,
+export const referenceValidations = targets.flatMap(({ target, resource, verbs, max }) => {
+  const asked = `variables.asked${target}`;
+  const mayUse = (selected: string) => verbs.map((verb) => `${selected}.check('${verb}').allowed()`).join(" || ");
+  const ofEachName = Array.from({ length: max }, (_, at) => {
+    const [field, name] = [0, 1].map((part) => `${asked}[${at}].split('=')[${part}]`);
+    return {
+      expression: `size(${asked}) <= ${at} || !variables.mustAsk || ${mayUse(`${resource}.name(${name})`)}`,
+      messageExpression: `'spec.' + ${field} + ': you may not use the ${target} ' + ${name} + '. An administrator of the namespace can grant you the verb use on it.'`,
+    };
+  });
+  const ofTheRest = {
+    expression: `size(${asked}) <= ${max} || !variables.mustAsk || ${mayUse(resource)}`,
+    messageExpression: `'One change can name at most ${max} further objects of the kind ${target}, unless you may use all in the namespace. Add them in several steps.'`,
   };
+  return [...ofEachName, ofTheRest];
 });

@@ -210,3 +210,20 @@ test("an editor chooses releases, an issuer of the namespace and harmless annota
     }),
   ).toEqual([]);
 });
+
+/** Returns the Secrets about which the policy asks the authorizer. */
+function askedSecrets(kind: string, spec: object, before: object) {
+  const known: Record<string, unknown> = {};
+  const context = { object: { kind, spec }, oldObject: { kind, spec: before }, variables: known };
+  for (const { name, expression } of policies[0]!.variables.filter(isOffline))
+    known[name] = evaluate(expression, context);
+  return known["askedSecret"];
+}
+
+test("a swarm's editor is asked about the Secrets that a field names anew, and a checkpoint's about all", () => {
+  const before = { objectStores: [{ name: "archive", credentialsSecret: "archive" }] };
+  const after = { ...before, monitoring: { tracing: { headersSecretName: "archive" } } };
+  expect(askedSecrets("ValidatorSwarm", after, before)).toEqual(["monitoring.tracing.headersSecretName=archive"]);
+  const checkpoint = { destination: { s3: aws } };
+  expect(askedSecrets("SwarmCheckpoint", checkpoint, checkpoint)).toEqual(["destination.s3.credentialsSecret=any"]);
+});

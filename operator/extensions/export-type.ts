@@ -14,7 +14,6 @@ export const exportType: ExtensionType<SwarmExportSpec, SwarmExportStatus> = {
   kind: swarmExports,
   api: swarmExportApi,
   // Of `caSecret` the pod gets only the public `ca.crt`.
-  references: ({ credentialsSecret }) => ({ secret: credentialsSecret }),
   objects: exporterObjects,
   metricName: "operator_export_state",
   setMetric(metrics, swarm, { metadata, status }) {

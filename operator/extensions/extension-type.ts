@@ -20,8 +20,6 @@ export interface ExtensionType<Spec extends ExtensionSpec, Status extends Extens
   readonly api: ExtensionApi<Spec, Status>;
   /** A field of the spec whose value only one object of a swarm can have. */
   readonly exclusiveField?: keyof Spec & string;
-  /** The Secret whose private parts the pod gets, and the volume of others that it mounts. */
-  readonly references: (spec: Spec) => { readonly secret?: string | undefined; readonly claim?: string | undefined };
   /** Returns its objects in the order of writing. The last is its Deployment. */
   readonly objects: (swarm: RunningSwarm, extension: Extension<Spec>, platform: Platform) => readonly WantedObject[];
   readonly metricName: Parameters<Metrics["clear"]>[0];

@@ -10,7 +10,6 @@ export const nettingAgentType: ExtensionType<NettingAgentSpec, NettingAgentStatu
   kind: nettingAgents,
   api: nettingAgentApi,
   exclusiveField: "group",
-  references: ({ keySecret, provingKeysClaim }) => ({ secret: keySecret, claim: provingKeysClaim }),
   objects: nettingAgentObjects,
   metricName: "operator_netting_agent",
   setMetric(metrics, swarm, { spec }) {

@@ -64,7 +64,7 @@ export async function reconcileExtension<Spec extends ExtensionSpec, Status exte
     return { progress: failed("SpecInvalid", problems.join(" ")) };
   }
   const { spec } = checked;
-  const forbidden = refuseReferences(run.objects, object.metadata.namespace, type.references(spec));
+  const forbidden = refuseReferences(run.objects, object.metadata.namespace, object);
   if (forbidden) return stop(forbidden);
   if (swarm.kind === "unusable") return { progress: swarm.progress };
 

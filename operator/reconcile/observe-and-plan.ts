@@ -5,6 +5,7 @@ import { refusalProgress } from "../apply/rejected-request-tracker.ts";
 import type { Finding } from "../apply/status-writer.ts";
 import { type PlannedCheckpoints, planSwarmCheckpoints } from "../checkpoints/reconcile.ts";
 import { type RestoreInput, restoreTargets } from "../checkpoints/restore.ts";
+import { refuseReferences } from "../extensions/admission.ts";
 import { wrappedArchives } from "../objects/archiver.ts";
 import { type Observed, observeSwarm } from "../observe/build-swarm-snapshot.ts";
 import type { Desired } from "../plan/desired-state.ts";
@@ -40,6 +41,9 @@ export async function observeAndPlan(
   if (observed.kind === "invalid") return { kind: "unclear", finding: invalidSpecFinding(observed.problems) };
   if (observed.kind === "damaged")
     return { kind: "unclear", finding: { reason: "RecordsCorrupted", message: observed.message } };
+  const { namespace, deletionTimestamp } = object.metadata;
+  const forbidden = deletionTimestamp === undefined ? refuseReferences(objects, namespace, object) : undefined;
+  if (forbidden) return { kind: "unclear", finding: { reason: forbidden.reason, message: forbidden.message } };
   const { desired, swarm, genesis, status: before } = observed;
   const { spec } = swarm;
   const chainId = observed.directory ? before?.chainId || observed.directory.chainId : "";

@@ -31,9 +31,11 @@ export function bucketOf({ endpoint, region }: ObjectStoreServer, bucket: string
 export const storeCredentials = (server: ObjectStoreServer) => (cluster: EmbeddedCluster) =>
   objectsOf(cluster).createSecret(credentialsSecret, server.credentials);
 
-/** Creates a SwarmCheckpoint, and returns its status once it is verified. */
-export async function takeCheckpoint(swarm: Swarm, name: string, destination: object = { pvc: {} }) {
-  await swarm.objects.create(swarmCheckpoints, name, { spec: { swarm: swarm.name, destination } });
+/** Creates a SwarmCheckpoint, and returns its status once it is verified. `null`: the swarm's own destination. */
+export async function takeCheckpoint(swarm: Swarm, name: string, destination: object | null = { pvc: {} }) {
+  await swarm.objects.create(swarmCheckpoints, name, {
+    spec: { swarm: swarm.name, ...(destination && { destination }) },
+  });
   return eventually(async () => {
     const status = readCheckpointStatus((await swarm.objects.get(swarmCheckpoints, name))["status"]);
     const verified = status?.conditions.find(({ type }) => type === "Verified");

@@ -51,7 +51,7 @@ let otherBookings = banks.length;
 const spec = () => ({
   genesis: { ...threeBanks({ [newYork]: { confirmInstant: true } }).genesis, governance: oneGovernor },
   gateway: { replicas: 0 },
-  objectStores: ["archive", "keys"].map((name) => ({ name, ...bucketOf(store, name) })),
+  objectStores: ["archive", "keys", "checkpoints"].map((name) => ({ name, ...bucketOf(store, name) })),
   archive: {
     destination: { pvc: null, objectStore: "archive" },
     keyStore: "keys",
@@ -261,7 +261,8 @@ scenario("after a restore, every sink reverses the lost bookings, and a database
   await changeEpoch(1_000);
   for (let i = 0; i < 3; i++) await settle(swarm, payments(1, { amount: 0 }));
   const s3 = bucketOf(store, "checkpoints");
-  const checkpoint = await takeCheckpoint(swarm, "before-disaster", { s3 });
+  await swarm.objects.createSecret("own-keys", store.credentials);
+  const checkpoint = await takeCheckpoint(swarm, "before-disaster", { s3: { ...s3, credentialsSecret: "own-keys" } });
   expect(checkpoint.height).toBeGreaterThanOrEqual(kept);
   const atCheckpoint = await ledgerBooks();
   await trade(10_000, "fund");

@@ -6,7 +6,7 @@ import { nettingAgents, persistentVolumeClaims, pods, swarmExports } from "../..
 import type { Kind } from "../../../operator/kube/object-types-and-accessors.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { createAgent, readExtension } from "../../../testkit/swarm/extensions.ts";
-import { manifestPath } from "../../../testkit/swarm/manifests.ts";
+import { deriveManifest, manifestPath } from "../../../testkit/swarm/manifests.ts";
 import { reservePorts } from "../../../testkit/swarm/ports.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { pollUntil, type Suite } from "../api-clients-fixture.ts";
@@ -15,6 +15,7 @@ import type { OperatedSwarm } from "./operated-swarm.ts";
 /** `swarm` returns the running quickstart. */
 export function defineExtensionScenarios(suite: Suite, swarm: () => OperatedSwarm): void {
   scenario("a data team names only what it may use", () => testDataTeam(suite));
+  scenario("a swarm's editor names only what they may use", () => testEditors(suite));
   scenario("an export and an agent quote refusals, outlast an operator upgrade, and go with their objects", () =>
     testLife(swarm()),
   );
@@ -64,6 +65,52 @@ async function testDataTeam({ plane, kubectl }: Suite): Promise<void> {
     expect(await kubectl([...team, "get", "swex"])).toMatch(/^books +absent +False +SwarmMissing /m),
   );
   await kubectl([...team, "delete", "swex/books"]);
+}
+
+async function testEditors({ plane, kubectl }: Suite): Promise<void> {
+  async function grant(name: string, ...rule: string[]): Promise<void> {
+    await kubectl(["create", "role", name, ...rule]);
+    await kubectl(["create", "rolebinding", name, `--role=${name}`, "--user=erin"]);
+  }
+  async function refusalOf(spec: object): Promise<string> {
+    const swarm = { ...deriveManifest("quickstart", spec), metadata: { name: "erins" } };
+    return (await plane.kubectl(["create", "--as=erin", "--dry-run=server", "-f", "-"], JSON.stringify(swarm))).stderr;
+  }
+  const storesWith = (...names: string[]) => ({
+    objectStores: names.map((credentialsSecret, at) => ({
+      name: `s${at}`,
+      bucket: "any",
+      region: "here",
+      credentialsSecret,
+    })),
+  });
+  await grant("create-swarms", "--verb=create", "--resource=validatorswarms");
+  await grant("read-one-secret", "--verb=get", "--resource=secrets", "--resource-name=erins");
+  await eventually(async () => expect(await refusalOf(storesWith("erins"))).toBe(""));
+  const forbidden = [
+    [storesWith("erins", "theirs"), "spec.objectStores[].credentialsSecret: you may not use the Secret theirs."],
+    [{ gateway: { tls: { secretName: "theirs" } } }, "spec.gateway.tls.secretName: you may not use the Secret theirs."],
+    [{ podTemplate: { serviceAccountName: "signer" } }, "you may not use the ServiceAccount signer."],
+    [{ gateway: { podTemplate: { priorityClassName: "high" } } }, "you may not use the PriorityClass high."],
+    [storesWith(...Array(5).fill("erins"), "theirs"), "at most 5 further objects of the kind Secret"],
+  ] as const;
+  await eventually(async () => {
+    for (const [spec, words] of forbidden) expect(await refusalOf(spec)).toContain(words);
+  });
+
+  // The most checks that one request can cause stay within the API server's budget.
+  const template = { podTemplate: { serviceAccountName: "any", priorityClassName: "any" } };
+  const stored = { ...template, destination: { pvc: {} } };
+  const archive = { ...stored, zones: [{ name: "EU", destination: { pvc: {} }, serviceAccountName: "any" }] };
+  const all = { ...template, gateway: template, archive, checkpoints: { ...stored, everyBlocks: 1_000 } };
+  const rules = [
+    { apiGroups: [""], resources: ["secrets"], verbs: ["get"] },
+    { apiGroups: ["", "scheduling.k8s.io"], resources: ["serviceaccounts", "priorityclasses"], verbs: ["use"] },
+  ];
+  await kubectl(["patch", "role/read-one-secret", "--type=merge", "-p", JSON.stringify({ rules })]);
+  await eventually(async () =>
+    expect(await refusalOf({ ...all, ...storesWith(...Array(40).fill("theirs")) })).toBe(""),
+  );
 }
 
 async function testLife(swarm: OperatedSwarm): Promise<void> {

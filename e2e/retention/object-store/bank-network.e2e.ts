@@ -159,7 +159,7 @@ scenario("a gateway that has never reached a key in KMS says why, until it does"
 scenario("a checkpoint is written and restored with the role of its own account", async () => {
   await reached();
   const { swarm, network } = await shared();
-  await takeCheckpoint(swarm, "one", { s3: network.bucket("checkpoints") });
+  await takeCheckpoint(swarm, "one", null);
   const own = network.tokenService.grants.filter(({ subject }) => subject.endsWith(":checkpoints"));
   expect(new Set(own.map(({ role }) => role))).toEqual(new Set([network.roleArn("checkpoints")]));
 });

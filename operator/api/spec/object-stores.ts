@@ -50,16 +50,41 @@ const hasOneIdentity = {
   message: "A store takes either a role or static keys. Remove roleArn or credentialsSecret.",
 };
 
-/** A bucket without a name, for a SwarmCheckpoint, which must not depend on its swarm's list. */
-export const bucket = withFieldRules(z.strictObject(bucketFields), [hasAddress, hasOneIdentity]);
-export type Bucket = z.infer<typeof bucket>;
+/**
+ * Stores write only into these folders below their prefix. So if no prefix contains one, no store can write into
+ * another's or delete from it, even if that belongs to another swarm or is no longer in any spec.
+ */
+const staysOutsideOthers = {
+  field: "prefix",
+  cel: "!has(self.prefix) || !self.prefix.matches('(archive/v1|data-keys|begun|chunks|manifests|verified|[./]|audit/[0-9a-f]{64})/')",
+  message:
+    "This prefix could lead into an archive, a key store, an audit trail or a checkpoint. Choose one without archive/v1/, data-keys/, begun/, chunks/, manifests/, verified/, audit/CHAIN/, ./ and //.",
+};
+
+export type Bucket = z.infer<z.ZodObject<typeof bucketFields>>;
+
+const { roleArn: _role, ...withoutRole } = bucketFields;
+
+/**
+ * A bucket without a name, for a SwarmCheckpoint, which must still say where it is once its swarm is gone. It takes no
+ * role, because its run would assume that with the token of the swarm's own ServiceAccount.
+ */
+export const bucket = withFieldRules(
+  z.strictObject({
+    ...withoutRole,
+    credentialsSecret: objectName().meta({
+      description: "Secret with the static keys `accessKeyId` and `secretAccessKey`. No swarm may use it.",
+    }),
+  }),
+  [hasAddress, staysOutsideOthers],
+);
 
 const objectStore = withFieldRules(
   z.strictObject({
     name: shortName().meta({ description: "Name by which other fields refer to the store." }),
     ...bucketFields,
   }),
-  [hasAddress, hasOneIdentity],
+  [hasAddress, hasOneIdentity, staysOutsideOthers],
 );
 
 /** The largest spec refers to 38: one each for checkpoints and a restore, and four for each of nine archivers. */

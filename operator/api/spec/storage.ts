@@ -2,7 +2,7 @@
 
 import { z } from "zod";
 import { defaultPaymentsPerDay, maxPaymentsPerDay } from "../../../protocol/ledger/state/remembered-ids/capacity.ts";
-import { bucket, bucketNamed, type WithObjectStores } from "./object-stores.ts";
+import { type Bucket, bucket, bucketNamed, type WithObjectStores } from "./object-stores.ts";
 import { podTemplate } from "./pod-template.ts";
 import { anyText, integer, objectName, shortName, text, volumeSize } from "./schema-field-builders.ts";
 
@@ -62,7 +62,7 @@ export const destination = z.strictObject({
   pvc: pvc(),
   s3: bucket.optional().meta({ description: "Bucket of an object store." }),
 });
-export type Destination = z.infer<typeof destination>;
+export type Destination = Pick<z.infer<typeof destination>, "pvc"> & { s3?: Bucket | undefined };
 
 /** Replaces the name of a store by its bucket. `spec` must be that of the swarm in which `named` stands. */
 export function resolveDestination(

@@ -118,8 +118,9 @@ const permanentFailures: ReadonlySet<string> = new Set([
 ]);
 
 /** The command that a checkpoint needs next; undefined when it is finished or given up. */
-function commandFor({ deleting, hasDestination, verify, status }: ObservedCheckpoint): "take" | "verify" | undefined {
-  if (deleting || !hasDestination || (status?.attempts ?? 0) >= maxAttempts) return undefined;
+function commandFor(checkpoint: ObservedCheckpoint): "take" | "verify" | undefined {
+  const { deleting, hasDestination, forbidden, verify, status } = checkpoint;
+  if (deleting || !hasDestination || forbidden || (status?.attempts ?? 0) >= maxAttempts) return undefined;
   if (!isTrue(status, "Complete")) return "take";
   const verified = status?.conditions.find(({ type }) => type === "Verified");
   if (!verify || verified?.status === "True" || permanentFailures.has(verified?.reason ?? "")) return undefined;

@@ -33,6 +33,8 @@ export interface ObservedCheckpoint {
   readonly height?: number | undefined;
   /** Whether a destination is known. */
   readonly hasDestination: boolean;
+  /** Why no run may use that destination or its credentials. */
+  readonly forbidden?: string | undefined;
   readonly status: SwarmCheckpointStatus | undefined;
 }
 

@@ -15,7 +15,7 @@ export function statusAfter(
   run: ObservedRun | undefined,
   now: number,
 ): SwarmCheckpointStatus {
-  const { generation, verify, hasDestination } = checkpoint;
+  const { generation, verify, hasDestination, forbidden } = checkpoint;
   const before: SwarmCheckpointStatus = checkpoint.status ?? {
     observedGeneration: 0,
     conditions: [],
@@ -51,6 +51,11 @@ export function statusAfter(
       falseCondition("Complete", "NoDestination", "Set spec.destination, or checkpoints.destination of the swarm."),
       verified,
     );
+  // What was written before the swarm withdrew a store stays written.
+  if (forbidden && !run && complete.status !== "True")
+    return set(before, falseCondition("Complete", "ReferenceForbidden", forbidden), verified);
+  if (forbidden && !run && verify && verified.status === "Unknown")
+    return set(before, complete, falseCondition("Verified", "ReferenceForbidden", forbidden));
   if (!run) return set(before, isLost(complete) ? lostRunCondition(before.attempts) : complete, verified);
   // A run may already be over when it is first seen.
   const counted = isRunCounted(before, run)

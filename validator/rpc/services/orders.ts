@@ -4,11 +4,19 @@ import { isPolicyAction } from "../../../protocol/ledger/state/governance/policy
 import { isProposal, parseTransaction } from "../../../protocol/ledger/state/governance/transaction.ts";
 import { isNettingAction } from "../../../protocol/netting/actions.ts";
 import { SettlementService } from "../../../protocol/proto/validator/v1/validator_pb.js";
+import type { ValidatorServices } from "../../driver/service-interfaces.ts";
 import { type Caller, callerKey, mayActFor, mayOperate, siteOf } from "../access/authorization.ts";
 import { forbidden, invalid, retryLater } from "../errors.ts";
-import type { SettlementOptions } from "./settlement.ts";
+import type { Middleware } from "../middleware.ts";
 
-type Options = Pick<SettlementOptions, "services" | "calls" | "gateways" | "operators" | "agents">;
+/** The lists are client subjects. */
+interface Options {
+  readonly services: () => ValidatorServices;
+  readonly calls: Pick<Middleware, "unary">;
+  readonly gateways: readonly string[];
+  readonly operators: readonly string[];
+  readonly agents?: readonly string[];
+}
 
 /** The signature decides what a transaction may do. */
 export function routeOrders(router: ConnectRouter, options: Options): void {

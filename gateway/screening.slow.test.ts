@@ -15,8 +15,8 @@ import { BANKS } from "./testing/directory-fixture.ts";
 import { writeReturn } from "./testing/follow-up-documents.ts";
 import { asSender, harness, statusesIn, until } from "./testing/harness.ts";
 import { writeInstant } from "./testing/instant-fixtures.ts";
-import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
-import { sample } from "./testing/sample-documents.ts";
+import { type TestPayment, uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
+import { SAMPLE_UETR, sample } from "./testing/sample-documents.ts";
 
 const it = harness({ startsGateway: false });
 const bic = "QSWADEFFXXX";
@@ -219,6 +219,35 @@ test("what cannot wait is refused instead of held, and SCT Inst is screened only
   await start(answering("refuse"));
   expect(await send(instant("C").replace(/<SvcLvl>.*?<\/SvcLvl>/, ""))).toBe("RR04");
   expect([await send(instant("D")), requests.length]).toEqual(["ACSC", 1]);
+});
+
+test.each<[string, TestPayment]>([
+  ["a bank outside Europe", { creditorAgent: "QSWBUS33XXX" }],
+  ["an account in Switzerland", { creditorIban: "CH9300762011623852957" }],
+  [
+    "an earlier agent outside Europe",
+    { before: "<PrvsInstgAgt1><FinInstnId><BICFI>QSWBUS33XXX</BICFI></FinInstnId></PrvsInstgAgt1>" },
+  ],
+])("naming SCT Inst does not exempt a payment with %s", async (_, payment) => {
+  await start(answering("refuse"));
+  expect(await send(writeInstant({ payments: [payment] }))).toBe("RR04");
+});
+
+test("recalls and their answers are screened, and cannot be held", async () => {
+  await start(answering());
+  await send(sample("first-payment"));
+  await it.settle();
+  const stockholm = { "x-institution": "QSWDSESSXXX" };
+  await start(failing, { onOutage: "Hold" });
+  expect([await send(sample("camt.056")), await send(sample("camt.029"), stockholm)]).toEqual([503, 503]);
+  await start(answering("hold"));
+  expect(await (await it.post(sample("camt.056"))).text()).toContain("RR04");
+  expect(await (await it.post(sample("camt.029"), stockholm)).text()).toContain("RR04");
+  expect(requests.flatMap(({ subjects }) => subjects)).toMatchObject([
+    { kind: "notice", uetr: SAMPLE_UETR, details: expect.stringContaining("<CxlRsnInf>") },
+    { kind: "notice", uetr: SAMPLE_UETR },
+  ]);
+  expect([await it.feedOf(bic), (await it.feedOf("QSWDSESSXXX")).length]).toEqual([[], 1]);
 });
 
 test("a transfer between banks is screened, and a return with the UETR and the parties of its original", async () => {

@@ -16,6 +16,7 @@ from nomenklatura.matching import LogicV2
 # Scores of different matchers are not comparable, so thresholds belong here.
 HOLD_FROM, REFUSE_FROM = 0.7, 0.99
 MAX_REQUEST_BYTES = 16 << 20
+TWO_WORDS = re.compile(r"[^\W\d_]{3}[\s,_-]+[^\W\d_]{3}")
 CONFIG = LogicV2.default_config()
 
 
@@ -49,7 +50,9 @@ class SanctionsList:
         # Banks may share eight characters of a BIC, so only an entry of that length covers all branches.
         if any(code in self.codes or code[:8] in self.codes for code in codes):
             return "refuse"
-        names = texts(details, "Nm", "Ustrd")
+        # A name may stand in any text, such as a reference, an instruction or supplementary data.
+        anywhere = [*details.itertext(), *(value for each in details.iter() for value in each.attrib.values())]
+        names = texts(details, "Nm") + [text for text in anywhere if TWO_WORDS.search(text)]
         holders = [holder for name in names for holder in re.split(r" (?:&|and|und|et) ", name)]
         best = max(map(self.score, {*names, *holders}), default=0)
         return "refuse" if best >= REFUSE_FROM else "hold" if best >= HOLD_FROM else "clear"

@@ -71,7 +71,7 @@ async function readSubjects(scope: SearchScope, payments: readonly PendingPaymen
     const tie = await readTie(scope, record);
     if (tie === "unknown") return;
     const terms = { uetr: uuidFromBytes(uetr), amount: BigInt(amount), currency, debtorAccount, creditorAccount, tie };
-    const subject = paymentSubject(scope.directory, terms, fields, fields);
+    const subject = paymentSubject(scope.directory, terms, fields);
     found.push({ payment: pending!, messageId: fields.messageId, subject });
   });
   return found;

@@ -1,6 +1,6 @@
 /**
- * The fields of a payment that never enter a block: one item of the private payload. Written as JSON in UTF-8 with
- * these fields in this order; parties, accounts and remittance are the original's XML, so that nothing is lost. Later
+ * The fields of a payment that never enter a block: one item of the private payload. Written as JSON in UTF-8;
+ * parties, accounts and remittance are the original's XML, so that nothing is lost. Later
  * releases may add fields, which are ignored.
  */
 
@@ -14,7 +14,8 @@ import { mergePaymentType } from "./payment-type.ts";
 const reason = z.object({ code: z.string().regex(/^[A-Z0-9]{4}$/), message: z.string() });
 const text = z.string().optional();
 
-const schema = z.object({
+/** What the sender's document says. Its receiver may get all of it, so screening sees all of it. */
+const documentFields = z.object({
   /** The message that the XML belongs to, e.g. `pacs.008.001.08`. */
   version: z.string().max(35),
   /** MsgId of the file that the payment came in. */
@@ -31,12 +32,28 @@ const schema = z.object({
   parties: z.string(),
   /** The UETR in a document other than pacs.008, whose record has a derived id instead. */
   statedUetr: z.string().max(36).optional(),
-  /** The UETR of a refused payment whose record has none, so that validators do not keep it. */
-  hiddenUetr: z.guid().optional(),
   /** XML of the elements outside the transaction that are delivered with it. */
   groupDetails: z.string().optional(),
   /** The file's `CreDtTm`, if its sender has a profile: some demand it in every report. */
   creationTime: z.string().optional(),
+  /** Of a recall: what its document says about the original, which its report repeats. */
+  recalled: z
+    .object({
+      messageId: text,
+      version: text,
+      transactionId: text,
+      instructionId: text,
+      creationTime: text,
+      caseId: text,
+      assigner: text,
+    })
+    .optional(),
+});
+
+/** Adds what the gateway says about it. */
+const schema = documentFields.extend({
+  /** The UETR of a refused payment whose record has none, so that validators do not keep it. */
+  hiddenUetr: z.guid().optional(),
   /** Number of payments in the file. Only in the first item of a message that does not have them all. */
   filePayments: z.int().optional(),
   /** Number of the file's messages, in the same items. */
@@ -59,18 +76,6 @@ const schema = z.object({
     .optional(),
   /** What could not be checked before signing. */
   note: z.string().max(105).optional(),
-  /** Of a recall: what its document says about the original, which its report repeats. */
-  recalled: z
-    .object({
-      messageId: text,
-      version: text,
-      transactionId: text,
-      instructionId: text,
-      creationTime: text,
-      caseId: text,
-      assigner: text,
-    })
-    .optional(),
   /** The record only uses up the id of a file that is settled by netting. */
   closed: z.literal(true).optional(),
 });
@@ -78,18 +83,19 @@ const schema = z.object({
 export const MAX_TRACED_PAYMENTS = 100;
 
 export type PrivateFields = z.infer<typeof schema>;
+export type DocumentFields = z.infer<typeof documentFields>;
 export type FirstItemFields = Pick<PrivateFields, "filePayments" | "fileParts" | "fileDate" | "fingerprint">;
 export type Recalled = NonNullable<PrivateFields["recalled"]>;
 
-/** Writes the private fields of one payment. */
-export function writePrivateFields(
-  { type, version, group }: ReadDocument & { readonly type: { readonly kind: string } },
+type TypedDocument = ReadDocument & { readonly type: { readonly kind: string } };
+
+/** Returns what is kept of one transaction of a document. */
+export function documentFieldsOf(
+  { type, version, group }: TypedDocument,
   transaction: Transaction,
-  withCreationTime: boolean,
-  { filePayments, fileParts, fileDate, fingerprint, note }: FirstItemFields & Pick<PrivateFields, "note"> = {},
-  traceparent?: string,
-): string {
-  return JSON.stringify({
+  withCreationTime = false,
+): DocumentFields {
+  return {
     version,
     messageId: group.messageId ?? "",
     instructionId: transaction.instructionId,
@@ -104,14 +110,21 @@ export function writePrivateFields(
     statedUetr: type.kind === "pacs.008" ? undefined : (transaction.uetr ?? transaction.originalUetr),
     groupDetails: group.details,
     creationTime: withCreationTime ? group.creationTime : undefined,
-    filePayments,
-    fileParts,
-    fileDate,
-    fingerprint,
-    traceparent,
-    note,
     recalled: type.kind === "camt.056" ? recalledIn(group, transaction) : undefined,
-  });
+  };
+}
+
+/** Writes the private fields of one payment. */
+export function writePrivateFields(
+  document: TypedDocument,
+  transaction: Transaction,
+  withCreationTime: boolean,
+  more?: FirstItemFields & Pick<PrivateFields, "note">,
+  traceparent?: string,
+): string {
+  const fields: PrivateFields = documentFieldsOf(document, transaction, withCreationTime);
+  if (traceparent !== undefined) fields.traceparent = traceparent;
+  return JSON.stringify(Object.assign(fields, more));
 }
 
 export function recalledIn(group: GroupHeader, transaction: Transaction): Recalled {

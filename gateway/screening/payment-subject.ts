@@ -1,50 +1,69 @@
+/**
+ * Describes a payment or notice to the service. Its private fields are all that another bank ever gets of a document,
+ * and the schemas decide what the reader keeps in them. So the description is made of those fields, and of all of them.
+ */
 import { hash } from "node:crypto";
 import { statedUetrOf } from "../../protocol/codec/stated-uetr.ts";
 import { currencyByNumber } from "../../protocol/ledger/state/accounts/currencies.ts";
 import type { Directory } from "../chain/participant-directory.ts";
-import type { Transaction } from "../iso20022/document.ts";
+import { optionalXml } from "../iso20022/escape.ts";
 import type { Payment } from "../iso20022/file-validation.ts";
 import { formatMinorUnits } from "../iso20022/money.ts";
-import type { PrivateFields } from "../iso20022/private-fields.ts";
+import type { DocumentFields } from "../iso20022/private-fields.ts";
 import { isUetr, uuidFromBytes, uuidToBytes } from "../iso20022/uetr.ts";
-import type { Subject } from "./schema.ts";
+import type { PaymentSubject } from "./schema.ts";
 
 const uetrBehind = (id: Uint8Array) => uuidFromBytes(statedUetrOf(id));
 const ownUetr = (id: string) => (isUetr(id) ? id : uetrBehind(uuidToBytes(id)));
 
-/** Describes a payment to the service, alike from its document and from the chain. */
+/** Returns every text of the sender as XML. A new field does not compile until it has its place here. */
+function detailsOf(fields: DocumentFields): string {
+  const { messageId, instructionId, endToEndId, transactionId, clearingSystemReference, ...notReferences } = fields;
+  const { groupDetails = "", paymentType, terms, parties, ...others } = notReferences;
+  // The subject has the agents beside the XML, `recalled` repeats parts of both, and the rest is no free text.
+  const { instructingAgent, instructedAgent, recalled, version, statedUetr, creationTime, ...forgotten } = others;
+  forgotten satisfies Record<string, never>;
+  return (
+    optionalXml("MsgId", messageId) +
+    groupDetails +
+    optionalXml("InstrId", instructionId) +
+    optionalXml("EndToEndId", endToEndId) +
+    optionalXml("TxId", transactionId) +
+    optionalXml("ClrSysRef", clearingSystemReference) +
+    paymentType +
+    terms +
+    parties
+  );
+}
+
+type Terms = Pick<
+  Payment,
+  "uetr" | "type" | "amount" | "currency" | "debtorAccount" | "creditorAccount" | "tie" | "scheme"
+>;
+
+/** Gives the same `id` for a payment's document and for its record on the chain. */
 export function paymentSubject(
   { accounts, institutions }: Directory,
-  payment: Pick<Payment, "uetr" | "amount" | "currency" | "debtorAccount" | "creditorAccount" | "tie">,
-  fields: Pick<
-    PrivateFields,
-    "endToEndId" | "instructingAgent" | "instructedAgent" | "terms" | "parties" | "statedUetr"
-  > &
-    Partial<Pick<Transaction, "originalUetr">>,
-  { version: message, groupDetails = "" }: Pick<PrivateFields, "version" | "groupDetails">,
-  scheme?: string,
-): Subject & { readonly kind: "payment" } {
+  payment: Terms,
+  fields: DocumentFields,
+): PaymentSubject {
   const ownerOf = (account: number) => institutions.get(accounts.get(account)?.institution ?? -1)?.bic ?? "";
   const { code: currency = "XXX", digits = 0 } = currencyByNumber(payment.currency) ?? {};
-  const { tie } = payment;
-  const uetr = tie
-    ? uetrBehind(tie.sequence.original)
-    : (fields.originalUetr ?? fields.statedUetr ?? ownUetr(payment.uetr));
-  const originalDetails = tie?.fields && tie.fields.terms + tie.fields.parties;
-  const { endToEndId, instructingAgent, instructedAgent } = fields;
+  const { tie, scheme } = payment;
+  const uetr = tie ? uetrBehind(tie.sequence.original) : (fields.statedUetr ?? ownUetr(payment.uetr));
+  const { version: message, endToEndId, instructingAgent, instructedAgent } = fields;
   const amount = formatMinorUnits(payment.amount, digits);
   const from = ownerOf(payment.debtorAccount);
   const to = ownerOf(payment.creditorAccount);
-  // A return may name its originator once for the whole document.
-  const details = groupDetails + fields.terms + fields.parties;
-  // XML cannot contain the separator.
+  const details = detailsOf(fields);
+  // A service may remember its verdict by the id, so every text changes it. XML cannot contain the separator.
   const id = hash(
     "sha256",
-    `${payment.uetr}${amount}${currency}${from}${to}${endToEndId}\0${instructingAgent}\0${instructedAgent}\0${details}`,
+    `${payment.uetr}${amount}${currency}${from}${to}\0${instructingAgent}\0${instructedAgent}\0${details}`,
     "base64url",
   );
   return {
-    kind: "payment",
+    kind: payment.type === "notice" ? "notice" : "payment",
     id,
     uetr,
     message,
@@ -57,6 +76,6 @@ export function paymentSubject(
     instructingAgent,
     instructedAgent,
     details,
-    originalDetails,
+    originalDetails: tie?.fields && detailsOf(tie.fields),
   };
 }

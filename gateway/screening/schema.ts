@@ -9,19 +9,19 @@ export const MAX_SUBJECTS = 500;
 const text = (description: string) => z.string().describe(description);
 
 const payment = z.object({
-  kind: z.literal("payment"),
-  id: text("Digest of its UETR, amount, banks and details: the same at every retry and gateway"),
-  uetr: text("Its UETR; for a return, that of its original. Derived from its references if there is none"),
-  message: text("Such as pacs.008.001.08; also pacs.009 and pacs.004"),
+  kind: z.enum(["payment", "notice"]).describe("A notice, such as a recall, moves no money and cannot be held"),
+  id: text("Digest of its UETR, amount, banks and details: the same at every gateway, and for every resend"),
+  uetr: text("Its UETR; for a return or notice, that of its original. Derived from its references if there is none"),
+  message: text("Such as pacs.008.001.08; also pacs.009, pacs.004, camt.050, camt.056 and camt.029"),
   scheme: text("Such as SCT or FedNow, where the payment names one. Absent in a review").optional(),
   endToEndId: z.string().optional(),
-  amount: text("Decimal, in major units"),
+  amount: text("Decimal, in major units; zero for a notice"),
   currency: text("ISO 4217"),
   from: text("BIC of the debited participant"),
   to: text("BIC of the credited participant"),
   instructingAgent: z.string().optional(),
   instructedAgent: z.string().optional(),
-  details: text("All parties, agents, accounts and the remittance as sent: XML elements without a root or namespace"),
+  details: text("Every text that its receiver can get, as sent: XML elements without a root or namespace"),
   originalDetails: text("For a return: the same of the payment that it returns, while that is kept").optional(),
 });
 
@@ -61,6 +61,7 @@ export const screeningAnswer = z.object({
 });
 
 export type ScreeningRequest = z.infer<typeof screeningRequest>;
+export type PaymentSubject = z.infer<typeof payment>;
 export type Subject = ScreeningRequest["subjects"][number];
 
 /** Returns a result for each subject, without any other fields; undefined unless the whole answer is valid. */

@@ -15,7 +15,7 @@ const MAX_DETAILS = 512 * 1024;
 /** Larger documents get requests of their own, so that no single payment waits behind a file. */
 const MAX_SHARED = 16;
 
-const sizeOf = (subject: Subject) => (subject.kind === "payment" ? subject.details.length : 0);
+const sizeOf = (subject: Subject) => ("details" in subject ? subject.details.length : 0);
 
 /** A complete run over the chain's participants. `time`: ms since the Unix epoch. */
 interface DirectoryRun {

@@ -3,6 +3,9 @@
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { unavailable } from "../chain/chains.ts";
 import type { Payment } from "../iso20022/file-validation.ts";
+import { postingStatus } from "../iso20022/messages/posting-status.ts";
+import { documentFieldsOf } from "../iso20022/private-fields.ts";
+import { isExempt } from "../screening/exemption.ts";
 import { REASONS } from "../iso20022/reason-codes.ts";
 import type { ScreeningResult } from "../iso20022/screening-result.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
@@ -17,8 +20,8 @@ type Results = readonly (ScreeningResult | undefined)[];
 
 const NO_SERVICE = unavailable("your screening service gives no verdict: send the document again");
 
-const mayWait = ({ file, nettingRoute }: SubmissionAttempt, { instant }: Payment) =>
-  !instant && !file.atomic && nettingRoute === undefined;
+const mayWait = ({ file, nettingRoute }: SubmissionAttempt, { instant, type }: Payment) =>
+  !instant && type !== "notice" && !file.atomic && nettingRoute === undefined;
 
 /** Returns the file with its refused and held payments marked, or the result that asks for a retry. */
 export async function screenFile(attempt: SubmissionAttempt, file: CheckedFile): Promise<CheckedFile | FileResult> {
@@ -49,13 +52,12 @@ async function askService(attempt: SubmissionAttempt, checked: CheckedFile): Pro
 function* subjectsOf({ directory, transfer }: SubmissionAttempt, { payments }: CheckedFile, withSctInst: boolean) {
   const subjects: Subject[] = [];
   const places: number[] = [];
-  const document = { version: transfer.version, groupDetails: transfer.group.details };
+  // The gateway writes this notice itself, from codes and from the references that its receiver has sent.
+  if (transfer.type === postingStatus) return { subjects, places };
   for (const payment of payments) {
     yield;
-    if (payment.review || payment.type === "notice" || payment.type === "liquidity-transfer") continue;
-    // Regulation (EU) 2024/886, article 5d(2).
-    if (payment.scheme === "SCT Inst" && !withSctInst) continue;
-    subjects.push(paymentSubject(directory, payment, payment.transaction, document, payment.scheme));
+    if (!withSctInst && isExempt(directory, payment)) continue;
+    subjects.push(paymentSubject(directory, payment, documentFieldsOf(transfer, payment.transaction)));
     places.push(payment.index);
   }
   return { subjects, places };

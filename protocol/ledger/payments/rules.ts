@@ -107,8 +107,10 @@ export function validatePayment(
   // A notice moves no money, and a suspension is when recalls matter most.
   if (stopped[institution] === 1 && type !== notice) return suspended;
   if (type > notice) return notAllowed;
-  const mayWait = !atomic && type < liquidityTransfer && !(flags & recordFlag.instant);
-  if (flags & recordFlag.review && !mayWait) return notAllowed;
+  const mayBeReviewed = !atomic && type < notice && !(flags & recordFlag.instant);
+  if (flags & recordFlag.review && !mayBeReviewed) return notAllowed;
+  // A liquidity transfer may wait for a person, but never for funds or for its date.
+  const mayWait = mayBeReviewed && type !== liquidityTransfer;
   const timing = validateTiming(rules, record, at, mayWait);
   if (timing !== settled && timing !== scheduled) return timing;
   const debtor = debtorAt(record, at);
@@ -154,6 +156,7 @@ export function possibleLane(
 ): Lane | undefined {
   const flags = flagsAt(record, at);
   const creditor = creditorAt(record, at);
+  if (isOwnTransferAt(record, at) && flags & recordFlag.review) return "waiting";
   if ((flags & recordFlag.type) >= liquidityTransfer) return undefined;
   if (flags & recordFlag.instant) return rules.columns.confirmInstant[creditor] === 1 ? "holds" : undefined;
   if (flags & recordFlag.review || validateTiming(rules, record, at, true) === scheduled) return "waiting";

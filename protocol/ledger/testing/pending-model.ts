@@ -128,7 +128,7 @@ export class PendingModel {
     const spent = sum(this.counted.filter((each) => each.debtor === debtor && each.type !== "liquidity-transfer"));
     const checks: readonly (readonly [boolean | undefined, ReceiptName])[] = [
       [this.suspended.has(sender) && type !== "notice", "suspended"],
-      [payment.review && !mayWait, "not-allowed"],
+      [payment.review && (instant || type === "notice"), "not-allowed"],
       [1_000 * rejectAt <= Math.max(this.time, opening), "reject-time"],
       [opening > this.time + (mayWait ? 10 * day : 0), "future-date"],
       [type === "liquidity-transfer" && (to.bank !== sender || to === from), "not-allowed"],

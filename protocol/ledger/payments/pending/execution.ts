@@ -28,7 +28,7 @@ import { resolutionDetail } from "../../state/remembered-ids/resolution-ids.ts";
 import type { RememberedIds } from "../../state/remembered-ids/store.ts";
 import { checkControls, noLimit } from "../controls.ts";
 import { calendarOf, dayOf, openingOf } from "../open-days.ts";
-import { countToday, maxReviewMs, moveMoney, type ValidationInputs, validatePayment } from "../rules.ts";
+import { countToday, isOwnTransferAt, maxReviewMs, moveMoney, type ValidationInputs, validatePayment } from "../rules.ts";
 
 const settled = receiptCode("settled");
 const held = receiptCode("held");
@@ -243,8 +243,9 @@ function judgeAgain(context: BlockContext, entry: PendingEntry): void {
   const { debtor, creditor, amount } = entry;
   const record = entry.bytes.slice(0, recordLength);
   record[termsOffset.flags]! &= ~recordFlag.review;
-  const code = validatePayment(rules, entry.sender, new Uint32Array(record.buffer), 0, false);
-  if (code === settled || code === queued) countToday(rules, debtor, amount);
+  const words = new Uint32Array(record.buffer);
+  const code = validatePayment(rules, entry.sender, words, 0, false);
+  if (code === settled || code === queued) countToday(rules, debtor, isOwnTransferAt(words, 0) ? 0 : amount);
   if (code === settled) moveMoney(rules.columns, debtor, creditor, amount);
   if (code === queued || code === scheduled) {
     const payment = readPending(entry.bytes);

@@ -14,7 +14,9 @@ import {
   trailsResultSchema,
 } from "./audit/json-output-schemas.ts";
 import {
+  approvalsSchema,
   balanceResultSchema,
+  fileDecisionsSchema,
   holdDecisionSchema,
   holdsSchema,
   paymentsResultSchema,
@@ -58,6 +60,12 @@ export const outputSchemas = {
   "bank policy revoke": orderOutcome,
   "bank policy cancel": orderOutcome,
   "bank webhook replay": webhookReplaySchema,
+  "bank approvals list": approvalsSchema,
+  "bank approvals approve": holdDecisionSchema,
+  "bank approvals reject": holdDecisionSchema,
+  "bank approvals decision": holdDecisionSchema,
+  "bank approvals approve-file": fileDecisionsSchema,
+  "bank approvals reject-file": fileDecisionsSchema,
   "bank holds list": holdsSchema,
   "bank holds release": holdDecisionSchema,
   "bank holds reject": holdDecisionSchema,

@@ -26,6 +26,7 @@ import {
   shells,
 } from "./parsing/completion.ts";
 import {
+  addApprovalCommands,
   addBankCommands,
   addHoldCommands,
   addPaymentCommands,
@@ -158,6 +159,7 @@ function addCommands(program: Command, options: BuilderOptions): void {
     "Check a bank's files, find its payments, and reach its statements, holds, policy and webhook.",
   );
   addBankCommands(bank);
+  addApprovalCommands(group("approvals", "List, approve and reject payments that people have entered.", bank.noun));
   addHoldCommands(group("holds", "List, release and reject payments that screening has held.", bank.noun));
   addPolicyCommands(group("policy", "Show and change who acts for a bank, and its controls.", bank.noun));
   addWebhookCommands(group("webhook", "Inspect and replay a bank's webhook.", bank.noun));

@@ -52,6 +52,7 @@ const payment = z.object({
     uetr: "Its id in the ledger, which `swarm proof fetch` takes.",
     statedUetr: true,
     messageId: true,
+    enteredBy: true,
     instructionId: "`InstrId`.",
     endToEndId: "`EndToEndId`.",
     transactionId: "`TxId`, `RtrId` or `CxlId`.",
@@ -84,7 +85,7 @@ const screening = fieldsOf(bodies.screeningResult, {
 });
 const hold = z.object({
   ...fieldsOf(bodies.hold, {
-    pendingId: "Names the hold in `release` and `reject`.",
+    pendingId: "Names it in `approve`, `release` and `reject`.",
     uetr: "The payment's UETR.",
     messageId: "MsgId of its file.",
     to: "BIC of the credited bank.",
@@ -94,7 +95,15 @@ const hold = z.object({
   }),
   // Some pending payments have no deadline, but every hold has one.
   deadline: text("When it is rejected without a decision."),
-  ...fieldsOf(bodies.hold, { details: true, originalDetails: true }),
+  ...fieldsOf(bodies.hold, {
+    details: true,
+    originalDetails: true,
+    fromAccount: true,
+    toAccount: "The same of the credited account.",
+    entry: "Who entered it; absent if a system sent it.",
+    steps: true,
+    awaits: true,
+  }),
   screening: z.object(screening).optional().describe("What the service answers now."),
 });
 const hit = z.object({ ...fieldsOf(bodies.participantHit, { bic: "Its BIC.", lei: "Its LEI." }), ...screening });
@@ -113,8 +122,19 @@ export const holdDecisionSchema = z.object(
     action: true,
     officer: true,
     time: "Time of the decision.",
-    height: "Block that applied it.",
+    entry: "Who entered it; absent if a system sent it.",
+    earlier: true,
+    height: "Block that applied it; absent while other people are missing.",
     outcome: true,
+    awaits: true,
+  }),
+);
+
+export const approvalsSchema = z.object({ entries: z.array(hold.omit({ screening: true })).describe("Oldest first.") });
+export const fileDecisionsSchema = z.object(
+  fieldsOf(bodies.fileDecisions, {
+    results: "One for each entry of the file that waited.",
+    unreadable: "Payments whose file is not known, because their details are not served.",
   }),
 );
 

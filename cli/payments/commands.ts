@@ -4,6 +4,7 @@ import { Option } from "commander";
 import type { GatewayOptions } from "../cluster/find-swarm-endpoints.ts";
 import { parseCount, parseDay, parseSeconds } from "../parsing/arguments.ts";
 import type { ClusterCommandOptions, CommandBuilder } from "../parsing/command-builder.ts";
+import type { ApprovalOptions } from "./approvals.ts";
 import type { BalanceOptions } from "./balance.ts";
 import type { FindOptions } from "./find-payments.ts";
 import type { DeskOptions } from "./holds.ts";
@@ -100,6 +101,36 @@ export function addBankCommands({ command, onGateway, withLazyCluster }: Command
     );
 }
 
+/** Adds the commands of `swarm bank approvals`. */
+export function addApprovalCommands({ command, onGateway, withLazyCluster }: CommandBuilder): void {
+  const asPerson = (name: string, description: string) =>
+    onGateway(command(name, description)).option("--as <bic>", "your bank; default: the only one of your certificate");
+  const load = () => import("./approvals.ts");
+  asPerson("list", "Show the entries that wait for approval.")
+    .option("--message-id <id>", "only those of the file with this MsgId")
+    .option("--details", "also their parties, accounts, references and remittance")
+    .action((options: ClusterCommandOptions<ApprovalOptions>) =>
+      withLazyCluster(options, async (open, output) => (await load()).listApprovals(open, options, output)),
+    );
+  const actions = {
+    approve: "Approve another person's entry. Unless screening holds it, it then settles, waits or fails.",
+    reject: "Reject an entry.",
+    decision: "Show who entered a payment, who approved or rejected it, and when.",
+  };
+  for (const [action, description] of Object.entries(actions))
+    asPerson(action, description)
+      .argument("<id>", "id of the entry, from `swarm bank approvals list`")
+      .action((id: string, options: ClusterCommandOptions<DeskOptions>) =>
+        withLazyCluster(options, async (open, output) => (await load()).actOnEntry(open, id, action, options, output)),
+      );
+  for (const [action, verb] of Object.entries({ approve: "Approve", reject: "Reject" }))
+    asPerson(`${action}-file`, `${verb} all entries of a file that wait.`)
+      .argument("<message-id>", "the file's MsgId")
+      .action((id: string, options: ClusterCommandOptions<DeskOptions>) =>
+        withLazyCluster(options, async (open, output) => (await load()).actOnFile(open, id, action, options, output)),
+      );
+}
+
 /** Adds the commands of `swarm bank holds`. */
 export function addHoldCommands({ command, onGateway, withLazyCluster }: CommandBuilder): void {
   const onDesk = (name: string, description: string) =>
@@ -112,7 +143,7 @@ export function addHoldCommands({ command, onGateway, withLazyCluster }: Command
       withLazyCluster(options, async (open, output) => (await import("./holds.ts")).listHolds(open, options, output)),
   );
   const actions = {
-    release: "Release a held payment, which then settles, waits or fails like any other.",
+    release: "Release a held payment. Once nobody else is needed, it settles, waits or fails like any other.",
     reject: "Reject a held payment.",
     decision: "Show who released or rejected a payment, and when.",
   };

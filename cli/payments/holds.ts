@@ -1,5 +1,11 @@
 /** `swarm bank holds` */
-import { describeParticipants, readDesk, requestDecision } from "../client/desk-client.ts";
+import {
+  describeAwaited,
+  describeDecision,
+  describeParticipants,
+  readDesk,
+  requestDecision,
+} from "../client/desk-client.ts";
 import type { GatewayOptions, OpenAccess } from "../cluster/find-swarm-endpoints.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import { groupThousands, table } from "../output/terminal-formatting.ts";
@@ -11,17 +17,18 @@ export const listHolds = (open: OpenAccess, options: DeskOptions, output: Output
   runOnGateway(open, options, output, async (gateway) => {
     const desk = await readDesk({ gateway, bic: options.as });
     if (output.json) return writeJson(output, desk);
-    const columns = ["id", "UETR", "to", "amount", "verdict now", "case", "deadline"].map((title) => ({
+    const columns = ["id", "UETR", "to", "amount", "verdict now", "case", "waits for", "deadline"].map((title) => ({
       title,
       right: title === "amount",
     }));
-    const rows = desk.holds.map(({ pendingId, uetr, to, amount, currency, screening, deadline }) => [
+    const rows = desk.holds.map(({ pendingId, uetr, to, amount, currency, screening, awaits, deadline }) => [
       pendingId,
       uetr,
       to,
       `${groupThousands(amount)} ${currency}`,
       screening?.verdict ?? "unknown",
       screening?.caseReference ?? "–",
+      describeAwaited(awaits),
       deadline,
     ]);
     for (const line of rows.length > 0 ? table(columns, rows) : ["No payment waits for the desk."]) output.line(line);
@@ -30,10 +37,7 @@ export const listHolds = (open: OpenAccess, options: DeskOptions, output: Output
 
 export const actOnHold = (open: OpenAccess, id: string, action: string, options: DeskOptions, output: Output) =>
   runOnGateway(open, options, output, async (gateway) => {
-    const decision = await requestDecision({ gateway, bic: options.as }, id, action);
-    if (output.json) return writeJson(output, decision);
-    const { officer, time, height, outcome = "no longer known" } = decision;
-    output.line(
-      `${decision.action === "release" ? "Released" : "Rejected"} by ${officer} at ${time}, in block ${height}. Outcome: ${outcome}.`,
-    );
+    const decision = await requestDecision({ gateway, bic: options.as }, "/desk/holds", id, action);
+    if (output.json) writeJson(output, decision);
+    else for (const line of describeDecision(decision)) output.line(line);
   });

@@ -1,5 +1,5 @@
 /** Acts for the banks' compliance desks at the devnet's gateway, which asks for no certificate. */
-import { describeParticipants, readDesk, requestDecision } from "../../cli/client/desk-client.ts";
+import { describeDecision, describeParticipants, readDesk, requestDecision } from "../../cli/client/desk-client.ts";
 import type { ConsoleDesk, ConsoleDesks } from "../../cli/console/data-source.ts";
 import type { SwarmView } from "../live-swarm-state.ts";
 
@@ -23,8 +23,8 @@ export function createDeskView(view: SwarmView): ConsoleDesks {
           ),
       ),
     decide: (bic, id, action) =>
-      requestDecision(deskOf(bic), id, action).then(
-        ({ height, outcome }) => `Decided in block ${height}: ${outcome}.`,
+      requestDecision(deskOf(bic), "/desk/holds", id, action).then(
+        (decision) => describeDecision(decision).join(" "),
         ({ message }: Error) => message,
       ),
   };

@@ -16,14 +16,14 @@ import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type HttpResponse, problem, refusalResponse, rejectResponse, retryLater } from "../runtime/http-responses.ts";
 import { StorageError } from "../runtime/storage-error.ts";
 import { type Task, wait } from "../runtime/tasks.ts";
-import type { Slot } from "../submission/attempt.ts";
+import type { ReceivedFile, Slot } from "../submission/attempt.ts";
 import { createParserFor, parseSlices } from "../submission/parse-from.ts";
 import type { FileResult } from "../submission/submission-results.ts";
 import { checkRole } from "./authentication.ts";
 import { answerDecisions } from "./decision-handler.ts";
 import type { Exchange } from "./exchange.ts";
 import type { GatewayContext } from "./handler-context.ts";
-import { historyOf } from "./handler-context.ts";
+import { directoryAtHome, historyOf } from "./handler-context.ts";
 import { SMALL_BYTES } from "./quotas.ts";
 import { answerStatusRequest, rejectUnknown, reportResponse, TOO_MANY_UNREAD } from "./status-handlers.ts";
 
@@ -148,6 +148,7 @@ export function* answerDocument(
     atomic,
     isDryRun,
     isWithdrawal,
+    entry: entryOf(exchange),
     isAsync: respondEarly !== undefined,
     traceContext,
     reserve: exchange.reserveCapacity,
@@ -160,6 +161,15 @@ export function* answerDocument(
   const result =
     waitMs && first.kind === "reported" ? yield* wait(awaitDecisions(exchange, home, first, waitMs)) : first;
   return yield* respond(exchange, result, messageId, options);
+}
+
+/** Whoever lacks the role `pay` is a person. A policy that cannot be read may demand approval. */
+function entryOf({ gateway, caller: { principal, index, institution } }: Exchange): ReceivedFile["entry"] {
+  if (principal.roles.includes("pay")) return undefined;
+  // A gateway that is cut off from the hub hears of a new control from the bank's home alone.
+  const directories = [gateway.directory(), directoryAtHome(gateway, institution.bic)];
+  const demands = directories.map((one) => one?.institutions.get(index)?.policy?.controls.approveEntries ?? true);
+  return { by: principal.name, needsApproval: demands.includes(true) };
 }
 
 const PREFERENCE_APPLIED = { "preference-applied": "respond-async" };

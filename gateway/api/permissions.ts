@@ -8,6 +8,9 @@ type Needed = readonly BankRole[] | "anyone";
 const read = ["read"] as const;
 const pay = ["pay"] as const;
 const submit = ["pay", "enter"] as const;
+const approve = ["approve"] as const;
+/** Without the role approve, a person can reject only their own entries. */
+const approveOrEnter = ["approve", "enter"] as const;
 const screen = ["screen"] as const;
 
 /** By HTTP route, by gRPC method, and by the kind of a submitted document that needs more than its route does. */
@@ -48,6 +51,13 @@ export const permissions: Readonly<Record<string, Needed>> = {
   // Whoever holds the bank's key must be able to revoke with any certificate that is left.
   "GET /institutions/:bic/policy": bankRoles,
   "POST /institutions/:bic/policy": bankRoles,
+
+  "GET /approvals": approve,
+  "GET /approvals/:id/decision": approveOrEnter,
+  "POST /approvals/:id/approve": approve,
+  "POST /approvals/:id/reject": approveOrEnter,
+  "POST /approvals/files/:messageId/approve": approve,
+  "POST /approvals/files/:messageId/reject": approveOrEnter,
 
   "GET /desk/holds": screen,
   "GET /desk/holds/:id/decision": screen,

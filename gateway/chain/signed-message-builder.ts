@@ -36,6 +36,7 @@ import { type CreditTransfer, idsAt, referencesAt } from "../iso20022/message-ty
 import type { IdProfile, RecordedReferences } from "../iso20022/payment-ids.ts";
 import type { PrivateFields } from "../iso20022/private-fields.ts";
 import {
+  duties,
   type FirstItemFields,
   MAX_TRACED_PAYMENTS,
   recalledIn,
@@ -104,6 +105,8 @@ export interface BuildOptions extends HeaderOptions {
   readonly bank: IdProfile;
   /** Changes private items, but neither the cut nor the fingerprint. */
   readonly traceparent?: string | undefined;
+  /** The person who entered the file. Like the trace, it changes neither the cut nor the fingerprint. */
+  readonly enteredBy?: string | undefined;
   /** The screening service's answers, by position in the file. */
   readonly screened?: readonly (ScreeningResult | undefined)[] | undefined;
 }
@@ -123,6 +126,8 @@ export function fitsPrivateContent(transfer: CreditTransfer, transaction: Transa
     fileDate: most,
     fingerprint: "0".repeat(64),
     note: "0".repeat(105),
+    enteredBy: "0".repeat(63),
+    heldFor: [...duties],
   };
   const content = writePrivateFields(transfer, transaction, true, longest, "0".repeat(traceparentLength));
   return Buffer.byteLength(content) <= maxPrivateContentBytes;
@@ -227,7 +232,8 @@ function* cutFile(transfer: CreditTransfer, { payments, refused }: Checked, opti
       parts.push([]);
       bytes = 0;
     }
-    const isRewritten = isRefused || payment.note !== undefined || traceparentAt(options, index) !== undefined;
+    const isRewritten =
+      isRefused || (payment.note ?? options.enteredBy) !== undefined || traceparentAt(options, index) !== undefined;
     parts.at(-1)!.push({ payment, content: isRewritten ? Buffer.from(contentOf(transfer, options, payment)) : whole });
     bytes += whole.length + itemOverheadBytes;
     lastExpiry = expiry;
@@ -250,14 +256,12 @@ function contentOf(
   more?: FirstItemFields,
 ) {
   const withCreationTime = options.bank.profile !== undefined;
-  if (!("finding" in payment))
-    return writePrivateFields(
-      transfer,
-      payment.transaction,
-      withCreationTime,
-      payment.note === undefined ? more : { ...more, note: payment.note },
-      traceparentAt(options, payment.index),
-    );
+  const { enteredBy } = options;
+  if (!("finding" in payment)) {
+    const { transaction, note, heldFor, index } = payment;
+    const all = (note ?? enteredBy) === undefined ? more : { ...more, note, enteredBy, heldFor };
+    return writePrivateFields(transfer, transaction, withCreationTime, all, traceparentAt(options, index));
+  }
   const { type, version, group, transactions } = transfer;
   const { verdict = "clear", listVersion, caseReference } = options.screened?.[payment.index] ?? {};
   const fields = {
@@ -265,6 +269,7 @@ function contentOf(
     messageId: group.messageId ?? "",
     creationTime: withCreationTime ? group.creationTime : undefined,
     reason: reasonOfFinding(payment.finding),
+    enteredBy,
     hiddenUetr: mayRepeatNetted(payment, options) ? idsAt(options.bank, transfer, payment.index).uetr : undefined,
     screening: verdict === "clear" ? undefined : { verdict, listVersion, caseReference },
     recalled: type.kind === "camt.056" ? recalledIn(group, transactions[payment.index]!) : undefined,
@@ -307,7 +312,7 @@ const recordOf = (payment: Payment, keep: boolean, commitment: Uint8Array): Paym
 });
 
 /** Names no account and no amount, so that the intended creditor cannot find it. */
-const refusedRecord = (
+export const refusedRecord = (
   { uetr, reference }: RecordedReferences,
   type: PaymentRecord["type"],
   valueDate: number,

@@ -1,26 +1,33 @@
-/** Parameters and responses of the compliance desk's operations. */
+/** Parameters and responses of the operations of the compliance desk and of approvers. */
 import { z } from "zod";
-import { hold, holdDecision, paymentVerdict, screenedParticipants } from "./response-bodies.ts";
+import { fileDecisions, hold, holdDecision, paymentVerdict, screenedParticipants } from "./response-bodies.ts";
 import { describeProblem, describeResponse, lookupErrors, wholeNumber } from "./schemas.ts";
 
 const operation = (operationId: string, summary: string, body: z.ZodType, errors = {}) => ({
   operationId,
   summary,
   tags: ["Desk"],
-  description: "Needs a certificate whose subject is in the institution's `screening.desk`.",
+  description: "Needs the role `screen`.",
   response: { ...lookupErrors, ...errors, 200: describeResponse(summary, { "application/json": body }) },
 });
 
+const forApprovers = { tags: ["Approvals"], description: "Needs the role `approve`." };
+const alsoForEnterers = { ...forApprovers, description: "Needs the role `approve`, or `enter` for one's own entries." };
+
+const holdPage = z.object({ holds: z.array(hold), next: z.string().optional() }).meta({ id: "HoldPage" });
+const querystring = z.object({
+  after: z.string().max(200).default("").describe("`next` of the previous page, which may have been empty"),
+  limit: wholeNumber(1, 100).prefault(100),
+});
+
 export const listHolds = {
-  ...operation(
-    "listHolds",
-    "Payments that wait for the desk, oldest first",
-    z.object({ holds: z.array(hold), next: z.string().optional() }).meta({ id: "HoldPage" }),
-  ),
-  querystring: z.object({
-    after: z.string().max(200).default("").describe("`next` of the previous page"),
-    limit: wholeNumber(1, 100).prefault(100),
-  }),
+  ...operation("listHolds", "Payments that wait for the desk, oldest first", holdPage),
+  querystring,
+};
+export const listApprovals = {
+  ...operation("listApprovals", "Entries that wait for approval, oldest first", holdPage),
+  ...forApprovers,
+  querystring,
 };
 
 const onHold = (operationId: string, summary: string, errors = {}) => ({
@@ -32,15 +39,45 @@ const onHold = (operationId: string, summary: string, errors = {}) => ({
     id: z
       .string()
       .regex(/^[0-9a-f]{32}$/)
-      .describe("The hold's `pendingId`"),
+      .describe("The payment's `pendingId`"),
   }),
 });
 const conflict = { 409: describeProblem("It was decided otherwise or has ended, or the ledger refuses the decision") };
+const consent = {
+  202: describeResponse("Your step is recorded, and the payment waits for other people", {
+    "application/json": holdDecision,
+  }),
+  403: describeProblem("You lack the role, or have entered the payment yourself"),
+  409: describeProblem("It was rejected or has ended, screening now refuses it, or its enterer has lost that role"),
+};
 
-export const getDecision = onHold("getHoldDecision", "The decision on a hold, with its officer");
+export const getDecision = onHold("getHoldDecision", "The decision on a hold, with everybody who took part");
 export const decide = {
-  release: onHold("releaseHold", "Release a payment, which is then judged like any other. Idempotent", conflict),
+  release: onHold("releaseHold", "Release a payment, which is then judged like any other. Idempotent", consent),
   reject: onHold("rejectHold", "Reject a payment. Idempotent", conflict),
+};
+
+export const getApproval = {
+  ...onHold("getEntryDecision", "The decision on an entry, with everybody who took part"),
+  ...alsoForEnterers,
+};
+export const decideEntry = {
+  approve: { ...onHold("approveEntry", "Approve another person's entry. Idempotent", consent), ...forApprovers },
+  reject: { ...onHold("rejectEntry", "Reject an entry. Idempotent", conflict), ...alsoForEnterers },
+};
+
+const onFile = (operationId: string, verb: string) => ({
+  ...operation(
+    operationId,
+    `${verb} the entries of a file. Repeat it with \`next\` until there is none`,
+    fileDecisions,
+  ),
+  params: z.object({ messageId: z.string().max(140).describe("The file's MsgId") }),
+  querystring,
+});
+export const decideFile = {
+  approve: { ...onFile("approveFile", "Approve"), ...forApprovers },
+  reject: { ...onFile("rejectFile", "Reject"), ...alsoForEnterers },
 };
 
 export const listVerdicts = {

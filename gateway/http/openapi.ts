@@ -14,6 +14,7 @@ const TAGS = {
   Accounts: "Balances and statements",
   Institutions: "The participants",
   Policy: "Who acts for your bank, and its controls",
+  Approvals: "What a person has entered, and another must approve",
   Desk: "Payments that screening has held for the compliance desk",
   Service: "Probes, metrics and this description",
   Webhooks: "Requests that gateways send to a bank",

@@ -4,7 +4,7 @@
  */
 import { z } from "zod";
 import { webhookError } from "../delivery/webhooks/error-schema.ts";
-import { reviewDecision } from "../submission/review-decision-schema.ts";
+import { reviewDecision, reviewStep } from "../review/schema.ts";
 import { amount, date, followUps, paymentStatus, pendingPayment, shard, text, time } from "./schemas.ts";
 
 export const foundPayment = paymentStatus
@@ -15,6 +15,7 @@ export const foundPayment = paymentStatus
     uetr: text("The id in the ledger: the UETR of a pacs.008, else derived"),
     statedUetr: text("The UETR that statements and exports show").optional(),
     messageId: text("MsgId of its sender's file").optional(),
+    enteredBy: text("The person of your bank who entered it; absent if a system sent it").optional(),
     deliveryId: text("MsgId under which you received it").optional(),
     from: text("BIC"),
     to: text("BIC; absent if it was refused before it had a receiver").optional(),
@@ -79,22 +80,51 @@ export const participantHit = screeningResult
   .extend({ bic: z.string(), lei: z.string().optional() })
   .meta({ id: "ParticipantHit" });
 
+const awaits = z
+  .array(z.enum(["approval", "release"]))
+  .optional()
+  .describe("One entry for each person who is still missing");
+
 export const hold = pendingPayment
   .extend({
     messageId: z.string().optional(),
-    details: z.string().optional().describe("XML of parties and remittance; absent while no validator serves it"),
+    details: z
+      .string()
+      .optional()
+      .describe("XML of references, parties and remittance; absent while no validator serves it"),
     originalDetails: z.string().optional().describe("The same of the payment that a return sends back"),
-    screening: screeningResult.optional().describe("What the service answers now"),
+    screening: screeningResult.optional().describe("What the service answers now. Only the desk gets it"),
+    fromAccount: text("Of a liquidity transfer: the account's name, which is empty for the main one").optional(),
+    toAccount: z.string().optional(),
+    entry: reviewDecision.shape.entry,
+    steps: z.array(reviewStep).optional().describe("The approval and releases so far"),
+    awaits,
   })
   .meta({ id: "Hold" });
 
 export const holdDecision = reviewDecision
   .extend({
     pendingId: z.string(),
-    height: z.int(),
+    height: z.int().optional().describe("Of the decision's block; absent while the payment is under review"),
     outcome: z.string().optional().describe("The payment's receipt now, such as settled, queued or review-rejected"),
+    awaits,
   })
   .meta({ id: "HoldDecision" });
+
+export const fileDecisions = z
+  .object({
+    results: z.array(
+      z.object({
+        pendingId: z.string(),
+        status: z.int().describe("The HTTP status that a request for this payment alone would have"),
+        outcome: holdDecision.shape.outcome,
+        detail: text("Why nothing was recorded, or that is not known").optional(),
+      }),
+    ),
+    unreadable: z.int().describe("Payments of this page whose file is not known, because their details are not served"),
+    next: z.string().optional(),
+  })
+  .meta({ id: "FileDecisions" });
 
 export const screenedParticipants = z
   .object({

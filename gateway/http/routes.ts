@@ -40,7 +40,7 @@ import {
   wantsXml,
 } from "../runtime/http-responses.ts";
 import { getAccountsResponse } from "./account-balances-handler.ts";
-import { decideHold, getDecision, getParticipants, listHolds, listVerdicts } from "./desk-handlers.ts";
+import { getParticipants, listVerdicts } from "./desk-handlers.ts";
 import * as desk from "./desk-schemas.ts";
 import { serveFeed } from "./feed-handler.ts";
 import { OPENAPI_OPTIONS } from "./openapi.ts";
@@ -50,6 +50,7 @@ import { getPolicy, relayOrder } from "./policy-handlers.ts";
 import * as policy from "./policy-schemas.ts";
 import { probesForBanks } from "./probes.ts";
 import { renderReference } from "./reference-page.ts";
+import { actOnFile, actOnPayment, getDecision, listReviews } from "./review-handlers.ts";
 import * as schemas from "./schemas.ts";
 import { getSearchResponse, withFollowUps } from "./search-handler.ts";
 import { findPayments } from "./search-schemas.ts";
@@ -250,7 +251,7 @@ function addWebhookRoutes(scope: FastifyInstance, serve: Serve): void {
   );
 }
 
-/** A desk reviews its bank's own payments, so its handlers get the bank's home as their gateway. */
+/** Officers and approvers review their bank's own payments, so their handlers get the bank's home as their gateway. */
 function addDeskRoutes(scope: FastifyInstance, context: ApiContext): void {
   const serve: Serve = (reply, handle) => {
     const home = context.gateway.chains.homeOf(reply.request.getDecorator<Caller>("caller").index);
@@ -259,19 +260,33 @@ function addDeskRoutes(scope: FastifyInstance, context: ApiContext): void {
   };
   const app = scope.withTypeProvider<ZodTypeProvider>();
   app.get("/desk/holds", { schema: desk.listHolds }, ({ query }, reply) =>
-    serve(reply, (exchange) => listHolds(exchange, query)),
+    serve(reply, (exchange) => listReviews(exchange, "release", query)),
   );
   app.get("/desk/holds/:id/decision", { schema: desk.getDecision }, ({ params }, reply) =>
-    serve(reply, (exchange) => getDecision(exchange, params.id)),
+    serve(reply, (exchange) => getDecision(exchange, "release", params.id)),
   );
   for (const action of ["release", "reject"] as const)
     app.post(`/desk/holds/:id/${action}`, { schema: desk.decide[action] }, (request, reply) =>
-      serve(reply, (exchange) => decideHold(exchange, request.params.id, action, exchange.caller.principal.name)),
+      serve(reply, (exchange) => actOnPayment(exchange, "release", request.params.id, action)),
     );
   app.get("/desk/verdicts", { schema: desk.listVerdicts }, ({ query }, reply) =>
     serve(reply, (exchange) => listVerdicts(exchange, query)),
   );
   app.get("/desk/participants", { schema: desk.getParticipants }, (_, reply) => serve(reply, getParticipants));
+  app.get("/approvals", { schema: desk.listApprovals }, ({ query }, reply) =>
+    serve(reply, (exchange) => listReviews(exchange, "approval", query)),
+  );
+  app.get("/approvals/:id/decision", { schema: desk.getApproval }, ({ params }, reply) =>
+    serve(reply, (exchange) => getDecision(exchange, "approval", params.id)),
+  );
+  for (const action of ["approve", "reject"] as const) {
+    app.post(`/approvals/:id/${action}`, { schema: desk.decideEntry[action] }, ({ params }, reply) =>
+      serve(reply, (exchange) => actOnPayment(exchange, "approval", params.id, action)),
+    );
+    app.post(`/approvals/files/:messageId/${action}`, { schema: desk.decideFile[action] }, ({ params, query }, reply) =>
+      serve(reply, (exchange) => actOnFile(exchange, params.messageId, action, query)),
+    );
+  }
 }
 
 /** Runs a handler on the caller's share of CPU time, and holds its reserved capacity until the response is read. */

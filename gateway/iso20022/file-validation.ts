@@ -43,6 +43,8 @@ export interface Payment extends RecordTerms {
   readonly scheme?: string | undefined;
   /** What could not be checked, for the response. */
   readonly note?: string;
+  /** Of an entry that waits for approval. */
+  readonly heldFor?: PrivateFields["heldFor"];
   /** Present once a follow-up's original is found. `followUps`: how many of its kind that has had, unless forgotten. */
   readonly tie?:
     | {

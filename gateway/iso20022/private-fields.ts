@@ -14,6 +14,10 @@ import { mergePaymentType } from "./payment-type.ts";
 const reason = z.object({ code: z.string().regex(/^[A-Z0-9]{4}$/), message: z.string() });
 const text = z.string().optional();
 
+/** What a payment under review may wait for: an approver, or the compliance desk. */
+export const duties = ["approval", "release"] as const;
+export type Duty = (typeof duties)[number];
+
 /** What the sender's document says. Its receiver may get all of it, so screening sees all of it. */
 const documentFields = z.object({
   /** The message that the XML belongs to, e.g. `pacs.008.001.08`. */
@@ -74,6 +78,10 @@ const schema = documentFields.extend({
   screening: z
     .object({ verdict: z.enum(["refuse", "hold", "outage"]), listVersion: text, caseReference: text })
     .optional(),
+  /** The person who entered it, by their name in the bank's access. No gateway shows it to the receiver. */
+  enteredBy: z.string().max(63).optional(),
+  /** Why it is under review. Absent: for the compliance desk alone. */
+  heldFor: z.array(z.enum(duties)).max(duties.length).optional(),
   /** What could not be checked before signing. */
   note: z.string().max(105).optional(),
   /** The record only uses up the id of a file that is settled by netting. */
@@ -119,7 +127,7 @@ export function writePrivateFields(
   document: TypedDocument,
   transaction: Transaction,
   withCreationTime: boolean,
-  more?: FirstItemFields & Pick<PrivateFields, "note">,
+  more?: FirstItemFields & Pick<PrivateFields, "note" | "enteredBy" | "heldFor">,
   traceparent?: string,
 ): string {
   const fields: PrivateFields = documentFieldsOf(document, transaction, withCreationTime);

@@ -123,6 +123,7 @@ function* buildOffers(attempt: SubmissionAttempt, checked: CheckedFile, verdicts
   const { options, client, directory, transfer, messageId, lastDate, screened } = attempt;
   const { content, version, group } = transfer;
   const payments = yield* listPayments(client, transfer, checked, screened);
+  const entered = attempt.file.entry && { enteredBy: attempt.file.entry.by };
   const offers = payments.map((references): Offer => ({ references }));
   for (const [at, payment] of checked.payments.entries()) {
     const references = payments[payment.index]!;
@@ -132,7 +133,7 @@ function* buildOffers(attempt: SubmissionAttempt, checked: CheckedFile, verdicts
     const order = {
       creditor: directory.institutions.get(directory.accounts.get(payment.creditorAccount)!.institution)!.bic,
       amount: Number(payment.amount),
-      content: encodeContent(payment.uetr, writePrivateFields(transfer, payment.transaction, false)),
+      content: encodeContent(payment.uetr, writePrivateFields(transfer, payment.transaction, false, entered)),
     };
     offers[payment.index] = refused ? { references: { ...references, refused } } : { references, order };
     yield;

@@ -38,7 +38,8 @@ function writeMarked(root: Element) {
   /** Returns as many forms of the element as its choices need, and as keep each of them below the size limits. */
   function formsOf({ name, content, start, end }: Element, above: string): readonly string[] {
     const path = `${above}/${name}`;
-    if (content.isOpen) return [`${start}<o:Own xmlns:o="urn:own" a="${mark(`${path}/@`)}">${mark(path)}</o:Own>${end}`];
+    if (content.isOpen)
+      return [`${start}<o:Own xmlns:o="urn:own" a="${mark(`${path}/@`)}">${mark(path)}</o:Own>${end}`];
     if (content.value) {
       const text = content.value.admits(markerOf(0)) ? mark(path) : SAMPLES.find(content.value.admits);
       return [`<${name}${content.currency ? ' Ccy="EUR"' : ""}>${text ?? "1"}${end}`];

@@ -76,6 +76,7 @@ export async function describePayment(scope: SearchScope, payment: KnownPayment)
     uetr: uuidFromBytes(record.uetr),
     statedUetr: stated,
     messageId: fields?.messageId,
+    enteredBy: sender === scope.institution ? fields?.enteredBy : undefined,
     deliveryId,
     instructionId: fields?.instructionId,
     endToEndId: fields?.endToEndId,

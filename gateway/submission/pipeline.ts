@@ -10,6 +10,7 @@ import { finished } from "../../lib/async/slices.ts";
 import { unavailable } from "../chain/chains.ts";
 import { missingZoneError } from "../chain/participant-directory.ts";
 import { FREE } from "../history/copies.ts";
+import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { Task } from "../runtime/tasks.ts";
 import { wait } from "../runtime/tasks.ts";
 import type { ClientInstitution, JudgedFile, ReceivedFile, SubmissionAttempt, SubmissionOptions } from "./attempt.ts";
@@ -18,6 +19,7 @@ import { startDeadline } from "./dispatch.ts";
 import { predictFile } from "./dry-run.ts";
 import type { Trace } from "./follow-ups/tracer.ts";
 import { withTracer } from "./follow-ups/tracer.ts";
+import { holdEntries } from "./hold-entries.ts";
 import { executeFile } from "./ledger-route.ts";
 import {
   extractPaymentOrder,
@@ -83,6 +85,8 @@ function* judge(attempt: SubmissionAttempt, trace: Trace | undefined): Task<Judg
   if (hasPayments(judged) && trace) judged = yield* wait(trace(judged));
   if (hasPayments(judged)) judged = yield* refuseDuplicates(attempt, judged);
   if (hasPayments(judged) && client.screening && !file.isDryRun) judged = yield* wait(screenFile(attempt, judged));
+  if (hasPayments(judged) && file.entry?.needsApproval)
+    judged = yield* wait(runCooperatively(holdEntries(attempt, judged)));
   judged = yield* review(attempt, judged);
   if (hasPayments(judged) && nettingRoute)
     judged = yield* review(attempt, yield* wait(nettingRoute.send(attempt, judged)));

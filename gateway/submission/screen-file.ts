@@ -5,13 +5,14 @@ import { unavailable } from "../chain/chains.ts";
 import type { Payment } from "../iso20022/file-validation.ts";
 import { postingStatus } from "../iso20022/messages/posting-status.ts";
 import { documentFieldsOf } from "../iso20022/private-fields.ts";
-import { isExempt } from "../screening/exemption.ts";
 import { REASONS } from "../iso20022/reason-codes.ts";
 import type { ScreeningResult } from "../iso20022/screening-result.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
+import { isExempt } from "../screening/exemption.ts";
 import { paymentSubject } from "../screening/payment-subject.ts";
 import type { Subject } from "../screening/schema.ts";
 import type { SubmissionAttempt } from "./attempt.ts";
+import { whyNotReviewable } from "./hold-entries.ts";
 import { type CheckedFile, type PaymentCheck, refusePayments } from "./refuse-payments.ts";
 import type { FileResult } from "./submission-results.ts";
 
@@ -20,8 +21,7 @@ type Results = readonly (ScreeningResult | undefined)[];
 
 const NO_SERVICE = unavailable("your screening service gives no verdict: send the document again");
 
-const mayWait = ({ file, nettingRoute }: SubmissionAttempt, { instant, type }: Payment) =>
-  !instant && type !== "notice" && !file.atomic && nettingRoute === undefined;
+const mayWait = (attempt: SubmissionAttempt, payment: Payment) => whyNotReviewable(attempt, payment) === undefined;
 
 /** Returns the file with its refused and held payments marked, or the result that asks for a retry. */
 export async function screenFile(attempt: SubmissionAttempt, file: CheckedFile): Promise<CheckedFile | FileResult> {

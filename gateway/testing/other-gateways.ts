@@ -33,6 +33,7 @@ async function startOther(it: Harness, more: object = {}, now?: () => number) {
     });
   return {
     gateway,
+    base: `http://127.0.0.1:${port}`,
     get: (path: string) => call(path),
     post: (body: string) => call("/iso20022", body),
     withdraw: (body: string) => call("/iso20022/withdrawals", body),

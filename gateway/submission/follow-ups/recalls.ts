@@ -63,7 +63,7 @@ const COPY = resolved("DU03", "another recall has this CxlId");
 
 const UNDER_REVIEW_DECLINE = {
   reason: "PENDING",
-  description: "nothing was executed: only your compliance desk can end a payment under review",
+  description: "nothing was executed: only your compliance desk or an approver can end a payment under review",
 };
 
 /** A hold is the other bank's to decide, as is an open netted payment. */

@@ -28,7 +28,14 @@ import { resolutionDetail } from "../../state/remembered-ids/resolution-ids.ts";
 import type { RememberedIds } from "../../state/remembered-ids/store.ts";
 import { checkControls, noLimit } from "../controls.ts";
 import { calendarOf, dayOf, openingOf } from "../open-days.ts";
-import { countToday, isOwnTransferAt, maxReviewMs, moveMoney, type ValidationInputs, validatePayment } from "../rules.ts";
+import {
+  countToday,
+  isOwnTransferAt,
+  maxReviewMs,
+  moveMoney,
+  type ValidationInputs,
+  validatePayment,
+} from "../rules.ts";
 
 const settled = receiptCode("settled");
 const held = receiptCode("held");

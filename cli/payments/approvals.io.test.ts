@@ -1,0 +1,55 @@
+/** The commands of docs/integration/approvals.md, with people's own certificates at a real gateway. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { catchUp, harness, principal } from "../../gateway/testing/harness.ts";
+import { uetrAt, writeFile } from "../../gateway/testing/pacs008-fixtures.ts";
+import { startTlsGateway } from "../../gateway/testing/tls-gateway.ts";
+import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
+import { createHome } from "../testing/run-cli-process.ts";
+
+const bic = "QSWADEFFXXX";
+const root = await makeAuthority();
+const principals = [principal("staff-4711", ["read", "enter", "approve"]), principal("staff-4712", ["approve"])];
+const it = harness({
+  startsGateway: false,
+  access: { [bic]: { authorities: [{ name: "staff-ca", certificate: root.cert }], principals } },
+  controls: { [bic]: { approveEntries: true } },
+});
+
+test("one person enters, and another lists and approves a payment and a file", async () => {
+  const served = await startTlsGateway(it.folder, it.swarm, root);
+  onTestFinished(served.close);
+  await catchUp(served.gateway, it.swarm);
+  using home = createHome();
+  function save(name: string, content: string): string {
+    writeFileSync(join(it.folder, name), content);
+    return join(it.folder, name);
+  }
+  async function commandsOf(name: string) {
+    const { cert, key } = await issueCertificate(root, `O=${bic}, CN=${name}`);
+    const files = ["--cert", save(`${name}.crt`, cert), "--key", save(`${name}.key`, key)];
+    return (...args: string[]) => home.run([...args, "--gateway", served.url, ...files, "--ca", join(it.folder, "ca.pem")]);
+  }
+  const [anna, ben] = [await commandsOf("staff-4711"), await commandsOf("staff-4712")];
+  const after = "<RmtInf><Ustrd>Invoice 7\n  Cdtr/Nm: Somebody Else</Ustrd></RmtInf>";
+  const file = save("file.xml", writeFile({ payments: [{ uetr: uetrAt(1), after }, {}, {}] }));
+  const submitted = await anna("submit", file);
+  expect(submitted.out, submitted.err).toContain("waits for review");
+
+  const { out } = await ben("bank", "approvals", "list", "--details");
+  console.log(submitted.out, out);
+  expect(out).toMatch(/staff-4711 +FILE-1 +QSWDSESSXXX +100.00 EUR +an approver/);
+  expect(new Set(out.match(/^ +Cdtr\/Nm: .*/gm))).toEqual(new Set(["  Cdtr/Nm: Astrid & Co"]));
+  const id = /[0-9a-f]{32}/.exec(out)![0];
+  const own = await anna("bank", "approvals", "approve-file", "FILE-1");
+  expect(own).toMatchObject({ code: 1, out: expect.stringContaining("another person must approve it") });
+
+  const approved = await ben("bank", "approvals", "approve", id);
+  expect(approved.out).toMatch(/^Entered by staff-4711 at .*\nApproved by staff-4712 at .* Outcome: settled\.\n$/);
+  expect(await anna("bank", "approvals", "decision", id)).toEqual(approved);
+  expect(await ben("bank", "approvals", "approve-file", "FILE-1")).toMatchObject({
+    code: 0,
+    out: "2 of its payments: settled.\n",
+  });
+});

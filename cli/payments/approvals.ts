@@ -1,0 +1,75 @@
+/** `swarm bank approvals` */
+import { unescapeXml } from "../../gateway/iso20022/escape.ts";
+import { GatewayError } from "../client/ask-gateway.ts";
+import { decideFile, describeAwaited, describeDecision, readHolds, requestDecision } from "../client/desk-client.ts";
+import type { OpenAccess } from "../cluster/find-swarm-endpoints.ts";
+import { exitCodes } from "../output/exit-codes.ts";
+import { type Output, writeJson } from "../output/output.ts";
+import { groupThousands, table } from "../output/terminal-formatting.ts";
+import type { DeskOptions } from "./holds.ts";
+import { runOnGateway } from "./run-on-gateway.ts";
+
+export type ApprovalOptions = DeskOptions & { readonly messageId?: string; readonly details?: boolean };
+
+/** Returns a line for each text, with the path of its element. Line breaks in a text could imitate further lines. */
+function describeDetails(xml: string): readonly string[] {
+  const path: string[] = [];
+  const lines: string[] = [];
+  for (const [, closes, name, attributes, text] of xml.matchAll(/<(\/?)([^\s/>]+)([^>]*)>([^<]*)/g)) {
+    if (closes) path.pop();
+    else path.push(name!);
+    const value = unescapeXml(`${text}${attributes}`).replaceAll(/\s+/g, " ").trim();
+    if (value !== "") lines.push(`  ${path.join("/")}: ${value}`);
+    if (attributes!.endsWith("/")) path.pop();
+  }
+  return lines;
+}
+
+export const listApprovals = (open: OpenAccess, options: ApprovalOptions, output: Output) =>
+  runOnGateway(open, options, output, async (gateway) => {
+    const all = await readHolds({ gateway, bic: options.as }, "/approvals");
+    const entries = all.filter(({ messageId }) => (options.messageId ?? messageId) === messageId);
+    if (output.json) return writeJson(output, { entries });
+    if (entries.length === 0) return output.line("No entry waits for approval.");
+    const titles = ["id", "entered by", "MsgId", "to", "amount", "waits for", "deadline"];
+    const rows = entries.map(({ pendingId, entry, messageId, to, toAccount, amount, currency, awaits, deadline }) => [
+      pendingId,
+      entry?.by ?? "unknown",
+      messageId?.replaceAll(/\s+/g, " ") ?? "unknown",
+      toAccount === undefined ? to : `own account ${toAccount || "(main)"}`,
+      `${groupThousands(amount)} ${currency}`,
+      describeAwaited(awaits),
+      deadline,
+    ]);
+    const lines = table(
+      titles.map((title) => ({ title, right: title === "amount" })),
+      rows,
+    );
+    const head = lines.length - rows.length;
+    for (const [at, line] of lines.entries()) {
+      output.line(line);
+      if (options.details) for (const text of describeDetails(entries[at - head]?.details ?? "")) output.line(text);
+    }
+  });
+
+export const actOnEntry = (open: OpenAccess, id: string, action: string, options: DeskOptions, output: Output) =>
+  runOnGateway(open, options, output, async (gateway) => {
+    const decision = await requestDecision({ gateway, bic: options.as }, "/approvals", id, action);
+    if (output.json) writeJson(output, decision);
+    else for (const line of describeDecision(decision)) output.line(line);
+  });
+
+/** Fails unless the action was recorded for every entry of the file that waits. */
+export async function actOnFile(open: OpenAccess, id: string, action: string, options: DeskOptions, output: Output) {
+  let isComplete = true;
+  const code = await runOnGateway(open, options, output, async (gateway) => {
+    const { results, unreadable } = await decideFile({ gateway, bic: options.as }, id, action);
+    if (results.length + unreadable === 0) throw new GatewayError(`No entry of the file ${id} waits.`, true);
+    isComplete = unreadable === 0 && results.every(({ status }) => status < 300);
+    if (output.json) return writeJson(output, { results, unreadable });
+    const groups = Map.groupBy(results, ({ outcome, detail }) => detail ?? outcome ?? "decided");
+    for (const [said, { length }] of groups) output.line(`${groupThousands(String(length))} of its payments: ${said}.`);
+    if (unreadable > 0) output.line(`${unreadable} payments cannot be read now, and may be of this file.`);
+  });
+  return code === exitCodes.ok && !isComplete ? exitCodes.failed : code;
+}

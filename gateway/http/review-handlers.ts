@@ -1,0 +1,199 @@
+/**
+ * Payments under review, for approvers (`approval`) and for the compliance desk (`release`). Holds, steps and decisions
+ * come from the chain, so every replica gives the same.
+ */
+
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { readRecord } from "../../protocol/codec/payment-message.ts";
+import { hubName } from "../../protocol/ledger/state/links/peer.ts";
+import { receiptOf } from "../../protocol/ledger/state/receipt-codes.ts";
+import { reauthenticate } from "../api/authentication.ts";
+import { checkPageToken } from "../api/cursor-height.ts";
+import type { Exchange } from "../api/exchange.ts";
+import { searchScopeFor } from "../api/handler-context.ts";
+import { TOO_MANY_UNREAD } from "../api/status-handlers.ts";
+import { isUnavailable } from "../chain/chains.ts";
+import { UNDER_REVIEW } from "../chain/message-outcome.ts";
+import type { Directory } from "../chain/participant-directory.ts";
+import { readPendingPage } from "../chain/pending-lookup.ts";
+import { readUntilKnown } from "../chain/read-until-known.ts";
+import { formatTime } from "../iso20022/field-validation.ts";
+import type { Duty } from "../iso20022/private-fields.ts";
+import { type Case, entryOf, openCases, reviewOf, screenCases } from "../review/cases.ts";
+import { consent, type Desk, type Refused, refused, reject, UNKNOWN } from "../review/decide.ts";
+import { readDecision, readSteps } from "../review/records.ts";
+import { missingDuties, peopleNeeded, stepsInForce } from "../review/rules.ts";
+import type { ReviewDecision, ReviewStep } from "../review/schema.ts";
+import { forEachConcurrently } from "../runtime/concurrent-lookups.ts";
+import { type HttpResponse, jsonResponse, problem, refusalResponse, retryLater } from "../runtime/http-responses.ts";
+import { describePending } from "./pending-payments-handler.ts";
+
+type Action = ReviewStep["action"];
+type Page = { readonly after: string; readonly limit: number };
+
+interface Decided {
+  readonly kind: "answer";
+  readonly status: 200 | 202;
+  readonly body: ReviewDecision & { readonly pendingId: string; readonly outcome: string | undefined };
+}
+type Answer = Decided | Refused;
+
+const NOT_WAITING: Readonly<Record<Duty, Refused>> = {
+  approval: refused(404, "no such payment waits for approval: it may have expired"),
+  release: refused(404, "no such payment waits for your desk: it may have expired"),
+};
+
+function responseOf(answer: Answer): HttpResponse {
+  if (answer.kind === "answer") return jsonResponse(answer.body, answer.status);
+  return answer.status === 503 ? retryLater(503, 1_000, answer.detail) : problem(answer.status, answer.detail);
+}
+
+/** The exchange's gateway is the bank's home, whose copy of the policy counts only while the hub cannot be asked. */
+function deskOf({ gateway, caller }: Exchange): Desk {
+  function policy() {
+    const hub = gateway.chains.named(hubName);
+    const refusal = reauthenticate(gateway, caller);
+    if (refusal) return refused(refusal.status, refusal.reason);
+    return (isUnavailable(hub) ? gateway : hub).directory()?.institutions.get(caller.index)?.policy ?? UNKNOWN;
+  }
+  return { view: searchScopeFor(gateway, caller), client: caller.institution, policy };
+}
+
+async function readPage(exchange: Exchange, { view }: Desk, { after: pageToken, limit: pageSize }: Page) {
+  // The payloads of a page may be as large as a file.
+  if (!exchange.takeFile(Number.POSITIVE_INFINITY)) return TOO_MANY_UNREAD;
+  const refusal = await checkPageToken(exchange, pageToken);
+  if (refusal) return refusalResponse(refusal);
+  const page = await readPendingPage(view, { institution: view.institution, underReview: true, pageToken, pageSize });
+  if (page === undefined) return responseOf(UNKNOWN);
+  if (page === "invalid") return problem(400, "`after`: not the `next` of a page");
+  return { cases: await openCases(view, page.payments), next: page.next };
+}
+
+/** What cannot be read may be an entry. */
+const mayBeEntry = ({ fields }: Case): boolean => fields === undefined || fields.enteredBy !== undefined;
+
+/** Lists the payments that need this duty, and those of which that is not known. */
+export async function listReviews(exchange: Exchange, duty: Duty, query: Page): Promise<HttpResponse> {
+  const desk = deskOf(exchange);
+  const page = await readPage(exchange, desk, query);
+  if ("status" in page) return page;
+  const cases = await screenCases(desk, duty === "approval" ? page.cases.filter(mayBeEntry) : page.cases);
+  const steps = await Promise.all(cases.map(({ payment }) => readSteps(desk.view, payment)));
+  const policy = desk.policy();
+  if ("kind" in policy) return responseOf(policy);
+  const holds = cases.flatMap((one, at) => {
+    const review = reviewOf(desk.client, one, steps[at]);
+    if (review && peopleNeeded(review, policy)[duty] === 0) return [];
+    return {
+      ...describePending(desk.view.directory, one.payment),
+      ...accountsOf(desk.view.directory, one),
+      messageId: one.fields?.messageId,
+      details: one.subject?.details,
+      originalDetails: one.subject?.originalDetails,
+      screening: duty === "release" ? one.screening : undefined,
+      entry: entryOf(one),
+      steps: review && stepsInForce(review, policy),
+      awaits: review && missingDuties(review, policy),
+    };
+  });
+  return jsonResponse({ holds, next: page.next });
+}
+
+/** A liquidity transfer has its accounts only in its record. A main account has no name. */
+function accountsOf({ accounts }: Directory, { payment }: Case) {
+  const { type, debtor, creditor } = readRecord(payment.record, 0);
+  if (type !== "liquidity-transfer") return undefined;
+  return { fromAccount: accounts.get(debtor)?.name, toAccount: accounts.get(creditor)?.name };
+}
+
+export async function actOnPayment(exchange: Exchange, duty: Duty, id: string, action: Action): Promise<HttpResponse> {
+  const { gateway, caller } = exchange;
+  if (!exchange.takeStream()) return TOO_MANY_UNREAD;
+  const state = await gateway.decider.find(caller.index, id);
+  if (state === undefined || (state.kind === "pending" && !state.payment)) return responseOf(UNKNOWN);
+  const payment = state.kind === "pending" ? state.payment : undefined;
+  if (payment?.reason !== UNDER_REVIEW || payment.sender !== caller.index)
+    return responseOf(await awaitDecision(exchange, duty, id, action));
+  const desk = deskOf(exchange);
+  const opened = await openCases(desk.view, [payment]);
+  const [one] = action === "reject" ? opened : await screenCases(desk, opened);
+  return responseOf(await act(exchange, desk, duty, one!, action));
+}
+
+/** Acts on the entries of one file among a page of the payments under review, which shares their payload and verdicts. */
+export async function actOnFile(exchange: Exchange, messageId: string, action: Action, query: Page) {
+  const desk = deskOf(exchange);
+  const page = await readPage(exchange, desk, query);
+  if ("status" in page) return page;
+  const own = page.cases.filter((one) => one.fields?.messageId === messageId && mayBeEntry(one));
+  const unreadable = page.cases.filter(({ fields }) => fields === undefined).length;
+  const cases = action === "reject" ? own : await screenCases(desk, own);
+  const answers = new Map<Case, Answer>();
+  await forEachConcurrently(cases, async (one) => {
+    // After one failure, the others would only wait as long.
+    const isFailing = answers.values().some(({ status }) => status === 503);
+    answers.set(one, isFailing ? UNKNOWN : await act(exchange, desk, "approval", one, action));
+  });
+  const results = cases.map((one) => {
+    const answer = answers.get(one)!;
+    const said = answer.kind === "answer" ? { outcome: answer.body.outcome } : { detail: answer.detail };
+    return { pendingId: toHex(one.payment.id), status: answer.status, ...said };
+  });
+  return jsonResponse({ results, unreadable, next: page.next });
+}
+
+async function act(exchange: Exchange, desk: Desk, duty: Duty, one: Case, action: Action): Promise<Answer> {
+  const { name: officer, roles } = exchange.caller.principal;
+  const pendingId = toHex(one.payment.id);
+  if (duty === "approval" && !mayBeEntry(one)) return NOT_WAITING.approval;
+  if (duty === "approval" && !roles.includes("approve") && one.fields?.enteredBy !== officer)
+    return one.fields ? refused(403, "without the role approve, you can reject only your own entries") : UNKNOWN;
+  const who = { officer, time: formatTime(Date.now()) };
+  const acted = await (action === "reject"
+    ? reject(desk, one, { action, ...who })
+    : consent(desk, one, { action, ...who }));
+  if (acted.kind === "refused") return acted;
+  if (acted.kind === "decided") return awaitDecision(exchange, duty, pendingId, action);
+  const body = { pendingId, ...acted.record, outcome: "under-review", awaits: acted.awaits };
+  return { kind: "answer", status: 202, body };
+}
+
+export const getDecision = async (exchange: Exchange, duty: Duty, id: string): Promise<HttpResponse> =>
+  exchange.takeStream() ? responseOf(await awaitDecision(exchange, duty, id)) : TOO_MANY_UNREAD;
+
+/** Waits briefly for a decision that is on its way into a block. `wanted`: the action that the caller has asked for. */
+const awaitDecision = async (exchange: Exchange, duty: Duty, id: string, wanted?: Action): Promise<Answer> =>
+  (await readUntilKnown(() => describeDecision(exchange, duty, id, wanted))) ?? UNKNOWN;
+
+async function describeDecision(exchange: Exchange, duty: Duty, id: string, wanted: Action | undefined) {
+  const { caller } = exchange;
+  for (const gateway of exchange.gateway.chains.allHomesOf(caller.index)) {
+    const answer = isUnavailable(gateway) ? undefined : await describeDecisionOn({ gateway, caller }, duty, id, wanted);
+    if (answer !== "none") return answer;
+  }
+  return wanted ? NOT_WAITING[duty] : refused(404, "no decision on it is known");
+}
+
+async function describeDecisionOn(
+  { gateway, caller }: Pick<Exchange, "gateway" | "caller">,
+  duty: Duty,
+  id: string,
+  wanted: Action | undefined,
+): Promise<Answer | "none" | undefined> {
+  const decision = await readDecision(searchScopeFor(gateway, caller), id);
+  if (decision === "unknown") return undefined;
+  if (decision === "none") return decision;
+  if (decision === "forgotten") return refused(410, "it was decided in a block that is no longer kept");
+  // Approvers learn nothing of the sanctions holds of the bank's systems, and an enterer only of their own entries.
+  const { name, roles } = caller.principal;
+  const isShown = roles.includes("approve") ? decision.entry !== undefined : decision.entry?.by === name;
+  if (duty === "approval" && !isShown && decision.officer !== name) return "none";
+  if (wanted && (wanted === "reject") !== (decision.action === "reject"))
+    return refused(409, `${decision.officer} decided at ${decision.time} to ${decision.action} it`);
+  const state = await gateway.decider.find(caller.index, id);
+  const code = state?.kind === "resolved" ? state.code : state?.payment?.reason;
+  // These validators are behind the decision's block.
+  if (state?.kind !== "unknown" && (code === undefined || code === UNDER_REVIEW)) return undefined;
+  return { kind: "answer", status: 200, body: { pendingId: id, ...decision, outcome: receiptOf(code ?? -1)?.name } };
+}

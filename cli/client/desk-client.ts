@@ -66,7 +66,8 @@ const DONE: Readonly<Record<string, string>> = { approve: "Approved", release: "
 /** Returns a line for each person who has taken part. */
 export function describeDecision(decision: Decision): readonly string[] {
   const { entry, earlier = [], height, awaits, outcome = "no longer known" } = decision;
-  const did = ({ action, officer, time }: (typeof earlier)[number]) => `${DONE[action] ?? action} by ${officer} at ${time}`;
+  const did = ({ action, officer, time }: (typeof earlier)[number]) =>
+    `${DONE[action] ?? action} by ${officer} at ${time}`;
   return [
     ...(entry ? [`Entered by ${entry.by} at ${entry.time}.`] : []),
     ...earlier.map((step) => `${did(step)}.`),

@@ -29,7 +29,8 @@ test("one person enters, and another lists and approves a payment and a file", a
   async function commandsOf(name: string) {
     const { cert, key } = await issueCertificate(root, `O=${bic}, CN=${name}`);
     const files = ["--cert", save(`${name}.crt`, cert), "--key", save(`${name}.key`, key)];
-    return (...args: string[]) => home.run([...args, "--gateway", served.url, ...files, "--ca", join(it.folder, "ca.pem")]);
+    return (...args: string[]) =>
+      home.run([...args, "--gateway", served.url, ...files, "--ca", join(it.folder, "ca.pem")]);
   }
   const [anna, ben] = [await commandsOf("staff-4711"), await commandsOf("staff-4712")];
   const after = "<RmtInf><Ustrd>Invoice 7\n  Cdtr/Nm: Somebody Else</Ustrd></RmtInf>";
@@ -38,18 +39,22 @@ test("one person enters, and another lists and approves a payment and a file", a
   expect(submitted.out, submitted.err).toContain("waits for review");
 
   const { out } = await ben("bank", "approvals", "list", "--details");
-  console.log(submitted.out, out);
   expect(out).toMatch(/staff-4711 +FILE-1 +QSWDSESSXXX +100.00 EUR +an approver/);
   expect(new Set(out.match(/^ +Cdtr\/Nm: .*/gm))).toEqual(new Set(["  Cdtr/Nm: Astrid & Co"]));
-  const id = /[0-9a-f]{32}/.exec(out)![0];
+  const [id = "", second = ""] = out.match(/[0-9a-f]{32}/g)!;
   const own = await anna("bank", "approvals", "approve-file", "FILE-1");
   expect(own).toMatchObject({ code: 1, out: expect.stringContaining("another person must approve it") });
 
   const approved = await ben("bank", "approvals", "approve", id);
   expect(approved.out).toMatch(/^Entered by staff-4711 at .*\nApproved by staff-4712 at .* Outcome: settled\.\n$/);
   expect(await anna("bank", "approvals", "decision", id)).toEqual(approved);
+  expect((await anna("bank", "approvals", "reject", second)).out).toContain("Outcome: review-rejected.");
   expect(await ben("bank", "approvals", "approve-file", "FILE-1")).toMatchObject({
     code: 0,
-    out: "2 of its payments: settled.\n",
+    out: "1 of its payments: settled.\n",
+  });
+  expect(await ben("bank", "approvals", "reject-file", "FILE-1")).toMatchObject({
+    code: 4,
+    err: "No entry of the file FILE-1 waits.\n",
   });
 });

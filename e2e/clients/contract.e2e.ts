@@ -66,7 +66,7 @@ async function fuzz(caller: "bank" | "desk"): Promise<readonly string[]> {
   const args = [
     ...["run", `${swarm.gateway(0).url}/openapi.json`, `--checks=${checks}`, "--continue-on-failure", "--workers=3"],
     ...[`--tls-verify=${ca}`, `--request-cert=${cert}`, `--request-cert-key=${key}`, "--request-timeout=60"],
-    caller === "bank" ? "--exclude-tag=Desk" : "--include-tag=Desk",
+    ...(caller === "bank" ? ["--exclude-tag=Desk", "--exclude-tag=Approvals"] : ["--include-tag=Desk"]),
     `--header=x-institution:${caller === "bank" ? frankfurt : newYork}`,
     ...[`--seed=${seed}`, `--max-examples=${sized({ usual: 30, long: 300 })}`, "--suppress-health-check=too_slow"],
   ];

@@ -52,7 +52,7 @@ class SanctionsList:
             return "refuse"
         # A name may stand in any text, such as a reference, an instruction or supplementary data.
         anywhere = [*details.itertext(), *(value for each in details.iter() for value in each.attrib.values())]
-        names = texts(details, "Nm") + [text for text in anywhere if TWO_WORDS.search(text)]
+        names = texts(details, "Nm", "Ustrd") + [text for text in anywhere if TWO_WORDS.search(text)]
         holders = [holder for name in names for holder in re.split(r" (?:&|and|und|et) ", name)]
         best = max(map(self.score, {*names, *holders}), default=0)
         return "refuse" if best >= REFUSE_FROM else "hold" if best >= HOLD_FROM else "clear"

@@ -16,6 +16,7 @@ const policyOf = (revoked: readonly string[], approveReleases: boolean): Policy 
   },
   controls: { ...defaultControls, approveEntries: true, approveReleases },
   announced: [],
+  policyAt: 0,
 });
 
 const turn = fc.record({

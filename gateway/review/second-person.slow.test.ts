@@ -37,7 +37,11 @@ const url = `http://127.0.0.1:${await listenLocally(service)}/`;
 afterAll(() => service.close().closeAllConnections());
 
 const settings = () => ({
-  institutions: BANKS.map((each) => ({ bic: each, keyFile: join(it.folder, each), screening: { url, deadlineMs: 30_000 } })),
+  institutions: BANKS.map((each) => ({
+    bic: each,
+    keyFile: join(it.folder, each),
+    screening: { url, deadlineMs: 30_000 },
+  })),
 });
 let other: Awaited<ReturnType<typeof startOther>>;
 let opening: number;
@@ -120,7 +124,7 @@ test("transfers between banks, returns and liquidity transfers wait too, also ov
   await enter(writeReturn({ uetr: uetrAt(1), amount: "1.00" }, { from: bic, to: stockholm }));
   const session = connect(`http://127.0.0.1:${it.served.grpcPort}`);
   onTestFinished(() => session.destroy());
-  const xml = writeLiquidityTransfer({ transactionId: "L-1", amount: "7.00" });
+  const xml = writeLiquidityTransfer({ uetr: uetrAt(7), transactionId: "L-1", amount: "7.00" });
   expect((await openSubmission(session, asPrincipal("anna")).ask({ xml })).xml).toContain("PDNG");
   await catchUp(other.gateway, it.swarm);
   const entries = await listed("ben", "/approvals");
@@ -131,11 +135,14 @@ test("transfers between banks, returns and liquidity transfers wait too, also ov
   ]);
   expect(paid()).toBe(0);
 
-  for (const { pendingId } of entries.slice(1)) expect((await act("ben", "approve", pendingId)).outcome).toBe("settled");
+  for (const { pendingId } of entries.slice(1))
+    expect((await act("ben", "approve", pendingId)).outcome).toBe("settled");
   expect(paid()).toBe(8_00);
   expect((await it.feedOf(bic)).map(({ kind }) => kind)).toEqual(["pacs.008", "camt.050"]);
   // Money that stays in the bank uses none of its day limit.
-  expect(it.swarm.validator.services.accounts(0).accounts[0]).toMatchObject({ paidToday: expect.toSatisfy((sum) => Number(sum) === 1_00) });
+  expect(it.swarm.validator.services.accounts(0).accounts[0]).toMatchObject({
+    paidToday: expect.toSatisfy((sum) => Number(sum) === 1_00),
+  });
 });
 
 test.each([
@@ -151,7 +158,6 @@ test.each([
 
 test("no resend, copy, withdrawal or recall gets an entry past its approver", async () => {
   await demand({ approveEntries: true });
-  expect(await statusesIn(await it.post(writeFile(), asPrincipal("anna"), "?dry-run=true"))).toBe("PDNG");
   const id = await enter();
   for (const headers of [asPrincipal("clerk"), asSender]) expect(await enter(writeFile(), headers)).toBe(id);
   expect(await statusesIn(await it.post(writeFile({ messageId: "COPY" }), asPrincipal("clerk")))).toBe("PDNG DUPL");

@@ -192,7 +192,7 @@ export const metricTable = {
   },
   gateway_payments_under_review: {
     type: "gauge",
-    help: "Payments that wait for an institution's compliance desk, counted up to 1,000; absent while unknown",
+    help: "Payments that wait for an institution's compliance desk or approvers, counted up to 1,000; absent while unknown",
     labels: { bic: "open" },
   },
   gateway_review_deadline_timestamp_seconds: {

@@ -22,13 +22,13 @@ const BANK_COUNTRY = /<BIC(?:FI)?>\w{4}(\w\w)/g;
  */
 export function isExempt({ accounts, institutions }: Directory, payment: Payment): boolean {
   if (payment.scheme !== "SCT Inst" || payment.currency !== EURO) return false;
-  const { debtorIban, creditorIban, debtorAgent, creditorAgent, parties } = payment.transaction;
+  const { debtorIban, creditorIban, debtorAgent, creditorAgent, terms, parties } = payment.transaction;
   const ownerOf = (account: number) => institutions.get(accounts.get(account)?.institution ?? -1)?.bic;
   const banks = [ownerOf(payment.debtorAccount), ownerOf(payment.creditorAccount), debtorAgent, creditorAgent];
   return (
     [debtorIban, creditorIban].every((iban = "") => EEA.has(iban.slice(0, 2))) &&
     // An agent that is named by its number in a clearing system has no country.
     banks.every((bic = "") => !bic.includes("/") && EEA.has(bic.slice(4, 6))) &&
-    parties.matchAll(BANK_COUNTRY).every(([, country]) => EEA.has(country!))
+    (terms + parties).matchAll(BANK_COUNTRY).every(([, country]) => EEA.has(country!))
   );
 }

@@ -67,6 +67,13 @@ export async function prepareCalls(swarm: Swarm): Promise<readonly Row[]> {
     [frankfurt, "submitFile", { body: order({ creditorIban: "SE0050000000058398257466" }).body }, 422],
     [frankfurt, "withdrawFile", { body: order().body }, 422],
     [frankfurt, "submitFile", { body: "<Letter/>" }, 400],
+    // No caller here has the role. The results of the first four have the types of the desk's.
+    [frankfurt, "listApprovals", {}, 403],
+    [frankfurt, "getEntryDecision", { id: released.id }, 403],
+    [frankfurt, "approveEntry", { id: released.id }, 403],
+    [frankfurt, "rejectEntry", { id: released.id }, 403],
+    [frankfurt, "approveFile", { messageId }, 403],
+    [frankfurt, "rejectFile", { messageId }, 403],
     [frankfurt, "getPaymentStatus", { uetr: randomUUID() }, 404],
     [stockholm, "readFeed", { bic: stockholm, from: "no cursor" }, 400],
     [stockholm, "readFeed", { bic: frankfurt }, 403],

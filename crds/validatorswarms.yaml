@@ -317,10 +317,76 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches('^[0-9a-f]{64}$')
                                 message: Must be an ed25519 public key, 64 lower-case hexadecimal digits.
-                          certificateSubject:
-                            description: "Subject of the institution's client certificate at the gateways, in the form of RFC 4514: `CN=payments,O=Example Bank,C=DE`. If unset, the swarm's own certificate may act for the institution."
-                            type: string
-                            maxLength: 256
+                          access:
+                            description: "Who acts for the institution at first. Later only the institution or governance changes that (docs/operations/controls.md). Default: nobody or, with `trialKeys`, the trial client."
+                            type: object
+                            properties:
+                              authorities:
+                                description: The institution's certificate authorities.
+                                type: array
+                                maxItems: 4
+                                items:
+                                  type: object
+                                  required:
+                                    - name
+                                    - certificate
+                                  properties:
+                                    name:
+                                      description: Name by which `revoke-access` removes it.
+                                      type: string
+                                      pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$
+                                      maxLength: 63
+                                    certificate:
+                                      description: Certificate of the authority that signs the clients' own, PEM.
+                                      type: string
+                                      maxLength: 4096
+                                x-kubernetes-list-type: atomic
+                              principals:
+                                description: The institution's systems and people.
+                                type: array
+                                maxItems: 256
+                                items:
+                                  type: object
+                                  required:
+                                    - name
+                                    - roles
+                                  properties:
+                                    name:
+                                      description: Name in records and logs. It is public and permanent, so give a person a staff number.
+                                      type: string
+                                      pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$
+                                      maxLength: 63
+                                    roles:
+                                      description: What it may do (docs/integration/gateway.md#roles).
+                                      type: array
+                                      maxItems: 5
+                                      items:
+                                        type: string
+                                        enum:
+                                          - read
+                                          - pay
+                                          - enter
+                                          - approve
+                                          - screen
+                                      x-kubernetes-list-type: atomic
+                                    subjects:
+                                      description: "Subjects of its certificates from one of `authorities`, in the form of RFC 4514: `CN=payments,O=Example Bank,C=DE`."
+                                      type: array
+                                      maxItems: 4
+                                      items:
+                                        type: string
+                                        maxLength: 256
+                                      x-kubernetes-list-type: atomic
+                                    keys:
+                                      description: SHA-256 hashes of the public keys (DER) of its self-signed certificates, hexadecimal.
+                                      type: array
+                                      maxItems: 4
+                                      items:
+                                        type: string
+                                        pattern: ^[0-9a-f]{64}$
+                                        maxLength: 64
+                                      x-kubernetes-list-type: atomic
+                                x-kubernetes-list-type: atomic
                           approveEntries:
                             description: "First value of the control: what a person enters waits for another person's approval."
                             type: boolean
@@ -3019,15 +3085,6 @@ spec:
                               instant:
                                 description: "Screens SCT Inst payments too. Regulation (EU) 2024/886 forbids that for the EU's own sanctions. Default: false."
                                 type: boolean
-                              desk:
-                                description: Subjects (RFC 4514) of the client certificates that may release and reject held payments, one for each officer.
-                                type: array
-                                maxItems: 32
-                                items:
-                                  type: string
-                                  minLength: 1
-                                  maxLength: 256
-                                x-kubernetes-list-type: atomic
                           webhook:
                             description: Pushes the institution's feeds, signed with `<BIC>.webhook` from the Secret `<swarm>-institutions`. Needs the objects in manifests/webhooks.yaml.
                             type: object
@@ -3665,13 +3722,6 @@ spec:
                       properties:
                         secretName:
                           description: Secret of type kubernetes.io/tls.
-                          type: string
-                          maxLength: 253
-                          x-kubernetes-validations:
-                            - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
-                              message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
-                        clientCaSecretName:
-                          description: Secret whose `ca.crt` has the authorities that issue client certificates. `clients-ca.crt` in the Secret `<swarm>-institutions` takes precedence. Without both, clients need no certificate.
                           type: string
                           maxLength: 253
                           x-kubernetes-validations:
@@ -5351,7 +5401,7 @@ spec:
               message: "This cannot change: the quorum of every signed block depends on it. Set it back, or start a new swarm."
               reason: FieldValueForbidden
               fieldPath: .spec.faultModel
-            - rule: "!(has(oldSelf.status) && has(oldSelf.status.chainId) && oldSelf.status.chainId != '' && !(has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.type == 'GenesisMatches' && c.status == 'False'))) || (self.spec.genesis == oldSelf.spec.genesis || (self.spec.genesis.governance == oldSelf.spec.genesis.governance && self.spec.genesis.expiryWindowSeconds == oldSelf.spec.genesis.expiryWindowSeconds && self.spec.genesis.duplicateWindowDays == oldSelf.spec.genesis.duplicateWindowDays && has(self.spec.genesis.controls) == has(oldSelf.spec.genesis.controls) && (!has(self.spec.genesis.controls) || self.spec.genesis.controls == oldSelf.spec.genesis.controls) && has(self.spec.genesis.delegate) == has(oldSelf.spec.genesis.delegate) && (!has(self.spec.genesis.delegate) || self.spec.genesis.delegate == oldSelf.spec.genesis.delegate) && has(self.spec.genesis.keyApproval) == has(oldSelf.spec.genesis.keyApproval) && (!has(self.spec.genesis.keyApproval) || self.spec.genesis.keyApproval == oldSelf.spec.genesis.keyApproval) && self.spec.genesis.institutions.map(i, [i.bic, has(i.name) ? i.name : '', has(i.zone) ? i.zone : '', has(i.key) ? i.key : '', has(i.lei) ? i.lei : '', has(i.home) ? i.home : '', has(i.secondReference) ? i.secondReference : '', has(i.certificateSubject) ? i.certificateSubject : '', has(i.certificateSubject) ? 'own' : '', has(i.approveEntries) ? (i.approveEntries ? 'on' : 'off') : '', has(i.approveReleases) ? (i.approveReleases ? 'on' : 'off') : '', has(i.allowUnknownOriginals) ? (i.allowUnknownOriginals ? 'on' : 'off') : '', has(i.reachableParties) ? i.reachableParties.join(' ') : '']) == oldSelf.spec.genesis.institutions.map(i, [i.bic, has(i.name) ? i.name : '', has(i.zone) ? i.zone : '', has(i.key) ? i.key : '', has(i.lei) ? i.lei : '', has(i.home) ? i.home : '', has(i.secondReference) ? i.secondReference : '', has(i.certificateSubject) ? i.certificateSubject : '', has(i.certificateSubject) ? 'own' : '', has(i.approveEntries) ? (i.approveEntries ? 'on' : 'off') : '', has(i.approveReleases) ? (i.approveReleases ? 'on' : 'off') : '', has(i.allowUnknownOriginals) ? (i.allowUnknownOriginals ? 'on' : 'off') : '', has(i.reachableParties) ? i.reachableParties.join(' ') : '']) && self.spec.genesis.accounts.map(a, [a.institution, a.currency, has(a.balance) ? a.balance : '0', has(a.debitCap) ? a.debitCap : '0', has(a.perPaymentLimit) ? a.perPaymentLimit : '', has(a.perDayLimit) ? a.perDayLimit : '', has(a.name) ? a.name : '', has(a.iban) ? a.iban : '', has(a.confirmInstant) && a.confirmInstant ? 'on' : '', has(a.queue) && a.queue ? 'on' : '']) == oldSelf.spec.genesis.accounts.map(a, [a.institution, a.currency, has(a.balance) ? a.balance : '0', has(a.debitCap) ? a.debitCap : '0', has(a.perPaymentLimit) ? a.perPaymentLimit : '', has(a.perDayLimit) ? a.perDayLimit : '', has(a.name) ? a.name : '', has(a.iban) ? a.iban : '', has(a.confirmInstant) && a.confirmInstant ? 'on' : '', has(a.queue) && a.queue ? 'on' : ''])))"
+            - rule: "!(has(oldSelf.status) && has(oldSelf.status.chainId) && oldSelf.status.chainId != '' && !(has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.type == 'GenesisMatches' && c.status == 'False'))) || (self.spec.genesis == oldSelf.spec.genesis || (self.spec.genesis.governance == oldSelf.spec.genesis.governance && self.spec.genesis.expiryWindowSeconds == oldSelf.spec.genesis.expiryWindowSeconds && self.spec.genesis.duplicateWindowDays == oldSelf.spec.genesis.duplicateWindowDays && has(self.spec.genesis.controls) == has(oldSelf.spec.genesis.controls) && (!has(self.spec.genesis.controls) || self.spec.genesis.controls == oldSelf.spec.genesis.controls) && has(self.spec.genesis.delegate) == has(oldSelf.spec.genesis.delegate) && (!has(self.spec.genesis.delegate) || self.spec.genesis.delegate == oldSelf.spec.genesis.delegate) && has(self.spec.genesis.keyApproval) == has(oldSelf.spec.genesis.keyApproval) && (!has(self.spec.genesis.keyApproval) || self.spec.genesis.keyApproval == oldSelf.spec.genesis.keyApproval) && self.spec.genesis.institutions.map(i, [i.bic, has(i.name) ? i.name : '', has(i.zone) ? i.zone : '', has(i.key) ? i.key : '', has(i.lei) ? i.lei : '', has(i.home) ? i.home : '', has(i.secondReference) ? i.secondReference : '', has(i.access) ? 'own' : '', has(i.approveEntries) ? (i.approveEntries ? 'on' : 'off') : '', has(i.approveReleases) ? (i.approveReleases ? 'on' : 'off') : '', has(i.allowUnknownOriginals) ? (i.allowUnknownOriginals ? 'on' : 'off') : '', has(i.reachableParties) ? i.reachableParties.join(' ') : '']) == oldSelf.spec.genesis.institutions.map(i, [i.bic, has(i.name) ? i.name : '', has(i.zone) ? i.zone : '', has(i.key) ? i.key : '', has(i.lei) ? i.lei : '', has(i.home) ? i.home : '', has(i.secondReference) ? i.secondReference : '', has(i.access) ? 'own' : '', has(i.approveEntries) ? (i.approveEntries ? 'on' : 'off') : '', has(i.approveReleases) ? (i.approveReleases ? 'on' : 'off') : '', has(i.allowUnknownOriginals) ? (i.allowUnknownOriginals ? 'on' : 'off') : '', has(i.reachableParties) ? i.reachableParties.join(' ') : '']) && self.spec.genesis.institutions.filter(i, has(i.access)).map(i, i.access) == oldSelf.spec.genesis.institutions.filter(i, has(i.access)).map(i, i.access) && self.spec.genesis.accounts.map(a, [a.institution, a.currency, has(a.balance) ? a.balance : '0', has(a.debitCap) ? a.debitCap : '0', has(a.perPaymentLimit) ? a.perPaymentLimit : '', has(a.perDayLimit) ? a.perDayLimit : '', has(a.name) ? a.name : '', has(a.iban) ? a.iban : '', has(a.confirmInstant) && a.confirmInstant ? 'on' : '', has(a.queue) && a.queue ? 'on' : '']) == oldSelf.spec.genesis.accounts.map(a, [a.institution, a.currency, has(a.balance) ? a.balance : '0', has(a.debitCap) ? a.debitCap : '0', has(a.perPaymentLimit) ? a.perPaymentLimit : '', has(a.perDayLimit) ? a.perDayLimit : '', has(a.name) ? a.name : '', has(a.iban) ? a.iban : '', has(a.confirmInstant) && a.confirmInstant ? 'on' : '', has(a.queue) && a.queue ? 'on' : ''])))"
               message: "This cannot change: the chain has started from it. Set it back and change institutions, accounts or governance keys by a governance transaction."
               reason: FieldValueForbidden
               fieldPath: .spec.genesis

@@ -15,7 +15,7 @@ import { hubName } from "../protocol/ledger/state/links/peer.ts";
 import { receiptCode } from "../protocol/ledger/state/receipt-codes.ts";
 import type { SettledBlock } from "../protocol/proto/validator/v1/validator_pb.js";
 import { takeWebhookAnswer } from "./api/decision-handler.ts";
-import { directoryAtHome, type GatewayContext } from "./api/handler-context.ts";
+import { directoryAtHome, type GatewayContext, isCutOff } from "./api/handler-context.ts";
 import { readSettledHeight } from "./chain/block-history.ts";
 import { Chains, isUnavailable } from "./chain/chains.ts";
 import { HeadWatch } from "./chain/head-watch.ts";
@@ -39,6 +39,7 @@ import type { GatewayConfig } from "./runtime/config.ts";
 import { isNettingWriter } from "./runtime/config.ts";
 import { loadVerifier, signingDeadline } from "./runtime/header-certificates.ts";
 import { createMetrics, type Metrics, metricTable } from "./runtime/metrics.ts";
+import { authoritiesDeadline } from "./runtime/tls-certificate-reload.ts";
 import { ScreeningService } from "./screening/service.ts";
 import { watchScreening } from "./screening/watch.ts";
 import { createDeepScanner } from "./search/deep-scan.ts";
@@ -214,7 +215,7 @@ function assembleChain(name: string, reach: Reach, common: Common, hub: Running 
   const stop = new AbortController();
   const { signal } = stop;
   const chainTime = () => recent.time || now();
-  const hooks = pollHooks(() => gateway);
+  const hooks = pollHooks(() => gateway, hub);
   const watch = watchDirectory({ ...hooks, validators, unlistedPower, chainTime, log, timeoutMs, signal });
   void watch.outdated.then(() => stop.abort());
   const directory = () => watch.served;
@@ -271,6 +272,7 @@ function assembleChain(name: string, reach: Reach, common: Common, hub: Running 
     head,
     courier: submission.courier,
     directoryTime: () => watch.asOf,
+    unansweredMs: watch.unansweredMs,
     files: createPipeline(submission),
     decider,
     readFeed,
@@ -296,7 +298,8 @@ function assembleChain(name: string, reach: Reach, common: Common, hub: Running 
   return gateway;
 }
 
-const pollHooks = (chain: () => Running) => ({
+const pollHooks = (chain: () => Running, hub: Running | undefined) => ({
+  decidesAccess: () => hub === undefined || isCutOff(hub),
   prepare: (found: Directory) => startAtHead(chain(), found),
   isCredible: (found: Directory) => chain().name === hubName || chain().chains.isFaithful(chain().name, found),
   onPoll: () => void measure(chain()),
@@ -358,11 +361,24 @@ async function measure(gateway: Running): Promise<void> {
   metrics.gateway_shard_usable.reset();
   for (const shard of chains.names().filter((name) => name !== hubName))
     metrics.gateway_shard_usable.set({ shard }, isUnavailable(chains.named(shard)) ? 0 : 1);
+  if (gateway.name === hubName) measureAuthorities(gateway);
   const directory = gateway.directory();
   const height = directory && (await readHead(gateway, directory));
   if (height !== undefined) head.note(height);
   const volume = isNettingWriter(config) && (await statfs(config.dataDir!).catch(() => undefined));
   if (volume) metrics.gateway_volume_free_ratio.set(volume.bavail / volume.blocks);
+}
+
+function measureAuthorities({ chains, institutions, metrics }: Running): void {
+  const served =
+    chains
+      .directory()
+      ?.institutions.values()
+      .filter(({ bic }) => institutions.has(bic)) ?? [];
+  const deadline = authoritiesDeadline([...served].flatMap(({ policy }) => policy?.access.authorities ?? []));
+  const overdue = metrics.gateway_tls_overdue_timestamp_seconds;
+  if (Number.isFinite(deadline)) overdue.set({ file: "bank-authority" }, deadline);
+  else overdue.remove({ file: "bank-authority" });
 }
 
 async function followChain(gateway: Running): Promise<void> {

@@ -1,9 +1,10 @@
 /** All validators of `p1` lie. That may harm the banks which pay there, and no others. */
 import { expect, test } from "vitest";
+import { encodePolicy } from "../protocol/ledger/state/institutions/policy.ts";
 import type { GetDirectoryResponse } from "../protocol/proto/validator/v1/validator_pb.js";
 import { isUnavailable } from "./chain/chains.ts";
 import { BANKS } from "./testing/directory-fixture.ts";
-import { harness, serveGateway, shardsOf, until } from "./testing/harness.ts";
+import { harness, principal, serveGateway, shardsOf, until } from "./testing/harness.ts";
 import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
 
 const [insider, victim, , payee] = BANKS;
@@ -50,15 +51,15 @@ test("it cannot give its own bank the name of another", async () => {
 test("it cannot say whose certificate is whose while the hub is down", async () => {
   const { config } = it.gateway;
   await it.stop();
-  forgeBanks({ 1: { certificateSubject: "CN=thief" } });
+  forgeBanks({ 1: { policy: encodePolicy({ access: { principals: [principal("thief", ["pay"])] } }) } });
   it.swarm.scriptAll({ getDirectory: () => Promise.reject(new Error("down")) });
   const { gateway, close } = await serveGateway(config);
   await until(() => ["p1", "p2"].every((name) => !isUnavailable(gateway.chains.named(name))));
-  const subject = gateway.chains.directory()?.institutions.get(1)?.certificateSubject;
+  const known = [0, 1].map((index) => gateway.chains.directory()?.institutions.get(index)?.policy !== undefined);
   await close();
   it.swarm.scripts.clear();
   await it.start();
-  expect(subject).toBeUndefined();
+  expect(known).toEqual([true, false]);
 });
 
 test("it delivers and reports nothing in the name of a bank that pays elsewhere, and delays no other chain", async () => {

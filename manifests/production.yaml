@@ -194,27 +194,78 @@ spec:
         - "312b7c9299c393adba0f590333d03ec894f2c440cc1935fea1af4f6a95291e88"
         - "0d9fc17de3f29efdbb2e82cc34dbe5d072012d8b2b50a5e575af44d382c74780"
         - "e64caa941b6b0b92898be64c0a910eb104c587139213752510ecb94ae8e66039"
-    # A client that presents a certificate with this subject can send payments for the institution. The authorities that
-    # may issue it are in `clients-ca.crt`, in the same Secret as the institutions' keys.
+    # `access` names each bank's systems and people, and the authority that issues their client certificates. Replace it
+    # with what each bank gives you. Later the bank changes it itself (docs/operations/controls.md).
     institutions:
       - bic: QSWADEFFXXX
         name: Example Bank Frankfurt
         zone: EU
         key: "a962452ace820509ccce7446b0eee6d107329eb8c7fc39fcdf136aa6d5a525b4"
-        certificateSubject: CN=payments,O=Example Bank Frankfurt,C=DE
+        access:
+          authorities:
+            - name: ca
+              certificate: |
+                -----BEGIN CERTIFICATE-----
+                MIHvMIGioAMCAQICAQEwBQYDK2VwMBcxFTATBgNVBAMMDEZyYW5rZnVydCBDQTAe
+                Fw0yNzAxMDUyMDIwNDBaFw0zNzAxMDIyMDIwNDBaMBcxFTATBgNVBAMMDEZyYW5r
+                ZnVydCBDQTAqMAUGAytlcAMhAEC0YQWUJL/nTR+kDbwrw7JcC2hJVGEdueZI4/HE
+                3jSUoxMwETAPBgNVHRMBAf8EBTADAQH/MAUGAytlcANBAClZC+N7V2bEQHLRB8QY
+                Lizg2G0mjQC0bQ3fCCYa5rX+RXot10Po40B4JA8k11ubADgWXO1ANpSAVbTAHXWD
+                xgw=
+                -----END CERTIFICATE-----
+          principals:
+            - { name: payments, roles: [read, pay], subjects: ["CN=payments,O=Example Bank Frankfurt,C=DE"] }
       - bic: QSWDSESSXXX
         name: Example Bank Stockholm
         zone: EU
         key: "cc3fb923e33efffb7c6fbcc598eed353a65047e5419b05cd6c92ae0c7922718a"
-        certificateSubject: CN=payments,O=Example Bank Stockholm,C=SE
+        access:
+          authorities:
+            - name: ca
+              certificate: |
+                -----BEGIN CERTIFICATE-----
+                MIHvMIGioAMCAQICAQEwBQYDK2VwMBcxFTATBgNVBAMMDFN0b2NraG9sbSBDQTAe
+                Fw0yNzAxMDUyMDIwNDBaFw0zNzAxMDIyMDIwNDBaMBcxFTATBgNVBAMMDFN0b2Nr
+                aG9sbSBDQTAqMAUGAytlcAMhAJ4tgiElXMdaRh74Zl07JgoAlCjVBikHifqvIJpD
+                IxJroxMwETAPBgNVHRMBAf8EBTADAQH/MAUGAytlcANBACj5PZVB0Ewdk5bmu6wu
+                ZbGtL7EaoxovambP83pqC4sdTv1ptWh29KyO1Y69b/vYVPaVWESIAD5ZQH9F3RO6
+                pA8=
+                -----END CERTIFICATE-----
+          principals:
+            - { name: payments, roles: [read, pay], subjects: ["CN=payments,O=Example Bank Stockholm,C=SE"] }
       - bic: QSWBUS33XXX
         name: Example Bank New York
         key: "735c39e7ab08224e5cb9b9866c5c9bca176755c35fd32ceccf68281ef1dadc34"
-        certificateSubject: CN=payments,O=Example Bank New York,C=US
+        access:
+          authorities:
+            - name: ca
+              certificate: |
+                -----BEGIN CERTIFICATE-----
+                MIHtMIGgoAMCAQICAQEwBQYDK2VwMBYxFDASBgNVBAMMC05ldyBZb3JrIENBMB4X
+                DTI3MDEwNTIwMzExMloXDTM3MDEwMjIwMzExMlowFjEUMBIGA1UEAwwLTmV3IFlv
+                cmsgQ0EwKjAFBgMrZXADIQDsHNmm2qXW7g+gSxt4YIG14oWjR9+87waiWIw6kp03
+                zqMTMBEwDwYDVR0TAQH/BAUwAwEB/zAFBgMrZXADQQAMxlbW/AHbBxTgzuHO2d3z
+                PZc6xyVQIdE+OxLg6R0ii37gVcWwFPm+4Q7NEv2yISma0lDi6LuU86v489JP6qAN
+                -----END CERTIFICATE-----
+          principals:
+            - { name: payments, roles: [read, pay], subjects: ["CN=payments,O=Example Bank New York,C=US"] }
       - bic: QSWCSGSGXXX
         name: Example Bank Singapore
         key: "95e7e01539fbf1978553e9ad81cdc701d50555b7459a81e893969564a7d0e5ab"
-        certificateSubject: CN=payments,O=Example Bank Singapore,C=SG
+        access:
+          authorities:
+            - name: ca
+              certificate: |
+                -----BEGIN CERTIFICATE-----
+                MIHvMIGioAMCAQICAQEwBQYDK2VwMBcxFTATBgNVBAMMDFNpbmdhcG9yZSBDQTAe
+                Fw0yNzAxMDUyMDMxMTJaFw0zNzAxMDIyMDMxMTJaMBcxFTATBgNVBAMMDFNpbmdh
+                cG9yZSBDQTAqMAUGAytlcAMhAOa+BDsoELTw0XBIHxa+zbsNPuqi3Dz9BjNzUgqL
+                sXeSoxMwETAPBgNVHRMBAf8EBTADAQH/MAUGAytlcANBAN3wi0Z9b7TO18K357S7
+                4RL9V8VKSO5C3zBxM/7BBijfiV+0uy8iZzjBE36xb8HbKT+pCwXzCn9dEvcozpRo
+                6AQ=
+                -----END CERTIFICATE-----
+          principals:
+            - { name: payments, roles: [read, pay], subjects: ["CN=payments,O=Example Bank Singapore,C=SG"] }
     # The gateways' own key, `delegate.hex` in that Secret. It signs single payments in bundles, which `capacity` relies on.
     # Beyond these limits the bank's key signs each payment, at several times the cost, so `day` equals the accounts'
     # `perDayLimit`. Raise both together: at a quarter of `capacity`, they last a bank's day only if payments average 46.00.

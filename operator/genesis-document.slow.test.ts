@@ -126,11 +126,11 @@ test("of a retained chain is compared with a later spec", () => {
 
 test("a spec differs from the genesis exactly when another genesis would be made of it", () => {
   const key = ed25519(1);
-  const certificateSubject = "CN=a";
+  const access = { principals: [{ name: "a", roles: ["pay" as const], subjects: ["CN=a"] }] };
   const genesis = {
     ...spec.genesis,
     institutions: [
-      { bic: "QSWADEFFXXX", name: "", key, certificateSubject, reachableParties: ["KLNBDE33XXX", "KLNBDE34XXX"] },
+      { bic: "QSWADEFFXXX", name: "", key, access, reachableParties: ["KLNBDE33XXX", "KLNBDE34XXX"] },
       { bic: "QSWBUS33XXX", name: "", reachableParties: [] },
     ],
     accounts: [
@@ -155,7 +155,7 @@ test("a spec differs from the genesis exactly when another genesis would be made
   // What the spec leaves out is as it was.
   const institutionKeys = new Map(["QSWADEFFXXX", "QSWBUS33XXX", "delegate"].map((name) => [name, key]));
   const consensus = { ...spec.consensus, coverage: {} };
-  const one = { ...input, members: members.slice(0, 1), institutionKeys, swarmSubject: certificateSubject };
+  const one = { ...input, members: members.slice(0, 1), institutionKeys };
   const specOf = (edits: Edits) => {
     const read = specSchema.safeParse(Object(withEdits({ spec: { ...spec, consensus, genesis } }, edits)).spec);
     return read.success ? read.data : undefined;
@@ -233,17 +233,17 @@ test("can be made of whatever genesis the API admits", () => {
   expect(Math.min(seen.admitted, seen.refused)).toBeGreaterThan(20);
 });
 
-test("an institution authenticates with its registered certificate, or else with the swarm's", () => {
+test("an institution begins with the access in the spec, or else with a trial's client", () => {
   const [first, ...others] = spec.genesis.institutions;
   if (!first) throw new Error("the quickstart has no institution");
-  const certificateSubject = "CN=payments,O=Example Bank,C=DE";
-  const institutions = [{ ...first, certificateSubject }, ...others];
+  const access = { principals: [{ name: "payments", roles: ["pay" as const], keys: ["ab".repeat(32)] }] };
+  const institutions = [{ ...first, access }, ...others];
   const registered = (given: Partial<GenesisInput>) =>
     genesisOf({ ...input, spec: { ...spec, genesis: { ...spec.genesis, institutions } }, ...given }).institutions.map(
-      (each) => each.certificateSubject,
+      (each) => each.access,
     );
-  const own = "CN=quickstart,O=bank";
-  expect(registered({ swarmSubject: own })).toEqual([certificateSubject, own, own, own]);
-  // The devnet has no certificates.
-  expect(registered({})).toEqual([certificateSubject, "", "", ""]);
+  const trialClient = "cd".repeat(32);
+  const trial = { principals: [{ name: "trial", roles: ["read", "pay"], keys: [trialClient] }] };
+  expect(registered({ trialClient })).toEqual([access, trial, trial, trial]);
+  expect(registered({})).toEqual([access, undefined, undefined, undefined]);
 });

@@ -37,10 +37,9 @@ export function diffGenesis(document: Uint8Array, spec: ValidatorSwarmSpec): rea
     original.institutions,
     ({ bic }) => bic,
     (wanted, was) =>
-      (["key", "certificateSubject", "lei", "secondReference"] as const).every(
-        (field) => (wanted[field] ?? was[field]) === was[field],
-      ) &&
+      (["key", "lei", "secondReference"] as const).every((field) => (wanted[field] ?? was[field]) === was[field]) &&
       hasStatedControls(genesis, wanted, was.controls) &&
+      isDeepStrictEqual(wanted.access ?? was.access, was.access) &&
       homeOf(wanted) === homeOf(was) &&
       isDeepStrictEqual(wanted.reachableParties, was.reachableParties ?? []),
   );

@@ -202,6 +202,14 @@ export function startArchiveServer(config: ArchiverConfig, archive: ServedArchiv
         return false;
       }
     },
+    banks() {
+      try {
+        return services.directory();
+      } catch {
+        // There is no directory yet, and so no bank.
+        return undefined;
+      }
+    },
     maxRequestBytes: (method) => maxBytesByMethod[method] ?? 4 << 10,
     shed() {},
     routes(router) {

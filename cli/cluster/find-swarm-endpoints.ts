@@ -63,13 +63,13 @@ async function discoverGateway(cluster: ClusterAccess, options: GatewayOptions):
   if (hasForeignCertificate && !cluster.isDevnet && options.ca === undefined)
     return failed(
       exitCodes.usage,
-      `The gateways of swarm ${name} use certificates of your own authority. Add --ca, and --cert and --key if they ask for one.`,
+      `The gateways of swarm ${name} use certificates of your own authority. Add --ca, and a bank's client certificate with --cert and --key.`,
     );
   const wanted = {
     swarm: name,
     pods: [pod],
     port: "clients",
-    holder: "gateway",
+    holder: "trial-client",
     files: options,
     hasForeignCertificate,
   } as const;

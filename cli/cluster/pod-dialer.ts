@@ -12,8 +12,10 @@ import {
   archiverLabel,
   gatewayName,
   type Holder,
+  institutionKeys,
   peersService,
   tlsSecretOf,
+  trialClientFiles,
 } from "../../operator/objects/names.ts";
 import { portAddress } from "../../operator/objects/pod.ts";
 import { tryReadFile } from "../client/read-file.ts";
@@ -51,8 +53,8 @@ export interface DialerOptions {
   /** The pods that will be called, and their port. */
   readonly pods: readonly StoredObject[];
   readonly port: PortName;
-  /** Whose certificate is presented. Only a command that submits needs another than the reader's. */
-  readonly holder: Holder;
+  /** Whose certificate is presented. Gateways know none of the swarm's own, but may know a trial's client. */
+  readonly holder: Holder | "trial-client";
   /** Files that replace those of the holder's Secret. */
   readonly files?: ClientPems;
   /** The pods have a certificate of the user's own authority, `files.ca`, whose names are not known here. */
@@ -151,11 +153,27 @@ async function readIdentity(cluster: ClusterAccess, options: DialerOptions): Pro
   const { cert, ca } = given.pems;
   if (options.hasForeignCertificate || (cert !== undefined && ca !== undefined)) return given;
   // A user with a certificate needs only the authority, which is in every holder's Secret.
-  const name = tlsSecretOf(options.swarm, cert === undefined ? options.holder : "reader");
+  const { swarm, holder } = options;
+  const read = await readSecret(
+    cluster,
+    tlsSecretOf(swarm, cert !== undefined || holder === "trial-client" ? "reader" : holder),
+  );
+  if (read.kind === "failed") return read;
+  const pems = { ca: read.file("ca.crt"), cert: read.file("tls.crt"), key: read.file("tls.key") };
+  if (cert !== undefined || holder !== "trial-client") return checkPems({ ...pems, ...given.pems });
+  const trial = await readSecret(cluster, institutionKeys(swarm));
+  const advice = "Add a bank's client certificate with --cert and --key.";
+  if (trial.kind === "failed") return failed(trial.code, `${trial.reason} ${advice}`);
+  const client = { cert: trial.file(trialClientFiles.cert), key: trial.file(trialClientFiles.key) };
+  if (client.cert === "") return failed(exitCodes.usage, `Swarm ${swarm} has no trial client. ${advice}`);
+  return checkPems({ ...pems, ...client, ...given.pems });
+}
+
+async function readSecret(cluster: ClusterAccess, name: string) {
   const secret = await getObject(cluster, secrets, name, `Secret ${name}`);
   if (secret.kind === "failed") return secret;
   const file = (key: string) => Buffer.from(textAt(secret.object["data"], key), "base64").toString();
-  return checkPems({ ca: file("ca.crt"), cert: file("tls.crt"), key: file("tls.key"), ...given.pems });
+  return { kind: "read", file } as const;
 }
 
 /** Reads those of `--cert`, `--key` and `--ca` that are given. */

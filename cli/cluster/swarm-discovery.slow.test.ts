@@ -110,7 +110,7 @@ test("in a cluster the gateway is called with the swarm's certificate, unless it
   putQuickstart(cluster);
   setPodPorts(cluster, "quickstart-gateway-7f9c-x2x", { clients: nowhere });
   setPodPorts(cluster, "quickstart-eu-west-0-g1", { rpc: nowhere });
-  expect(await submit()).toMatchObject(failure(3, "There is no Secret quickstart-gateway-tls"));
+  expect(await submit()).toMatchObject(failure(3, "There is no Secret quickstart-reader-tls"));
   cluster.put(swarmResource, "quickstart", { spec: { gateway: { tls: { secretName: "server" } } } });
   expect(await submit()).toMatchObject(failure(2, "certificates of your own authority"));
   expect(await proof()).toMatchObject(failure(3, "There is no Secret quickstart-reader-tls"));

@@ -205,7 +205,7 @@ test("an institution names a delegate with its limits, and says when it did", as
   expect([code, err]).toEqual([0, expect.stringContaining('perPaymentLimit: "10000.00"')]);
   const parsed = parseTransaction(await submitted);
   if (parsed.kind !== "ok") throw new Error("no transaction");
-  const state = { bic: "QSWADEFFXXX", key: own, certificateSubject: "", suspended: false };
+  const state = { bic: "QSWADEFFXXX", key: own, suspended: false };
   const now = {
     governance: { threshold: 1, keys },
     set: testChain().ledger.state.set,

@@ -181,7 +181,11 @@ export function addPolicyCommands({ command, onGateway, withLazyCluster }: Comma
   signed("revoke", "End the access of systems, people or authorities, at every gateway within seconds.")
     .argument("<bic>", "the bank")
     .argument("<names...>", "their names, from `swarm bank policy show`")
-    .action((bic, names, options) => order({ kind: "revoke-access", bic, names }, options));
+    .option("--serial <hex...>", "end only their certificates with these serial numbers")
+    .action((bic, names, options) => {
+      const serials = options.serial?.map((serial: string) => serial.replaceAll(":", "").toUpperCase());
+      return order({ kind: "revoke-access", bic, names, ...(serials && { serials }) }, options);
+    });
   signed("cancel", "Cancel announced changes of controls.")
     .argument("<bic>", "the bank")
     .argument("<controls...>", "their names, from `swarm bank policy show`")

@@ -1,6 +1,8 @@
 /** `swarm bank policy` */
+
 import type { z } from "zod";
 import { orderOutcome, policy as policySchema } from "../../gateway/http/policy-bodies.ts";
+import { parseAuthority } from "../../protocol/bank-certificates.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
 import { isPolicyAction, type PolicyAction } from "../../protocol/ledger/state/governance/policy-actions.ts";
 import { buildInstitutionTransaction } from "../../protocol/ledger/state/governance/transaction.ts";
@@ -74,6 +76,11 @@ const formatValue = (value: unknown): string =>
     ? "none"
     : JSON.stringify(value).replace(/-----BEGIN CERTIFICATE-----[^"]*/g, "a certificate");
 
+function describeAuthority(authority: { readonly name: string; readonly certificate: string }): string {
+  const until = parseAuthority(authority)?.validToDate.toISOString().slice(0, 10);
+  return `${authority.name} (${until ? `valid until ${until}` : "not the certificate of an authority"})`;
+}
+
 function formatPolicy({
   authorities,
   principals,
@@ -90,7 +97,7 @@ function formatPolicy({
   ]);
   const changes = announced.map(({ control, change, dueAt, by }) => [control, formatValue(change[control]), dueAt, by]);
   return [
-    `Authorities: ${authorities.map(({ name }) => name).join(", ") || "none"}`,
+    `Authorities: ${authorities.map(describeAuthority).join(", ") || "none"}`,
     "",
     ...table(titled("system or person", "roles", "granted by", "certificates"), people),
     "",

@@ -4,7 +4,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
 import { testAccounts } from "../../gateway/testing/directory-fixture.ts";
-import { startTlsGateway, type TlsGateway } from "../../gateway/testing/tls-gateway.ts";
+import { accessFrom, startTlsGateway, type TlsGateway } from "../../gateway/testing/tls-gateway.ts";
 import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
 import { until } from "../../operator/kube/testing/until.ts";
 import { SteppedSwarm } from "../../testkit/virtual-time/stepped-swarm.ts";
@@ -35,10 +35,10 @@ function recordResponse({ method = "", url = "" }: IncomingMessage, response: Se
 
 beforeAll(async () => {
   home = createHome();
-  swarm = await SteppedSwarm.start();
+  const root = await makeAuthority();
+  swarm = await SteppedSwarm.start({ access: accessFrom(root) });
   swarm.settlesAtOnce = "none";
   swarm.scriptAll({ getAccounts: () => testAccounts() });
-  const root = await makeAuthority();
   const { cert, key } = await issueCertificate(root, "CN=QSWADEFFXXX");
   writeFileSync(join(home.path, "bank.pem"), cert);
   writeFileSync(join(home.path, "bank.key"), key);
@@ -147,13 +147,13 @@ describe("submit --gateway", () => {
 
   test("needs the right certificates", async () => {
     expect(await submit()).toMatchObject(failure(6, /does not answer \(.*certificate/));
-    expect((await submit("--ca", "ca.pem")).code).toBe(6);
+    expect(await submit("--ca", "ca.pem")).toMatchObject(failure(4, "a client certificate is needed"));
     expect(await submit("--cert", "none.pem", "--key", "bank.key")).toMatchObject(
       failure(2, "The certificate cannot be used: "),
     );
     expect(await submit("--as", "QSWBUS33XXX", ...tls)).toMatchObject({
       code: 4,
-      err: "The gateway refuses: this gateway does not serve this institution.\n",
+      err: "The gateway refuses: this certificate does not act for this institution.\n",
     });
   });
 

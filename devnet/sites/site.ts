@@ -13,6 +13,7 @@ import type { TlsPems } from "../../lib/service/tls-files.ts";
 import { seatPrefix } from "../../operator/api/rules/seat-name-format.ts";
 import { readStatus, type ValidatorSwarmStatus } from "../../operator/api/status.ts";
 import { parseValidatorSwarm, type ValidatorSwarm } from "../../operator/api/validator-swarm.ts";
+import type { IssuedCertificate } from "../../operator/certificates/authority.ts";
 import { loadAuthority } from "../../operator/certificates/swarm-certificates.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
@@ -27,6 +28,7 @@ import { openSwarmView, type SwarmObserver } from "../live-swarm-state.ts";
 import { authoritySecret } from "../operator.ts";
 import { waitUntilReady } from "../wait-for-swarm-ready.ts";
 import { type SeatPorts, seatPorts, startSeatBalancer } from "./seat-balancer.ts";
+import { ensureTrialClient } from "./trial-client.ts";
 
 export interface SiteOptions extends Omit<EmbeddedClusterOptions, "secured"> {
   /** A ValidatorSwarm. `spec.site`, if present, gets the folder's owner key, and the seats get their addresses. */
@@ -36,11 +38,16 @@ export interface SiteOptions extends Omit<EmbeddedClusterOptions, "secured"> {
       readonly regions: readonly { readonly name: string }[];
       readonly site?: object | undefined;
       readonly exposure?: object;
+      readonly genesis?: { readonly institutions?: readonly { readonly bic: string; readonly access?: unknown }[] };
       readonly [field: string]: unknown;
     };
   };
   /** Creates what the swarm needs, such as Secrets, before its manifest is applied. */
   readonly prepare?: (cluster: EmbeddedCluster) => Promise<unknown>;
+  /** Acts for the banks that have no `access`, unless the swarm's Secret has one already. Default: a new one. */
+  readonly trialClient?: IssuedCertificate;
+  /** Issues the certificate of a bank that has `access`, for its first subject. Default: the site's authority does. */
+  readonly issueToBank?: (subject: string) => Promise<Pick<TlsPems, "cert" | "key">>;
   /** Returns the address to publish, such as a proxy's in front of the seat's ports. Default: those ports. */
   readonly announce?: (
     seat: string,
@@ -49,7 +56,10 @@ export interface SiteOptions extends Omit<EmbeddedClusterOptions, "secured"> {
   ) => { host: string; port: number; rpcPort: number };
 }
 
-type SwarmSettings = Pick<SiteOptions, "manifest" | "prepare" | "announce" | "portBase">;
+type SwarmSettings = Pick<
+  SiteOptions,
+  "manifest" | "prepare" | "announce" | "portBase" | "trialClient" | "issueToBank"
+>;
 
 /** Its functions reject with a message for the user. It is also an `ApiAccess` for the functions behind commands. */
 export interface DevnetSite extends ApiAccess, Pick<EmbeddedCluster, "directory" | "failed" | "close"> {
@@ -126,13 +136,17 @@ async function openSite(
     return { ca: authority.certificate, cert: certificate, key };
   };
   await options.prepare?.(cluster);
+  const isTrial = options.manifest.spec.genesis?.institutions?.some(({ access }) => !access);
+  const trial = isTrial ? await ensureTrialClient(at, signal, options.trialClient) : undefined;
   const swarm = await applySite(cluster, options, owner, signal);
   const own = tlsSubjectOf(name, namespace, "gateway");
   const clients = await Promise.all(
-    swarm.spec.genesis.institutions.map(async ({ bic, certificateSubject = own }) => ({
-      bic,
-      tls: await issue(certificateSubject),
-    })),
+    swarm.spec.genesis.institutions.map(async ({ bic, access }) => {
+      const subject = access?.principals?.[0]?.subjects?.[0] ?? `CN=${bic}`;
+      const client =
+        trial && !access ? { cert: trial.certificate, key: trial.key } : await (options.issueToBank ?? issue)(subject);
+      return { bic, tls: { ...client, ca: authority.certificate } };
+    }),
   );
   for (const { bic, tls } of clients) saveCredentials(join(directory, "tls", bic), tls);
   const nodeOptions = { ...(await issue(own)), servername: "localhost" };

@@ -15,10 +15,13 @@ import { sized } from "../../testkit/size.ts";
 import { frankfurt, newYork, stockholm } from "../../testkit/swarm/manifests.ts";
 import { eventually } from "../../testkit/wait.ts";
 
-const desk = "CN=desk";
 /** Nothing listens there, so New York's payments wait for its desk. */
-const screening = { url: "http://127.0.0.1:2/", onOutage: "Hold", desk: [desk] };
-const shared = useSwarm("quickstart", { gateway: { institutions: [{ bic: newYork, screening }] } });
+const screening = { url: "http://127.0.0.1:2/", onOutage: "Hold" };
+const shared = useSwarm(
+  "quickstart",
+  { gateway: { institutions: [{ bic: newYork, screening }] } },
+  { people: { [newYork]: { desk: ["screen"] } } },
+);
 
 /** Makes some payments, and returns each caller's real values for the parameters by name. */
 const knownValues = lazy(async () => {
@@ -62,7 +65,10 @@ async function fuzz(caller: "bank" | "desk"): Promise<readonly string[]> {
   const swarm = await shared();
   const cwd = temporaryFolder();
   writeFileSync(join(cwd, "known.json"), JSON.stringify((await knownValues())[caller]));
-  const { ca, cert, key } = caller === "bank" ? swarm.tlsFiles : saveCredentials(cwd, await swarm.issue(desk));
+  const { ca, cert, key } = saveCredentials(
+    cwd,
+    caller === "bank" ? swarm.site.gateway().tls : await swarm.issue("CN=desk"),
+  );
   const args = [
     ...["run", `${swarm.gateway(0).url}/openapi.json`, `--checks=${checks}`, "--continue-on-failure", "--workers=3"],
     ...[`--tls-verify=${ca}`, `--request-cert=${cert}`, `--request-cert-key=${key}`, "--request-timeout=60"],

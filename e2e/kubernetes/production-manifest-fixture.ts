@@ -2,6 +2,7 @@
  * What a user of `manifests/production.yaml` brings along, as docs/operations/on-call.md lists it: the two files with
  * their own hosts and sizes, certificates, two classes, and a network with a proxy, a token service and buckets.
  */
+import { systemAccess } from "../../lib/testing/certificates.ts";
 import "reflect-metadata";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -99,8 +100,10 @@ export async function openBank({ kubectl, plane }: Suite, terminal: Terminal, op
     authority.issue({ subject: subject.split(",").reverse().join(","), validMs });
   const server = await issueServer();
   const clients = new Map<string, IssuedCertificate>();
-  for (const { bic, certificateSubject } of spec.genesis.institutions)
-    clients.set(bic, await issueClient(certificateSubject));
+  for (const bank of spec.genesis.institutions) {
+    bank.access = systemAccess(authority.certificate, `CN=${bank.bic}`);
+    clients.set(bank.bic, await issueClient(`CN=${bank.bic}`));
+  }
   const provisioner = await kubectl(["get", "storageclass", "-o", `jsonpath=${provisionerOfDefault}`]);
   const jwks = JSON.parse(await kubectl(["get", "--raw", "/openid/v1/jwks"]));
   const network = await startBankNetwork({
@@ -119,7 +122,7 @@ export async function openBank({ kubectl, plane }: Suite, terminal: Terminal, op
     "bank-ca.crt": `${network.authority.cert}\n${authority.certificate}`,
     "gateway.crt": server.certificate,
     "gateway.key": server.key,
-    "clients-ca.crt": authority.certificate,
+    "new-bank-ca.crt": authority.certificate,
     "frankfurt.crt": clients.get(frankfurt)!.certificate,
     "frankfurt.key": clients.get(frankfurt)!.key,
   };

@@ -1,4 +1,5 @@
 /** A swarm whose genesis has no delegate follows "Bundle single payments" of docs/operations/governance.md. */
+
 import { randomBytes } from "node:crypto";
 import { beforeAll, expect } from "vitest";
 import { fetchProof } from "../../cli/client/fetch-payment-proof.ts";
@@ -9,6 +10,7 @@ import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import { decodeProof } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { openBank } from "../../testkit/bank/bank.ts";
 import { scenario, step, useSwarm } from "../../testkit/scenario.ts";
+import { accessFor, issueToBank } from "../../testkit/swarm/bank-access.ts";
 import { govern, oneGovernor, publicKeyOf, signChange } from "../../testkit/swarm/governance.ts";
 import { frankfurt, newYork, singapore, stockholm } from "../../testkit/swarm/manifests.ts";
 import type { Swarm } from "../../testkit/swarm/swarm.ts";
@@ -97,13 +99,13 @@ scenario("a bank turns them off, from its next payment on", async () => {
 });
 
 scenario("a bank that is admitted later joins", async () => {
-  const institution = { bic: amsterdam, key: await giveGatewaysKey(amsterdam), certificateSubject: "CN=Amsterdam" };
+  const institution = { bic: amsterdam, key: await giveGatewaysKey(amsterdam), access: accessFor("CN=Amsterdam") };
   await govern(swarm, { kind: "add-institution", institution });
   const account = { institution: amsterdam, currency: "EUR", openingBalance: 1_000 };
   await govern(swarm, { kind: "open-account", account });
   await order(amsterdam, delegation(amsterdam));
   await swarm.patchSpec({ gateway: { institutions: [{ bic: amsterdam }] } });
-  const tls = await swarm.issue(institution.certificateSubject);
+  const tls = { ...swarm.tls, ...(await issueToBank("CN=Amsterdam")) };
   using bank = openBank({ bic: amsterdam, tls, gateways: () => [swarm.gateway(0).url] });
   await eventually(() => bank.balance());
   expect(await pay(amsterdam, 100, bank)).toBe("delegate");

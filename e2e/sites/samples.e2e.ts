@@ -1,4 +1,5 @@
 /** The samples with a manifest per cluster run as separate sites, and every site pays and is paid. */
+
 import { hash } from "node:crypto";
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -10,6 +11,7 @@ import { payEachOther } from "../../testkit/bank/all-directions.ts";
 import type { Bank } from "../../testkit/bank/bank.ts";
 import { scenario } from "../../testkit/scenario.ts";
 import { foundConsortium, type Site, useSites } from "../../testkit/sites.ts";
+import { accessFor } from "../../testkit/swarm/bank-access.ts";
 import { readManifest } from "../../testkit/swarm/manifests.ts";
 import { root } from "../../tools/image/bundle.ts";
 
@@ -17,7 +19,7 @@ const { directory, launch } = useSites();
 /** Sites that name the same public key get the same replacement. */
 const seedFor = (publicKey: string) => hash("sha256", publicKey);
 
-/** Replaces keys, image and buckets; leaves out monitoring, checkpoints, node pools and all gateways but one. */
+/** Replaces keys, access, image and buckets; leaves out monitoring, checkpoints, node pools and all gateways but one. */
 async function launchSample(name: string): Promise<Site> {
   const manifest = readManifest(name);
   const { spec } = manifest;
@@ -36,6 +38,7 @@ async function launchSample(name: string): Promise<Site> {
     keyFiles[`${holder.bic ?? delegateKey}.hex`] = seed;
     holder.key = toHex(ed25519Signer(Buffer.from(seed, "hex")).publicKey);
   }
+  for (const bank of spec.genesis.institutions) bank.access = accessFor(`CN=${bank.bic}`);
   mkdirSync(join(directory, name), { recursive: true });
   writeFileSync(join(directory, name, "owner.hex"), seedFor(spec.site.owner));
   const local = {

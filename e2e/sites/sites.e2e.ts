@@ -24,10 +24,9 @@ const asiaSpec = { site: { chainName: "pay" }, checkpoints };
 const balancing = new AbortController();
 defer(() => balancing.abort());
 
-/** Starts a cluster, and applies a swarm there. A bank's default subject has the swarm's name, which a restore changes. */
+/** Starts a cluster, and applies a swarm there. */
 async function apply(folder: keyof typeof clusters, name: string, spec: object): Promise<Site> {
   const manifest = deriveManifest({ ...clusters[folder], metadata: { name } }, { archive: null, ...spec });
-  manifest.spec.genesis.institutions[0].certificateSubject = `CN=${folder}`;
   const site = await launch(manifest, {}, { folder });
   site.save(`${name}.yaml`, manifest);
   return site;

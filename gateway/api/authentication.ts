@@ -4,6 +4,7 @@
  */
 
 import type { IncomingHttpHeaders } from "node:http";
+import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import {
   type ClientCertificate,
@@ -19,7 +20,7 @@ import type { Directory } from "../chain/participant-directory.ts";
 import { normalizeBic } from "../iso20022/field-validation.ts";
 import { outsideZoneError } from "../runtime/config.ts";
 import type { ClientInstitution } from "../submission/attempt.ts";
-import type { GatewayContext } from "./handler-context.ts";
+import { type GatewayContext, isCutOff } from "./handler-context.ts";
 import { permissions } from "./permissions.ts";
 
 export interface Caller {
@@ -98,7 +99,7 @@ function authenticate(
   if (certificate === undefined && !gateway.config.allowInsecureInstitutionHeader) return NO_CERTIFICATE;
   const directory = gateway.chains.directory();
   if (directory === undefined) return refuse(503, gateway.notReady() ?? "");
-  const found = certificate ? byCertificate(directory, certificate, bic) : byHeaders(directory, bic, name);
+  const found = certificate ? byCertificate(gateway, directory, certificate, bic) : byHeaders(directory, bic, name);
   if ("kind" in found) return found;
   const { institution: index, principal } = found;
   const own = directory.institutions.get(index)!.bic;
@@ -106,7 +107,8 @@ function authenticate(
   // 503 rather than 403: while gateways are replaced to serve a new bank, another one may have its key already.
   if (!institution) return refuse(503, `this gateway does not have the key of ${own}; another gateway may have it`);
   const caller: Caller = { kind: "institution", institution, index, principal, certificate };
-  if (isRevokedAtHome(gateway, caller)) return refuse(503, "the chains disagree on this certificate");
+  const unconfirmed = certificate && isCutOff(gateway) && confirmAtHome(gateway, caller, certificate);
+  if (unconfirmed) return unconfirmed;
   const outside = outsideZoneError(gateway.config, institution.zone);
   return outside ? refuse(403, outside) : caller;
 }
@@ -116,31 +118,28 @@ interface Identity {
   readonly principal: Caller["principal"];
 }
 
-function byCertificate(directory: Directory, certificate: ClientCertificate, bic?: string): Identity | Refusal {
+function byCertificate(
+  gateway: GatewayContext,
+  directory: Directory,
+  certificate: ClientCertificate,
+  bic?: string,
+): Identity | Refusal {
   const now = Date.now();
   if (now > certificate.expires) return EXPIRED;
-  const grants = grantsIn(directory)(certificate);
+  const grants = indexOf(directory).grantsOf(certificate);
   if (grants.length === 0) {
-    const old = legacy.has(certificate)
-      ? [...directory.institutions.values()].filter(
-          (one) => one.certificateSubject === certificate.subject && (bic ?? one.bic) === one.bic,
-        )
-      : [];
-    if (old.length > 0) return old.length > 1 ? AMBIGUOUS : { institution: old[0]!.index, principal: DEVELOPER };
     const unfit = whyUnfit(certificate);
-    return unfit ? refuse(401, unfit) : UNKNOWN;
+    if (unfit) return refuse(401, unfit);
+    return indexOf(directory).isComplete ? UNKNOWN : refuse(503, "this gateway cannot read the access of every bank");
   }
-  const named = bic === undefined ? undefined : (directory.institution(bic) ?? -1);
-  let found: Identity | undefined;
-  let refusal = refuse(403, "this certificate does not act for this institution");
-  for (const grant of grants) {
-    if (named !== undefined && grant.institution !== named) continue;
-    if (!isInForce(grant, now)) refusal = NOT_IN_FORCE;
-    // Choosing one arbitrarily could make the caller mistake one institution's data for another's.
-    else if (found && found.institution !== grant.institution) return AMBIGUOUS;
-    else found = grant;
-  }
-  return found ?? refusal;
+  const bicOf = ({ institution }: Identity) => directory.institutions.get(institution)!.bic;
+  const named = bic === undefined ? grants : grants.filter((grant) => bicOf(grant) === bic);
+  if (named.length === 0) return refuse(403, "this certificate does not act for this institution");
+  const valid = named.filter((grant) => isInForce(grant, now));
+  if (valid.length < 2) return valid[0] ?? NOT_IN_FORCE;
+  const [served = valid[0]!, ...others] = valid.filter((grant) => gateway.institutions.has(bicOf(grant)));
+  // Choosing one arbitrarily could make the caller mistake one institution's data for another's.
+  return others.some(({ institution }) => institution !== served.institution) ? AMBIGUOUS : served;
 }
 
 function byHeaders(directory: Directory, bic: string | undefined, name: unknown): Identity | Refusal {
@@ -153,14 +152,19 @@ function byHeaders(directory: Directory, bic: string | undefined, name: unknown)
   return { institution: bank.index, principal };
 }
 
+/** How long a gateway that hears from no validator goes on admitting callers, ms. It outlasts a restart of several. */
+const MAX_UNCONFIRMED_MS = 30_000;
+
 /** A gateway that is cut off from the hub still takes payments, and hears of a revocation from the bank's home alone. */
-function isRevokedAtHome(hub: GatewayContext, caller: Caller): boolean {
-  const { index, certificate } = caller;
-  if (certificate === undefined || hub.notReady() === undefined) return false;
-  const home = hub.chains.homeOf(index);
-  const copy = isUnavailable(home) ? undefined : home.directory();
-  if (copy === undefined || caller.principal === DEVELOPER) return false;
-  return !grantsIn(copy)(certificate).some((grant) => grant.institution === index && covers(grant, caller));
+function confirmAtHome(hub: GatewayContext, caller: Caller, certificate: ClientCertificate): Refusal | undefined {
+  const found = hub.chains.homeOf(caller.index);
+  const home = isUnavailable(found) ? hub : found;
+  if (home.unansweredMs() > MAX_UNCONFIRMED_MS)
+    return refuse(503, "too few validators answer to confirm that this certificate still counts");
+  if (home === hub) return undefined;
+  const grants = indexOf(home.directory()!).grantsOf(certificate);
+  const isConfirmed = grants.some((grant) => grant.institution === caller.index && covers(grant, caller));
+  return isConfirmed ? undefined : refuse(503, "the chains disagree on this certificate");
 }
 
 /** Returns whether the first is the same system or person as the second, with all of its roles. */
@@ -168,7 +172,7 @@ const covers = ({ principal: now }: Pick<Caller, "principal">, { principal: befo
   now === before || (now.name === before.name && before.roles.every((role) => now.roles.includes(role)));
 
 /** Interval at which an idle stream calls `reauthenticate`, ms. A busy one also does before each batch. */
-export const REAUTHENTICATE_MS = 1_000;
+export const REAUTHENTICATE_MS = 500;
 
 /** Returns why the caller of an open request may no longer do what it was admitted to; undefined while it may. */
 export function reauthenticate(gateway: GatewayContext, caller: Caller): Refusal | undefined {
@@ -178,30 +182,48 @@ export function reauthenticate(gateway: GatewayContext, caller: Caller): Refusal
   return covers(now, caller) ? undefined : { ...refuse(403, `the roles of ${principal.name} have changed`), caller };
 }
 
-const indexes = new WeakMap<Directory, FindGrants>();
-
-function grantsIn(directory: Directory): FindGrants {
-  let find = indexes.get(directory);
-  if (find === undefined) {
-    find = indexAccess(directory.institutions.values().map(({ index, policy }) => [index, policy?.access] as const));
-    indexes.set(directory, find);
-  }
-  return find;
+/**
+ * Calls `cut` once the caller has lost its access, and the request has had time to end by itself with that reason.
+ * Clear the returned interval when it ends.
+ */
+export function cutWhenRevoked(gateway: GatewayContext, caller: Caller, cut: () => void): NodeJS.Timeout {
+  let wasRevoked = false;
+  return setInterval(() => {
+    if (wasRevoked) cut();
+    wasRevoked = reauthenticate(gateway, caller)?.status === 403;
+  }, REAUTHENTICATE_MS);
 }
 
-/** Returns under which name a connection counts in the banks' quotas; undefined if it is not known to be a bank's. */
-export function bankOf({ config, chains }: GatewayContext, socket: object): string | undefined {
+const indexes = new WeakMap<Directory, { readonly grantsOf: FindGrants; readonly isComplete: boolean }>();
+
+function indexOf(directory: Directory) {
+  let index = indexes.get(directory);
+  if (index === undefined) {
+    const banks = Array.from(directory.institutions, ([at, { policy }]) => [at, policy?.access] as const);
+    index = { grantsOf: indexAccess(banks), isComplete: banks.every(([, access]) => access !== undefined) };
+    indexes.set(directory, index);
+  }
+  return index;
+}
+
+/**
+ * Returns the BIC under which a connection counts in quotas, or in development its address. Undefined for all unknown
+ * callers alike, since anyone can make up subjects.
+ */
+export function bankOf({ config, chains }: GatewayContext, socket: Pick<Socket, "remoteAddress">): string | undefined {
   const certificate = certificateOf(socket);
-  if (certificate === undefined) return config.allowInsecureInstitutionHeader ? "development" : undefined;
+  if (certificate === undefined) return config.allowInsecureInstitutionHeader ? socket.remoteAddress : undefined;
   const directory = chains.directory();
   const now = Date.now();
-  const grant = directory && grantsIn(directory)(certificate).find((each) => isInForce(each, now));
-  if (!grant && legacy.has(certificate)) return certificate.subject;
+  const grant =
+    directory &&
+    indexOf(directory)
+      .grantsOf(certificate)
+      .find((each) => isInForce(each, now));
   return grant && directory.institutions.get(grant.institution)?.bic;
 }
 
 const certificates = new WeakMap<object, ClientCertificate>();
-const legacy = new WeakSet<ClientCertificate>();
 
 /** Returns the certificate that the connection's client has shown, if any. It is read once: TLS 1.3 has no renegotiation. */
 export function certificateOf(socket: object): ClientCertificate | undefined {
@@ -210,7 +232,6 @@ export function certificateOf(socket: object): ClientCertificate | undefined {
   const peer = (socket as Partial<TLSSocket>).getPeerX509Certificate?.();
   if (peer === undefined) return undefined;
   const read = readClientCertificate(peer);
-  if ((socket as TLSSocket).authorized) legacy.add(read);
   certificates.set(socket, read);
   return read;
 }

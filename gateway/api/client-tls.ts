@@ -1,43 +1,45 @@
-/** TLS of the ports for institutions: one configuration, renewal and revocation for all of them. */
-import { existsSync } from "node:fs";
-import { dirname, join } from "node:path";
-import type { Server, TLSSocket, TlsOptions } from "node:tls";
-import { createRevocationCheck, parseTrustStore } from "../../lib/net/certificate-revocation.ts";
+/** Connections to the ports for institutions: one configuration of TLS, and its renewal, for all of them. */
+import type { Server, TlsOptions } from "node:tls";
+import { limitConnections } from "../../lib/net/connection-limits.ts";
 import { explainKeyExchangeFailure } from "../../lib/net/key-exchange.ts";
-import { readTls, type TlsPems, tlsOptionsOf } from "../../lib/service/tls-files.ts";
-import { renewalDeadlines, watchTlsFiles } from "../runtime/tls-certificate-reload.ts";
+import { readTls, type TlsPems } from "../../lib/service/tls-files.ts";
+import { certificateRenewalDeadline, watchTlsFiles } from "../runtime/tls-certificate-reload.ts";
+import { bankOf } from "./authentication.ts";
 import type { ApiContext } from "./handler-context.ts";
 
-/** Creates a server whose certificates follow their files until it closes; undefined if the gateway has no TLS. */
+/**
+ * The handshake takes any certificate, and `admit` judges it by the chain. It names no authority, because clients in Java
+ * and Go would then withhold a certificate from any other.
+ */
+const optionsOf = ({ cert, key }: TlsPems) =>
+  ({ cert, key, ca: [], requestCert: true, rejectUnauthorized: false, minVersion: "TLSv1.3" }) satisfies TlsOptions;
+
+/** At the limit, unknown callers together count as one client, so that no number of them displaces a small bank. */
+export function limitClientConnections(
+  { gateway }: ApiContext,
+  server: Parameters<typeof limitConnections>[0],
+  maxOpen: number,
+): void {
+  limitConnections(server, { maxOpen, firstRequestMs: 10_000, clientAt: (peer) => bankOf(gateway, peer) ?? "unknown" });
+}
+
+/** Creates a server whose certificate follows its files until it closes; undefined if the gateway has no TLS. */
 export function createClientTlsServer<Secure extends Server>(
   { gateway, log, renewMs }: ApiContext,
   create: (options: TlsOptions) => Secure,
 ): Secure | undefined {
-  const { listen, institutions } = gateway.config;
-  const { tls } = listen;
+  const { tls } = gateway.config.listen;
   if (tls === undefined) return undefined;
-  // The provider of the banks' keys may also choose the CA for their client certificates.
-  const keys = institutions[0] && dirname(institutions[0].keyFile);
-  const ownCa = keys && join(keys, "clients-ca.crt");
-  const files = () => ({ ...tls, ca: ownCa && existsSync(ownCa) ? ownCa : tls.ca });
-  const first = readTls(files());
-  const needed = tls.requireClientCertificate || files().ca === ownCa;
-  const fixed = { requestCert: true, rejectUnauthorized: needed, minVersion: "TLSv1.3" } as const;
-  const server = create({ ...fixed, ...tlsOptionsOf(first) });
-  const updateOverdueMetrics = (texts: TlsPems) => {
-    for (const [file, time] of Object.entries(renewalDeadlines(texts)))
-      gateway.metrics.gateway_tls_overdue_timestamp_seconds.set({ file }, time);
-  };
-  updateOverdueMetrics(first);
-  const connections = new Set<TLSSocket>();
-  let isRevoked: ReturnType<typeof createRevocationCheck> | undefined;
-  const dropIfRevoked = (socket: TLSSocket) => isRevoked?.(socket.getPeerX509Certificate()) && socket.destroy();
-  server.on("secureConnection", (socket) => {
-    connections.add(socket);
-    socket.once("close", () => connections.delete(socket));
-    // Its handshake may have begun under the old revocation list.
-    dropIfRevoked(socket);
-  });
+  // The reader wants a file of authorities, and `optionsOf` leaves it out.
+  const files = { ...tls, ca: tls.cert };
+  const first = readTls(files);
+  const server = create(optionsOf(first));
+  const noteDeadline = ({ cert }: TlsPems) =>
+    gateway.metrics.gateway_tls_overdue_timestamp_seconds.set(
+      { file: "certificate" },
+      certificateRenewalDeadline(cert),
+    );
+  noteDeadline(first);
   let quietUntil = 0;
   server.on("tlsClientError", (error, { remoteAddress }) => {
     const reason = explainKeyExchangeFailure(error);
@@ -46,12 +48,12 @@ export function createClientTlsServer<Secure extends Server>(
     log.warn({ remoteAddress }, reason);
   });
   const renew = (texts: TlsPems) => {
-    server.setSecureContext({ ...fixed, ...tlsOptionsOf(texts) });
-    updateOverdueMetrics(texts);
-    // Open connections were admitted by the old revocation list.
-    isRevoked = createRevocationCheck(parseTrustStore(texts.ca));
-    for (const socket of connections) dropIfRevoked(socket);
+    server.setSecureContext(optionsOf(texts));
+    noteDeadline(texts);
   };
-  server.once("close", watchTlsFiles(files, renew, log, renewMs));
+  server.once(
+    "close",
+    watchTlsFiles(() => files, renew, log, renewMs),
+  );
   return server;
 }

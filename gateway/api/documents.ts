@@ -19,7 +19,7 @@ import { type Task, wait } from "../runtime/tasks.ts";
 import type { ReceivedFile, Slot } from "../submission/attempt.ts";
 import { createParserFor, parseSlices } from "../submission/parse-from.ts";
 import type { FileResult } from "../submission/submission-results.ts";
-import { checkRole } from "./authentication.ts";
+import { checkRole, reauthenticate } from "./authentication.ts";
 import { answerDecisions } from "./decision-handler.ts";
 import type { Exchange } from "./exchange.ts";
 import type { GatewayContext } from "./handler-context.ts";
@@ -117,6 +117,9 @@ export function* answerDocument(
   slot?: Slot,
 ): Task<HttpResponse> {
   const { isDryRun, isWithdrawal, atomic, waitMs, traceContext, respondEarly } = options;
+  // A sender can begin a document, and end it minutes after its revocation.
+  const revoked = reauthenticate(exchange.gateway, exchange.caller);
+  if (revoked) return refusalResponse(revoked);
   if (parsed.kind !== "decisions" && !exchange.takeFile(size)) return refuseForSlot(exchange);
   if (parsed.kind === "decisions" || parsed.kind === "status-request")
     return isWithdrawal ? NO_ORDER : yield* wait(answerInquiry(exchange, parsed, options));

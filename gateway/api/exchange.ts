@@ -1,7 +1,7 @@
 /** One authenticated request, document or stream, on either transport, with what it holds of its institution's quotas. */
 
 import type { ReserveCapacity } from "../runtime/http-responses.ts";
-import type { Caller } from "./authentication.ts";
+import { type Caller, cutWhenRevoked } from "./authentication.ts";
 import type { GatewayContext } from "./handler-context.ts";
 import { BYTES_PER_PLACE, type Quotas, SMALL_BYTES, TRANSACTION_BYTES, UNITS_PER_FILE } from "./quotas.ts";
 
@@ -18,11 +18,17 @@ export class Exchange {
   private payments = 0;
   private streams = 0;
   private requests = 0;
+  private watch: NodeJS.Timeout | undefined;
 
   constructor(gateway: GatewayContext, quotas: Quotas, caller: Caller) {
     this.gateway = gateway;
     this.quotas = quotas;
     this.caller = caller;
+  }
+
+  /** Destroys the response or stream if the caller loses its access before `release`. */
+  guard(response: { readonly destroyed: boolean; destroy(): unknown }): void {
+    this.watch = cutWhenRevoked(this.gateway, this.caller, () => response.destroyed || response.destroy());
   }
 
   /** Takes the slot of a file, unless it has one. `size` in bytes; `Infinity` if it is not known. */
@@ -122,6 +128,7 @@ export class Exchange {
   release(): void {
     const { outcomes, requests, waiting, responsePayments, released } = this.quotas;
     const { bic, zone } = this.caller.institution;
+    clearInterval(this.watch);
     this.releaseBytes();
     this.releaseMessage();
     this.releaseSlot();

@@ -53,6 +53,8 @@ export interface GatewayContext extends FeedSources {
   readonly directory: () => Directory | undefined;
   /** Returns the block time up to which the directory, which is polled, is complete; ms since the Unix epoch. */
   readonly directoryTime: () => number;
+  /** Returns for how long validators have not confirmed the directory although they were asked, ms. */
+  readonly unansweredMs: () => number;
   /** Returns why this chain cannot be used now; undefined when it can. */
   readonly notReady: () => string | undefined;
   /** Returns why this gateway's feeds and answers on this chain may be late; undefined near the chain's head. */
@@ -64,6 +66,9 @@ export interface GatewayContext extends FeedSources {
   /** Names each key that this process has never reached, with the cause. */
   readonly unreachedKeys: () => readonly string[];
 }
+
+/** Returns whether a revocation could have been missed on this chain. */
+export const isCutOff = (chain: GatewayContext): boolean => chain.unansweredMs() > 1_000;
 
 type Bank = { readonly index: number; readonly institution: ClientInstitution };
 

@@ -142,16 +142,25 @@ export class Chains<Chain extends Followed> {
   }
 }
 
-/** Returns the shortest copy, if all have answered and agree on who its banks are and where they pay. */
+/**
+ * Returns the shortest copy, if all have answered and agree on who its banks are and where they pay.
+ * A bank has no policy in it unless they agree on that too.
+ */
 function agreeOnCopy(copies: readonly (Directory | undefined)[]): Directory | undefined {
   if (!copies.every((copy) => copy !== undefined)) return undefined;
   // A new shard has no banks yet.
   const filled = copies.filter(({ institutions }) => institutions.size > 0);
   const [shortest] = filled.toSorted((a, b) => a.institutions.size - b.institutions.size);
   function identityIn({ institutions }: Directory, index: number): string {
-    const { bic, certificateSubject, secondReference, home, moves, formerHomes } = institutions.get(index) ?? {};
-    return JSON.stringify([bic, certificateSubject, secondReference, home, moves, formerHomes]);
+    const { bic, secondReference, home, moves, formerHomes } = institutions.get(index) ?? {};
+    return JSON.stringify([bic, secondReference, home, moves, formerHomes]);
   }
   const isAgreed = (index: number) => new Set(filled.map((copy) => identityIn(copy, index))).size === 1;
-  return shortest?.institutions.keys().every(isAgreed) ? shortest : undefined;
+  if (!shortest?.institutions.keys().every(isAgreed)) return undefined;
+  // The hub may have failed while a change was on its way. That must stop the one bank, and not all of them.
+  const banks = shortest.institutions.values().map((bank) => {
+    const isSame = filled.every((copy) => copy.institutions.get(bank.index)?.policyText === bank.policyText);
+    return [bank.index, isSame ? bank : { ...bank, policy: undefined }] as const;
+  });
+  return { ...shortest, institutions: new Map(banks) };
 }

@@ -4,7 +4,7 @@ import type { Validator } from "../../client/validator-pool.ts";
 import { sleep } from "../../lib/async/sleep.ts";
 import { bytesEqual } from "../../protocol/codec/binary-reader-writer.ts";
 import type { Directory } from "./participant-directory.ts";
-import { fetchDirectory } from "./validator-client.ts";
+import { confirmPolicies, fetchDirectory } from "./validator-client.ts";
 
 export interface DirectoryWatch {
   /** The newest directory that enough validators agreed on; undefined until then. */
@@ -15,6 +15,8 @@ export interface DirectoryWatch {
   readonly asOf: number;
   /** True when enough validators agreed at the last request. */
   readonly isReachable: boolean;
+  /** Returns for how long it has been asking without an agreed answer, ms; 0 if it has one. */
+  readonly unansweredMs: () => number;
   /** Resolves when the validators are on a different chain than before. */
   readonly outdated: Promise<void>;
   readonly running: Promise<void>;
@@ -31,6 +33,8 @@ export interface DirectoryWatchOptions {
   readonly prepare: (directory: Directory) => Promise<boolean>;
   /** A directory that fails this counts as no answer. */
   readonly isCredible: (directory: Directory) => boolean;
+  /** Returns whether callers are admitted by this chain's word now, so that a revocation must be heard of at once. */
+  readonly decidesAccess: () => boolean;
   readonly log: Logger;
   /** Timeout of one request, ms. */
   readonly timeoutMs: number;
@@ -40,6 +44,8 @@ export interface DirectoryWatchOptions {
 }
 
 const POLL_INTERVAL_MS = 5_000;
+/** Between polls, validators are asked this often whether a policy has changed. */
+const CONFIRM_INTERVAL_MS = 1_000;
 const RETRY_DELAY_MS = 300;
 
 export function watchDirectory(options: DirectoryWatchOptions): DirectoryWatch {
@@ -49,12 +55,29 @@ export function watchDirectory(options: DirectoryWatchOptions): DirectoryWatch {
   const watch = { newest: none, served: none, asOf: 0, isReachable: false };
   let stale = new AbortController();
   let wasCredible = true;
+  let askedAt: number | undefined;
+
+  /** Resolves when the next poll is due, or the directory seems to be stale. */
+  async function rest(directory: Directory): Promise<void> {
+    const wake = AbortSignal.any([signal, stale.signal]);
+    await sleep(CONFIRM_INTERVAL_MS - RETRY_DELAY_MS, wake);
+    for (let rested = CONFIRM_INTERVAL_MS; rested < POLL_INTERVAL_MS && !wake.aborted; rested += CONFIRM_INTERVAL_MS) {
+      if (options.decidesAccess()) {
+        askedAt = performance.now();
+        if (!(await confirmPolicies(validators, CONFIRM_INTERVAL_MS, directory))) return;
+        askedAt = undefined;
+      }
+      await sleep(CONFIRM_INTERVAL_MS, wake);
+    }
+  }
+
   const run = async (): Promise<void> => {
     while (!signal.aborted) {
       const { newest } = watch;
       stale = new AbortController();
       const time = options.chainTime();
-      const agreed = await fetchDirectory(validators, timeoutMs, options.unlistedPower());
+      askedAt ??= performance.now();
+      const agreed = await fetchDirectory(validators, timeoutMs, options.unlistedPower(), newest);
       const isCredible = agreed && options.isCredible(agreed);
       if (isCredible === false && wasCredible)
         log.error({ claims: agreed?.name }, "the directory has another name, or other banks than the hub's");
@@ -67,12 +90,19 @@ export function watchDirectory(options: DirectoryWatchOptions): DirectoryWatch {
       }
       if (found && !newest) log.info({ institutions: found.institutions.size }, "directory agreed");
       if (found) watch.asOf = time;
+      if (found) askedAt = undefined;
       watch.isReachable = found !== undefined;
       watch.newest = watch.served = found ?? newest;
       options.onPoll();
       await sleep(RETRY_DELAY_MS, signal);
-      if (found) await sleep(POLL_INTERVAL_MS - RETRY_DELAY_MS, AbortSignal.any([signal, stale.signal]));
+      if (found) await rest(found);
     }
   };
-  return Object.assign(watch, { outdated: outdated.promise, refresh: () => stale.abort(), running: run() });
+  const unansweredMs = () => (askedAt === undefined ? 0 : performance.now() - askedAt);
+  return Object.assign(watch, {
+    unansweredMs,
+    outdated: outdated.promise,
+    refresh: () => stale.abort(),
+    running: run(),
+  });
 }

@@ -35,7 +35,8 @@ interface DirectoryInstitution extends Home {
   /** Eleven letters. */
   readonly bic: string;
   readonly key: Uint8Array;
-  readonly certificateSubject: string;
+  /** As validators have sent it. */
+  readonly policyText: string;
   /** Undefined if this release cannot read it. Nothing may then be done for the bank. */
   readonly policy: Policy | undefined;
   readonly lei?: string | undefined;
@@ -66,6 +67,8 @@ export interface Directory extends Participants, Trust {
   /** The same in hexadecimal. */
   readonly chainDigest: Digest;
   readonly institutions: ReadonlyMap<number, DirectoryInstitution>;
+  /** Hexadecimal. It changes with any institution's policy. */
+  readonly policiesDigest: string;
   readonly accounts: ReadonlyMap<number, DirectoryAccount>;
   readonly zones: readonly string[];
   /** How long a new message may be valid, ms: less than the chain allows, since block time is behind the clock. */
@@ -145,7 +148,11 @@ export interface DirectoryReply {
 }
 
 /** Returns the directory on which more than F voting power agrees; undefined without a quorum. */
-export function agreeOnDirectory(answers: readonly DirectoryReply[], configured: Trust): Directory | undefined {
+export function agreeOnDirectory(
+  answers: readonly DirectoryReply[],
+  configured: Trust,
+  before?: Directory,
+): Directory | undefined {
   const groups = Map.groupBy(answers, ({ encoded }) => hash("sha256", encoded));
   const replies = groups.entries().flatMap(([identity, group]) => {
     const seats = group.map(({ seat }) => seat);
@@ -156,8 +163,14 @@ export function agreeOnDirectory(answers: readonly DirectoryReply[], configured:
     return seats.map((seat) => ({ seat, identity, stated, response }));
   });
   const [agreed] = believedReplies(configured, replies);
-  return agreed && readDirectory(agreed.response);
+  return agreed && readDirectory(agreed.response, before);
 }
+
+/** Reads a reply that was asked for the digest alone. A long one is not decoded, since it could fill the heap. */
+export const readPoliciesDigest = (encoded: Uint8Array): string | undefined => {
+  const response = encoded.length <= 4_096 ? decodeDirectory(encoded) : undefined;
+  return response && toHex(response.policiesDigest);
+};
 
 function decodeDirectory(encoded: Uint8Array): GetDirectoryResponse | undefined {
   try {
@@ -168,14 +181,15 @@ function decodeDirectory(encoded: Uint8Array): GetDirectoryResponse | undefined 
   }
 }
 
-/** Converts one validator's reply, without verifying it. */
-export function readDirectory(response: GetDirectoryResponse): Directory {
+/** Converts one validator's reply, without verifying it. It keeps the policies of `before` that are unchanged. */
+export function readDirectory(response: GetDirectoryResponse, before?: Directory): Directory {
   const institutions = new Map<number, DirectoryInstitution>();
   const byBic = new Map<string, number>();
   const byParty = new Map<string, number>();
   for (const institution of response.institutions) {
-    const { index, bic, key, lei, certificateSubject, suspended, reachableParties, delegate: by } = institution;
+    const { index, bic, key, lei, policy, suspended, reachableParties, delegate: by } = institution;
     const normal = normalizeBic(bic) ?? bic;
+    const known = before?.institutions.get(index);
     const delegate = by && {
       key: by.key,
       decides: by.decides,
@@ -191,8 +205,8 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
         name: readSecondReference(name),
         until: Number(until),
       })),
-      certificateSubject,
-      policy: decodePolicy(institution.policy),
+      policyText: policy,
+      policy: known?.policyText === policy ? known.policy : decodePolicy(policy),
       suspended,
       reachableParties,
       delegate,
@@ -216,6 +230,7 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
     chainId: response.chainId,
     chainDigest: toHex(response.chainId) as Digest,
     institutions,
+    policiesDigest: toHex(response.policiesDigest),
     accounts,
     zones: response.zones,
     nettingMembers: response.nettingMembers,

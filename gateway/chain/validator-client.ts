@@ -23,7 +23,7 @@ import type { GatewayConfig } from "../runtime/config.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import { certificateRenewalDeadline, watchTlsFiles } from "../runtime/tls-certificate-reload.ts";
 import { isAvoided, judgeMaker, preferredMaker } from "./batch-makers.ts";
-import { agreeOnDirectory, type Directory, type DirectoryReply } from "./participant-directory.ts";
+import { agreeOnDirectory, type Directory, type DirectoryReply, readPoliciesDigest } from "./participant-directory.ts";
 import type { RecentBlocks } from "./recent-blocks.ts";
 
 /** An archiver serves the same reads. One with a zone is asked only for private payloads. */
@@ -258,23 +258,67 @@ function retryDelayMs(error: ConnectError): number {
   return Math.min(Math.max(1, Number(delay.seconds) * 1000 + Math.ceil(delay.nanos / 1e6)), MAX_RETRY_MS);
 }
 
-/** Asks every validator for the directory. */
-export async function fetchDirectory(
+/** How long the validators that have not answered are awaited once the others agree, ms. */
+const STRAGGLER_MS = 400;
+
+/** Asks every validator. Returns the verdict on the replies without waiting long for a validator that hangs. */
+async function askAll<Verdict>(
+  validators: readonly Validator[],
+  request: { readonly onlyPoliciesDigest?: true },
+  timeoutMs: number,
+  judge: (replies: readonly DirectoryReply[]) => Verdict | undefined,
+): Promise<Verdict | undefined> {
+  const replies: DirectoryReply[] = [];
+  const open = new Set<Promise<unknown>>();
+  for (const validator of validators) {
+    const asked: Promise<unknown> = validator.client.undecoded
+      .getDirectory(request, { timeoutMs })
+      .then(
+        ({ value }) => replies.push({ seat: validator.seat, encoded: value }),
+        // This validator is unreachable or not ready; the others decide.
+        (error: unknown) => isUnresponsive(ConnectError.from(error)) && markUnresponsive(validator),
+      )
+      .finally(() => open.delete(asked));
+    open.add(asked);
+  }
+  const isLate = Promise.withResolvers<void>();
+  const timer = setTimeout(isLate.resolve, STRAGGLER_MS);
+  await Promise.race([Promise.all(open), isLate.promise]);
+  clearTimeout(timer);
+  for (;;) {
+    const verdict = judge(replies);
+    if (verdict !== undefined || open.size === 0) return verdict;
+    await Promise.race(open);
+  }
+}
+
+/** Asks every validator for the directory. `before`: see `readDirectory`. */
+export function fetchDirectory(
   validators: readonly Validator[],
   timeoutMs: number,
   unlistedPower = 0,
+  before?: Directory,
 ): Promise<Directory | undefined> {
-  const answers = await Promise.all(
-    validators.map(async (validator): Promise<DirectoryReply[]> => {
-      try {
-        const { value } = await validator.client.undecoded.getDirectory({}, { timeoutMs });
-        return [{ seat: validator.seat, encoded: value }];
-      } catch (error) {
-        // This validator is unreachable or not ready; the others decide.
-        if (isUnresponsive(ConnectError.from(error))) markUnresponsive(validator);
-        return [];
-      }
-    }),
-  );
-  return agreeOnDirectory(answers.flat(), configuredTrust(validators, unlistedPower));
+  const trust = configuredTrust(validators, unlistedPower);
+  return askAll(validators, {}, timeoutMs, (replies) => agreeOnDirectory(replies, trust, before));
+}
+
+/** Returns whether validators confirm the directory's policies, and no correct one can have others. */
+export async function confirmPolicies(
+  validators: readonly Validator[],
+  timeoutMs: number,
+  directory: Directory,
+): Promise<boolean> {
+  const verdict = await askAll(validators, { onlyPoliciesDigest: true }, timeoutMs, (replies) => {
+    const { same = [], other = [] } = Object.groupBy(replies, ({ encoded }) =>
+      readPoliciesDigest(encoded) === directory.policiesDigest ? "same" : "other",
+    );
+    const believes = (group: readonly DirectoryReply[]) =>
+      isBelieved(
+        directory,
+        group.map(({ seat }) => seat),
+      );
+    return believes(other) ? false : believes(same) || undefined;
+  });
+  return verdict === true;
 }

@@ -1,10 +1,9 @@
 /** The gRPC listener: TLS, limits of connections, and draining. */
 import { createSecureServer, createServer, type Http2Server, type ServerHttp2Session } from "node:http2";
 import type { Socket } from "node:net";
-import { limitConnections } from "../../lib/net/connection-limits.ts";
 import { enforceKeepalive } from "../../lib/net/http2-keepalive.ts";
 import { certificateOf, REAUTHENTICATE_MS } from "../api/authentication.ts";
-import { createClientTlsServer } from "../api/client-tls.ts";
+import { createClientTlsServer, limitClientConnections } from "../api/client-tls.ts";
 import type { ApiContext } from "../api/handler-context.ts";
 import { createService } from "./service.ts";
 
@@ -28,7 +27,7 @@ export function createGrpcServer(context: ApiContext, stopWaiting: AbortSignal) 
   const service = createService(context, stopWaiting);
   const sockets = new Set<Socket>();
   const sessions = new Set<ServerHttp2Session>();
-  limitConnections(server, { maxOpen: 1_024, firstRequestMs: 10_000 });
+  limitClientConnections(context, server, 1_024);
   server.on("stream", service.serve);
   server.on("connection", (socket: Socket) => {
     sockets.add(socket);

@@ -78,6 +78,7 @@ export function createService({ gateway, quotas, log }: ApiContext, stopWaiting:
     if (caller.kind === "refused") return refuse(stream, errorOf(caller));
     const exchange = new Exchange(gateway, quotas, caller);
     if (!exchange.takeStream()) return refuse(stream, errorOf(TOO_MANY_STREAMS));
+    exchange.guard(stream);
 
     const { bic } = caller.institution;
     if (!pacers.has(bic)) pacers.set(bic, createPacer());

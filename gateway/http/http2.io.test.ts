@@ -1,6 +1,5 @@
 /** The client port over HTTP/2, which only TLS offers. */
 import { once } from "node:events";
-import { writeFile as writeToDisk } from "node:fs/promises";
 import {
   type ClientHttp2Session,
   type ClientHttp2Stream,
@@ -9,22 +8,15 @@ import {
   type ServerHttp2Session,
   type ServerHttp2Stream,
 } from "node:http2";
-import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
-import {
-  type Authority,
-  createCrl,
-  type Issued,
-  issueCertificate,
-  makeAuthority,
-} from "../../lib/testing/certificates.ts";
+import { type Authority, type Issued, issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { SteppedSwarm } from "../../testkit/virtual-time/stepped-swarm.ts";
 import { BANKS } from "../testing/directory-fixture.ts";
 import { until } from "../testing/harness.ts";
 import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
-import { startTlsGateway, type TlsGateway } from "../testing/tls-gateway.ts";
+import { accessFrom, startTlsGateway, type TlsGateway } from "../testing/tls-gateway.ts";
 
 const [payer] = BANKS;
 const REPORTS = `/institutions/${payer}/reports`;
@@ -43,8 +35,8 @@ function open(certificate: Partial<Issued>): ClientHttp2Session {
 
 beforeEach(async () => {
   folder = temporaryFolder();
-  swarm = await SteppedSwarm.start();
   root = await makeAuthority();
+  swarm = await SteppedSwarm.start({ access: accessFrom(root) });
   served = await startTlsGateway(folder, swarm, root, 10);
   issued = await issueCertificate(root, `CN=${payer}`);
   session = open(issued);
@@ -188,16 +180,13 @@ test("a request that is refused before its body is read ends, and so do the othe
   await expect.poll(usedQuotas).toBe(0);
 });
 
-test("the certificate decides who calls, and a client without one is cut off", async () => {
+test("the certificate decides who calls, and a client without one is refused", async () => {
   const stockholm = open(await issueCertificate(root, "CN=QSWDSESSXXX"));
   expect((await read(post(payment(1), { "x-institution": payer }, stockholm))).status).toBe(403);
   expect((await read(post(payment(1), { origin: "https://evil.example" }))).status).toBe(403);
-  for (const certificate of [{}, await issueCertificate(await makeAuthority(), `CN=${payer}`)]) {
-    const stranger = post(payment(1), {}, open(certificate));
-    expect(await Promise.race([closing(stranger), new Promise((resolve) => stranger.on("response", resolve))])).toBe(
-      undefined,
-    );
-  }
+  const strangers = [{}, await issueCertificate(await makeAuthority(), `CN=${payer}`)];
+  const answers = await Promise.all(strangers.map((each) => read(post(payment(1), {}, open(each)))));
+  expect(answers.map(({ status }) => status)).toEqual([401, 403]);
   expect(swarm.submissions).toEqual([]);
 });
 
@@ -209,16 +198,6 @@ test("an expired certificate gets 401, and its feed and connection end", async (
   expect((await read(post(payment(1)))).status).toBe(401);
   await Promise.all([followed, closed]);
   expect(swarm.submissions).toEqual([]);
-});
-
-test("a revoked certificate loses its connection, and others keep theirs", async () => {
-  const kept = open(await issueCertificate(root, `CN=${payer}`));
-  const followed = [session, kept].map((each) => get(`${REPORTS}?follow=true`, each).resume());
-  await readers(2);
-  const closed = closing(session);
-  await writeToDisk(join(folder, "ca.pem"), `${root.cert}\n${await createCrl(root, issued)}`);
-  await Promise.all([closed, readers(1), closing(open(issued))]);
-  expect([(await read(post(payment(1), {}, kept))).status, followed[1]!.closed]).toEqual([200, false]);
 });
 
 test("a draining gateway sends GOAWAY, and ends its waiting payments and feeds with their outcomes", async () => {
@@ -257,13 +236,13 @@ test("a body that no handler reads is dropped, even if its client reads no respo
   expect(streams[0]!.destroyed).toBe(false);
 });
 
-test("open streams count for their certificate, also those of a stranger who reads no answer", async () => {
+test("open streams of a stranger who reads no answer count apart, whatever subject it claims", async () => {
   const { otherStreams: streams } = served.quotas;
   // All but two of the stranger's streams are taken.
-  while (streams.tryAcquire("CN=stranger", 1));
-  streams.release("CN=stranger", 2);
+  while (streams.tryAcquire("127.0.0.1", 1));
+  streams.release("127.0.0.1", 2);
   const before = streams.used;
-  const stranger = open(await issueCertificate(root, "CN=stranger"));
+  const stranger = open(await makeAuthority(`CN=${payer}`));
   await new Promise((resolve) => stranger.settings({ initialWindowSize: 0 }, resolve));
   const opened = [1, 2, 3].map(() => get("/nothing", stranger));
   await closing(opened[2]!);

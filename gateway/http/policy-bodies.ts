@@ -15,6 +15,7 @@ const principal = z
     roles: z.array(z.string()).describe("Of `read`, `pay`, `enter`, `approve` and `screen`"),
     subjects: z.array(z.string()).optional().describe("Subjects of its certificates from your authorities"),
     keys: z.array(z.string()).optional().describe("SHA-256 of the public keys of its self-signed certificates"),
+    revokedSerials: z.array(z.string()).optional().describe("Serial numbers of its certificates that no longer count"),
     selfGranted,
   })
   .meta({ id: "Principal" });

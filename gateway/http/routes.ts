@@ -293,6 +293,7 @@ function addDeskRoutes(scope: FastifyInstance, context: ApiContext): void {
 async function runHandler({ gateway, quotas, log }: ApiContext, reply: FastifyReply, handle: Handler) {
   const { request, raw: response } = reply.hijack();
   const exchange = new Exchange(gateway, quotas, request.getDecorator<Caller>("caller"));
+  exchange.guard(response);
   try {
     const { bic } = exchange.caller.institution;
     const answer = exchange.takeRequest() ? await runAsInstitution(bic, () => handle(exchange)) : TOO_MANY_REQUESTS;

@@ -3,10 +3,10 @@
 import { createServer, type Server } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import type { Socket } from "node:net";
-import { dropStalledClients, limitConnections } from "../../lib/net/connection-limits.ts";
+import { dropStalledClients } from "../../lib/net/connection-limits.ts";
 import { limitPipelining } from "../../lib/net/http-pipelining-limit.ts";
 import { bankOf } from "../api/authentication.ts";
-import { createClientTlsServer } from "../api/client-tls.ts";
+import { createClientTlsServer, limitClientConnections } from "../api/client-tls.ts";
 import type { ApiContext } from "../api/handler-context.ts";
 import { createDrain, type Drain } from "./drain.ts";
 import { acceptHttp2 } from "./http2.ts";
@@ -30,7 +30,7 @@ export async function createHttpServer(
   const server: Server = secure ?? createServer(limits, handle);
   const drain: Drain = createDrain(server);
   dropStalledClients(server, unreadMs);
-  limitConnections(server, { maxOpen: 2_048, firstRequestMs: 10_000 });
+  limitClientConnections(context, server, 2_048);
   return { server, drain };
 }
 

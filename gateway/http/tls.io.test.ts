@@ -1,22 +1,12 @@
 /** The client certificate decides which institution calls, whatever a header says. */
 
 import { once } from "node:events";
-import { rm, writeFile as writeToDisk } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
 import { connect as connectHttp2 } from "node:http2";
 import { type RequestOptions, request } from "node:https";
-import { join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
-import { connect, type TLSSocket } from "node:tls";
 import { Code } from "@connectrpc/connect";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
-import {
-  type Authority,
-  createCrl,
-  type Issued,
-  issueCertificate,
-  makeAuthority,
-} from "../../lib/testing/certificates.ts";
+import { type Authority, type Issued, issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
 import { sharedFolder } from "../../lib/testing/temporary-folder.ts";
 import { Feed, Outcome } from "../../protocol/proto/gateway/v1/gateway_pb.js";
 import { SteppedSwarm } from "../../testkit/virtual-time/stepped-swarm.ts";
@@ -24,7 +14,7 @@ import type { Gateway } from "../gateway.ts";
 import { openFeed, openSubmission } from "../testing/grpc-client.ts";
 import { type Contract, readCheckedStatus } from "../testing/openapi-client.ts";
 import { writeFile } from "../testing/pacs008-fixtures.ts";
-import { startTlsGateway, type TlsGateway } from "../testing/tls-gateway.ts";
+import { accessFrom, startTlsGateway, type TlsGateway } from "../testing/tls-gateway.ts";
 
 const folder = sharedFolder();
 let swarm: SteppedSwarm;
@@ -34,8 +24,8 @@ let root: Authority;
 let contract: Contract;
 
 beforeAll(async () => {
-  swarm = await SteppedSwarm.start();
   root = await makeAuthority();
+  swarm = await SteppedSwarm.start({ access: accessFrom(root) });
   served = await startTlsGateway(folder, swarm, root, 10);
   ({ gateway, contract } = served);
 });
@@ -81,22 +71,6 @@ test("another institution's certificate does not send this one's file, whatever 
   expect(await post(stockholm, { "x-institution": "QSWADEFFXXX" })).toBe(403);
 });
 
-test("a certificate of several institutions authenticates the one that the header names, otherwise none", async () => {
-  const { directory } = gateway;
-  const institutions = new Map(directory()!.institutions);
-  for (const [index, one] of institutions) institutions.set(index, { ...one, certificateSubject: "CN=all" });
-  const shared = { ...directory()!, institutions };
-  Object.assign(gateway, { directory: () => shared });
-  const all = await issueCertificate(root, "CN=all");
-  const named = (bic: string) => post(all, { "x-institution": bic });
-  expect([await named("QSWADEFFXXX"), await named("QSWDSESSXXX")]).toEqual([200, 422]);
-  expect([await post(all), await named("QSWDSES")]).toEqual([401, 401]);
-  // A feed's path names the institution.
-  const path = "/institutions/QSWDSESSXXX/feed";
-  expect(await readCheckedStatus(contract, "GET", path, await send({ path, ...all }))).toBe(200);
-  Object.assign(gateway, { directory });
-});
-
 function openGrpc(issued: Partial<Issued>) {
   const session = connectHttp2(`https://127.0.0.1:${served.grpcPort}`, { ca: root.cert, ...issued });
   onTestFinished(() => session.destroy());
@@ -112,26 +86,15 @@ async function openStreams(issued: Issued) {
   const followed = await send({ path: "/institutions/QSWADEFFXXX/feed?follow=true", ...issued });
   expect(followed.statusCode).toBe(200);
   const closed = new Promise((resolve) => followed.resume().on("close", resolve));
-  return { session, documents, ended: closed.then(() => Promise.all([documents.status, feed.status])) };
+  return { session, ended: closed.then(() => Promise.all([documents.status, feed.status])) };
 }
 
 test("gRPC refuses the callers that HTTP refuses", async () => {
   const statusOf = (issued: Partial<Issued>) =>
     openSubmission(openGrpc(issued), { "x-institution": "QSWADEFFXXX" }).status;
-  expect(await statusOf({})).toBe("cut");
-  expect(await statusOf(await issueCertificate(await makeAuthority(), "CN=QSWADEFFXXX"))).toBe("cut");
+  expect(await statusOf({})).toBe(Code.Unauthenticated);
+  expect(await statusOf(await issueCertificate(await makeAuthority(), "CN=QSWADEFFXXX"))).toBe(Code.PermissionDenied);
   expect(await statusOf(await issueCertificate(root, "CN=QSWDSESSXXX"))).toBe(Code.PermissionDenied);
-});
-
-test("open streams end when their subject is registered for another institution", async () => {
-  const { documents, ended } = await openStreams(await issueCertificate(root, "CN=QSWADEFFXXX"));
-  const institutions = new Map(gateway.directory()!.institutions);
-  for (const [index, one] of institutions)
-    institutions.set(index, { ...one, certificateSubject: index === 1 ? "CN=QSWADEFFXXX" : "" });
-  const changed = { ...gateway.directory()!, institutions };
-  using _ = vi.spyOn(gateway, "directory").mockReturnValue(changed);
-  await expect(documents.ask({ xml: writeFile() })).rejects.toThrow();
-  expect(await ended).toEqual([Code.PermissionDenied, Code.PermissionDenied]);
 });
 
 test("open streams and their connections end when the certificate expires", async () => {
@@ -147,64 +110,13 @@ test("an unregistered subject is refused", async () => {
 });
 
 test("a missing certificate, or another authority's, is refused", async () => {
-  expect(await post({})).toBe("refused");
-  expect(await post(await issueCertificate(await makeAuthority(), "CN=QSWADEFFXXX"))).toBe("refused");
+  expect(await post({})).toBe(401);
+  expect(await post(await issueCertificate(await makeAuthority(), "CN=QSWADEFFXXX"))).toBe(403);
 });
 
-test("the CA next to the banks' keys overrides the one in the configuration", async () => {
-  const [banks, name] = [await makeAuthority(), "CN=QSWADEFFXXX"];
-  const [real, forged] = [await issueCertificate(banks, name), await issueCertificate(root, name)];
-  const file = join(folder, "clients-ca.crt");
-  await writeToDisk(file, banks.cert);
-  while ((await post(real)) === "refused");
-  expect([await post(real), await post(forged)]).toEqual([200, "refused"]);
-  await rm(file);
-  while ((await post(forged)) === "refused");
-});
-
-test("metrics report when a certificate's renewal is overdue, two days before expiry, or a revocation list's", async () => {
-  const gone = await issueCertificate(root, "CN=gone");
-  vi.spyOn(Date, "now").mockReturnValueOnce(Date.now() - 9 * 86_400_000);
-  const lists = [await createCrl(root, gone), await createCrl(root, gone)];
-  const hoursLeft = async () => {
-    const { values } = await gateway.metrics.gateway_tls_overdue_timestamp_seconds.get();
-    return values.map(({ labels, value }) => [labels.file, Math.round((value - Date.now() / 1_000) / 3_600)]);
-  };
-  const before = await hoursLeft();
-  await writeToDisk(join(folder, "ca.pem"), [root.cert, ...lists].join("\n"));
-  while (`${await hoursLeft()}` === `${before}`) await new Promise((resolve) => setImmediate(resolve));
-  expect([before, await hoursLeft()]).toEqual([
-    [
-      ["certificate", 363 * 24],
-      ["revocation-list", Number.POSITIVE_INFINITY],
-    ],
-    // Lists of these tests live for two days, of which one is over.
-    [
-      ["certificate", 363 * 24],
-      ["revocation-list", 22],
-    ],
-  ]);
-  // The older, expired list blocks no client.
-  expect(await post(await issueCertificate(root, "CN=unknown"))).toBe(403);
-});
-
-test("a revoked certificate is refused, and its open connections are closed", async () => {
-  const [lost, kept] = await Promise.all([
-    issueCertificate(root, "CN=QSWADEFFXXX"),
-    issueCertificate(root, "CN=QSWDSESSXXX"),
-  ]);
-  const { port } = served;
-  const connections = [lost, kept].map((issued) => connect({ host: "127.0.0.1", port, ca: root.cert, ...issued }));
-  await Promise.all(connections.map((socket) => once(socket, "secureConnect")));
-  const [cutOff, open] = connections as [TLSSocket, TLSSocket];
-  cutOff.on("error", () => {});
-  const { ended } = await openStreams(lost);
-  await writeToDisk(join(folder, "ca.pem"), `${root.cert}\n${await createCrl(root, lost)}`);
-  while ((await post(lost)) !== "refused");
-  expect(await post(kept)).toBe(422);
-  expect(await Promise.race([ended, delay(20_000, "open", { ref: false })])).toEqual(["cut", "cut"]);
-  await expect.poll(() => cutOff.destroyed, { timeout: 20_000 }).toBe(true);
-  expect(open.destroyed).toBe(false);
-  open.destroy();
-  expect(await openSubmission(openGrpc(lost)).status).toBe("cut");
+test("metrics report when the renewal of the certificate, or of a bank's authority, is overdue", async () => {
+  const { values } = await gateway.metrics.gateway_tls_overdue_timestamp_seconds.get();
+  const daysLeft = values.map(({ labels, value }) => [labels.file, Math.round((value - Date.now() / 1_000) / 86_400)]);
+  // Both live for a year, and the authority's lead is a twentieth of that.
+  expect(Object.fromEntries(daysLeft)).toEqual({ certificate: 363, "bank-authority": 347 });
 });

@@ -30,6 +30,7 @@ class Upload {
   constructor(exchange: Exchange, response: ServerResponse, options: DocumentOptions, isAsync: boolean) {
     this.exchange = exchange;
     this.response = response;
+    exchange.guard(response);
     this.options = isAsync ? { ...options, respondEarly: (answer) => this.respond(answer) } : options;
   }
 

@@ -35,11 +35,6 @@ const screening = z.strictObject({
     .default("Refuse")
     .describe("Without a valid answer, the document gets 503 or its payments wait for the desk."),
   instant: z.boolean().default(false).describe("Screens SCT Inst payments too."),
-  desk: z
-    .array(z.string().min(1).max(256))
-    .max(32)
-    .default([])
-    .describe("Subjects of the desk officers' client certificates, RFC 4514."),
 });
 
 export type ScreeningConfig = z.output<typeof screening>;
@@ -65,11 +60,11 @@ const schema = z.strictObject({
       .optional()
       .describe("Port of the gRPC service, with the same host and TLS. Without it only HTTP is served."),
     tls: tlsFiles
-      .extend({
-        requireClientCertificate: z.boolean().default(true).describe("Refuses clients without a certificate."),
-      })
+      .omit({ ca: true })
       .optional()
-      .describe("Without it banks are served over plain HTTP."),
+      .describe(
+        "The gateway's own certificate. The chain says which clients' certificates count. Without it banks are served over plain HTTP.",
+      ),
   }),
   ...chainFields,
   shards: z
@@ -168,7 +163,7 @@ const schema = z.strictObject({
     .boolean()
     .default(false)
     .describe(
-      "Local development only: the header `x-institution: BIC` names a caller that shows no client certificate.",
+      "Local development only: the header `x-institution: BIC` names a caller that shows no client certificate, and `x-principal` may name one of that bank's systems and people.",
     ),
   limits: z
     .strictObject({

@@ -105,8 +105,8 @@ export const metricTable = {
   },
   gateway_tls_overdue_timestamp_seconds: {
     type: "gauge",
-    help: "When renewal of a certificate, for clients or for validators, or of a revocation list is overdue: its expiry stops all payments",
-    labels: { file: ["certificate", "revocation-list", "validators", "signed-headers"] },
+    help: "When renewal of a certificate, for clients or for validators, or of a served bank's authority is overdue: its expiry stops payments",
+    labels: { file: ["certificate", "bank-authority", "validators", "signed-headers"] },
   },
   gateway_settled_height: {
     type: "gauge",

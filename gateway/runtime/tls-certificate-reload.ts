@@ -1,18 +1,15 @@
 /** Hot reload of TLS certificates that are renewed in place. */
 import { X509Certificate } from "node:crypto";
 import type { Logger } from "pino";
-import { parseCrls, parseTrustStore } from "../../lib/net/certificate-revocation.ts";
 import { followTls, type TlsFiles, type TlsPems } from "../../lib/service/tls-files.ts";
+import { parseAuthority } from "../../protocol/bank-certificates.ts";
 
-/**
- * Returns when renewal of the certificate or of a revocation list is overdue, seconds since the Unix epoch: after
- * expiry no client can connect. `Infinity` without lists. Throws if a list cannot be read.
- */
-export function renewalDeadlines({ cert, ca }: TlsPems) {
-  const lists = new Map<string, number>();
-  for (const { issuer, thisUpdate, nextUpdate } of parseCrls(parseTrustStore(ca)))
-    lists.set(issuer, Math.max(lists.get(issuer) ?? 0, overdueAt(thisUpdate, nextUpdate, leadMs.list)));
-  return { certificate: certificateRenewalDeadline(cert), "revocation-list": Math.min(...lists.values()) };
+/** Returns when the first of these must have been replaced, seconds since the Unix epoch; 0 if one is no authority's. */
+export function authoritiesDeadline(authorities: readonly Parameters<typeof parseAuthority>[0][]): number {
+  return authorities.reduce((first, authority) => {
+    const parsed = parseAuthority(authority);
+    return Math.min(first, parsed ? overdueAt(parsed.validFromDate, parsed.validToDate, leadMs.authority) : 0);
+  }, Number.POSITIVE_INFINITY);
 }
 
 /** Returns when a new certificate is overdue, seconds since the Unix epoch. */
@@ -21,12 +18,11 @@ export function certificateRenewalDeadline(cert: string): number {
   return overdueAt(validFromDate, validToDate, leadMs.certificate);
 }
 
-/** Lead time before expiry. Authorities publish a list as late as half a day before the old one expires. */
-const leadMs = { certificate: 2 * 86_400_000, list: 6 * 3_600_000 };
+/** Lead time before expiry. Replacing an authority means issuing all of a bank's certificates again. */
+const leadMs = { certificate: 2 * 86_400_000, authority: 30 * 86_400_000 };
 
 /** Seconds since the Unix epoch. Short-lived material is overdue in the last twentieth of its lifetime. */
-function overdueAt(from: Date, to: Date | undefined, maxLeadMs: number): number {
-  if (to === undefined) return Number.POSITIVE_INFINITY;
+function overdueAt(from: Date, to: Date, maxLeadMs: number): number {
   return (to.getTime() - Math.min(maxLeadMs, (to.getTime() - from.getTime()) / 20)) / 1_000;
 }
 

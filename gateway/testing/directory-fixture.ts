@@ -32,7 +32,6 @@ export function testDirectory(seats: readonly string[] = ["a", "b", "c", "d"]): 
       index,
       bic,
       key: new Uint8Array(32),
-      certificateSubject: `CN=${bic}`,
       reachableParties: PARTIES[index]!,
     })),
     accounts: BANKS.flatMap((_, institution) => [

@@ -25,7 +25,7 @@ export function parseTrustStore(pem: string): TrustStore {
 }
 
 /** Throws when a list cannot be read. */
-export const parseCrls = ({ crl = [] }: TrustStore) =>
+const parseCrls = ({ crl = [] }: TrustStore) =>
   crl.flatMap((list) => PemConverter.decode(list)).map((list) => new X509Crl(list));
 
 /** Returns a test for revoked certificates. Throws when a list cannot be read. */

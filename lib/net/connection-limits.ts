@@ -14,7 +14,9 @@ export interface ConnectionLimits {
   readonly firstRequestMs: number;
   /** Returns whether an HTTP/2 session may have requests. Without them its connection stays idle. */
   readonly admits?: (session: ServerHttp2Session) => boolean;
-  /** Names the client of an admitted session, if not by its subject or address. */
+  /** Names the client of a connection, if not by its subject or address. Never "". */
+  readonly clientAt?: (peer: Peer) => string;
+  /** The same for an admitted session. */
   readonly clientOf?: (session: ServerHttp2Session) => string;
 }
 
@@ -36,7 +38,7 @@ interface Connection {
  * connections that have not sent a byte.
  */
 export function limitConnections(server: HttpServer | Http2Server, bounds: ConnectionLimits): void {
-  const { maxOpen, firstRequestMs, admits = () => true } = bounds;
+  const { maxOpen, firstRequestMs, admits = () => true, clientAt = clientOf } = bounds;
   const connections = new Map<string, Connection>();
   /** Each client's connections, the longest idle first. */
   const clients = new Map<string, Set<Connection>>();
@@ -84,7 +86,7 @@ export function limitConnections(server: HttpServer | Http2Server, bounds: Conne
     const connection = connections.get(nameOf(peer));
     if (!connection) return () => {};
     clearTimeout(connection.firstRequestTimer);
-    if (connection.client === "") join(connection, client ?? clientOf(peer));
+    if (connection.client === "") join(connection, client ?? clientAt(peer));
     connection.requests += 1;
     return () => {
       connection.requests -= 1;

@@ -79,3 +79,9 @@ export async function createCrl(authority: Authority, ...certificates: readonly 
   // `toString` writes another label, which OpenSSL does not accept.
   return x509.PemConverter.encode(list.rawData, "X509 CRL");
 }
+
+/** Returns the access of a bank with one authority, and one system that reads and pays. `subject`: RFC 4514. */
+export const systemAccess = (authority: string, subject: string) => ({
+  authorities: [{ name: "ca", certificate: authority }],
+  principals: [{ name: "payments", roles: ["read", "pay"] as ("read" | "pay")[], subjects: [subject] }],
+});

@@ -659,9 +659,7 @@ spec:
         it.?name.orValue('')).filter(name, name != '').map(name, 'imagePullSecrets[].name=' + name) +
         [spec.?monitoring.?tracing.?headersSecretName.orValue('')].filter(name, name != '').map(name,
         'monitoring.tracing.headersSecretName=' + name) + [spec.?gateway.?tls.?secretName.orValue('')].filter(name, name
-        != '').map(name, 'gateway.tls.secretName=' + name) +
-        [spec.?gateway.?tls.?clientCaSecretName.orValue('')].filter(name, name != '').map(name,
-        'gateway.tls.clientCaSecretName=' + name) + spec.?gateway.?institutions.orValue([]).map(it,
+        != '').map(name, 'gateway.tls.secretName=' + name) + spec.?gateway.?institutions.orValue([]).map(it,
         it.?screening.?secretName.orValue('')).filter(name, name != '').map(name,
         'gateway.institutions[].screening.secretName=' + name) + spec.?outgoing.?trustedAuthorities.orValue([]).map(it,
         it.?secretName.orValue('')).filter(name, name != '').map(name, 'outgoing.trustedAuthorities[].secretName=' +

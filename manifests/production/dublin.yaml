@@ -150,19 +150,45 @@ spec:
       retentionDays: 3653
       personalDataDays: 1827
     # All four sites in the EU serve these banks, so each lists them alike.
-    # A client that presents a certificate with this subject can send payments for the institution. The authorities that
-    # may issue it are in `clients-ca.crt`, in the same Secret as the institutions' keys.
+    # `access` names each bank's systems and people, and the authority that issues their client certificates. Replace it
+    # with what each bank gives you. Later the bank changes it itself (docs/operations/controls.md).
     institutions:
       - bic: QSWADEFFXXX
         name: Example Bank Frankfurt
         zone: EU
         key: "a962452ace820509ccce7446b0eee6d107329eb8c7fc39fcdf136aa6d5a525b4"
-        certificateSubject: CN=payments,O=Example Bank Frankfurt,C=DE
+        access:
+          authorities:
+            - name: ca
+              certificate: |
+                -----BEGIN CERTIFICATE-----
+                MIHvMIGioAMCAQICAQEwBQYDK2VwMBcxFTATBgNVBAMMDEZyYW5rZnVydCBDQTAe
+                Fw0yNzAxMDUyMDIwNDBaFw0zNzAxMDIyMDIwNDBaMBcxFTATBgNVBAMMDEZyYW5r
+                ZnVydCBDQTAqMAUGAytlcAMhAEC0YQWUJL/nTR+kDbwrw7JcC2hJVGEdueZI4/HE
+                3jSUoxMwETAPBgNVHRMBAf8EBTADAQH/MAUGAytlcANBAClZC+N7V2bEQHLRB8QY
+                Lizg2G0mjQC0bQ3fCCYa5rX+RXot10Po40B4JA8k11ubADgWXO1ANpSAVbTAHXWD
+                xgw=
+                -----END CERTIFICATE-----
+          principals:
+            - { name: payments, roles: [read, pay], subjects: ["CN=payments,O=Example Bank Frankfurt,C=DE"] }
       - bic: QSWDSESSXXX
         name: Example Bank Stockholm
         zone: EU
         key: "cc3fb923e33efffb7c6fbcc598eed353a65047e5419b05cd6c92ae0c7922718a"
-        certificateSubject: CN=payments,O=Example Bank Stockholm,C=SE
+        access:
+          authorities:
+            - name: ca
+              certificate: |
+                -----BEGIN CERTIFICATE-----
+                MIHvMIGioAMCAQICAQEwBQYDK2VwMBcxFTATBgNVBAMMDFN0b2NraG9sbSBDQTAe
+                Fw0yNzAxMDUyMDIwNDBaFw0zNzAxMDIyMDIwNDBaMBcxFTATBgNVBAMMDFN0b2Nr
+                aG9sbSBDQTAqMAUGAytlcAMhAJ4tgiElXMdaRh74Zl07JgoAlCjVBikHifqvIJpD
+                IxJroxMwETAPBgNVHRMBAf8EBTADAQH/MAUGAytlcANBACj5PZVB0Ewdk5bmu6wu
+                ZbGtL7EaoxovambP83pqC4sdTv1ptWh29KyO1Y69b/vYVPaVWESIAD5ZQH9F3RO6
+                pA8=
+                -----END CERTIFICATE-----
+          principals:
+            - { name: payments, roles: [read, pay], subjects: ["CN=payments,O=Example Bank Stockholm,C=SE"] }
     # The gateways' own key, `delegate.hex` in that Secret. It signs single payments in bundles, which `capacity` relies on.
     # Beyond these limits the bank's key signs each payment, at several times the cost, so `day` equals the accounts'
     # `perDayLimit`. Raise both together: at a quarter of `capacity`, they last a bank's day only if payments average 46.00.

@@ -126,17 +126,42 @@ spec:
       retentionDays: 3653
       personalDataDays: 1827
     # Both sites outside the EU serve these banks, so each lists them alike.
-    # A client that presents a certificate with this subject can send payments for the institution. The authorities that
-    # may issue it are in `clients-ca.crt`, in the same Secret as the institutions' keys.
+    # `access` names each bank's systems and people, and the authority that issues their client certificates. Replace it
+    # with what each bank gives you. Later the bank changes it itself (docs/operations/controls.md).
     institutions:
       - bic: QSWBUS33XXX
         name: Example Bank New York
         key: "735c39e7ab08224e5cb9b9866c5c9bca176755c35fd32ceccf68281ef1dadc34"
-        certificateSubject: CN=payments,O=Example Bank New York,C=US
+        access:
+          authorities:
+            - name: ca
+              certificate: |
+                -----BEGIN CERTIFICATE-----
+                MIHtMIGgoAMCAQICAQEwBQYDK2VwMBYxFDASBgNVBAMMC05ldyBZb3JrIENBMB4X
+                DTI3MDEwNTIwMzExMloXDTM3MDEwMjIwMzExMlowFjEUMBIGA1UEAwwLTmV3IFlv
+                cmsgQ0EwKjAFBgMrZXADIQDsHNmm2qXW7g+gSxt4YIG14oWjR9+87waiWIw6kp03
+                zqMTMBEwDwYDVR0TAQH/BAUwAwEB/zAFBgMrZXADQQAMxlbW/AHbBxTgzuHO2d3z
+                PZc6xyVQIdE+OxLg6R0ii37gVcWwFPm+4Q7NEv2yISma0lDi6LuU86v489JP6qAN
+                -----END CERTIFICATE-----
+          principals:
+            - { name: payments, roles: [read, pay], subjects: ["CN=payments,O=Example Bank New York,C=US"] }
       - bic: QSWCSGSGXXX
         name: Example Bank Singapore
         key: "95e7e01539fbf1978553e9ad81cdc701d50555b7459a81e893969564a7d0e5ab"
-        certificateSubject: CN=payments,O=Example Bank Singapore,C=SG
+        access:
+          authorities:
+            - name: ca
+              certificate: |
+                -----BEGIN CERTIFICATE-----
+                MIHvMIGioAMCAQICAQEwBQYDK2VwMBcxFTATBgNVBAMMDFNpbmdhcG9yZSBDQTAe
+                Fw0yNzAxMDUyMDMxMTJaFw0zNzAxMDIyMDMxMTJaMBcxFTATBgNVBAMMDFNpbmdh
+                cG9yZSBDQTAqMAUGAytlcAMhAOa+BDsoELTw0XBIHxa+zbsNPuqi3Dz9BjNzUgqL
+                sXeSoxMwETAPBgNVHRMBAf8EBTADAQH/MAUGAytlcANBAN3wi0Z9b7TO18K357S7
+                4RL9V8VKSO5C3zBxM/7BBijfiV+0uy8iZzjBE36xb8HbKT+pCwXzCn9dEvcozpRo
+                6AQ=
+                -----END CERTIFICATE-----
+          principals:
+            - { name: payments, roles: [read, pay], subjects: ["CN=payments,O=Example Bank Singapore,C=SG"] }
     # The gateways' own key, `delegate.hex` in that Secret. It signs single payments in bundles, which `capacity` relies on.
     # Beyond these limits the bank's key signs each payment, at several times the cost, so `day` equals the accounts'
     # `perDayLimit`. Raise both together: at a quarter of `capacity`, they last a bank's day only if payments average 46.00.

@@ -1,6 +1,5 @@
 /** Chooses a swarm's genesis: its own, or the one that `swarm site join` has handed over. */
 
-import { tlsSubjectOf } from "../objects/names.ts";
 import { inheritFromHub } from "../observe/hub-and-shards.ts";
 import type { Validators } from "../observe/validator-client-interface.ts";
 import type { MemberChange } from "../plan/governance-transaction-types.ts";
@@ -24,7 +23,7 @@ export interface GenesisContext extends ApplyContext {
 /** Collects what a card is made of, or says which key is missing. */
 export async function cardInputOf(context: GenesisContext, members: readonly MemberChange[]) {
   const { swarm, spec, platform, operatorKey, snapshot } = context;
-  const { name, namespace = "default" } = swarm.metadata;
+  const { name } = swarm.metadata;
   if (operatorKey.kind === "missing") return operatorKey;
   const institutions = await context.institutionKeys();
   if (institutions.kind === "missing") return institutions;
@@ -35,7 +34,7 @@ export async function cardInputOf(context: GenesisContext, members: readonly Mem
     members,
     operatorKey: operatorKey.key.publicKey,
     institutionKeys: institutions.keys,
-    swarmSubject: platform.tlsSecret(name) && tlsSubjectOf(name, namespace, "gateway"),
+    trialClient: platform.tlsSecret(name) && institutions.trialClient,
     connectivity: snapshot.connectivity,
   } as const;
 }

@@ -14,9 +14,9 @@ export type KeyResult =
   /** A sentence with the Secret's name. */
   | { readonly kind: "missing"; readonly reason: string };
 
-/** Public keys by BIC, hexadecimal. */
+/** Public keys by BIC, and the hash of the trial client's if there is one. All hexadecimal. */
 export type InstitutionKeys =
-  | { readonly kind: "ok"; readonly keys: ReadonlyMap<string, string> }
+  | { readonly kind: "ok"; readonly keys: ReadonlyMap<string, string>; readonly trialClient?: string | undefined }
   /** A sentence that names the institution. */
   | { readonly kind: "missing"; readonly reason: string };
 

@@ -2,7 +2,9 @@
  * Keys for a trial, which the operator generates and stores in Secrets beside the swarm. The devnet always uses them,
  * and a cluster only for `spec.trialKeys`. Otherwise the keys' owners provide them (`read-key-secrets.ts`).
  */
-import { randomBytes } from "node:crypto";
+import { randomBytes, X509Certificate } from "node:crypto";
+import { keyHashOf } from "../../protocol/bank-certificates.ts";
+import { createAuthority, type IssuedCertificate } from "../certificates/authority.ts";
 import type { ApiClient } from "../kube/api-client.ts";
 import { secrets } from "../kube/kinds.ts";
 import {
@@ -13,7 +15,14 @@ import {
   type StoredObject,
 } from "../kube/object-types-and-accessors.ts";
 import { unownedMetadata, userMetadataPatch } from "../objects/metadata.ts";
-import { delegateKey, institutionKeys, operatorKeySecret, swarmLabels, swarmOf } from "../objects/names.ts";
+import {
+  delegateKey,
+  institutionKeys,
+  operatorKeySecret,
+  swarmLabels,
+  swarmOf,
+  trialClientFiles,
+} from "../objects/names.ts";
 import {
   createProvidedKeys,
   type InstitutionKeys,
@@ -66,8 +75,13 @@ async function updateInheritedMetadata(api: ApiClient, signal: AbortSignal, swar
 
 /** Creates missing keys where `mayGenerate` allows it, and never replaces one, because a chain depends on them. */
 export function createTrialKeys(api: ApiClient, signal: AbortSignal, mayGenerate: Permission = () => true): Keys {
-  /** Returns the contents of a Secret with one seed for each name; missing seeds are created. */
-  async function ensureSeeds(wanted: KeyRequest, secret: string, names: readonly string[]): Promise<Contents> {
+  /** Returns the contents of a Secret with one seed for each name; missing seeds are created, and with them the trial client if it is wanted. */
+  async function ensureSeeds(
+    wanted: KeyRequest,
+    secret: string,
+    names: readonly string[],
+    wantsClient = false,
+  ): Promise<Contents> {
     const { name, namespace } = wanted.swarm.metadata;
     const path = pathOf(secrets, namespace, secret);
     const found = await api.request({ method: "GET", path, signal, deadlineMs });
@@ -75,14 +89,19 @@ export function createTrialKeys(api: ApiClient, signal: AbortSignal, mayGenerate
       return missing(`Secret ${secret} cannot be read: ${found.failure.message}.`);
     const data = found.kind === "ok" ? decodeSecretData(found.body["data"]) : {};
     const lacking = names.filter((each) => data[each] === undefined);
-    if (lacking.length === 0) return { kind: "ok", data };
-    if (!mayGenerate(wanted, found.kind === "ok"))
+    const isAllowed = mayGenerate(wanted, found.kind === "ok");
+    const makesClient = wantsClient && isAllowed && !wanted.hasChain && data[trialClientFiles.cert] === undefined;
+    if (lacking.length === 0 && !makesClient) return { kind: "ok", data };
+    if (!isAllowed)
       return missing(
         found.kind === "ok"
           ? `Secret ${secret} lacks ${lacking[0]}, and the operator adds no trial key to a Secret that exists. Add the key or, for a new chain, delete the Secret.`
           : `Secret ${secret} does not exist, and a chain would not know new trial keys. Copy it from the swarm whose chain you continue or restore.`,
       );
-    const generated = Object.fromEntries(lacking.map((each) => [each, newSecret(each)]));
+    const generated = {
+      ...Object.fromEntries(lacking.map((each) => [each, newSecret(each)])),
+      ...(makesClient && filesOfClient(await createTrialClient())),
+    };
     const encoded = Object.fromEntries(
       Object.entries(generated).map(([key, text]) => [key, Buffer.from(text).toString("base64")]),
     );
@@ -125,14 +144,30 @@ export function createTrialKeys(api: ApiClient, signal: AbortSignal, mayGenerate
         wanted,
         secret,
         bics.flatMap((bic) => [fileOf(bic), ...(bic === delegateKey ? [] : [`${bic}.webhook`])]),
+        wanted.spec.genesis.institutions.some(({ access }) => access === undefined),
       );
       if (found.kind === "missing") return found;
       const keys = new Map(bics.map((bic) => [bic, readSeed(found.data[fileOf(bic)] ?? "")?.publicKey ?? ""]));
       const wrong = bics.find((bic) => keys.get(bic) === "");
-      return wrong === undefined ? { kind: "ok", keys } : missing(invalidSeedMessage(secret, fileOf(wrong)));
+      if (wrong !== undefined) return missing(invalidSeedMessage(secret, fileOf(wrong)));
+      const client = found.data[trialClientFiles.cert];
+      try {
+        return { kind: "ok", keys, trialClient: client && keyHashOf(new X509Certificate(client)) };
+      } catch {
+        return missing(`Secret ${secret} holds no certificate in PEM under \`${trialClientFiles.cert}\`.`);
+      }
     },
   };
 }
+
+/** Nothing renews it, so it is valid for as long as any trial may last. */
+export const createTrialClient = (): Promise<IssuedCertificate> =>
+  createAuthority({ subject: "CN=trial", validMs: 3_653 * 86_400_000, now: Date.now });
+
+export const filesOfClient = ({ certificate, key }: IssuedCertificate) => ({
+  [trialClientFiles.cert]: certificate,
+  [trialClientFiles.key]: key,
+});
 
 const newSecret = (name: string) =>
   name.endsWith(".webhook") ? `whsec_${randomBytes(32).toString("base64")}\n` : `${randomBytes(32).toString("hex")}\n`;

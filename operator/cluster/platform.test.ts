@@ -120,7 +120,7 @@ function gatewaysOf(desired: ValidatorSwarmSpec, overrides?: Pick<GatewayInput, 
 test("a gateway accepts its configuration, with certificates for clients and validators", () => {
   const { config, template } = gatewaysOf(spec);
   const parsed = parseConfig(gatewayProgram, config);
-  expect(parsed.listen).toMatchObject({ port: 8_443, tls: { requireClientCertificate: true } });
+  expect(parsed.listen).toMatchObject({ port: 8_443, tls: { cert: "var/lib/swarm/tls/tls.crt" } });
   expect(parsed.validatorTls).toEqual({
     ca: "var/lib/swarm/tls/ca.crt",
     cert: "var/lib/swarm/tls/tls.crt",
@@ -129,10 +129,10 @@ test("a gateway accepts its configuration, with certificates for clients and val
   expect(parsed.validators.map(({ url }) => url)).toEqual(
     identities.map(({ name }) => `https://${name}.quickstart-peers.bank.svc:7101`),
   );
-  const shown = { secretName: "shown", clientCaSecretName: "clients" };
+  const shown = { secretName: "shown" };
   const other = gatewaysOf({ ...spec, gateway: { ...spec.gateway, tls: shown } });
   expect(parseConfig(gatewayProgram, other.config)).toMatchObject({
-    listen: { tls: { cert: "var/lib/swarm/server-tls/tls.crt", ca: "var/lib/swarm/client-ca/ca.crt" } },
+    listen: { tls: { cert: "var/lib/swarm/server-tls/tls.crt" } },
   });
   expect(arrayAt(template.spec, "volumes").map((each) => textAt(each, "name"))).toContain("tls");
 });
@@ -191,7 +191,6 @@ test("gateways get a screening hook with its Secret, and start without that Secr
     url: "https://screening.example",
     secretName: "client",
     onOutage: "Hold" as const,
-    desk: ["CN=a"],
   };
   const { config, template } = gatewaysOf({
     ...spec,
@@ -199,7 +198,7 @@ test("gateways get a screening hook with its Secret, and start without that Secr
   });
   const parsed = parseConfig(gatewayProgram, config);
   const hook = parsed.institutions[0]?.screening;
-  expect(hook).toMatchObject({ onOutage: "Hold", instant: false, desk: ["CN=a"] });
+  expect(hook).toMatchObject({ onOutage: "Hold", instant: false });
   expect(JSON.stringify(template)).toContain(`"mountPath":"/${hook?.secretFolder}"`);
   expect(JSON.stringify(template)).toContain('"secretName":"client","optional":true');
 });

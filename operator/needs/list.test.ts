@@ -27,7 +27,7 @@ test("the single-cluster sample needs three Secrets", () => {
   expect(needsOf(production).map((need) => `${titleOf(need)} ${need.keys.toSorted()}`.trim())).toEqual([
     "ConfigMap bank-ca ca.crt",
     "PriorityClass settlement",
-    "Secret bank-institutions QSWADEFFXXX.hex,QSWBUS33XXX.hex,QSWCSGSGXXX.hex,QSWDSESSXXX.hex,clients-ca.crt,delegate.hex",
+    "Secret bank-institutions QSWADEFFXXX.hex,QSWBUS33XXX.hex,QSWCSGSGXXX.hex,QSWDSESSXXX.hex,delegate.hex",
     "Secret gateway-server tls.crt,tls.key",
     "Secret production-operator key",
     "ServiceAccount archiver",

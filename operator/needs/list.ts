@@ -1,6 +1,5 @@
 /** The one list of all that people must provide for a spec. The operator and `swarm preflight` both check it. */
 import { linkOf } from "../api/spec/links.ts";
-import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { clusterIssuers, configMaps, issuers, leases, secrets, serviceAccounts } from "../kube/kinds.ts";
 import type { KubeObject } from "../kube/object-types-and-accessors.ts";
 import { archiverCertificates } from "../objects/archiver.ts";
@@ -140,18 +139,6 @@ function institutionsSecret(input: NeedsInput): Need {
   const signingKeys = new Map(served.map(({ bic }) => [`${bic}.hex`, registered?.get(bic)]));
   // Later each bank may name another delegate or none, and gateways do without this key.
   if (isNew && delegate?.key !== undefined) signingKeys.set(`${delegateKey}.hex`, delegate.key);
-  const keys = [
-    ...served.flatMap(({ bic, webhook }) => (webhook ? `${bic}.webhook` : [])),
-    ...(needsClientAuthority(input) && !isNewTrial(input) ? ["clients-ca.crt"] : []),
-  ];
+  const keys = served.flatMap(({ bic, webhook }) => (webhook ? `${bic}.webhook` : []));
   return needOf({ kind: secrets, name: institutionKeys(swarm.metadata.name), keys }, "gateway", signingKeys);
 }
-
-/** Without that file gateways would trust only the operator's own authority, from which no bank gets a certificate. */
-function needsClientAuthority({ spec, issuesCertificates }: NeedsInput): boolean {
-  const hasOnlyOwnAuthority = issuesCertificates && !spec.tls.issuerRef && !spec.gateway.tls?.clientCaSecretName;
-  return hasOnlyOwnAuthority && spec.gateway.tls !== undefined && expectsCertificates(spec);
-}
-
-const expectsCertificates = ({ genesis }: ValidatorSwarmSpec) =>
-  genesis.institutions.some(({ certificateSubject }) => certificateSubject !== undefined);

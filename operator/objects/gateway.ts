@@ -245,12 +245,10 @@ export function unpushed({ spec, shards = [] }: Pick<GatewayInput, "spec" | "sha
 const sendsWebhooks = ({ gateway }: ValidatorSwarmSpec, component: Role["component"]) =>
   component === "gateway" && gateway.institutions.some(({ webhook }) => webhook);
 
-/** Certificate and client authority of the gateways: the swarm's own, unless the spec names others. */
+/** The certificate that gateways show to banks: their own, unless the spec names another. */
 function clientTls({ gateway: { tls } }: ValidatorSwarmSpec) {
-  if (!tls) return tlsFilesOf("tls");
-  const { cert, key } = tlsFilesOf("server-tls");
-  const asked = tls.clientCaSecretName !== undefined;
-  return { ca: tlsFilesOf(asked ? "client-ca" : "tls").ca, cert, key, requireClientCertificate: asked };
+  const { cert, key } = tlsFilesOf(tls ? "server-tls" : "tls");
+  return { cert, key };
 }
 
 function buildService(input: GatewayInput, platform: Platform): KubeObject {
@@ -326,7 +324,6 @@ function certificateMounts({ gateway }: ValidatorSwarmSpec, secret: string | und
   return [
     secretMount("tls", secret),
     secretMount("server-tls", own?.secretName),
-    secretMount("client-ca", own?.clientCaSecretName),
     ...gateway.institutions.flatMap(({ bic, screening }) =>
       screening?.secretName ? screeningMount(bic, screening.secretName) : [],
     ),

@@ -11,7 +11,6 @@ export type Mount =
   | "wrapping-key"
   | "tls"
   | "server-tls"
-  | "client-ca"
   | `screening-${string}`
   | "checkpoints"
   | "outgoing"
@@ -47,7 +46,6 @@ export const tlsFilesOf = (mount: Mount) => ({
 const filesOf = {
   tls: ["ca.crt", "tls.crt", "tls.key"],
   "server-tls": ["tls.crt", "tls.key"],
-  "client-ca": ["ca.crt"],
   "agent-key": ["agent.key"],
   "store-keys": ["accessKeyId", "secretAccessKey"],
   "key-store-keys": ["accessKeyId", "secretAccessKey"],

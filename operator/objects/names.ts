@@ -233,6 +233,9 @@ export const checkpointVolume = (swarm: string) => `${swarm}-checkpoints`;
 export const wrappingKeySecret = (swarm: string) => `${swarm}-wrapping-key`;
 /** Secret with the ed25519 seeds that gateways sign with, each as `<BIC>.hex`. */
 export const institutionKeys = (swarm: string) => `${swarm}-institutions`;
+
+/** Files in that Secret with the trial client's self-signed certificate, which acts for a trial's banks at gateways. */
+export const trialClientFiles = { cert: "client.crt", key: "client.key" } as const;
 /** Name of the gateways' own key in that Secret, beside the institutions' BICs. */
 export const delegateKey = "delegate";
 

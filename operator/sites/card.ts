@@ -35,15 +35,15 @@ export interface CardInput {
   readonly operatorKey: string;
   /** ed25519 public keys by BIC, hexadecimal, of institutions whose keys the spec leaves out. */
   readonly institutionKeys: ReadonlyMap<string, string>;
-  /** Subject of the swarm's own certificate, which authenticates institutions that have registered none. */
-  readonly swarmSubject?: string | undefined;
+  /** Hash of the trial client's public key, hexadecimal. It acts for the institutions that have no `access`. */
+  readonly trialClient?: string | undefined;
   /** Absent for a single cluster. */
   readonly connectivity?: Omit<SiteProfile, "protocolVersion"> | undefined;
 }
 
 /** Builds the card, or says what to change in the spec. */
 export function buildCard(input: CardInput): { readonly kind: "ok"; readonly card: UnsignedCard } | Invalid {
-  const { name, spec, members, operatorKey, institutionKeys, swarmSubject = "", connectivity } = input;
+  const { name, spec, members, operatorKey, institutionKeys, trialClient, connectivity } = input;
   const { site, genesis, restoreFrom, protocolVersion } = spec;
   if (site && !restoreFrom && genesis.accounts.length + genesis.governance.keys.length > 0)
     return invalid("Sites agree on accounts and governance keys in the terms. Remove them from spec.genesis.");
@@ -62,6 +62,7 @@ export function buildCard(input: CardInput): { readonly kind: "ok"; readonly car
     const controls = firstControls(spec, bic);
     return controls && { controls };
   };
+  const trialAccess = trialClient && { principals: [{ name: "trial", roles: ["read", "pay"], keys: [trialClient] }] };
   const maxSeats = Math.max(spec.replicas, spec.autoscaling?.maxSeats ?? 0);
   const { data, error } = unsignedCardSchema.safeParse({
     chainName,
@@ -82,7 +83,7 @@ export function buildCard(input: CardInput): { readonly kind: "ok"; readonly car
       ({
         bic,
         key = institutionKeys.get(bic),
-        certificateSubject = swarmSubject,
+        access = trialAccess,
         lei,
         home = hubName,
         secondReference,
@@ -91,7 +92,7 @@ export function buildCard(input: CardInput): { readonly kind: "ok"; readonly car
         ...controlsOf(bic),
         bic,
         key,
-        certificateSubject,
+        ...(access && { access }),
         ...(home !== hubName && { home }),
         ...(lei && { lei }),
         ...(secondReference && { secondReference }),

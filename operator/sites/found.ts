@@ -142,7 +142,7 @@ function registerInstitutions(cards: readonly UnsignedCard[]): readonly Institut
       const { controls: earlier, ...identity } = first.institution;
       const both = `${first.site} and ${site.name} register ${institution.bic}`;
       if (canonicalJson(identity) !== canonicalJson({ ...institution, controls: undefined }))
-        return `${both} with different keys, subjects or delegates.`;
+        return `${both} with different keys, access or delegates.`;
       const controls = mergeFirstControls(earlier, institution.controls);
       if (controls === "conflict")
         return `${both} with different controls. Only its zone, its header signers, and the URLs and Secrets of its screening and webhooks may differ.`;

@@ -20,6 +20,7 @@ import { mainContainerName } from "../../operator/objects/containers.ts";
 import { type Component, tlsSubjectOf } from "../../operator/objects/names.ts";
 import { type Bank, openBank } from "../bank/bank.ts";
 import { waitForCondition } from "../wait.ts";
+import { accessFor, issueToBank, testBanks } from "./bank-access.ts";
 import { afterCurrentTest, createSwarmDirectory } from "./directory.ts";
 import { deriveManifest } from "./manifests.ts";
 import { type Objects, objectsOf } from "./objects.ts";
@@ -33,8 +34,10 @@ type Config = ReturnType<typeof JSON.parse>;
 export interface SwarmOptions extends Partial<Omit<SiteOptions, "manifest" | "direct" | "overrides">> {
   /** Members dial each other through `cluster.links`, which can be cut and delayed. */
   readonly linked?: boolean;
-  /** Registers `CN=BIC` for each bank. Otherwise banks without a subject share the swarm's certificate, as the CLI does. */
+  /** Registers `CN=BIC` for each bank without `access`. Otherwise those share the trial client, as the CLI does. */
   readonly ownCertificates?: boolean;
+  /** By BIC: people's roles by their names, for `accessFor`. It gives those banks their own certificates too. */
+  readonly people?: Readonly<Record<string, Parameters<typeof accessFor>[1]>>;
   /** Sets what a manifest cannot: returns a pod's configuration, given the operator's. Called often. */
   readonly configure?: (
     pod: { readonly name: string; readonly program: string; readonly dataFolder: () => string },
@@ -79,12 +82,14 @@ export interface Swarm
     SwarmResource,
     LoadTarget,
     AsyncDisposable,
-    Pick<DevnetSite, "name" | "namespace" | "directory" | "api" | "cluster" | "issue"> {
+    Pick<DevnetSite, "name" | "namespace" | "directory" | "api" | "cluster"> {
+  /** Issues a client certificate: of the banks' authority if the spec's `access` names the subject, else of the site's. */
+  readonly issue: DevnetSite["issue"];
   readonly site: DevnetSite;
   readonly observer: SwarmObserver;
   readonly view: SwarmObserver["view"];
   readonly objects: Objects;
-  /** The swarm's own client certificate as PEM, and as paths. */
+  /** The gateways' certificate for validators as PEM, and as paths. It counts for nothing at a gateway. */
   readonly tls: TlsPems;
   readonly tlsFiles: ReturnType<typeof saveCredentials>;
   /** Returns a bank that uses all gateways, and is closed with the swarm. */
@@ -101,6 +106,7 @@ export interface Swarm
 
 /** Tests kill on purpose, again and again, and should not wait half a minute for it. */
 const backoff = { ...defaultBackoff, maxMs: 2_000 };
+const bankClients = { trialClient: testBanks, issueToBank };
 /** What the swarms of one cluster share. */
 const hosts = new WeakMap<Swarm["cluster"], { readonly held: Set<string>; readonly resources: AsyncDisposableStack }>();
 const cliProgram = join(import.meta.dirname, "../../cli/main.ts");
@@ -128,8 +134,10 @@ export async function launchSwarm(
   options: SwarmOptions = {},
 ): Promise<Swarm> {
   const document = deriveManifest(manifest, spec);
-  if (options.ownCertificates)
-    for (const bank of document.spec.genesis.institutions) bank.certificateSubject ??= `CN=${bank.bic}`;
+  for (const bank of document.spec.genesis?.institutions ?? []) {
+    const people = options.people?.[bank.bic];
+    if (people || (options.ownCertificates && !bank.access)) bank.access = accessFor(`CN=${bank.bic}`, people);
+  }
   const resources = new AsyncDisposableStack();
   let closed: Promise<void> | undefined;
   const close = () => (closed ??= resources.disposeAsync());
@@ -166,7 +174,7 @@ async function hostSwarm(
   if (options.beside) {
     const host = hosts.get(options.beside.cluster)!;
     host.resources.defer(() => resources.disposeAsync());
-    const site = await addSwarm(options.beside.cluster, { manifest, portBase: 0 });
+    const site = await addSwarm(options.beside.cluster, { manifest, portBase: 0, ...bankClients });
     resources.defer(site.close);
     return { site, held: host.held, problems: [] };
   }
@@ -175,6 +183,7 @@ async function hostSwarm(
   const problems: string[] = [];
   const site = await startSite({
     backoff,
+    ...bankClients,
     onProblem: (problem) => problems.push(problem),
     ...options,
     manifest,
@@ -199,16 +208,22 @@ async function openSwarm(
   const { site, held, problems } = await hostSwarm(manifest, directory, options, resources);
   const observer = site.observe();
   resources.defer(observer.close);
-  const { name, namespace, api, cluster, issue } = site;
+  const { name, namespace, api, cluster } = site;
   const pods = podsOf({ site, observer, held });
-  const tls = await issue(tlsSubjectOf(name, namespace, "gateway"));
+  const tls = await site.issue(tlsSubjectOf(name, namespace, "gateway"));
+  const trial = { ca: tls.ca, cert: testBanks.certificate, key: testBanks.key };
+  async function issue(subject: string): Promise<TlsPems> {
+    const principals = observer.view.swarm.spec.genesis.institutions.flatMap(({ access }) => access?.principals ?? []);
+    const isOfBank = principals.some(({ subjects }) => subjects?.includes(subject));
+    return isOfBank ? { ca: tls.ca, ...(await issueToBank(subject)) } : site.issue(subject);
+  }
 
   const banks = new Map<string, Bank>();
   function bank(bic: string): Bank {
     if (!banks.has(bic)) {
       const index = observer.view.swarm.spec.genesis.institutions.findIndex((each) => each.bic === bic);
       const gateways = () => pods.gateways().map(({ url }) => url);
-      const opened = openBank({ bic, tls: index < 0 ? tls : site.gateway(index).tls, gateways, bankOf: bank });
+      const opened = openBank({ bic, tls: index < 0 ? trial : site.gateway(index).tls, gateways, bankOf: bank });
       banks.set(bic, resources.use(opened));
     }
     return banks.get(bic)!;

@@ -1,5 +1,6 @@
 /** A swarm of three banks, for scenarios that use two gateways against each other or count every cent. */
 
+import { accessFor } from "./bank-access.ts";
 import { frankfurt, newYork, stockholm } from "./manifests.ts";
 import type { SwarmOptions } from "./swarm.ts";
 
@@ -12,7 +13,7 @@ export function threeBanks(accounts: Readonly<Record<string, object>> = {}) {
   const balance = (openingBalance / 100).toFixed(2);
   return {
     genesis: {
-      institutions: banks.map((bic) => ({ bic, name: bic, certificateSubject: `CN=${bic}` })),
+      institutions: banks.map((bic) => ({ bic, name: bic, access: accessFor(`CN=${bic}`) })),
       delegate: { limits: [{ currency: "EUR", payment: "1000.00" }] },
       accounts: banks.map((institution) => ({ institution, currency: "EUR", balance, ...accounts[institution] })),
     },

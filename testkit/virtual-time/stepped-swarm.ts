@@ -59,10 +59,9 @@ function genesisOf(options: SteppedOptions) {
   const { institutions, accounts } = testDirectory();
   const limits = [{ currency: "EUR", perPaymentLimit: 100_000, perDayLimit: delegateDayLimit }];
   const homes = new Map(Object.entries(shards).flatMap(([home, bics]) => bics.map((bic) => [bic, { home }])));
-  const banks = institutions.map(({ index, bic, certificateSubject, reachableParties }) => ({
+  const banks = institutions.map(({ index, bic, reachableParties }) => ({
     bic,
     key: toHex(signers[index]!.publicKey),
-    certificateSubject,
     reachableParties,
     ...homes.get(bic),
     ...(access?.[bic] && { access: access[bic] }),

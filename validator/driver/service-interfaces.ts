@@ -28,6 +28,7 @@ import type { ReferenceResult } from "../../protocol/ledger/reference-run.ts";
 import type { AmountName, FlagName, LimitName } from "../../protocol/ledger/state/accounts/settings.ts";
 import type { ChainState } from "../../protocol/ledger/state/chain-state.ts";
 import type { Sections } from "../../protocol/ledger/state/extension-sections.ts";
+import type { Access } from "../../protocol/ledger/state/institutions/access.ts";
 import type { Home } from "../../protocol/ledger/state/links/homes.ts";
 import type { Standing } from "../../protocol/ledger/state/membership/leader-reputation.ts";
 import type { Site } from "../../protocol/ledger/state/membership/site.ts";
@@ -197,8 +198,8 @@ export interface DirectoryInstitution extends Home {
   readonly bic: string;
   /** ed25519, 32 bytes. */
   readonly key: Uint8Array;
-  /** Distinguished name of its client certificate, e.g. `CN=gateway,O=Bank A,C=DE`; "" if none is registered. */
-  readonly certificateSubject: string;
+  /** Who acts for it. Absent: nobody. */
+  readonly access?: Access | undefined;
   /** Its access and controls (`encodePolicy`). */
   readonly policy?: string;
   readonly lei?: string;

@@ -206,8 +206,8 @@ function createHttp2Server(options: RpcServerOptions) {
         ...secureContext(options.tls),
         allowHTTP1: false,
         requestCert: true,
-        // Clients of other sites are verified after the handshake (`session-callers.ts`).
-        rejectUnauthorized: options.sites === undefined,
+        // Clients of other sites and of banks are verified after the handshake (`session-callers.ts`).
+        rejectUnauthorized: options.sites === undefined && options.banks === undefined,
         handshakeTimeout: 10_000,
       })
     : undefined;

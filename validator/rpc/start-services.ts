@@ -76,6 +76,7 @@ export function startRpc(options: RpcOptions): Promise<RpcServer> {
     knows,
     hasRole,
     sites: () => host.services()?.sites(),
+    banks: () => host.services()?.directory(),
     maxRequestBytes: (method) => maxBytesByMethod[method] ?? defaultMaxRequestBytes,
     shed(method, caller, first) {
       if (method === "Submit") shedSubmission({ host, metrics, gateways }, caller, first);

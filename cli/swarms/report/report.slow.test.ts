@@ -71,7 +71,7 @@ function plant(): void {
   const spec: JsonObject = {
     podTemplate: { env, labels: { name: "alice" }, sidecars: [{ name: "agent", args: ["--token=canary"] }] },
     exposure: { loadBalancerSourceRanges: ["203.0.113.0/24"] },
-    genesis: { institutions: [{ certificateSubject: "CN=Erika Mustermann" }] },
+    genesis: { institutions: [{ access: { principals: [{ subjects: ["CN=Erika Mustermann"] }] } }] },
     gateway: { institutions: [{ webhook: { url: "https://alice:canary@bank.example/canary?key=canary" } }] },
   };
   cluster.put(swarmResource, "quickstart", { metadata: { annotations }, spec });

@@ -18,7 +18,7 @@ export const debtorName = "Åsa Müller 株式会社 𠮷田";
 export const officerSubject = "CN=officer";
 /** Nothing listens here, so all payments of Singapore wait for its desk, and its webhook fails. */
 const deadUrl = `http://127.0.0.1:${await findFreePort()}/`;
-const screening = { url: deadUrl, onOutage: "Hold", desk: [officerSubject] };
+const screening = { url: deadUrl, onOutage: "Hold" };
 
 /** Writes a file of one payment with new identifiers, by default from Frankfurt to Stockholm. */
 export function order(payment: TestPayment = {}, write: (file: TestFile) => string = writeFile) {
@@ -34,7 +34,11 @@ export function order(payment: TestPayment = {}, write: (file: TestFile) => stri
 
 export function useClientsSwarm(): () => Promise<Swarm> {
   const gateway = { institutions: [{ bic: singapore, screening, webhook: { url: deadUrl } }] };
-  const shared = useSwarm("quickstart", { genesis: { governance: oneGovernor }, gateway }, { ownCertificates: true });
+  const shared = useSwarm(
+    "quickstart",
+    { genesis: { governance: oneGovernor }, gateway },
+    { ownCertificates: true, people: { [singapore]: { officer: ["screen"] } } },
+  );
   return lazy(async () => {
     const swarm = await shared();
     await closeDollarDay(swarm);

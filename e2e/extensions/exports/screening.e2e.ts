@@ -33,18 +33,15 @@ const startService = () => startScreeningService(directory, port, "--tls", at("s
 const authority = await makeAuthority();
 const hook = await issueCertificate(authority, "CN=hook");
 const hookSecret = { "tls.crt": hook.cert, "tls.key": hook.key, "ca.crt": authority.cert };
-const desks: Record<string, string[]> = {
-  [frankfurt]: ["CN=officer-7", `CN=${frankfurt}`],
-  [stockholm]: ["CN=officer-9"],
-};
 const institutions = banks.map((bic) => ({
   bic,
-  screening: { url: `https://127.0.0.1:${port}/`, secretName: "hook", onOutage: "Hold", desk: desks[bic] },
+  screening: { url: `https://127.0.0.1:${port}/`, secretName: "hook", onOutage: "Hold" },
 }));
 const shared = useSwarm(
   "quickstart",
   { ...threeBanks({ [frankfurt]: { queue: true, balance: "1000.00" } }), gateway: { replicas: 2, institutions } },
   {
+    people: { [frankfurt]: { "officer-7": ["screen"] }, [stockholm]: { "officer-9": ["screen"] } },
     prepare: (cluster) => objectsOf(cluster).createSecret("hook", hookSecret),
     configure(pod, config) {
       if (pod.name.endsWith("gateway-1"))
@@ -170,7 +167,7 @@ const decided = step(
     await interrupted();
     const [first, second] = [await holdOf(file.uetrs[1]), await holdOf(file.uetrs[2])];
     const released = await swarmHolds(0, "release", first.pendingId);
-    expect(released).toMatch(/^Released by CN=officer-7 .* settled/);
+    expect(released).toMatch(/^Released by officer-7 .* settled/);
     await swarm.gateway(0).restart();
     expect(await swarmHolds(0, "decision", first.pendingId)).toBe(released);
     expect(await swarmHolds(1, "release", first.pendingId)).toBe(released);

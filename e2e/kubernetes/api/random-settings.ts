@@ -62,7 +62,7 @@ export function randomSettings(isFull: boolean) {
       service,
       podTemplate,
       netting: oneOf({}),
-      tls: oneOf({ secretName: "server" }, { secretName: "server", clientCaSecretName: "clients" }),
+      tls: oneOf({ secretName: "server" }, { secretName: "other" }),
       institutions: oneOf([{ bic: "QSWADEFFXXX", webhook: { url: "https://bank.example/hook" } }]),
     }),
     archive: merged(

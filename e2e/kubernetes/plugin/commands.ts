@@ -97,7 +97,7 @@ export function defineCommandScenarios(suite: Suite<PlaneForDevnet>, directory: 
     await serveKubeletApi(suite, defer);
   });
   const pay = lazy(async () => {
-    const { swarm } = await as("payer", ...toReach, ["get", "secrets", "quickstart-gateway-tls"]);
+    const { swarm } = await as("payer", ...toReach, ["get", "secrets", "quickstart-institutions"]);
     expect(await swarm("submit", "--today", join(root, "manifests/samples/first-payment.xml"))).toMatch(/^0: .*ACSC/);
   });
 

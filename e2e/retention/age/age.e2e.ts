@@ -99,7 +99,7 @@ async function settle(payment: Payment, gateway: number): Promise<void> {
 
 /** Returns a new certificate for the bank's own calls to validators and the archiver. */
 function certificateOf(bic: string) {
-  return swarm.issue(swarm.view.swarm.spec.genesis.institutions.find((each) => each.bic === bic)!.certificateSubject!);
+  return swarm.issue(`CN=${bic}`);
 }
 const validatorUrls = () => swarm.validators().map(({ url }) => url);
 const archiveUrl = () => `https://localhost:${swarm.pod("production-archive-main-0").port("rpc")}`;

@@ -1,4 +1,5 @@
 /** `manifests/production.yaml`, with what its administrator provides: buckets, certificates and an auditor. */
+
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
@@ -9,6 +10,7 @@ import { dayMs } from "../../../protocol/ledger/state/remembered-ids/duplicate-w
 import { type Bank, openBank } from "../../../testkit/bank/bank.ts";
 import { startObjectStore } from "../../../testkit/servers/s3.ts";
 import { isLong } from "../../../testkit/size.ts";
+import { accessFor, issueToBank } from "../../../testkit/swarm/bank-access.ts";
 import { commandLine } from "../../../testkit/swarm/command-line.ts";
 import { oneGovernor } from "../../../testkit/swarm/governance.ts";
 import { withFourSeats } from "../../../testkit/swarm/manifests.ts";
@@ -46,6 +48,7 @@ function readManifest(auditorKey: string) {
   spec.genesis.governance = oneGovernor;
   spec.genesis.controls.delaySeconds = 1;
   for (const signer of [...spec.genesis.institutions, spec.genesis.delegate]) signer.key = undefined;
+  for (const bank of spec.genesis.institutions) bank.access = accessFor(`CN=${bank.bic}`);
   return { ...manifest, spec };
 }
 
@@ -79,17 +82,14 @@ export async function startProduction(directory: string, time: number, defer: (c
     for (const { credentialsSecret } of objectStores) await createSecret(credentialsSecret, store.credentials);
     const server = await authority.issue({ subject: "CN=gateway", names: ["localhost"], validMs });
     await createSecret("gateway-server", { "tls.crt": server.certificate, "tls.key": server.key });
-    await createSecret("production-institutions", { "clients-ca.crt": authority.certificate });
   }
   const options = { directory, env, prepare, configure: smallestTrails, reportClock: impatientClock };
   const swarm = await startSwarm(manifest, {}, options);
   defer(swarm.close);
 
   const banks = new Map<string, Bank>();
-  for (const { bic, certificateSubject } of genesis.institutions) {
-    const subject = certificateSubject.split(",").reverse().join(",");
-    const { certificate, key } = await authority.issue({ subject, validMs });
-    const tls = { ca: authority.certificate, cert: certificate, key };
+  for (const { bic } of genesis.institutions) {
+    const tls = { ca: authority.certificate, ...(await issueToBank(`CN=${bic}`, validMs)) };
     const bank = openBank({ bic, tls, gateways: () => swarm.gateways().map(({ url }) => url) });
     defer(() => bank.close());
     banks.set(bic, bank);

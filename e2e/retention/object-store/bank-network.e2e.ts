@@ -137,10 +137,12 @@ scenario("a store keeps its tunnel for the next request", async () => {
 scenario("the bank's authority admits no client, even with the subject of one", async () => {
   await reached();
   const { swarm, network } = await shared();
-  const ask = (identity: object) =>
-    once(get(`${swarm.gateway(0).url}/readyz`, { ...swarm.tls, ...identity, agent: false }), "response");
-  expect((await ask({}))[0].resume().statusCode).toBe(200);
-  await expect(ask(await issueCertificate(network.authority, "CN=quickstart-gateway,O=default"))).rejects.toThrow();
+  async function ask(identity: object): Promise<number> {
+    const options = { ...swarm.tls, ...identity, headers: { "x-institution": singapore }, agent: false };
+    return (await once(get(`${swarm.gateway(0).url}/institutions`, options), "response"))[0].resume().statusCode;
+  }
+  expect(await ask(swarm.bank(singapore).tls!)).toBe(200);
+  expect(await ask(await issueCertificate(network.authority, "CN=trial"))).toBe(403);
 });
 
 scenario("a gateway that has never reached a key in KMS says why, until it does", async () => {

@@ -31,7 +31,10 @@ const full = withEdits(
         approveReleases: true,
         allowUnknownOriginals: true,
         key,
-        certificateSubject: "CN=a",
+        access: {
+          authorities: [{ name: "ca", certificate: "-----BEGIN CERTIFICATE-----AAAA-----END CERTIFICATE-----" }],
+          principals: [{ name: "a", roles: ["read", "pay"], subjects: ["CN=a"], keys: [key] }],
+        },
         reachableParties: ["KLNBDE33XXX", "KLNBDE34XXX"],
       },
       { bic: "QSWBUS33XXX" },

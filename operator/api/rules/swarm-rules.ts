@@ -80,8 +80,7 @@ const celSame = (now: string, before: string) =>
   `has(${now}) == has(${before}) && (!has(${now}) || ${now} == ${before})`;
 
 /**
- * CEL for the lists of a genesis with their entries' defaults filled in, so that spelling one out is no change. An
- * empty certificate subject is none at all; an absent one is the swarm's.
+ * CEL for the lists of a genesis with their entries' defaults filled in, so that spelling one out is no change.
  */
 function celEntries(genesis: string): readonly string[] {
   const entry = (of: string, ...optional: readonly (readonly [field: string, absent: string])[]) =>
@@ -92,7 +91,8 @@ function celEntries(genesis: string): readonly string[] {
   );
   const money = Object.entries({ balance: "0", ...mapAmounts(() => "0"), ...mapLimits(() => "") });
   return [
-    `${genesis}.institutions.map(i, [i.bic, ${entry("i", ["name", ""], ["zone", ""], ["key", ""], ["lei", ""], ["home", ""], ["secondReference", ""], ["certificateSubject", ""])}, has(i.certificateSubject) ? 'own' : '', ${controls.join(", ")}, has(i.reachableParties) ? i.reachableParties.join(' ') : ''])`,
+    `${genesis}.institutions.map(i, [i.bic, ${entry("i", ["name", ""], ["zone", ""], ["key", ""], ["lei", ""], ["home", ""], ["secondReference", ""])}, has(i.access) ? 'own' : '', ${controls.join(", ")}, has(i.reachableParties) ? i.reachableParties.join(' ') : ''])`,
+    `${genesis}.institutions.filter(i, has(i.access)).map(i, i.access)`,
     `${genesis}.accounts.map(a, [a.institution, a.currency, ${entry("a", ...money, ["name", ""], ["iban", ""])}, ${flagSettings.map(flag).join(", ")}])`,
   ];
 }

@@ -78,10 +78,6 @@ const screening = z.strictObject({
     description:
       "Screens SCT Inst payments too. Regulation (EU) 2024/886 forbids that for the EU's own sanctions. Default: false.",
   }),
-  desk: z.array(z.string().min(1).max(256)).max(32).optional().meta({
-    description:
-      "Subjects (RFC 4514) of the client certificates that may release and reject held payments, one for each officer.",
-  }),
 });
 
 const { signedHeaders } = bankSettings.shape;
@@ -193,10 +189,6 @@ export const gateway = z
     tls: z
       .strictObject({
         secretName: objectName().meta({ description: "Secret of type kubernetes.io/tls." }),
-        clientCaSecretName: objectName().optional().meta({
-          description:
-            "Secret whose `ca.crt` has the authorities that issue client certificates. `clients-ca.crt` in the Secret `<swarm>-institutions` takes precedence. Without both, clients need no certificate.",
-        }),
       })
       .optional()
       .meta({ description: "Certificate that gateways present to clients. Default: one from `spec.tls`." }),

@@ -5,6 +5,7 @@ import { mapAmounts, mapFlags, mapLimits } from "../../../protocol/ledger/state/
 import { defaultControls } from "../../../protocol/ledger/state/institutions/controls.ts";
 import { leiPattern } from "../../../protocol/ledger/state/institutions/lei.ts";
 import { secondReferences } from "../../../protocol/ledger/state/institutions/second-reference.ts";
+import { access } from "./access.ts";
 import { amount, amountRules } from "./amounts.ts";
 import {
   anyText,
@@ -56,10 +57,7 @@ const institutionSchema = z.strictObject({
     description:
       "Ed25519 or hybrid public key of the institution, hexadecimal. It may be left out only with `trialKeys`, or on the devnet.",
   }),
-  certificateSubject: anyText(256).optional().meta({
-    description:
-      "Subject of the institution's client certificate at the gateways, in the form of RFC 4514: `CN=payments,O=Example Bank,C=DE`. If unset, the swarm's own certificate may act for the institution.",
-  }),
+  access,
   approveEntries: z.boolean().optional().meta({
     description: "First value of the control: what a person enters waits for another person's approval.",
   }),

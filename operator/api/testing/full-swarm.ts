@@ -93,7 +93,7 @@ const written = withEdits(quickstart, {
     port: 8_443,
     podTemplate,
     netting: { reconciledUntil: "2026-01-01T00:00:00Z", storage: { size: "30Gi" } },
-    tls: { secretName: "tls", clientCaSecretName: "ca" },
+    tls: { secretName: "tls" },
   },
   "spec.autoscaling": { minSeats: 4, maxSeats: 8 },
   "spec.monitoring": { tracing: { endpoint: "http://127.0.0.1:4318" } },

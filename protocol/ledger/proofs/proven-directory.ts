@@ -23,7 +23,6 @@ const schema = z.strictObject({
     z.looseObject({
       bic: z.string().regex(/^[A-Z0-9]{11}$/),
       key: z.string(),
-      certificateSubject: z.string(),
       suspended: z.boolean(),
     }),
   ),

@@ -24,7 +24,6 @@ import { type IdCounts, noIdCounts } from "./shares/id-counts.ts";
 export interface InstitutionState extends Home {
   readonly bic: string;
   readonly key: string;
-  readonly certificateSubject: string;
   readonly suspended: boolean;
   /** Who acts for it at gateways. Absent: nobody. */
   readonly access?: Access | undefined;

@@ -130,8 +130,6 @@ export const institutionSchema = z.strictObject({
   bic,
   /** ed25519 or hybrid public key. */
   key: hex(32),
-  /** Distinguished name of the institution's client certificate; "" if none is registered. */
-  certificateSubject: z.string().max(256).default(""),
   /** Who acts for it at gateways. Absent: nobody. */
   access: accessSchema
     .superRefine((access, context) => {

@@ -114,7 +114,6 @@ export const governanceState = z.strictObject({
 export const institutionStateSchema = z.strictObject({
   bic,
   key,
-  certificateSubject: z.string().max(256),
   suspended: z.boolean(),
   ...policyShape,
   lei,

@@ -58,7 +58,7 @@ export function createChainView(
     if (now === source) return institutions;
     source = now;
     institutions = now.map((institution, index) => {
-      const { bic, certificateSubject, suspended, reachableParties = [], retired = [], delegate } = institution;
+      const { bic, access, suspended, reachableParties = [], retired = [], delegate } = institution;
       const key = hexToBytes(institution.key);
       const keys = [
         { key, until: Number.POSITIVE_INFINITY },
@@ -68,7 +68,7 @@ export function createChainView(
         index,
         bic,
         key,
-        certificateSubject,
+        ...(access && { access }),
         policy: encodePolicy(institution),
         ...(institution.lei && { lei: institution.lei }),
         ...(institution.secondReference && { secondReference: institution.secondReference }),

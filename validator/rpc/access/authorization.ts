@@ -1,12 +1,19 @@
 /** Identifies callers and their permissions by the client certificate and chain state (docs/concepts/trust.md). */
 
 import { type ContextKey, createContextKey } from "@connectrpc/connect";
+import {
+  type ClientCertificate,
+  type FindGrants,
+  type Grant,
+  indexAccess,
+  isInForce,
+} from "../../../protocol/bank-certificates.ts";
 import type { DirectoryInstitution } from "../../driver/service-interfaces.ts";
 import type { SiteRights } from "./site-rights.ts";
 
 /** The part of the directory that identifies institutions. */
 export interface Subjects {
-  readonly institutions: readonly Pick<DirectoryInstitution, "bic" | "certificateSubject">[];
+  readonly institutions: readonly Pick<DirectoryInstitution, "bic" | "access">[];
 }
 
 export type Caller =
@@ -17,6 +24,10 @@ export type Caller =
       /** Its distinguished name as in RFC 4514. "" unless the own authority issued it, so that it matches no role. */
       readonly subject: string;
       readonly address?: string | undefined;
+      /** For the banks' access on the chain to judge. Absent if the caller has a role in the configuration. */
+      readonly certificate?: ClientCertificate | undefined;
+      /** BIC of the first bank whose access had the certificate when it connected. */
+      readonly bank?: string | undefined;
       /** Present for a client of another site. It follows the chain while the connection is open. */
       site?: SiteRights | undefined;
     };
@@ -29,13 +40,24 @@ export const callerKey: ContextKey<Caller> = createContextKey<Caller>(
 
 export const siteOf = (caller: Caller): SiteRights | undefined => (caller.kind === "local" ? undefined : caller.site);
 
-/** Names a caller in quotas and in the audit trail. All clients of another site are one party. */
+/** Names a caller in quotas and in the audit trail. All clients of another site are one party, and so are a bank's. */
 export function partyOf(caller: Caller): string {
   if (caller.kind === "local") return "local";
-  return caller.site ? `site ${caller.site.name}` : caller.subject || "anonymous";
+  return caller.site ? `site ${caller.site.name}` : caller.bank ? `bank ${caller.bank}` : caller.subject || "anonymous";
 }
 
-const registered = new WeakMap<Subjects["institutions"], ReadonlySet<string>>();
+const indexes = new WeakMap<Subjects["institutions"], FindGrants>();
+
+/** Returns the caller's grants that count here. What a person enters, approves or screens needs a gateway. */
+export function grantsOf(caller: Caller, directory: Subjects | undefined): readonly Grant[] {
+  if (caller.kind === "local" || !caller.certificate || !directory) return [];
+  const { institutions } = directory;
+  if (!indexes.has(institutions))
+    indexes.set(institutions, indexAccess(institutions.map(({ access }, index) => [index, access] as const)));
+  const counts = (grant: Grant) =>
+    isInForce(grant, Date.now()) && grant.principal.roles.some((role) => role === "read" || role === "pay");
+  return indexes.get(institutions)!(caller.certificate).filter(counts);
+}
 
 /**
  * Returns whether the caller has a role on this chain, because one authority may issue certificates for many swarms.
@@ -47,11 +69,7 @@ export function isKnownCaller(
   directory: () => Subjects | undefined,
 ): boolean {
   if (caller.kind === "local" || caller.site || named.includes(caller.subject)) return true;
-  const { institutions } = directory() ?? {};
-  if (!institutions || caller.subject === "") return false;
-  const subjects = registered.get(institutions) ?? new Set(institutions.map((each) => each.certificateSubject));
-  registered.set(institutions, subjects);
-  return subjects.has(caller.subject);
+  return grantsOf(caller, directory()).length > 0;
 }
 
 /** Returns whether the caller may do what only operators may. */
@@ -59,13 +77,19 @@ export function mayOperate(caller: Caller, operators: readonly string[]): boolea
   return caller.kind === "local" || operators.includes(caller.subject);
 }
 
-/** Returns whether the caller may act for one of these institutions. A suspended one may still read. */
-export function mayActFor(caller: Caller, institutions: readonly number[], directory: Subjects): boolean {
+/** Returns whether the caller has the role for one of these institutions. A suspended one may still read. */
+export function mayActFor(
+  caller: Caller,
+  institutions: readonly number[],
+  directory: Subjects,
+  role: "read" | "pay" = "read",
+): boolean {
   if (caller.kind === "local") return true;
-  return institutions.some((index) => {
-    const { bic = "", certificateSubject } = directory.institutions[index] ?? {};
-    return caller.site?.institutions.has(bic) || (caller.subject !== "" && certificateSubject === caller.subject);
-  });
+  if (institutions.some((index) => caller.site?.institutions.has(directory.institutions[index]?.bic ?? "")))
+    return true;
+  return grantsOf(caller, directory).some(
+    ({ institution, principal }) => institutions.includes(institution) && principal.roles.includes(role),
+  );
 }
 
 /**

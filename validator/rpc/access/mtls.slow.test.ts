@@ -12,6 +12,7 @@ import {
   type Issued,
   issueCertificate,
   makeAuthority,
+  systemAccess,
 } from "../../../lib/testing/certificates.ts";
 import { messageHeaderLength, recordOffset } from "../../../protocol/codec/payment-message.ts";
 import { encodePrivatePayload } from "../../../protocol/codec/private-payload.ts";
@@ -28,6 +29,7 @@ import {
   paymentMessage,
   type Script,
   scriptedServices,
+  setAccess,
   settledBlock,
   startTlsServer,
   type TestServer,
@@ -41,6 +43,9 @@ let bankB: Issued;
 let operator: Issued;
 let gateway: Issued;
 
+const banks = ["CN=gateway,O=Bank A,C=DE", "CN=gateway,O=Bank B,C=FR"];
+const grantBoth = () => setAccess(script.services, ...banks.map((subject) => systemAccess(authority.cert, subject)));
+
 beforeAll(async () => {
   authority = await makeAuthority("CN=authority");
   const own = await issueCertificate(authority, "CN=validator one");
@@ -48,6 +53,7 @@ beforeAll(async () => {
   const issued = await Promise.all(subjects.map((name) => issueCertificate(authority, name)));
   [bankA, bankB, operator, gateway] = issued as [Issued, Issued, Issued, Issued];
   script = scriptedServices();
+  grantBoth();
   server = await startTlsServer(script.services, own, authority.cert, {
     operators: ["CN=operator"],
     gateways: ["CN=swarm,O=bank"],
@@ -370,6 +376,37 @@ test("a certificate that no longer represents an institution stops receiving its
   expect((await watch.next()).value).toMatchObject({ height: 1n });
   await expectDenied(watch.next());
   Object.assign(script.services, { directory, settlements });
+});
+
+test("a bank's own authority admits its systems by their roles, until the chain revokes them", async () => {
+  onTestFinished(grantBoth);
+  const [own, rival] = [await makeAuthority("CN=A"), await makeAuthority("CN=B")];
+  const roles = ["read", "pay", "enter"] as const;
+  const principals = roles.map((role) => ({ name: role, roles: [role], subjects: [`CN=${role}`] }));
+  setAccess(script.services, { ...systemAccess(own.cert, ""), principals }, systemAccess(rival.cert, "CN=operator"));
+  async function rightsOf(issuer: Authority, subject: string): Promise<boolean[]> {
+    const { settlement, admin } = as(await issueCertificate(issuer, subject));
+    const calls = [
+      settlement.getAccounts({ institution: 0 }),
+      settlement.submit({ message: paymentMessage(0) }),
+      admin.confirmDate({ date: "2027-03-01" }),
+    ];
+    return Promise.all(calls.map(async (call) => (await codeOf(call)) === "ok"));
+  }
+  expect(await rightsOf(own, "CN=read")).toEqual([true, false, false]);
+  expect(await rightsOf(own, "CN=pay")).toEqual([false, true, false]);
+  for (const [issuer, subject] of [
+    [own, "CN=enter"],
+    [rival, "CN=pay"],
+    [authority, "CN=pay"],
+    [rival, "CN=operator"],
+  ] as const)
+    expect(await rightsOf(issuer, subject)).toEqual([false, false, false]);
+  const statuses = as(await issueCertificate(own, "CN=read")).admin.watchStatus({ intervalMs: 50 });
+  const stream = statuses[Symbol.asyncIterator]();
+  await stream.next();
+  grantBoth();
+  expect(await codeOf(Array.fromAsync({ [Symbol.asyncIterator]: () => stream }))).not.toBe("ok");
 });
 
 test("a subject is written as RFC 4514 does, so that no value can pass for two", async () => {

@@ -1,4 +1,4 @@
-/** Authenticates the connections of the RPC port, and keeps their rights current as sites and revocations change. */
+/** Authenticates the connections of the RPC port, and keeps their rights current as the chain and revocations change. */
 import type { X509Certificate } from "node:crypto";
 import type { ServerHttp2Session } from "node:http2";
 import type { TLSSocket } from "node:tls";
@@ -10,8 +10,9 @@ import {
   subjectOf,
   validClientPath,
 } from "../../../lib/net/site-tls.ts";
+import { readClientCertificate } from "../../../protocol/bank-certificates.ts";
 import type { Site } from "../../../protocol/ledger/state/membership/site.ts";
-import type { Caller } from "./authorization.ts";
+import { type Caller, grantsOf, type Subjects } from "./authorization.ts";
 import { siteRightsOf } from "./site-rights.ts";
 
 interface Authenticated {
@@ -24,15 +25,19 @@ interface Authenticated {
 export interface SessionCallersOptions {
   /** Returns the chain's sites: the same array until they change. Absent: only the own authority counts. */
   readonly sites?: () => readonly Site[] | undefined;
+  /** Returns the chain's banks, whose access admits their own clients. Absent: none is admitted for that alone. */
+  readonly banks?: () => Subjects | undefined;
   /** Subjects with a role in the configuration. From the own authority they have that role and no site's rights. */
   readonly hasRole?: (caller: Caller) => boolean;
 }
 
-/** Interval at which connections without new calls follow a change of sites, ms. */
+/** Interval at which connections without new calls follow a change of sites or of a bank's access, ms. */
 const sitesCheckMs = 250;
 
+const isOfBank = (caller: Caller) => caller.kind === "certificate" && caller.bank !== undefined && !caller.site;
+
 /** `ca`: the own authorities and their revocation lists, PEM. */
-export function createSessionCallers({ sites, hasRole }: SessionCallersOptions, ca = "") {
+export function createSessionCallers({ sites, banks, hasRole }: SessionCallersOptions, ca = "") {
   const open = new Map<ServerHttp2Session, Authenticated>();
   let ownAuthorities = parsePemCertificates(ca);
   let known = sites?.();
@@ -50,14 +55,16 @@ export function createSessionCallers({ sites, hasRole }: SessionCallersOptions, 
     }
   }
 
-  /** Refreshes for as long as a connection is open that a site may vouch for. */
+  /** Refreshes for as long as a connection is open that a site or a bank may vouch for. */
   function follow(): void {
     if (isFollowing) return;
     isFollowing = true;
     setTimeout(() => {
       isFollowing = false;
       refresh();
-      if (open.values().some(({ path }) => path.length > 0)) follow();
+      for (const [session, { caller }] of open)
+        if (isOfBank(caller) && grantsOf(caller, banks?.()).length === 0) session.destroy();
+      if (open.values().some(({ caller, path }) => path.length > 0 || isOfBank(caller))) follow();
     }, sitesCheckMs).unref();
   }
 
@@ -76,10 +83,13 @@ export function createSessionCallers({ sites, hasRole }: SessionCallersOptions, 
     // The own authority is on the chain too, which must not bring a revoked certificate back.
     const isDecided = socket.authorized ? hasRole?.(own) : leadsTo(valid, ownAuthorities);
     const path = isDecided ? [] : valid;
-    if (path.length > 0) follow();
     const site = siteRightsOf(path, known ?? []);
-    if (socket.authorized || site) return { caller: { ...own, site }, leaf, path };
-    return `neither the own authority (${socket.authorizationError}) nor a site vouches for the client's certificate`;
+    const caller = { ...own, site, certificate: isDecided ? undefined : readClientCertificate(leaf) };
+    const directory = caller.certificate && banks?.();
+    const bank = directory?.institutions[grantsOf(caller, directory)[0]?.institution ?? -1]?.bic;
+    if (path.length > 0 || bank) follow();
+    if (socket.authorized || site || bank) return { caller: { ...caller, bank }, leaf, path };
+    return `neither the own authority (${socket.authorizationError}) nor a site or a bank vouches for the client's certificate`;
   }
 
   return {

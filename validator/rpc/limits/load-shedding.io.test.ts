@@ -1,7 +1,10 @@
+import { X509Certificate } from "node:crypto";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { Code } from "@connectrpc/connect";
 import { expect, onTestFinished, test } from "vitest";
 import { connectValidator } from "../../../client/connect.ts";
+import { issueCertificate, makeAuthority, systemAccess } from "../../../lib/testing/certificates.ts";
+import { readClientCertificate } from "../../../protocol/bank-certificates.ts";
 import { messageHeaderLength } from "../../../protocol/codec/payment-message.ts";
 import { SubmitRequestSchema } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { createMetrics } from "../monitoring/metrics.ts";
@@ -12,6 +15,7 @@ import {
   paymentMessage,
   scriptedHost,
   scriptedServices,
+  setAccess,
   startTestServer,
 } from "../testing/servers.ts";
 import { shedSubmission } from "./load-shedding.ts";
@@ -52,9 +56,8 @@ test.each([
   20_000,
 );
 
-test("only a complete header is evaluated, and only for a caller that acts for its institution", () => {
+test("only a complete header is evaluated, and only for a caller that acts for its institution", async () => {
   const options = { host: nearlyFull(), metrics: createMetrics("one"), gateways: ["CN=gateway"] };
-  const [own, other] = options.host.services()!.directory().institutions;
   const shed = (subject: string, first: Uint8Array) => () =>
     shedSubmission(options, { kind: "certificate", subject }, first);
   const request = requestOf(file);
@@ -62,6 +65,12 @@ test("only a complete header is evaluated, and only for a caller that acts for i
   for (let length = 0; length < whole; length++) expect(shed("CN=gateway", request.subarray(0, length))).not.toThrow();
   expect(shed("CN=gateway", request.subarray(0, whole))).toThrow("is full");
   expect(shed("CN=gateway", requestOf(paymentBundle([0, 0])))).not.toThrow();
-  expect(shed(own!.certificateSubject, request)).toThrow("is full");
-  expect(shed(other!.certificateSubject, request)).not.toThrow();
+  const root = await makeAuthority();
+  setAccess(options.host.services()!, ...["CN=own", "CN=other"].map((subject) => systemAccess(root.cert, subject)));
+  async function shedAs(subject: string): Promise<void> {
+    const certificate = readClientCertificate(new X509Certificate((await issueCertificate(root, subject)).cert));
+    shedSubmission(options, { kind: "certificate", subject: "", certificate }, request);
+  }
+  await expect(shedAs("CN=own")).rejects.toThrow("is full");
+  await shedAs("CN=other");
 });

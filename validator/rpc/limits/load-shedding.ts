@@ -26,7 +26,7 @@ export function shedSubmission({ host, metrics, gateways }: SheddingOptions, cal
   // Only a bundle's entries identify its senders.
   if (!services || !header || header.kind !== creditTransfer) return;
   // A caller must not learn how much another institution has queued.
-  if (!mayOperate(caller, gateways) && !mayActFor(caller, [header.institution], services.directory())) return;
+  if (!mayOperate(caller, gateways) && !mayActFor(caller, [header.institution], services.directory(), "pay")) return;
   const refusal = services.shed(header);
   if (!refusal) return;
   metrics.count("ingress_messages_total", { outcome: refusal.kind });

@@ -63,6 +63,7 @@ import {
   messageStateMessage,
   paymentStateMessage,
   pendingMessage,
+  policiesDigestOf,
 } from "./to-proto.ts";
 
 /** The queries that validators and archivers both answer. */
@@ -130,13 +131,15 @@ export const allInstitutions = 0xffff_ffff;
 
 function createAccessChecks({ services, gateways, operators, readers, relayers = [] }: ReadOptions) {
   const actsForAll = (context: HandlerContext): boolean => mayOperate(context.values.get(callerKey), gateways);
-  const actsFor = (context: HandlerContext, institutions: readonly number[]): boolean =>
-    actsForAll(context) || mayActFor(context.values.get(callerKey), institutions, services().directory());
+  const actsFor = (context: HandlerContext, institutions: readonly number[], role?: "pay"): boolean =>
+    actsForAll(context) || mayActFor(context.values.get(callerKey), institutions, services().directory(), role);
   /** Returns whether the caller may submit the message. For a bundle it must act for the institution of every entry. */
   const maySubmit = (context: HandlerContext, { header, records }: PaymentMessage): boolean => {
     if (isPacket({ header })) return mayOperate(context.values.get(callerKey), relayers);
-    if (header.kind !== creditBundle) return actsFor(context, [header.institution]);
-    return actsForAll(context) || [...institutionsOf(records).values()].every((each) => actsFor(context, [each]));
+    if (header.kind !== creditBundle) return actsFor(context, [header.institution], "pay");
+    return (
+      actsForAll(context) || [...institutionsOf(records).values()].every((each) => actsFor(context, [each], "pay"))
+    );
   };
   const readersOfAll = [...operators, ...readers];
   const readsAll = (context: HandlerContext): boolean => mayOperate(context.values.get(callerKey), readersOfAll);
@@ -217,7 +220,10 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
 
   router.rpc(
     SettlementService.method.getDirectory,
-    unary(() => directoryMessage(services().directory())),
+    unary(({ onlyPoliciesDigest }) => {
+      const directory = services().directory();
+      return onlyPoliciesDigest ? { policiesDigest: policiesDigestOf(directory) } : directoryMessage(directory);
+    }),
   );
 
   router.rpc(

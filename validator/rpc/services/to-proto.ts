@@ -1,5 +1,6 @@
 /** Converts the driver's values to protobuf messages. */
 
+import { hash } from "node:crypto";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { encodeHeader } from "../../../protocol/codec/block.ts";
 import { encodeCertificate } from "../../../protocol/codec/certificate.ts";
@@ -107,8 +108,9 @@ export function directoryMessage(directory: Directory): MessageInitShape<typeof 
   const { restored, links, leaders } = directory;
   return {
     chainId: bytesOf(directory.chainId),
+    policiesDigest: policiesDigestOf(directory),
     institutions: directory.institutions.map(
-      ({ delegate, home, moves = 0, formerHomes = [], formerReferences = [], ...institution }) => ({
+      ({ access: _, delegate, home, moves = 0, formerHomes = [], formerReferences = [], ...institution }) => ({
         ...institution,
         formerReferences: formerReferences.map(({ name, until }) => ({ name, until: BigInt(until) })),
         ...(home && { home }),
@@ -253,4 +255,13 @@ export function statusMessage(
     paymentsPerDay: status.paymentsPerDay,
     governanceHeight: BigInt(status.governanceHeight),
   };
+}
+
+const policiesDigests = new WeakMap<Directory["institutions"], Uint8Array>();
+
+/** Every gateway asks each second, and the list is replaced only when governance changes an institution. */
+export function policiesDigestOf({ institutions }: Directory): Uint8Array {
+  if (!policiesDigests.has(institutions))
+    policiesDigests.set(institutions, hash("sha256", institutions.map(({ policy }) => policy).join("\n"), "buffer"));
+  return policiesDigests.get(institutions)!;
 }

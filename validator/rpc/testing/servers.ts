@@ -21,6 +21,7 @@ import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import { digest, height, zeroDigest } from "../../../protocol/consensus/types.ts";
 import { encodeEntryOutcomes } from "../../../protocol/ledger/payments/bundle-execution.ts";
 import type { MessageOutcome } from "../../../protocol/ledger/payments/message-outcome.ts";
+import type { Access } from "../../../protocol/ledger/state/institutions/access.ts";
 import { type ValidatorConfig, validatorProgram } from "../../config.ts";
 import type {
   AccountState,
@@ -42,14 +43,13 @@ import { startRpc } from "../start-services.ts";
 
 export const sha256 = (bytes: Uint8Array): Uint8Array => createHash("sha256").update(bytes).digest();
 
-/** Institution 0 is `CN=gateway,O=Bank A,C=DE`, 1 is `CN=gateway,O=Bank B,C=FR`, and 2 has no certificate. */
+/** No institution has any access. */
 const directory: Directory = {
   chainId: digest("ab".repeat(32)),
-  institutions: ["CN=gateway,O=Bank A,C=DE", "CN=gateway,O=Bank B,C=FR", ""].map((certificateSubject, index) => ({
+  institutions: [0, 1, 2].map((index) => ({
     index,
     bic: `BANK${index}`,
     key: new Uint8Array(32).fill(index),
-    certificateSubject,
     suspended: false,
     reachableParties: [],
   })),
@@ -414,4 +414,11 @@ export function createClients(url: string, nodeOptions: object = {}, protocol: "
       ? createGrpcTransport(options)
       : createConnectTransport({ ...options, httpVersion: "2", useBinaryFormat: true });
   return clientsOver(transport);
+}
+
+/** Gives the first institutions this access from now on. */
+export function setAccess(services: ValidatorServices, ...access: readonly Access[]): void {
+  const before = services.directory();
+  const after = { ...before, institutions: before.institutions.map((each, at) => ({ ...each, access: access[at] })) };
+  Object.assign(services, { directory: () => after });
 }

@@ -44,10 +44,7 @@ function rotate(
   isOwn: boolean,
   time: number,
 ): InstitutionState | string {
-  const { certificateSubject = institution.certificateSubject, key, overlapSeconds } = action;
-  // Gateways sign with the institution's next key for any client whose certificate has this subject.
-  if (isOwn && certificateSubject !== institution.certificateSubject)
-    return "only the governance set changes the certificate's subject";
+  const { key, overlapSeconds } = action;
   // A thief who sees the revocation coming can name its key first, with a long overlap for the stolen one.
   const confirms = !isOwn && institution.selfRotated === true && key === institution.key;
   const until = time + 1_000 * overlapSeconds;
@@ -61,7 +58,7 @@ function rotate(
     .slice(-maxRetiredKeys);
   const hasOverlap = retired.some((each) => each.until > time);
   const stoppedAt = hasOverlap ? institution.stoppedAt : recordStop(institution, "key", time);
-  const rotated = { ...institution, key, certificateSubject, retired, stoppedAt, selfRotated: isOwn || undefined };
+  const rotated = { ...institution, key, retired, stoppedAt, selfRotated: isOwn || undefined };
   const isRevocation = !isOwn || overlapSeconds === 0;
   if (!isRevocation) return hasWeakerDelegate(rotated) ? { ...rotated, delegate: undefined } : rotated;
   // An order that the revoked key dated ahead must not hold up its successor's.

@@ -116,12 +116,13 @@ describe("a bank's key", () => {
     expect(run(request(16))).toBe("");
   });
 
-  test("cannot name a certificate, which would outlast it", () => {
-    const { run, byBank, ledger } = setUp();
-    const request = byBank(bank, { ...rotation(bank, thief), certificateSubject: "CN=thief" });
-    const reason = "only the governance set changes the certificate's subject";
-    expect(ledger.admissionStatus(request)).toEqual({ kind: "void", reason });
-    expect(run(request)).toBe(reason);
+  test("names no certificate that outlasts it", () => {
+    const { run, byBank, ledger, now } = setUp();
+    const principals = [{ name: "thief", roles: ["pay" as const], keys: ["ab".repeat(32)] }];
+    expect(run(byBank(bank, { kind: "grant-access", bic, principals, signedAt: now() }))).toBe("");
+    expect(ledger.state.institutions[0]!.access?.principals).toHaveLength(1);
+    expect(run(byBank(bank, { ...rotation(bank, next), overlapSeconds: 0 }))).toBe("");
+    expect(ledger.state.institutions[0]!.access?.principals).toEqual([]);
   });
 
   test("has its request in one form only, and is named in the receipt", () => {

@@ -97,6 +97,17 @@ describe("a bank's access", () => {
     const shared = { ...granting(person("ann")), bic: other!.bic };
     expect(run(sign(shared, other!.key))).toMatch(`${bic} names one of these`);
     expect(govern(shared)).toBe("");
+    const authorities = [{ name: "ca", certificate: "-----BEGIN CERTIFICATE-----AAAA-----END CERTIFICATE-----" }];
+    expect(order({ kind: "grant-access", bic, authorities })).toMatch(`${other!.bic} names one of these`);
+  });
+
+  test("keeps a bounded list of revoked certificates, and refuses an order that adds none", () => {
+    const { order, names } = setUp();
+    const revoke = (...serials: string[]) => order({ ...revoking("ann"), serials });
+    order(granting(person("ann")));
+    expect([revoke("A"), names()]).toEqual(["", ["ann"]]);
+    expect(revoke("A")).toMatch(/not revoked yet/);
+    expect(revoke(...Array.from({ length: 32 }, (_, at) => String(at)))).toMatch(/no room/);
   });
 
   test("is bounded, and a full one can still be revoked and saved", () => {

@@ -3,7 +3,7 @@
 import type { ChainState, InstitutionState } from "../../state/chain-state.ts";
 import type { ActionOf } from "../../state/governance/action.ts";
 import type { PolicyAction } from "../../state/governance/policy-actions.ts";
-import { type Access, checkAccess, credentialsOf } from "../../state/institutions/access.ts";
+import { type Access, checkAccess, credentialsOf, maxRevokedSerials } from "../../state/institutions/access.ts";
 import {
   type Announcement,
   controlOf,
@@ -48,7 +48,7 @@ export function changePolicy(state: ChainState, action: PolicyAction, now: Now):
 
 const futility: Readonly<Record<PolicyAction["kind"], string>> = {
   "grant-access": "it names no authority, system or person",
-  "revoke-access": "none of these names has access",
+  "revoke-access": "none of these names has access, or a certificate from an authority that is not revoked yet",
   "set-controls": "the chain has no banks",
   "cancel-changes": "no such change is announced: it has taken effect, or was cancelled",
 };
@@ -70,6 +70,7 @@ function changeBank(state: ChainState, bank: InstitutionState, action: PolicyAct
     case "grant-access":
       return grantAccess(state, bank, action, now.authority === "institution");
     case "revoke-access":
+      if (action.serials) return revokeCertificates(bank, action.names, action.serials);
       return removeAccess(bank, ({ name }) => action.names.includes(name));
     case "set-controls":
       return setControls(bank, action.controls, now);
@@ -87,7 +88,9 @@ function grantAccess(
   const { authorities = [], principals = [] } = action;
   if (authorities.length + principals.length === 0) return bank;
   // A certificate that two banks name must say for which it speaks, so one bank could break another's requests.
-  const named = new Set(principals.flatMap(credentialsOf));
+  // That includes adding the other's authority to a subject that governance has let both name.
+  const vouched = authorities.length > 0 ? (bank.access?.principals ?? []) : [];
+  const named = new Set([...principals.flatMap(credentialsOf), ...vouched.flatMap(({ subjects = [] }) => subjects)]);
   const names = ({ access }: InstitutionState) =>
     access?.principals?.flatMap(credentialsOf).some((each) => named.has(each));
   const rival = isOwn && state.institutions.find((other) => other !== bank && names(other));
@@ -96,11 +99,33 @@ function grantAccess(
     ...kept.filter(({ name }) => !given.some((entry) => entry.name === name)),
     ...given.map((entry) => (isOwn ? { ...entry, selfGranted: true as const } : entry)),
   ];
+  // A change of roles must not bring a stolen certificate back.
+  const keepRevocations = (given: (typeof principals)[number]) => {
+    const former = bank.access?.principals?.find(({ name }) => name === given.name);
+    const { revokedSerials = former?.revokedSerials } = given;
+    return revokedSerials ? { ...given, revokedSerials } : given;
+  };
   const access: Access = {
     authorities: merge(bank.access?.authorities, authorities),
-    principals: merge(bank.access?.principals, principals),
+    principals: merge(bank.access?.principals, principals.map(keepRevocations)),
   };
   return checkAccess(access) || { ...bank, access };
+}
+
+function revokeCertificates(bank: InstitutionState, names: readonly string[], serials: readonly string[]): Changed {
+  const before = bank.access?.principals ?? [];
+  const principals = before.map((principal) => {
+    const { name, subjects = [], revokedSerials = [] } = principal;
+    const all = [...new Set([...revokedSerials, ...serials])];
+    const grows = names.includes(name) && subjects.length > 0 && all.length > revokedSerials.length;
+    return grows ? { ...principal, revokedSerials: all } : principal;
+  });
+  if (principals.every((principal, at) => principal === before[at])) return bank;
+  const access = { ...bank.access, principals };
+  const isFull = principals.some(({ revokedSerials = [] }) => revokedSerials.length > maxRevokedSerials);
+  return isFull || checkAccess(access) !== ""
+    ? "there is no room for more serial numbers: revoke the name itself, and grant it another subject"
+    : { ...bank, access };
 }
 
 type AccessEntry = { readonly name: string; readonly selfGranted?: true | undefined };

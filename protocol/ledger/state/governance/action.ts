@@ -77,7 +77,6 @@ export const actionSchema = z.discriminatedUnion("kind", [
     /** The key that is replaced. Required if the institution itself asks, and ignored otherwise. */
     currentKey: hexKey.optional(),
     key: hexKey,
-    certificateSubject: institutionSchema.shape.certificateSubject.unwrap().optional(),
     overlapSeconds: z.int().min(0).max(maxOverlapSeconds),
   }),
   /** Routes payments for these agents through this institution, in place of any earlier one; absent: through none. */

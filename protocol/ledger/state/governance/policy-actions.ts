@@ -2,7 +2,7 @@
 
 import { z } from "zod";
 import { institutionSchema } from "../genesis.ts";
-import { accessName, accessSchema, maxAuthorities, maxPrincipals } from "../institutions/access.ts";
+import { accessName, accessSchema, maxAuthorities, maxPrincipals, serialNumbers } from "../institutions/access.ts";
 import { controlNameSchema, controlNames, controlsSchema, namesIn } from "../institutions/controls.ts";
 
 const { bic } = institutionSchema.shape;
@@ -25,6 +25,8 @@ export const policyActionSchemas = [
       .array(accessName)
       .min(1)
       .max(maxAuthorities + maxPrincipals),
+    /** If given, the systems and people stay, and only their certificates with these serial numbers no longer count. */
+    serials: serialNumbers.min(1).optional(),
     signedAt,
   }),
   /** Tightens controls, and announces the changes that weaken one. Each replaces what was announced for its control. */
@@ -58,7 +60,7 @@ export function summarizePolicyAction(action: PolicyAction): string {
       return `Grant access to ${whose}: ${abridge(names)}`;
     }
     case "revoke-access":
-      return `Revoke access to ${whose}: ${abridge(action.names)}`;
+      return `Revoke ${action.serials ? "certificates of" : "access to"} ${whose}: ${abridge(action.names)}`;
     case "set-controls":
       return `Change the controls of ${whose}: ${abridge(namesIn(action.controls))}`;
     case "cancel-changes":

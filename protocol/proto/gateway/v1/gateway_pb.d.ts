@@ -366,7 +366,7 @@ export enum Outcome {
   REPORTED = 3,
 
   /**
-   * The id, or a field besides `xml`, is invalid.
+   * The id, or a field besides `xml`, is invalid, or the caller lacks the role for this kind of document.
    *
    * @generated from enum value: OUTCOME_INVALID = 4;
    */

@@ -1608,6 +1608,12 @@ export declare const GetBlockRangeResponseSchema: GenMessage<GetBlockRangeRespon
  * @generated from message validator.v1.GetDirectoryRequest
  */
 export declare type GetDirectoryRequest = Message<"validator.v1.GetDirectoryRequest"> & {
+  /**
+   * Asks for `policies_digest` alone, which costs little enough to ask every second.
+   *
+   * @generated from field: bool only_policies_digest = 1;
+   */
+  onlyPoliciesDigest: boolean;
 };
 
 /**
@@ -1712,6 +1718,13 @@ export declare type GetDirectoryResponse = Message<"validator.v1.GetDirectoryRes
    * @generated from field: validator.v1.LeaderSchedule leaders = 15;
    */
   leaders?: LeaderSchedule | undefined;
+
+  /**
+   * Changes whenever the policy of any institution does. 32 bytes.
+   *
+   * @generated from field: bytes policies_digest = 16;
+   */
+  policiesDigest: Uint8Array;
 };
 
 /**
@@ -1907,13 +1920,6 @@ export declare type Institution = Message<"validator.v1.Institution"> & {
    * @generated from field: bytes key = 3;
    */
   key: Uint8Array;
-
-  /**
-   * Subject of the institution's client certificate.
-   *
-   * @generated from field: string certificate_subject = 4;
-   */
-  certificateSubject: string;
 
   /**
    * @generated from field: bool suspended = 5;

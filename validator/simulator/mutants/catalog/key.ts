@@ -141,16 +141,19 @@ export const keyMutants: readonly Mutant[] = [
     },
   },
   {
-    name: "bank names its certificate",
+    name: "a revoked key's grants stay",
     breaks: "a thief's certificate outlasts the stolen key",
     edits: [
       {
         file: "protocol/ledger/governance/banks/institution-keys.ts",
-        search: "isOwn && certificateSubject",
-        replace: "false && certificateSubject",
+        search: "...dropOwnOrders(rotated, time)",
+        replace: "...rotated",
       },
     ],
-    test: { file: "protocol/ledger/governance/banks/key-revocation.test.ts", title: "cannot name a certificate" },
+    test: {
+      file: "protocol/ledger/governance/banks/key-revocation.test.ts",
+      title: "names no certificate that outlasts it",
+    },
   },
   {
     name: "delegates share a day limit",

@@ -227,6 +227,7 @@ describe("pure cores", () => {
       allowed: [
         "lib/assert.ts",
         "lib/async/slowdown.ts",
+        "lib/json.ts",
         "lib/memoize.ts",
         "protocol/codec",
         "protocol/netting",
@@ -273,6 +274,8 @@ describe("pure cores", () => {
       "operator/api",
       "protocol/consensus",
       "protocol/ledger/state/membership/seat-limits.ts",
+      "protocol/ledger/state/institutions/access.ts",
+      "protocol/ledger/state/institutions/controls.ts",
       "protocol/ledger/state/institutions/second-reference.ts",
       "protocol/ledger/state/links/peer.ts",
       "protocol/ledger/state/links/state.ts",

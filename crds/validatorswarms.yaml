@@ -1035,7 +1035,7 @@ spec:
                   type: object
                   properties:
                     trustedAuthorities:
-                      description: Certificate authorities that outgoing connections trust beside the public ones. They admit no client. New contents apply without a restart.
+                      description: Certificate authorities that outgoing connections trust beside the public ones. They admit no client, and vouch for no screening service. New contents apply without a restart.
                       type: array
                       maxItems: 8
                       items:
@@ -2986,7 +2986,7 @@ spec:
                           message: A ClusterIP Service gets no traffic from outside. Set type to LoadBalancer or NodePort, or remove it.
                           fieldPath: .externalTrafficPolicy
                     institutions:
-                      description: "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm governance propose`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone, screening or a webhook."
+                      description: "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm governance propose`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone, screening or a webhook. Once the chain runs, a change of these or of `signedHeaders` applies only when the bank's controls permit it (docs/operations/controls.md)."
                       type: array
                       default: []
                       maxItems: 500
@@ -3009,9 +3009,6 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches('^[A-Z][A-Z0-9-]{0,31}$')
                                 message: Must be upper-case, such as EU.
-                          allowUnknownOriginals:
-                            description: "Pays the institution's returns, and forwards its recalls, also if no original payment is found, as for payments made before it joined. Nothing then limits their amounts. Default: they are refused."
-                            type: boolean
                           profile:
                             description: "Scheme whose forms the institution's reports and deliveries have, the same at all its gateways. Default: plain ISO 20022."
                             type: string
@@ -3059,14 +3056,14 @@ spec:
                               - url
                             properties:
                               url:
-                                description: URL of the service; plain HTTP only to 127.0.0.1. The operator's administrator must allow it.
+                                description: URL of the service; plain HTTP only to 127.0.0.1, and without sidecars. The operator's administrator must allow it.
                                 type: string
                                 maxLength: 256
                                 x-kubernetes-validations:
                                   - rule: self.matches('^(https:\\/\\/|http:\\/\\/127\\.0\\.0\\.1:)[^\\s#@]+$')
                                     message: Must be an https URL without credentials.
                               secretName:
-                                description: Secret with the gateways' client certificate (`tls.crt`, `tls.key`) and, unless it is public, the service's authority (`ca.crt`). While it is missing, the service counts as out.
+                                description: Secret with the gateways' client certificate (`tls.crt`, `tls.key`), the service's authority (`ca.crt`), or both. Without `ca.crt`, only public authorities count. While it is missing, the service counts as out.
                                 type: string
                                 pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                                 maxLength: 253
@@ -4124,6 +4121,9 @@ spec:
                 - rule: "!(has(self.gateway.podTemplate) && has(self.gateway.podTemplate.sidecars)) || size(self.gateway.podTemplate.sidecars) == 0 || self.gateway.institutions.all(i, !has(i.webhook))"
                   message: Sidecars would get the token of the webhooks' account. Remove the sidecars or the webhooks.
                   fieldPath: .gateway.podTemplate.sidecars
+                - rule: "!(has(self.gateway.podTemplate) && has(self.gateway.podTemplate.sidecars)) || size(self.gateway.podTemplate.sidecars) == 0 || self.gateway.institutions.all(i, !has(i.screening) || i.screening.url.startsWith('https:'))"
+                  message: A sidecar could answer in place of a screening service with plain HTTP. Use https, or remove the sidecars.
+                  fieldPath: .gateway.podTemplate.sidecars
                 - rule: "!has(self.archive) || !(has(self.archive.podTemplate) && has(self.archive.podTemplate.sidecars)) || size(self.archive.podTemplate.sidecars) == 0 || self.archive.zones.all(z, !has(z.serviceAccountName))"
                   message: Sidecars would get the cloud permissions of a zone's account. Remove the account or the sidecars.
                   fieldPath: .archive.zones
@@ -4835,6 +4835,58 @@ spec:
                             type: string
                             maxLength: 1024
                       x-kubernetes-list-type: atomic
+                announcedChanges:
+                  description: Changes that weaken a bank's control, and can be cancelled until they are due (docs/operations/controls.md). Unset while there is none.
+                  type: array
+                  maxItems: 128
+                  items:
+                    type: object
+                    required:
+                      - bic
+                      - control
+                      - value
+                      - dueAt
+                      - by
+                    properties:
+                      bic:
+                        description: BIC of the bank.
+                        type: string
+                        maxLength: 11
+                      control:
+                        description: The control that is weakened.
+                        type: string
+                        enum:
+                          - delaySeconds
+                          - approveEntries
+                          - approveReleases
+                          - zones
+                          - screening
+                          - webhooks
+                          - headerSigners
+                          - allowUnknownOriginals
+                          - retentionDays
+                          - lock
+                          - backupLock
+                          - trailGigabytes
+                          - personalDataDays
+                          - erasures
+                          - legalHold
+                          - governedHold
+                      value:
+                        description: Its next value as JSON, cut if it is long. `swarm bank policy` shows all of it.
+                        type: string
+                        maxLength: 512
+                      dueAt:
+                        description: When it takes effect, RFC 3339.
+                        type: string
+                        maxLength: 32
+                      by:
+                        description: Who has ordered it.
+                        type: string
+                        enum:
+                          - bank
+                          - governance
+                  x-kubernetes-list-type: atomic
                 turn:
                   description: The turns in which sites begin drains, restarts and scaling. Unset with a single site.
                   type: object

@@ -24,6 +24,7 @@ import { HELD } from "./chain/message-outcome.ts";
 import type { Directory } from "./chain/participant-directory.ts";
 import { idProfileOf } from "./chain/participant-directory.ts";
 import { watchDirectory } from "./chain/participant-directory-poller.ts";
+import { followPermit } from "./chain/permit.ts";
 import { RecentBlocks } from "./chain/recent-blocks.ts";
 import { type Connections, connectValidators } from "./chain/validator-client.ts";
 import { createFeedReader } from "./delivery/feed.ts";
@@ -86,19 +87,22 @@ export async function openGateway(config: GatewayConfig, log: Logger, now = Date
     for (const each of [delegate, ...institutions.values().map(({ keys }) => keys), keyring]) each?.close();
     for (const { screening } of institutions.values()) screening?.close();
   };
-  for (const { bic, keyFile, zone, signedHeaders, screening: hook, webhook: _, ...settings } of config.institutions) {
+  for (const bank of config.institutions) {
+    const { bic, keyFile, zone, signedHeaders, screening: hook, webhook: _, ...settings } = bank;
     const watched = await watchKeyFile(keyFile, keyring, log);
     if (watched.kind === "invalid") {
       close();
       throw new UsageError(`keyFile of ${bic}: ${watched.message}`);
     }
     const verifySignature = signedHeaders && (await loadVerifier(signedHeaders, log.child({ bic }), now));
-    const screening = hook && new ScreeningService(bic, hook, metrics, log);
+    const permit = followPermit(bic, bank, () => gateway.chains);
+    const screening = hook && new ScreeningService(bic, hook, permit, metrics, log);
     const { keys } = watched;
     institutions.set(bic, {
       ...settings,
       bic,
       keys,
+      permit,
       zone,
       rulebook,
       verifySignature,
@@ -358,6 +362,9 @@ async function startAtHead(gateway: Running, directory: Directory): Promise<bool
 async function measure(gateway: Running): Promise<void> {
   const { config, institutions, metrics, chains, head } = gateway;
   for (const { bic, keys } of institutions.values()) metrics.gateway_key_usable.set({ bic }, keys.usable() ? 1 : 0);
+  metrics.gateway_settings_not_permitted.reset();
+  for (const { bic, permit } of institutions.values())
+    for (const { control } of permit().objections) metrics.gateway_settings_not_permitted.set({ bic, control }, 1);
   metrics.gateway_shard_usable.reset();
   for (const shard of chains.names().filter((name) => name !== hubName))
     metrics.gateway_shard_usable.set({ shard }, isUnavailable(chains.named(shard)) ? 0 : 1);

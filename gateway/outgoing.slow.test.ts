@@ -1,5 +1,7 @@
 /** Each client of a gateway in a bank's network: through the proxy with the private authority, and without that. */
+import { copyFileSync } from "node:fs";
 import { createServer } from "node:http";
+import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { createKeyring } from "../lib/keys/keyring.ts";
@@ -39,15 +41,18 @@ test("a webhook", async () => {
   expect(network.proxy.tunnels).toContain("hooks.bank.example:443");
 });
 
-test("a screening service", async () => {
-  const { network, apply } = await start();
+test("a screening service, for which only the authority in its own Secret vouches", async () => {
+  const { network, apply, settings } = await start();
   const url = await network.publish("screening.bank.example", await startEcho());
   const service = connectService({ url, deadlineMs: 30_000 } as ScreeningConfig);
   onTestFinished(service.close);
-  apply({ authorityFiles: [] });
-  expect(await service.post("{}")).toMatchObject({ failure: unknownAuthority("screening") });
   apply();
-  expect(await service.post("{}")).toEqual({ body: "{}" });
+  expect(await service.post("{}")).toMatchObject({ failure: unknownAuthority("screening") });
+  const secretFolder = temporaryFolder();
+  copyFileSync(settings.authorityFiles![0]!, join(secretFolder, "ca.crt"));
+  const trusting = connectService({ url, secretFolder, deadlineMs: 30_000 } as ScreeningConfig);
+  onTestFinished(trusting.close);
+  expect(await trusting.post("{}")).toEqual({ body: "{}" });
   expect(network.proxy.tunnels).toContain("screening.bank.example:443");
 });
 

@@ -106,7 +106,7 @@ function pushTo(
   options: Pick<RequestPushOptions, "isSender" | "signal"> & { readonly maxOpenRequests: number },
   maxSenderBytes?: number,
 ) {
-  const receiver = { ...webhook, bic: payee, maxEntryBytes: 100_000 };
+  const receiver = { ...webhook, bic: payee, maxEntryBytes: 100_000, refusal: () => undefined };
   const ignored = { onAnswer: async () => "", onError() {}, log: pino({ level: "silent" }) };
   const withSlot = createSlots<number>(options.maxOpenRequests);
   return pushRequests({ ...it.gateway, ...ignored, ...options, withSlot, receiver }, maxSenderBytes);

@@ -44,7 +44,7 @@ const service = createServer(async (request, response) => {
 const port = await listenLocally(service);
 afterAll(() => service.close().closeAllConnections());
 
-async function start(behaviour: Behaviour, hook = {}, bank = {}) {
+async function start(behaviour: Behaviour, hook = {}) {
   [behave, requests] = [behaviour, []];
   const screening = {
     url: `http://127.0.0.1:${port}/`,
@@ -52,7 +52,7 @@ async function start(behaviour: Behaviour, hook = {}, bank = {}) {
     ...hook,
   };
   await it.restart({
-    institutions: BANKS.map((each) => ({ bic: each, keyFile: join(it.folder, each), screening, ...bank })),
+    institutions: BANKS.map((each) => ({ bic: each, keyFile: join(it.folder, each), screening })),
   });
 }
 
@@ -264,7 +264,8 @@ test("a transfer between banks is screened, and a return with the UETR and the p
 });
 
 test("a return that cannot be added up is screened with what is known of its original", async () => {
-  await start(answering(), {}, { allowUnknownOriginals: true });
+  it.swarm.assume({ allowUnknownOriginals: true });
+  await start(answering());
   await it.settle();
   await it.swarm.forget();
   await send(writeFile({ payments: [{ debtorName: "Listed Ltd" }] }));

@@ -11,6 +11,7 @@ import { idOf, isRecord, type ObjectId, type StoredObject } from "./kube/object-
 import type { Validators } from "./observe/validator-client-interface.ts";
 import type { Report } from "./plan/observed-state-types.ts";
 import { byZone, powerOf } from "./plan/placement.ts";
+import { describeAnnounced } from "./reconcile/announced-changes.ts";
 import { rolloutMetricNames, updateRolloutMetrics } from "./rollout-metrics.ts";
 
 const extensionMetricNames = extensionTypes.map(({ metricName }) => metricName);
@@ -36,6 +37,7 @@ const swarmMetricNames = [
   "operator_link_state",
   "operator_open_proposals",
   "operator_proposal_expiry_timestamp_seconds",
+  "operator_control_change_due_timestamp_seconds",
   "operator_swarm_spare_seats",
   "operator_swarm_condition",
   "operator_swarm_forked_height",
@@ -55,7 +57,12 @@ const secondsOf = (time: string) => Date.parse(time) / 1_000;
 export function updateSwarmMetrics(
   metrics: Metrics,
   objects: ObjectCache | undefined,
-  { forkCheck, reports, corruptSeats }: Pick<Validators, "forkCheck" | "reports" | "corruptSeats">,
+  {
+    forkCheck,
+    reports,
+    corruptSeats,
+    policies,
+  }: Pick<Validators, "forkCheck" | "reports" | "corruptSeats" | "policies">,
 ): void {
   for (const name of swarmMetricNames) metrics.clear(name);
   if (objects) updateExtensionMetrics(metrics, objects);
@@ -67,6 +74,9 @@ export function updateSwarmMetrics(
       const inactive =
         isInactive(object) || read.status.conditions.some(({ reason }) => reason === "AwaitingAdmission");
       updateStatusMetrics(metrics, swarm, read.status, inactive);
+      // The status may have no room for all, and outlasts a restart of the operator.
+      for (const { bic, control, dueAt } of describeAnnounced(policies?.(swarm), read.status.announcedChanges))
+        metrics.set("operator_control_change_due_timestamp_seconds", { swarm, bic, control }, secondsOf(dueAt));
       updateRolloutMetrics(metrics, object, read.status, reports(swarm));
       if (!inactive && compared !== undefined) metrics.set("operator_fork_check_compared", { swarm }, compared);
       if (!inactive) updateSiteMetrics(metrics, swarm, read.status);

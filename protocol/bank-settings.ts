@@ -21,12 +21,6 @@ export const defaultEntryBytes = 100_000;
 
 /** All are optional, because a bank that only the genesis names is served without an entry of its own. */
 export const bankSettings = z.strictObject({
-  allowUnknownOriginals: z
-    .boolean()
-    .optional()
-    .describe(
-      "Pays the institution's returns, and forwards its recalls, also if no original payment is found, as for payments made before it joined. Nothing then limits their amounts. Default: they are refused.",
-    ),
   profile: z
     .enum(profileNames)
     .optional()

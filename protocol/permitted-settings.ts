@@ -25,15 +25,20 @@ export function controlsFor({ zone, screening, webhook, signedHeaders }: Control
     zones: [zone ?? null],
     screening: screening
       ? {
-          urls: [screening.url],
+          urls: [withoutCredentials(screening.url)],
           ...(screening.secretName !== undefined && { secretNames: [screening.secretName] }),
           ...(screening.instant && { instant: true }),
         }
       : null,
-    webhooks: union([webhook?.url ?? [], webhook?.requestsUrl ?? []].flat()),
+    webhooks: union([webhook?.url ?? [], webhook?.requestsUrl ?? []].flat().map(pinnedWebhook)),
     headerSigners: signedHeaders ? union(signedHeaders.certificates.map(fingerprintOf)) : null,
   };
 }
+
+const withoutCredentials = (url: string) => url.replace(/^(https?:\/\/)[^/?#\\]*@/, "$1");
+
+/** Returns a webhook's URL as the chain lists it. Every site can read the chain, and a query often holds a token. */
+export const pinnedWebhook = (url: string): string => withoutCredentials(url).replace(/[?#].*/s, "");
 
 /** A text that is no certificate verifies nothing, so any hash will do for it. */
 function fingerprintOf(pem: string): string {
@@ -41,7 +46,7 @@ function fingerprintOf(pem: string): string {
   return bytesToHex(sha256(Buffer.from(base64, "base64")));
 }
 
-export const union = <Item>(...lists: readonly (readonly Item[])[]): Item[] => [...new Set(lists.flat())];
+const union = <Item>(...lists: readonly (readonly Item[])[]): Item[] => [...new Set(lists.flat())];
 
 /** One setting that the chain does not permit. */
 export interface Objection {

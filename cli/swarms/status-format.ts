@@ -63,6 +63,10 @@ function activityLines(swarm: SwarmReport): readonly string[] {
       ({ kind, name, ready, reason, message }) =>
         `${kind === "SwarmExport" ? "export " : "agent  "} ${name} ${ready ? green(reason) : yellow(reason)}: ${message}`,
     ),
+    ...(swarm.announcedChanges ?? []).map(
+      ({ bic, control, value, dueAt, by }) =>
+        `control ${yellow(`${control} of ${bic}`)} becomes ${value} at ${dueAt}, ordered by ${by === "bank" ? "the bank" : by}`,
+    ),
     ...(swarm.unreachablePeers ?? []).map(({ seat, address, message }) => `peer    ${seat} at ${address}: ${message}`),
     ...(lastCheckpoint
       ? [

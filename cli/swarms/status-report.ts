@@ -51,6 +51,7 @@ const statusPart = z.object({
   canary: statusParts.canary.nullable().catch(null),
   archive: statusParts.archive.catch(undefined),
   unreachablePeers: statusParts.unreachablePeers.catch(undefined),
+  announcedChanges: statusParts.announcedChanges.catch(undefined),
   lastCheckpoint: statusParts.checkpoint.nullable().catch(null),
 });
 

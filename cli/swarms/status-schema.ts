@@ -67,7 +67,13 @@ export const statusParts = {
     analysis: z.array(finding).default([]).describe("Comparison of these seats with the others so far."),
     ...fieldsOf(sourceCanary, { message: true, waitingFor: true }),
   }),
-  ...fieldsOf(status, { requiredRegions: true, roles: true, archive: true, unreachablePeers: true }),
+  ...fieldsOf(status, {
+    requiredRegions: true,
+    roles: true,
+    archive: true,
+    unreachablePeers: true,
+    announcedChanges: true,
+  }),
 } as const;
 
 const pod = z.object({
@@ -160,6 +166,7 @@ const swarm = z.object({
     .optional()
     .meta({ description: "Its exports and agents. Unset: they cannot be listed." }),
   unreachablePeers: statusParts.unreachablePeers,
+  announcedChanges: statusParts.announcedChanges,
   lastCheckpoint: statusParts.checkpoint
     .nullable()
     .meta({ description: "Newest checkpoint kept outside the validators' volumes." }),

@@ -109,6 +109,8 @@ function authenticate(
   const caller: Caller = { kind: "institution", institution, index, principal, certificate };
   const unconfirmed = certificate && isCutOff(gateway) && confirmAtHome(gateway, caller, certificate);
   if (unconfirmed) return unconfirmed;
+  const { readingRefusal } = institution.permit();
+  if (readingRefusal !== undefined) return refuse(503, readingRefusal);
   const outside = outsideZoneError(gateway.config, institution.zone);
   return outside ? refuse(403, outside) : caller;
 }

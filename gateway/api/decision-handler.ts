@@ -72,6 +72,8 @@ export async function answerDecisions(
   const to = recipientOf(creditor.caller.institution, creditor.gateway.chains.directory());
   const decline = (status: number, reason: string, description = "") =>
     rejectResponse(status, { reference: document.messageId, reason, description, time: Date.now() }, xml, to);
+  const { signingRefusal } = creditor.caller.institution.permit();
+  if (signingRefusal !== undefined) return retryLater(503, 1_000, signingRefusal);
   const holds = await findHolds(creditor, document);
   if (holds === NO_OUTCOME) return NO_OUTCOME;
   if ("status" in holds) return decline(holds.status, holds.status === 404 ? "NOOR" : "AGNT", holds.detail);

@@ -33,10 +33,13 @@ function whyNotReady(hub: GatewayContext): string {
 function listWhoCannotSend(gateway: GatewayContext): readonly string[] {
   // A missing key does not make the gateway unready: that institution still receives payments, and others can send.
   const without = gateway.withoutKey().map((bic) => `${bic} cannot send: its key cannot be used; the log says why`);
-  const misplaced = [...gateway.institutions.values()].flatMap(({ bic, zone }) => {
+  const misplaced = [...gateway.institutions.values()].flatMap(({ bic, zone, permit }) => {
     const directory = directoryAtHome(gateway, bic);
-    const why = outsideZoneError(gateway.config, zone) ?? (directory && missingZoneError(directory, zone));
-    return why === undefined ? [] : [`${bic} cannot send: ${why}`];
+    const { signingRefusal, objections } = permit();
+    const why =
+      outsideZoneError(gateway.config, zone) ?? (directory && (signingRefusal ?? missingZoneError(directory, zone)));
+    if (why !== undefined) return [`${bic} cannot send: ${why}`];
+    return objections.slice(0, 1).map(({ reason }) => `${bic} is not called: ${reason}`);
   });
   const all = gateway.chains.all();
   const missing = isUnavailable(all) ? [`answers that need every shard get 503: ${all.reason}`] : [];

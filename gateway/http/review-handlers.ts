@@ -146,6 +146,8 @@ export async function actOnFile(exchange: Exchange, messageId: string, action: A
 async function act(exchange: Exchange, desk: Desk, duty: Duty, one: Case, action: Action): Promise<Answer> {
   const { name: officer, roles } = exchange.caller.principal;
   const pendingId = toHex(one.payment.id);
+  const { signingRefusal } = desk.client.permit();
+  if (signingRefusal !== undefined) return refused(503, signingRefusal);
   if (duty === "approval" && !mayBeEntry(one)) return NOT_WAITING.approval;
   if (duty === "approval" && !roles.includes("approve") && one.fields?.enteredBy !== officer)
     return one.fields ? refused(403, "without the role approve, you can reject only your own entries") : UNKNOWN;

@@ -134,7 +134,7 @@ export async function closeFile(
 async function submitClosing(sender: Sender, { messageId, version, lastDate }: NettedFile, fencingToken: number) {
   const { options, client, directory, institution } = sender;
   const [key] = signingKeysOf(sender);
-  const fault = key ? missingZoneError(directory, client.zone) : NO_KEY.reason;
+  const fault = key ? missingZoneError(directory, client.zone) : (client.permit().signingRefusal ?? NO_KEY.reason);
   if (fault !== undefined) throw new WriterUnavailable(fault);
   const fields = { version, messageId, fingerprint: "", closed: true } as const;
   const expiry = refusalExpiryOf(sender);

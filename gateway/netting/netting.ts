@@ -23,7 +23,10 @@ import { type WriterApi, WriterUnavailable, writerApiOf } from "./writer-api.ts"
 
 interface NettingOptions extends Pick<BankOptions, "closeFile"> {
   readonly config: GatewayConfig;
-  readonly institutions: ReadonlyMap<string, Pick<ClientInstitution, "keys" | "zone" | "profile" | "maxEntryBytes">>;
+  readonly institutions: ReadonlyMap<
+    string,
+    Pick<ClientInstitution, "keys" | "zone" | "permit" | "profile" | "maxEntryBytes">
+  >;
   readonly scopeOf: (institution: number) => LookupScope;
   readonly recent: Pick<RecentBlocks, "height">;
   readonly metrics: Metrics;
@@ -129,13 +132,16 @@ export class Netting {
       this.groups = groups ?? this.groups;
       const members = served.filter((bic) => this.banks.has(bic) || this.groupsOf(bic)?.length);
       for (const bic of members) {
-        const failure = groups && (await this.update(bic, members.length).catch(String));
+        const { readingRefusal } = institutions.get(bic)!.permit();
+        const failure = readingRefusal ?? (groups && (await this.update(bic, members.length).catch(String)));
         const reason = failure ?? (this.banks.has(bic) ? this.banks.get(bic)!.fault : failures.get(bic));
         if (reason && reason !== failures.get(bic)) log.warn({ bic, reason }, "the netting writer is not ready");
         failures.set(bic, reason);
         metrics.gateway_netting_writer_ready.set({ bic }, reason ? 0 : 1);
       }
-      if (groups) this.unopened = members.filter((bic) => !this.banks.has(bic));
+      // One bank's settings must not make the writer unready for the others.
+      const isAwaited = (bic: string) => !this.banks.has(bic) && !institutions.get(bic)!.permit().readingRefusal;
+      if (groups) this.unopened = members.filter(isAwaited);
     }
     await Promise.all(this.banks.values().map((bank) => bank.close()));
   }

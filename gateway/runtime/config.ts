@@ -26,9 +26,16 @@ const screening = z.strictObject({
   url: url
     .regex(/^(https:|http:\/\/127\.0\.0\.1:\d+(\/|$))/, "must be https, or http to 127.0.0.1")
     .describe("The service's address. Requests carry names, so plain HTTP stays on this host."),
+  secretName: z
+    .string()
+    .max(253)
+    .optional()
+    .describe("Name of the Secret in `secretFolder`. The chain's control `screening.secretNames` must list it."),
   secretFolder: path
     .optional()
-    .describe("Folder with `tls.crt`, `tls.key` and, unless a public authority vouches for the service, `ca.crt`."),
+    .describe(
+      "Folder with the client certificate (`tls.crt`, `tls.key`), the authority of the service (`ca.crt`), or both.",
+    ),
   deadlineMs: z.int().min(10).max(30_000).default(5_000).describe("How long one request may take, ms."),
   onOutage: z
     .enum(["Refuse", "Hold"])

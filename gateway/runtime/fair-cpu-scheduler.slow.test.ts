@@ -48,6 +48,7 @@ async function startGateway(): Promise<void> {
     dataDir: join(folder, "data"),
     allowInsecureInstitutionHeader: true,
   };
+  swarm.permit(config.institutions);
   await writeToDisk(join(folder, "config.json"), JSON.stringify(config));
   const meter = ["--import", join(import.meta.dirname, "../testing/event-loop-meter.ts")];
   const args = [...meter, join(import.meta.dirname, "../main.ts"), "--config", join(folder, "config.json")];

@@ -103,6 +103,11 @@ export const metricTable = {
     help: "1 while an institution's key can sign; 0 while its device is unreachable or refuses to sign",
     labels: { bic: "open" },
   },
+  gateway_settings_not_permitted: {
+    type: "gauge",
+    help: "1 for each of an institution's controls on the chain that does not permit this gateway's settings",
+    labels: { bic: "open", control: ["zones", "screening", "webhooks", "headerSigners"] },
+  },
   gateway_tls_overdue_timestamp_seconds: {
     type: "gauge",
     help: "When renewal of a certificate, for clients or for validators, or of a served bank's authority is overdue: its expiry stops payments",

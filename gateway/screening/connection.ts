@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { request } from "node:http";
 import { join } from "node:path";
+import { getCACertificates } from "node:tls";
 import { urlToHttpOptions } from "node:url";
 import { type ClientIdentity, createOutgoingAgent, explanationOf } from "../../lib/net/outgoing/agent.ts";
 import type { ScreeningConfig } from "../runtime/config.ts";
@@ -14,16 +15,25 @@ type Reply = { readonly body: string } | { readonly failure: string; readonly is
 
 const codeOf = (error: unknown) => explanationOf(error) ?? (error as NodeJS.ErrnoException).code ?? "request failed";
 
-/** Reads the Secret for each connection, so that a renewed certificate needs no restart. */
-function readIdentity(folder: string): ClientIdentity {
-  const read = (name: string) => readFileSync(join(folder, name), "utf8");
-  const ca = existsSync(join(folder, "ca.crt")) ? read("ca.crt") : undefined;
-  return { cert: read("tls.crt"), key: read("tls.key"), ca };
+/**
+ * Reads the Secret for each connection, so that a renewed certificate needs no restart. The authorities of
+ * `spec.outgoing` never vouch for the service, because an editor of the spec chooses them.
+ */
+function readIdentity(folder: string | undefined): ClientIdentity {
+  const has = (name: string) => folder !== undefined && existsSync(join(folder, name));
+  const read = (name: string) => readFileSync(join(folder!, name), "utf8");
+  const isAnonymous = folder === undefined || (has("ca.crt") && !has("tls.crt"));
+  return {
+    ...(!isAnonymous && { cert: read("tls.crt"), key: read("tls.key") }),
+    ca: has("ca.crt") ? read("ca.crt") : getCACertificates(),
+  };
 }
 
 export function connectService({ url, secretFolder, deadlineMs }: ScreeningConfig) {
-  const identity = secretFolder === undefined ? undefined : () => readIdentity(secretFolder);
-  const agent = createOutgoingAgent(new URL(url).protocol, { identity });
+  const agent = createOutgoingAgent(new URL(url).protocol, {
+    identity: () => readIdentity(secretFolder),
+    authorityAdvice: "put it into `ca.crt` of the Secret that screening.secretName names",
+  });
   const options = {
     ...urlToHttpOptions(new URL(url)),
     agent,

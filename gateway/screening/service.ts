@@ -1,6 +1,7 @@
 /** One institution's screening service. Every failure becomes the verdict `outage`; no method rejects. */
 
 import type { Logger } from "pino";
+import type { Permit } from "../chain/permit.ts";
 import type { ScreeningResult } from "../iso20022/screening-result.ts";
 import { createBatcher } from "../runtime/batcher.ts";
 import type { ScreeningConfig } from "../runtime/config.ts";
@@ -27,6 +28,7 @@ export class ScreeningService {
   readonly bic: string;
   readonly config: ScreeningConfig;
   directoryRun: DirectoryRun | undefined;
+  private readonly permit: () => Permit;
   private readonly metrics: Metrics;
   private readonly log: Logger;
   private readonly connection: ReturnType<typeof connectService>;
@@ -50,9 +52,10 @@ export class ScreeningService {
     },
   });
 
-  constructor(bic: string, config: ScreeningConfig, metrics: Metrics, log: Logger) {
+  constructor(bic: string, config: ScreeningConfig, permit: () => Permit, metrics: Metrics, log: Logger) {
     this.bic = bic;
     this.config = config;
+    this.permit = permit;
     this.metrics = metrics;
     this.log = log;
     this.connection = connectService(config);
@@ -99,6 +102,7 @@ export class ScreeningService {
     purpose: ScreeningRequest["purpose"],
     subjects: Subject[],
   ): Promise<readonly ScreeningResult[]> {
+    if (this.permit().signingRefusal !== undefined) return subjects.map(() => OUTAGE);
     const { bic } = this;
     const started = performance.now();
     const reply = await this.connection.post(

@@ -10,6 +10,7 @@ import { MOVING, type Unavailable, unavailable } from "../chain/chains.ts";
 import type { InstitutionKey, Keys } from "../chain/institution-keys.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import { type Directory, isAway } from "../chain/participant-directory.ts";
+import type { Permit } from "../chain/permit.ts";
 import type { Resolved } from "../chain/recent-blocks.ts";
 import type { DocumentIdentity, Earlier } from "../history/copies.ts";
 import { BankHistory } from "../history/history.ts";
@@ -68,6 +69,8 @@ export interface Slot {
 /** An institution that this gateway signs for. */
 export interface ClientInstitution extends IdProfile, Omit<BankSettings, "signedHeaders"> {
   readonly keys: Keys;
+  /** Returns what the chain permits now. */
+  readonly permit: () => Permit;
   readonly screening?: ScreeningService | undefined;
   /** Present if the institution has registered certificates for signed headers. */
   readonly verifySignature?: VerifySignature | undefined;
@@ -190,12 +193,16 @@ export function senderOf(options: SubmissionOptions, client: ClientInstitution):
   return MOVING;
 }
 
-/** Returns the keys, the one registered on chain first: the key file may name the next key already, or an old one. */
+/**
+ * Returns the keys, the one registered on chain first: the key file may name the next key already, or an old one. There
+ * are none while the chain does not permit this gateway's settings.
+ */
 export function signingKeysOf({
   client,
   directory,
   institution,
 }: Pick<Sender, "client" | "directory" | "institution">): readonly InstitutionKey[] {
+  if (client.permit().signingRefusal !== undefined) return [];
   const known = directory.institutions.get(institution)?.key;
   const isKnown = ({ signer }: InstitutionKey) => known !== undefined && bytesEqual(signer.publicKey, known);
   const keys = client.keys.all();

@@ -98,7 +98,7 @@ export class Decider {
     writeRecord(queued.record, 0, decisionRecord(decision));
     const observe = metrics.gateway_decision_seconds.startTimer();
     for (const [attempt, waitMs] of ATTEMPTS_MS.entries()) {
-      if (signal.aborted) return undefined;
+      if (signal.aborted || bank.client.permit().signingRefusal !== undefined) return undefined;
       if (attempt > 0) this.spreadUntil = performance.now() + SPREAD_AFTER_RETRY_MS;
       // The delegate may have lost its right since the directory was read, so retries use the bank's own key.
       const sent = messageIdHash ? this.sendMessage([queued], messageIdHash) : this.enqueue(queued, attempt === 0);

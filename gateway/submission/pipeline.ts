@@ -77,8 +77,8 @@ function* runRound(attempt: SubmissionAttempt, trace: Trace | undefined): Task<F
 /** Returns the file as it is to be signed, or its result if the ledger has nothing to do. */
 function* judge(attempt: SubmissionAttempt, trace: Trace | undefined): Task<JudgedFile | FileResult> {
   const { client, directory, nettingRoute, file } = attempt;
-  const zoneError = missingZoneError(directory, client.zone);
-  if (zoneError !== undefined) return unavailable(zoneError);
+  const fault = client.permit().signingRefusal ?? missingZoneError(directory, client.zone);
+  if (fault !== undefined) return unavailable(fault);
 
   attempt.judgedAt = attempt.options.now();
   let judged = (nettingRoute && (yield* wait(nettingRoute.admit(attempt)))) ?? (yield* validateFile(attempt));

@@ -166,10 +166,15 @@ export async function writeKeyFiles(folder: string) {
   return institutions;
 }
 
+interface HarnessOptions extends SteppedOptions {
+  readonly startsGateway?: false;
+  /** By default the chain permits the screening, zones, webhooks and header signers of each gateway that starts. */
+  readonly permitsSettings?: false;
+  readonly spans?: () => Spans | undefined;
+}
+
 /** Registers the setup before each test of the calling file; Stockholm has the webhook. */
-export function harness(
-  options: SteppedOptions & { readonly startsGateway?: false; readonly spans?: () => Spans | undefined } = {},
-): Harness {
+export function harness(options: HarnessOptions = {}): Harness {
   let folder: string;
   let swarm: SteppedSwarm;
   let served: Awaited<ReturnType<typeof serveGateway>>;
@@ -207,6 +212,7 @@ export function harness(
         submitTimeoutMs: 2000,
         ...more,
       };
+      if (options.permitsSettings !== false) swarm.permit(settings.institutions);
       served = await serveGateway(settings, now, undefined, options.spans?.());
       if (!(await awaitReady(it.gateway))) await it.restart(more, webhook, now);
     },

@@ -1,5 +1,6 @@
 /** `status.governance`, and the annotation by which users hand signed transactions to the operator. */
 import { z } from "zod";
+import { controlNameSchema } from "../../protocol/ledger/state/institutions/controls.ts";
 import { maxMembers } from "../../protocol/ledger/state/membership/seat-limits.ts";
 
 const count = (description: string) => z.int().min(0).meta({ description });
@@ -62,6 +63,24 @@ export const governance = z.strictObject({
     .max(maxOutcomes)
     .optional()
     .meta({ description: "The last transactions that users submitted through this swarm." }),
+});
+
+export const maxAnnouncedChanges = 128;
+export const maxAnnouncedValue = 512;
+
+const announcedChange = z.strictObject({
+  bic: text(11, "BIC of the bank."),
+  control: controlNameSchema.meta({ description: "The control that is weakened." }),
+  value: text(maxAnnouncedValue, "Its next value as JSON, cut if it is long. `swarm bank policy` shows all of it."),
+  dueAt: text(32, "When it takes effect, RFC 3339."),
+  by: z.enum(["bank", "governance"]).meta({ description: "Who has ordered it." }),
+});
+export type AnnouncedChange = z.infer<typeof announcedChange>;
+
+/** `status.announcedChanges`. */
+export const announcedChanges = z.array(announcedChange).max(maxAnnouncedChanges).optional().meta({
+  description:
+    "Changes that weaken a bank's control, and can be cancelled until they are due (docs/operations/controls.md). Unset while there is none.",
 });
 
 /** Only programs need these, to say what a proposal would change. They are kept outside the status. */

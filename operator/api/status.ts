@@ -6,7 +6,7 @@ import { z } from "zod";
 import { maxIdentities, maxMembers } from "../../protocol/ledger/state/membership/seat-limits.ts";
 import { parseStored } from "./common.ts";
 import { conditionsSchema, swarmConditions, withoutUnknownConditions } from "./conditions.ts";
-import { governance, memberFields } from "./governance-status.ts";
+import { announcedChanges, governance, memberFields } from "./governance-status.ts";
 import { linkStatus, shardsStatus } from "./spec/links.ts";
 import { maxCanarySeats, metric } from "./spec/rollout.ts";
 import { anyText } from "./spec/schema-field-builders.ts";
@@ -304,6 +304,7 @@ export const status = z.strictObject({
     .omit(memberFields)
     .optional()
     .meta({ description: "Who governs the chain. Unset until a quorum has proven it." }),
+  announcedChanges,
   turn: z
     .strictObject({
       sites: z.array(name()).max(maxMembers).meta({ description: "Sites whose turn it is." }),

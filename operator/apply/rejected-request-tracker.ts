@@ -21,9 +21,12 @@ export interface Refusals {
   readonly record: (swarm: ObjectId, refused: readonly Finding[]) => boolean;
 }
 
+/** The reason for settings of gateways that the chain does not permit. Its message quotes an order, digits and all. */
+export const notPermitted = "SettingsNotPermitted";
+
 /** Ignores digits: the server puts counts into its refusals, and each status change would trigger another reconcile. */
 const fingerprint = (refused: readonly Finding[]) =>
-  refused.map(({ message }) => message.replaceAll(/\d+/g, "")).join();
+  refused.map(({ reason, message }) => (reason === notPermitted ? message : message.replaceAll(/\d+/g, ""))).join();
 
 export function createRefusals(now: () => number): Refusals {
   const since = new Map<ObjectId, number>();
@@ -53,6 +56,7 @@ const conditionOfRefusal: Readonly<Record<string, Condition["type"]>> = {
   Refused: "ValidatorsRunning",
   PodsRefused: "ValidatorsRunning",
   GatewaysRefused: "GatewaysAvailable",
+  [notPermitted]: "GatewaysAvailable",
   ArchiveRefused: "ArchiversRunning",
 };
 

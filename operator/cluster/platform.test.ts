@@ -6,6 +6,7 @@ import { parseAllDocuments } from "yaml";
 import { gatewayProgram } from "../../gateway/runtime/config.ts";
 import { parseConfig } from "../../lib/service/config.ts";
 import { validatorProgram } from "../../validator/config.ts";
+import { fullSpec } from "../api/testing/full-swarm.ts";
 import { readQuickstart, storedSwarm } from "../api/testing/quickstart.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { contains } from "../apply/compare.ts";
@@ -203,6 +204,17 @@ test("gateways get a screening hook with its Secret, and start without that Secr
   expect(JSON.stringify(template)).toContain('"secretName":"client","optional":true');
 });
 
+test("no sidecar runs beside a screening service on the loopback address, which the operator may have kept", () => {
+  const sidecars = fullSpec.gateway.podTemplate.sidecars?.map((each) => ({ ...each, volumeMounts: [] }));
+  const podOf = (url: string) => {
+    const institutions = [{ bic: "QSWADEFFXXX", screening: { url } }];
+    const podTemplate = { ...spec.gateway.podTemplate, sidecars };
+    return JSON.stringify(gatewaysOf({ ...spec, gateway: { ...spec.gateway, institutions, podTemplate } }).template);
+  };
+  expect(podOf("https://screening.example/")).toContain("agent:1");
+  expect(podOf("http://127.0.0.1:8600/")).not.toContain("agent:1");
+});
+
 test("only gateways with webhooks get a token, and never that of an account that the spec names", () => {
   const made = (url?: string) => {
     const institutions = [{ bic: "QSWADEFFXXX", ...(url && { webhook: { url } }) }];
@@ -250,8 +262,8 @@ test("a gateway gets the residency zone that the spec gives a bank of genesis la
   expect(made("EU").template).not.toEqual(made().template);
 });
 
-test("a gateway gets a bank's second reference", () => {
-  const bank = { bic: "QSWADEFFXXX", allowUnknownOriginals: true } as const;
+test("a gateway gets a bank's settings", () => {
+  const bank = { bic: "QSWADEFFXXX", profile: "T2" } as const;
   const { config } = gatewaysOf({ ...spec, gateway: { ...spec.gateway, institutions: [bank] } });
   expect(config.institutions[0]).toMatchObject(bank);
 });

@@ -157,6 +157,12 @@ export const metricTable = {
     unit: "seconds",
     help: "When the first of the open proposals expires. No series without one.",
   },
+  operator_control_change_due_timestamp_seconds: {
+    type: "gauge",
+    labels: { swarm: "open", bic: "open", control: "open" },
+    unit: "seconds",
+    help: "When an announced change that weakens a bank's control takes effect. No series without one.",
+  },
   operator_swarm_spare_seats: {
     type: "gauge",
     labels: { swarm: "open", zone: "open" },

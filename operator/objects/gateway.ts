@@ -194,7 +194,6 @@ function configOf(input: GatewayInput, { ports, component, netting }: Role, plat
       ...(screening && {
         screening: {
           ...screening,
-          secretName: undefined,
           secretFolder: screening.secretName && relativePath(screeningMountOf(bic)),
         },
       }),
@@ -330,6 +329,13 @@ function certificateMounts({ gateway }: ValidatorSwarmSpec, secret: string | und
   ];
 }
 
+/**
+ * A sidecar would get the webhooks' token, and could answer in place of a screening service on the loopback address.
+ * Admission refuses both, but it sees only the spec's institutions, and not those that the operator has kept.
+ */
+const forbidsSidecars = ({ gateway }: ValidatorSwarmSpec) =>
+  gateway.institutions.some(({ webhook, screening }) => webhook || screening?.url.startsWith("http:"));
+
 const podNameEnv = { name: "POD_NAME", valueFrom: { fieldRef: { fieldPath: "metadata.name" } } };
 
 function workloadOf(
@@ -349,7 +355,11 @@ function workloadOf(
     component,
     name,
     annotations: restartAnnotations(spec, ungranted({ swarm, spec, directory }), { component, netting }),
-    template: { ...spec.gateway.podTemplate, topologySpreadConstraints: spreadOf(spec, component) },
+    template: {
+      ...spec.gateway.podTemplate,
+      topologySpreadConstraints: spreadOf(spec, component),
+      ...(forbidsSidecars(spec) && { sidecars: undefined }),
+    },
     access: spec,
     container: {
       image: spec.image ?? platform.image,

@@ -9,6 +9,7 @@ import { tryParseJson } from "../../lib/json.ts";
 import { parseStored } from "../api/common.ts";
 import { governance, memberFields } from "../api/governance-status.ts";
 import { announcedSchema, operatorState } from "../api/operator-state.ts";
+import { gateway } from "../api/spec/exposure-gateway-monitoring.ts";
 import { type KubeObject, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import { ownedMetadata } from "./metadata.ts";
@@ -21,6 +22,8 @@ const recordSchema = z.strictObject({
   planner: operatorState,
   members: governance.pick(memberFields).optional(),
   announced: announcedSchema.optional(),
+  /** What gateways are made from: `spec.gateway.institutions`, as far as the chain has permitted its changes. */
+  served: gateway.unwrap().shape.institutions.unwrap().optional(),
 });
 
 export type SwarmState = Omit<z.infer<typeof recordSchema>, "serial">;

@@ -6,6 +6,7 @@ import type { Transaction } from "../plan/governance-transaction-types.ts";
 import type { RemoteView, Report, Samples } from "../plan/observed-state-types.ts";
 import type { SamplingRequest } from "../plan/rollout/canary.ts";
 import type { Directory } from "../sites/directory.ts";
+import type { BankPolicies } from "./reports/bank-policies.ts";
 import type { AuditedCommand } from "./reports/connection.ts";
 import type { SampleTarget } from "./samples/metrics-source-interface.ts";
 import type { NamedRoute } from "./samples/prometheus.ts";
@@ -93,6 +94,8 @@ export interface Validators {
   readonly directory?: (swarm: ObjectId) => Directory | undefined;
   /** The institutions' public keys on the chain, hexadecimal by BIC, as far as validators agree on them. Unproven. */
   readonly institutionKeys?: (swarm: ObjectId) => Promise<ReadonlyMap<string, string>>;
+  /** The banks' controls and announced changes, as far as validators agree on them. Unproven. */
+  readonly policies?: (swarm: ObjectId) => BankPolicies | undefined;
   /** What other sites have proven; undefined if there are none, or a validator here follows the chain. */
   readonly remote?: (swarm: ObjectId) => RemoteView | undefined;
   readonly forkCheck: (swarm: ObjectId) => ForkCheck;

@@ -108,6 +108,7 @@ export function createValidatorClients(options: ValidatorClientsOptions): Valida
     anchor: (swarm) => swarms.get(swarm)?.collector.lightClient()?.anchor() ?? "",
     directory: (swarm) => provenDirectory(swarms.get(swarm)?.collector),
     institutionKeys: async (swarm) => swarms.get(swarm)?.collector.institutionKeys() ?? new Map(),
+    policies: (swarm) => swarms.get(swarm)?.collector.policies(),
     remote: (swarm) => swarms.get(swarm)?.collector.remote(),
     forkCheck: (swarm) => swarms.get(swarm)?.forks.result() ?? {},
     corruptSeats: (swarm) => swarms.get(swarm)?.corrupt.recent() ?? [],

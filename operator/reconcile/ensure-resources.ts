@@ -7,6 +7,7 @@ import { updateRunningPods } from "../apply/in-place-pod-updates.ts";
 import { ensureInheritedMetadata } from "../apply/inherited-metadata.ts";
 import { ensureSeatServices, maintainSwarmServices } from "../apply/networking.ts";
 import { labelRoles } from "../apply/pod-roles.ts";
+import { notPermitted } from "../apply/rejected-request-tracker.ts";
 import { pruneRevisions, recordImage } from "../apply/revisions.ts";
 import { resizeVolumes } from "../apply/volume-lifecycle.ts";
 import { reconcileCheckpoints } from "../checkpoints/reconcile.ts";
@@ -16,13 +17,14 @@ import { identitiesOf } from "../objects/validator-list.ts";
 import { startingAnchor } from "../sites/anchor.ts";
 import { applyContextOf, type ReconcileContext } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
+import { withInstitutions } from "./permitted-gateways.ts";
 import type { RefusalCollector, StatusUpdate } from "./update-status.ts";
 
 /** `unrecorded`: the present revision, if its record could not be written. No gateway is made from it. */
 export async function ensureResources(
   context: ReconcileContext,
   observed: ObservedState,
-  { status }: StatusUpdate,
+  { status, permitted }: StatusUpdate,
   refused: RefusalCollector,
   unrecorded: string | undefined,
 ): Promise<EnsureResult> {
@@ -42,9 +44,10 @@ export async function ensureResources(
   if (!genesis) return exposed;
   const isRecorded = unrecorded === undefined || !Object.values(observed.planned.gateways).includes(unrecorded);
   const shards = gatewayShards(context.run, shared);
+  const served = { ...shared, spec: withInstitutions(spec, permitted.institutions) };
   const gateways =
     (isCurrent && isRecorded) || spec.hibernate
-      ? await ensureGateways({ ...shared, validators: reachable, shards, revisions: observed.planned.gateways })
+      ? await ensureGateways({ ...served, validators: reachable, shards, revisions: observed.planned.gateways })
       : ensured;
   const running = await updateRunningPods({ ...shared, snapshot, genesis });
   const labelled = isCurrent ? await labelRoles(shared, voting) : ensured;
@@ -61,6 +64,8 @@ export async function ensureResources(
   refused.addResult(relayer, "RelayerRefused", "EnsureRelayer");
   refused.addResult(archivers, "ArchiveRefused", "EnsureArchivers");
   refused.addResult(gateways, "GatewaysRefused", "EnsureGateways");
+  if (permitted.message !== "")
+    refused.addResult({ kind: "refused", message: permitted.message }, notPermitted, "EnsureGateways");
   refused.addResult(running, "PodsRefused", "UpdateRunningPods");
   refused.addResult(restored, "RestoreRefused", "ReconcileRestore");
   refused.addResult(checkpointed, "CheckpointsRefused", "ReconcileCheckpoints");

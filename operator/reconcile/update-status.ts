@@ -31,10 +31,12 @@ import { findMilestones } from "../plan/milestones.ts";
 import { releaseIdOf } from "../plan/revision-name.ts";
 import { summarizeDialErrors } from "../plan/unreachable-peers.ts";
 import { publishedAnchor, supersedes } from "../sites/anchor.ts";
+import { findChangeEvents, listAnnouncedChanges } from "./announced-changes.ts";
 import { trackWaking } from "./confirm-date.ts";
 import { applyContextOf, type ReconcileContext, reportBlocked, retryAfter } from "./context.ts";
 import { reconcileGovernance } from "./governance-status.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
+import { type PermittedGateways, permitGateways } from "./permitted-gateways.ts";
 import { publishDirectory } from "./site.ts";
 
 export interface StatusUpdate {
@@ -44,6 +46,7 @@ export interface StatusUpdate {
   readonly status: ValidatorSwarmStatus;
   /** The same status without the refusals of the last reconcile. */
   readonly unrefused: ValidatorSwarmStatus;
+  readonly permitted: PermittedGateways;
 }
 
 /** Writes the status before anything is done that depends on it, then the explanation. */
@@ -64,6 +67,11 @@ export async function updateStatus(
   const noted = observed.record?.value;
   const known = { governance: last, members: noted?.members };
   const { governance, members } = deleting ? known : await reconcileGovernance(object, known, options.validators);
+  const policies = options.validators.policies?.(run.id);
+  const announcedChanges = listAnnouncedChanges(policies, before?.announcedChanges);
+  const running = noted && before?.chainId ? (noted.served ?? []) : undefined;
+  const permitted = permitGateways(observed.swarm.spec, running, policies);
+  const served = permitted.institutions;
   const lastRefused = refusals.of(run.id);
   const volumes = volumesInUse(observed.claims);
   const sized = withCapacity(next, { spec: observed.swarm.spec, volumes, reports: snapshot.reports, before, now });
@@ -86,19 +94,27 @@ export async function updateStatus(
   // The change may be what ends the refusals.
   const isNewSpec = whole.observedGeneration !== before?.observedGeneration;
   const refused = { refused: lastRefused, ageMs: isNewSpec ? 0 : refusals.ageOf(run.id) };
-  const shown = { ...statusWithRefusals(unrefused, refused, before, now), ...(governance ? { governance } : {}) };
+  const ofChain = { ...(governance && { governance }), ...(announcedChanges.length > 0 && { announcedChanges }) };
+  const shown = { ...statusWithRefusals(unrefused, refused, before, now), ...ofChain };
   const planner = storedMemory(planned.status.memory);
   const { announced, milestones } = findMilestones(noted?.announced, shown, [noted?.planner, planner]);
-  const state = { planner, ...(members && { members }), ...(announced && { announced }) };
+  const state = {
+    planner,
+    ...(members && { members }),
+    ...(announced && { announced }),
+    ...(served.length > 0 && { served }),
+  };
   const written = await commit(context, observed, shown, state);
   if (written.kind !== "committed") return written;
   const { status } = written;
   if (!deleting) for (const milestone of milestones) run.events.report(object, { ...milestone, isMilestone: true });
   recordGovernanceEvent(context, last, governance);
+  for (const event of findChangeEvents(before?.announcedChanges ?? [], announcedChanges, policies))
+    run.events.report(object, event);
   if (!deleting) await writeExplanation(context, observed, status, lastRefused);
   if (!deleting) await publishAnchor(context, observed.swarm.spec.site !== undefined);
   if (!deleting) await publishDirectory(context, observed);
-  return { kind: "updated", object: written.object, status, unrefused };
+  return { kind: "updated", object: written.object, status, unrefused, permitted };
 }
 
 /** Writes the operator's state, and then the status that makes it count. */

@@ -4,6 +4,7 @@
  */
 
 import assert from "node:assert";
+import { isDeepStrictEqual } from "node:util";
 import { onTestFinished } from "vitest";
 import { runArchiver, settingsFor } from "../../archive/archiver/testing/archive-fixture.ts";
 import { readPrivateFields } from "../../gateway/iso20022/private-fields.ts";
@@ -16,9 +17,12 @@ import { idOf, type PendingPayment } from "../../protocol/codec/pending-payment.
 import { decodePrivatePayload } from "../../protocol/codec/private-payload.ts";
 import type { GenesisDocument } from "../../protocol/ledger/state/genesis.ts";
 import type { ActionDocument } from "../../protocol/ledger/state/governance/action.ts";
+import type { SomeControls } from "../../protocol/ledger/state/institutions/controls.ts";
+import { decodePolicy, encodePolicy } from "../../protocol/ledger/state/institutions/policy.ts";
 import { hubName } from "../../protocol/ledger/state/links/peer.ts";
 import { sweepIntervalMs } from "../../protocol/ledger/state/links/timing.ts";
 import { newReference } from "../../protocol/ledger/testing/chain.ts";
+import { type ControlledSettings, controlsFor } from "../../protocol/permitted-settings.ts";
 import type { SettledBlock } from "../../validator/driver/service-interfaces.ts";
 import { createMessages } from "../../validator/driver/testing/payment-messages.ts";
 import { scriptedHost, startTestServer } from "../../validator/rpc/testing/servers.ts";
@@ -97,6 +101,17 @@ export function isAwaited(message: Uint8Array, payload: Uint8Array): boolean {
   );
 }
 
+interface Assumed {
+  all: SomeControls;
+  byBank: ReadonlyMap<string, SomeControls>;
+}
+
+function withControls<Bank extends { bic?: string; policy?: string }>(bank: Bank, { all, byBank }: Assumed): Bank {
+  const assumed = { ...all, ...byBank.get(bank.bic ?? "") };
+  const policy = Object.keys(assumed).length > 0 && decodePolicy(bank.policy ?? "");
+  return policy ? { ...bank, policy: encodePolicy({ ...policy, controls: { ...policy.controls, ...assumed } }) } : bank;
+}
+
 export class SteppedSwarm {
   readonly validators: { readonly seat: string; readonly url: string }[] = [];
   /** Lies by seat. */
@@ -115,6 +130,8 @@ export class SteppedSwarm {
   readonly shards = new Map<string, SteppedSwarm>();
   readonly #proxies: Served[] = [];
   #holds = 0;
+  /** A hub shares it with its shards. */
+  #assumed: Assumed = { all: {}, byBank: new Map() };
 
   static async start(options: SteppedOptions = {}): Promise<SteppedSwarm> {
     const swarm = await SteppedSwarm.#serve(await SteppedValidator.start(genesisOf(options)), options);
@@ -128,7 +145,11 @@ export class SteppedSwarm {
     const { members, faultPower } = testDirectory(options.seats);
     const asSwarm: Script = {
       // The seats stand for one validator, whose leaders are not theirs.
-      getDirectory: async (_, truth) => ({ ...(await truth()), members, faultPower, leaders: undefined }),
+      async getDirectory(_, truth) {
+        const directory = await truth();
+        const institutions = directory.institutions?.map((bank) => withControls(bank, swarm.#assumed));
+        return { ...directory, institutions, members, faultPower, leaders: undefined };
+      },
       submit: (request, truth) =>
         swarm.#settlesNow(request.message, request.private) ? swarm.validator.settleAlone(truth) : undefined,
     };
@@ -170,6 +191,7 @@ export class SteppedSwarm {
     const genesis = { time: shard.hub.time, institutions: [], accounts: [], shard };
     const validator = await SteppedValidator.start(genesis, undefined, 1_000 * (this.shards.size + 1));
     this.shards.set(name, await SteppedSwarm.#serve(validator, {}));
+    this.chain(name).#assumed = this.#assumed;
     await this.govern({ kind: "set-link", name, peer: validator.peer });
     await this.relay(hubName, name);
   }
@@ -200,6 +222,20 @@ export class SteppedSwarm {
     await this.govern({ kind: "set-home", bics: [bic], home, ...(step === "begin" && { moving: true }) });
     await this.relayAll();
     await this.relayAll();
+  }
+
+  /**
+   * Has the seats report the controls that permit a gateway with these `institutions`, in place of those that an earlier
+   * call gave. It takes no block and no delay. A test of the controls themselves uses `govern` instead.
+   */
+  permit(institutions: readonly (ControlledSettings & { readonly bic: string })[]): void {
+    const needing = institutions.filter((bank) => !isDeepStrictEqual(controlsFor(bank), controlsFor({})));
+    this.#assumed.byBank = new Map(needing.map((bank) => [bank.bic, controlsFor(bank)]));
+  }
+
+  /** Like `permit`, for other controls of every bank. */
+  assume(controls: SomeControls): void {
+    this.#assumed.all = controls;
   }
 
   /** Adds a block with this decision alone. */

@@ -141,6 +141,23 @@ max by (swarm, seat) (${of("signing_record_outdated")}) > 0`,
     description: "A gateway cannot use the device with this bank's key. Other banks can still send payments.",
   },
   {
+    alert: "BankSettingsNotPermitted",
+    severity: "critical",
+    expr: `max by (swarm, bic, control) (${of("gateway_settings_not_permitted")}) > 0`,
+    forMinutes: 2,
+    summary: `The control {{ $labels.control }} of {{ $labels.bic }} does not permit a gateway's settings in ${swarm}`,
+    description: "That gateway signs nothing for the bank, or does not call its webhook. Other banks are served.",
+  },
+  {
+    alert: "ControlChangeAnnounced",
+    // The delay may end within a weekend, and only a person can tell whether the order is a thief's.
+    severity: "critical",
+    expr: `max by (swarm, bic, control) (${of("operator_control_change_due_timestamp_seconds")})`,
+    forMinutes: 1,
+    summary: `The control {{ $labels.control }} of {{ $labels.bic }} is going to be weakened in ${swarm}`,
+    description: "Check that the change is wanted. It can be cancelled until the time that `swarm status` shows.",
+  },
+  {
     alert: "WrappingKeyUnavailable",
     severity: "critical",
     // An unread Secret closes evictions too. The reason is no label, so that a change of it does not restart the wait.

@@ -7,7 +7,7 @@ import { type KubeObject, pathOf, type StoredObject } from "../../../operator/ku
 import { type Check, checkGenesisKeys, checkNeed, pathOfNeed } from "../../../operator/needs/check.ts";
 import { type Chain, listNeeds, type Need } from "../../../operator/needs/list.ts";
 import { genesisName } from "../../../operator/objects/names.ts";
-import { askInstitutionKeys, institutionKeysIn } from "../../../operator/observe/reports/institution-keys.ts";
+import { askMajority, institutionKeysIn } from "../../../operator/observe/reports/institution-keys.ts";
 import { directoryRecord } from "../../../operator/sites/records.ts";
 import { getObject, requestTimeoutMs, sendRequest } from "../../cluster/api-reads.ts";
 import { readMembers } from "../../cluster/recorded-members.ts";
@@ -105,7 +105,7 @@ async function readChain(cluster: ClusterAccess, swarm: StoredObject, operatorKe
   const sites = await getObject(cluster, configMaps, directoryRecord.name(swarm), "");
   const found = await connectValidators(() => ({ kind: "found", cluster }), { swarm: swarm.metadata.name });
   const validators = found.kind === "found" ? found.validators : [];
-  const institutionKeys = await askInstitutionKeys(
+  const institutionKeys = await askMajority(
     validators.map(
       ({ settlement }) =>
         () =>

@@ -277,6 +277,20 @@ tests:
         exp_alerts: [&keyUnusable { exp_labels: { swarm: b/q, bic: QSWADEFFXXX, severity: critical }, exp_annotations: { summary: QSWADEFFXXX cannot send payments through b/q, description: A gateway cannot use the device with this bank's key. Other banks can still send payments., runbook_url: "/d/swarm-runbooks?viewPanel=319424&section=institutionkeyunusable" } }]
       - { alertname: InstitutionKeyUnusable, eval_time: 5m, exp_alerts: [*keyUnusable] }
 
+  - name: a bank announces a weaker control, and another has tightened one that a gateway does not meet
+    interval: 30s
+    input_series:
+      - { series: 'operator_control_change_due_timestamp_seconds{swarm="b/q",bic="QSWADEFFXXX",control="screening"}', values: 259200x20 }
+      - { series: 'gateway_settings_not_permitted{swarm="b/q",bic="QSWBUS33XXX",control="zones",pod="a"}', values: 1x20 }
+    alert_rule_test:
+      - alertname: ControlChangeAnnounced
+        eval_time: 1m30s
+        exp_alerts: [{ exp_labels: { swarm: b/q, bic: QSWADEFFXXX, control: screening, severity: critical }, exp_annotations: { summary: The control screening of QSWADEFFXXX is going to be weakened in b/q, description: "Check that the change is wanted. It can be cancelled until the time that `swarm status` shows.", runbook_url: "/d/swarm-runbooks?viewPanel=442344&section=controlchangeannounced" } }]
+      - { alertname: BankSettingsNotPermitted, eval_time: 1m30s }
+      - alertname: BankSettingsNotPermitted
+        eval_time: 3m
+        exp_alerts: [{ exp_labels: { swarm: b/q, bic: QSWBUS33XXX, control: zones, severity: critical }, exp_annotations: { summary: "The control zones of QSWBUS33XXX does not permit a gateway's settings in b/q", description: "That gateway signs nothing for the bank, or does not call its webhook. Other banks are served.", runbook_url: "/d/swarm-runbooks?viewPanel=370619&section=banksettingsnotpermitted" } }]
+
   - name: one of two gateways has an old certificate, and the revocation lists of another swarm are current
     interval: 30s
     input_series:

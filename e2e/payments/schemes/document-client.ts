@@ -27,13 +27,21 @@ interface Bank {
 /** Each bank has 100 million in its main accounts in euros and dollars, and an empty account `reserve` in euros. */
 export async function startBanks(directory: string, banks: readonly Bank[]) {
   const genesis = {
-    institutions: banks.map(({ bic, reachableParties = [] }) => ({ bic, name: bic, reachableParties })),
+    institutions: banks.map(({ bic, reachableParties = [], allowUnknownOriginals }) => ({
+      bic,
+      name: bic,
+      reachableParties,
+      allowUnknownOriginals,
+    })),
     accounts: banks.flatMap(({ bic: institution }) => [
       { institution, currency: "EUR", name: "reserve", balance: "0.00" },
       ...["EUR", "USD"].map((currency) => ({ institution, currency, balance: "100000000.00", confirmInstant: true })),
     ]),
   };
-  const gateway = { replicas: 2, institutions: banks.map(({ reachableParties: _, ...settings }) => settings) };
+  const gateway = {
+    replicas: 2,
+    institutions: banks.map(({ reachableParties: _, allowUnknownOriginals: __, ...settings }) => settings),
+  };
   const swarm = await startSwarm("quickstart", { genesis, gateway }, { directory });
   /** Every XML document that a bank got. */
   const written: { readonly bic: string; readonly xml: string }[] = [];

@@ -20,6 +20,8 @@ export const sizeOf = ({ xml }: WrittenEntry): number => xml.reduce((sum, { leng
 export interface Receiver extends Webhook {
   readonly bic: string;
   readonly maxEntryBytes: number;
+  /** Returns why the chain does not permit a request to `url` now; undefined if it does. */
+  readonly refusal: () => string | undefined;
 }
 
 export interface Attempt {
@@ -48,6 +50,8 @@ const MAX_DECISION_BYTES = 64 * 1024;
 /** Posts the entry. If it is too large, or its content is refused, it goes with `entryPath` in place of its XML. */
 export async function postEntry(receiver: Receiver, attempt: Attempt): Promise<PostResult> {
   const { chain, feed, entry, refusals, signal } = attempt;
+  const reason = receiver.refusal();
+  if (reason !== undefined) return { kind: "failed", reason };
   const post = (message: WebhookMessage) =>
     postWebhook(receiver, message, signal, feed === "requests" ? MAX_DECISION_BYTES : 0);
   const whole = await messageOf(attempt);

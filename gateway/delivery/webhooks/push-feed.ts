@@ -103,6 +103,8 @@ class Pusher {
   private readonly open = new Set<AbortController>();
   /** Number of entries whose last attempt has failed. */
   private failing = 0;
+  /** True while nothing is read, because the chain does not permit the webhook. */
+  private isRefused = false;
   private lastError: WebhookError | undefined;
   /** The block before which all was read. The cursor of a feed that the chain does not have stays at its last entry. */
   private currentAt = 0;
@@ -134,6 +136,10 @@ class Pusher {
   /** Repeats the work until it returns true, or sending stops. */
   private async repeat(work: () => Promise<boolean>): Promise<void> {
     for (; !this.signal.aborted; await sleep(TICK_MS, this.signal)) {
+      const refusal = this.options.receiver.refusal();
+      if (refusal !== undefined && refusal !== this.lastError?.reason) this.noteError(refusal);
+      this.isRefused = refusal !== undefined;
+      if (this.isRefused) continue;
       try {
         if (await work()) return;
       } catch (error) {
@@ -282,7 +288,7 @@ class Pusher {
       entries,
       blocks: Math.max(0, recent.height + 1 - firstDue),
       since,
-      isFailing: this.failing > 0,
+      isFailing: this.failing > 0 || this.isRefused,
       isStopped: this.gaps.size > 0,
     };
     const isKnown = entries > 0 || this.options.seesChain();

@@ -82,7 +82,9 @@ export async function pushRequests(options: RequestPushOptions, maxSenderBytes =
   }
   for (; !signal.aborted; await sleep(1_000, signal)) {
     const institution = scopeOf(0).directory.institution(bic);
-    if (institution !== undefined)
+    const refusal = receiver.refusal();
+    if (refusal !== undefined) warn(undefined, refusal);
+    else if (institution !== undefined)
       await push(institution).catch((error) => warn(undefined, "the gateway cannot read the feed", error));
   }
 }

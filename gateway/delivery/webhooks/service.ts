@@ -4,6 +4,7 @@ import type { Logger } from "pino";
 import { createCondition } from "../../../lib/async/condition.ts";
 import { sleep } from "../../../lib/async/sleep.ts";
 import { defaultEntryBytes } from "../../../protocol/bank-settings.ts";
+import type { Permit } from "../../chain/permit.ts";
 import { type GatewayConfig, outsideZoneError } from "../../runtime/config.ts";
 import { runAsInstitution } from "../../runtime/fair-cpu-scheduler.ts";
 import { createLeaseClient } from "../../runtime/lease-client.ts";
@@ -11,6 +12,7 @@ import { isAheadOf, withoutLanes } from "../feed-cursor.ts";
 import type { FeedSources } from "../feed-page.ts";
 import { joinPlaces, type Places } from "../linked-cursor.ts";
 import type { WebhookError } from "./error-schema.ts";
+import type { Receiver } from "./event.ts";
 import { WebhookLease } from "./lease.ts";
 import { createPushSlots, type PushedFeed, type PushOptions, pushFeed } from "./push-feed.ts";
 import { pushRequests, type RequestPushOptions } from "./push-requests.ts";
@@ -26,6 +28,7 @@ interface PushedChain
 
 interface WebhookOptions extends Pick<FeedSources, "metrics"> {
   readonly config: GatewayConfig;
+  readonly institutions: ReadonlyMap<string, { readonly permit: () => Permit }>;
   /** Returns the hub and all shards, also those that this gateway cannot read. */
   readonly chainNames: () => readonly string[];
   /** Pushed beside those of the chain. */
@@ -155,10 +158,15 @@ export class Webhooks {
     await Promise.all(running);
   }
 
+  private receiverAt(url: string, bank: Omit<Receiver, "url" | "refusal">): Receiver {
+    const { permit } = this.options.institutions.get(bank.bic)!;
+    return { ...bank, url, refusal: () => permit().pushingRefusal(url) };
+  }
+
   private push(until: AbortSignal) {
     const { records, feeds } = this;
     const { metrics } = this.options;
-    const receivers = [...this.banks.values()].flatMap(({ url, ...bank }) => (url ? { ...bank, url } : []));
+    const receivers = [...this.banks.values()].flatMap(({ url, ...bank }) => (url ? this.receiverAt(url, bank) : []));
     const pushOne = (receiver: PushOptions["receiver"], name: PushedFeed) => {
       const places = () => placesOf(this.recordsOf(receiver.bic, name));
       const feed = {
@@ -190,7 +198,7 @@ export class Webhooks {
         pushRequests({
           ...chain,
           metrics: this.options.metrics,
-          receiver: { ...bank, url },
+          receiver: this.receiverAt(url, bank),
           withSlot,
           isSender: () => this.lease?.isHeldHere ?? true,
           onAnswer: chain.answersOf(bic),

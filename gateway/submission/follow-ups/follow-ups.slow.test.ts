@@ -41,8 +41,9 @@ const [payer, , third, payee] = BANKS;
 const first = { uetr: uetrAt(1) };
 
 let now = morning;
-/** Starts a new gateway. `bank`: settings of each institution. */
-function startGateway(more = {}, bank = {}) {
+/** Starts a new gateway. `bank`: settings of each institution, and one of its controls. */
+function startGateway(more = {}, { allowUnknownOriginals = false, ...bank }: Record<string, unknown> = {}) {
+  it.swarm.assume({ allowUnknownOriginals: allowUnknownOriginals === true });
   const institutions = BANKS.map((bic) => ({ bic, keyFile: join(it.folder, bic), ...bank }));
   return it.restart({ institutions, ...more }, undefined, () => now);
 }

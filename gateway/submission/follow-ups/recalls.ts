@@ -214,7 +214,8 @@ export async function judgeRecalls(
   function judge(payment: Payment, at: number): Finding | Payment {
     const original = states[at]!;
     if (original === "contradictory") return CONTRADICTION;
-    if (original === "several" || (original === "none" && !client.allowUnknownOriginals)) return RESOLVED[original];
+    if (original === "several" || (original === "none" && !client.permit().allowsUnknownOriginals))
+      return RESOLVED[original];
     // The other bank may know what is no longer known here.
     if (typeof original === "string") return payment.creditorAccount === UNROUTED ? NO_ASSIGNEE : payment;
     if (!("record" in original)) return original;

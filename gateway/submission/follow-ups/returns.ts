@@ -113,11 +113,12 @@ export async function judgeReturns(
   function judge(payment: Payment): Finding | Payment {
     const original = traced!.get(payment.index)!;
     if (typeof original === "string") {
-      const mayGoUnchecked = client.allowUnknownOriginals && (original === "none" || original === "forgotten");
+      const mayGoUnchecked =
+        client.permit().allowsUnknownOriginals && (original === "none" || original === "forgotten");
       return mayGoUnchecked ? { ...payment, note: UNCHECKED } : FAULTS[original];
     }
     const known = followUps!.get(nameOfPayment(original))!;
-    if (known === "forgotten" && !client.allowUnknownOriginals) return RETURNS_FORGOTTEN;
+    if (known === "forgotten" && !client.permit().allowsUnknownOriginals) return RETURNS_FORGOTTEN;
     const before = known === "forgotten" ? [] : known;
     const earlier: Earlier[] = counted.get(nameOfPayment(original)) ?? before.filter(isPaidOrPending);
     counted.set(nameOfPayment(original), earlier);

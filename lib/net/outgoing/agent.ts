@@ -16,14 +16,16 @@ import { explainUnknownAuthority, trustedAuthorities } from "./trust.ts";
 
 /** A client certificate in PEM. `ca` replaces all other authorities of the server. */
 export interface ClientIdentity {
-  readonly cert: string;
-  readonly key: string;
-  readonly ca?: string | undefined;
+  readonly cert?: string;
+  readonly key?: string;
+  readonly ca?: string | string[] | undefined;
 }
 
 export interface OutgoingAgentOptions extends http.AgentOptions {
   /** Called for each new connection, as `route` is. If either throws, the request fails with that error. */
   readonly identity?: (() => ClientIdentity) | undefined;
+  /** What to do about a server's unknown authority, if `identity` replaces those of the route. */
+  readonly authorityAdvice?: string;
   /** Default: that of this process. */
   readonly route?: () => Route;
 }
@@ -46,7 +48,7 @@ function explain(error: Error, message: string | undefined): Error {
 
 /** `protocol`: `http:` or `https:`. The agent keeps connections alive. */
 export function createOutgoingAgent(protocol: string, options: OutgoingAgentOptions = {}): http.Agent {
-  const { identity, route: currentRoute = () => readRoute(protocol), ...pooling } = options;
+  const { identity, authorityAdvice, route: currentRoute = () => readRoute(protocol), ...pooling } = options;
   const isSecure = protocol === "https:";
   const agent = new (isSecure ? https.Agent : http.Agent)({ keepAlive: true, ...pooling });
   const contextOf = createContextCache();
@@ -58,7 +60,7 @@ export function createOutgoingAgent(protocol: string, options: OutgoingAgentOpti
     const secureContext = isSecure ? contextOf(route, identity?.()) : undefined;
     const secure = (over: Pick<ConnectionOptions, "socket">) =>
       connectTls({ ...request, ...over, secureContext }).once("error", (error) =>
-        explain(error, explainUnknownAuthority(error, target.host, route)),
+        explain(error, explainUnknownAuthority(error, target.host, route, authorityAdvice)),
       );
     const { proxy } = route;
     if (!proxy || goesDirect(target, proxy.noProxy))

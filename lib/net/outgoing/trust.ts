@@ -24,12 +24,17 @@ const unknownAuthority: ReadonlySet<string> = new Set([
 ]);
 
 /** Says what to do if the handshake with `server` has failed for an unknown authority; otherwise returns undefined. */
-export function explainUnknownAuthority({ code = "" }: NodeJS.ErrnoException, server: string, route: Route) {
+export function explainUnknownAuthority(
+  { code = "" }: NodeJS.ErrnoException,
+  server: string,
+  route: Route,
+  ownAdvice?: string,
+) {
   if (!unknownAuthority.has(code)) return undefined;
   const empty = route.authorities.findIndex((pem) => certificatesIn(pem).length === 0);
   const advice =
     empty < 0
       ? "add it to spec.outgoing.trustedAuthorities"
       : `spec.outgoing.trustedAuthorities[${empty}] holds no certificate in PEM`;
-  return `the certificate of ${server} is from an unknown authority (${code}): ${advice}`;
+  return `the certificate of ${server} is from an unknown authority (${code}): ${ownAdvice ?? advice}`;
 }

@@ -103,6 +103,12 @@ export const settingRules: readonly Rule[] = [
     sentence: "Sidecars would get the token of the webhooks' account. Remove the sidecars or the webhooks.",
   },
   {
+    field: "gateway.podTemplate.sidecars",
+    cel: "!has(self.gateway.podTemplate.sidecars) || size(self.gateway.podTemplate.sidecars) == 0 || self.gateway.institutions.all(i, !has(i.screening) || i.screening.url.startsWith('https:'))",
+    sentence:
+      "A sidecar could answer in place of a screening service with plain HTTP. Use https, or remove the sidecars.",
+  },
+  {
     field: "archive.zones",
     cel: "!has(self.archive) || !has(self.archive.podTemplate.sidecars) || size(self.archive.podTemplate.sidecars) == 0 || self.archive.zones.all(z, !has(z.serviceAccountName))",
     sentence: "Sidecars would get the cloud permissions of a zone's account. Remove the account or the sidecars.",

@@ -55,7 +55,8 @@ const webhookUrl = (purpose: string) =>
 
 const screening = z.strictObject({
   url: text(/^(https:\/\/|http:\/\/127\.0\.0\.1:)[^\s#@]+$/, 256, "must be an https URL without credentials").meta({
-    description: "URL of the service; plain HTTP only to 127.0.0.1. The operator's administrator must allow it.",
+    description:
+      "URL of the service; plain HTTP only to 127.0.0.1, and without sidecars. The operator's administrator must allow it.",
   }),
   // A pattern, since a CEL rule for each institution would exceed the API server's cost budget.
   secretName: z
@@ -65,7 +66,7 @@ const screening = z.strictObject({
     .optional()
     .meta({
       description:
-        "Secret with the gateways' client certificate (`tls.crt`, `tls.key`) and, unless it is public, the service's authority (`ca.crt`). While it is missing, the service counts as out.",
+        "Secret with the gateways' client certificate (`tls.crt`, `tls.key`), the service's authority (`ca.crt`), or both. Without `ca.crt`, only public authorities count. While it is missing, the service counts as out.",
     }),
   deadlineMs: integer(10, 30_000)
     .optional()
@@ -177,7 +178,7 @@ export const gateway = z
       .meta({ description: "How clients reach the gateways." }),
     institutions: listMap(gatewayInstitution, ["bic"], 500).default([]).meta({
       description:
-        "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm governance propose`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone, screening or a webhook.",
+        "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm governance propose`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone, screening or a webhook. Once the chain runs, a change of these or of `signedHeaders` applies only when the bank's controls permit it (docs/operations/controls.md).",
     }),
     schemeReleases: schemeReleases.optional().meta({
       description: "Releases of payment schemes' rules, which override the built-in ones from their first day on.",

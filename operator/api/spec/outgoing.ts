@@ -107,7 +107,7 @@ const kms = z.strictObject({
 export const outgoing = z.strictObject({
   trustedAuthorities: z.array(authority).max(8).optional().meta({
     description:
-      "Certificate authorities that outgoing connections trust beside the public ones. They admit no client. New contents apply without a restart.",
+      "Certificate authorities that outgoing connections trust beside the public ones. They admit no client, and vouch for no screening service. New contents apply without a restart.",
   }),
   proxy: proxy.optional().meta({
     description:

@@ -253,6 +253,16 @@ export const invalidRules: readonly InvalidSpec[] = [
     message: "Sidecars would get the token of the webhooks' account. Remove the sidecars or the webhooks.",
   },
   {
+    name: "a gateway's sidecar that could answer as the screening service",
+    set: {
+      "spec.gateway.podTemplate.sidecars": [{ name: "agent", image: "agent:1" }],
+      "spec.gateway.institutions": [{ bic: "QSWADEFFXXX", screening: { url: "http://127.0.0.1:8600/" } }],
+    },
+    field: "spec.gateway.podTemplate.sidecars",
+    message:
+      "A sidecar could answer in place of a screening service with plain HTTP. Use https, or remove the sidecars.",
+  },
+  {
     name: "more signatures than keys",
     set: { "spec.genesis.governance.threshold": 2 },
     field: "spec.genesis.governance.threshold",

@@ -15,6 +15,7 @@ import { backoffDelay } from "../../kube/backoff.ts";
 import { type Clock, sleep } from "../../kube/clock.ts";
 import type { PublicKeys } from "../../plan/governance-transaction-types.ts";
 import type { Claim } from "../../plan/observed-state-types.ts";
+import { policiesIn } from "./bank-policies.ts";
 import { institutionKeysIn } from "./institution-keys.ts";
 import { type ClaimedStatus, readKeys, readStatus } from "./parse-unverified-status.ts";
 
@@ -62,7 +63,7 @@ export interface AuditedCommand {
 
 export interface Connection {
   readonly target: ReportTarget;
-  /** These seven reject with `ConnectError`. */
+  /** These eight reject with `ConnectError`. */
   readonly chainReport: (trustedEpoch: number, transactions: readonly Uint8Array[]) => Promise<GetChainReportResponse>;
   readonly provideGenesis: (document: Uint8Array, anchor: string) => Promise<void>;
   readonly submitGovernance: (transaction: Uint8Array) => Promise<void>;
@@ -71,6 +72,8 @@ export interface Connection {
   readonly requestBlocks: () => Promise<void>;
   /** Resolves with the public keys of the institutions that are not suspended, hexadecimal by BIC. They are unproven. */
   readonly institutionKeys: () => Promise<ReadonlyMap<string, string>>;
+  /** Resolves with the banks' controls, as `policiesIn` writes them. They are unproven. */
+  readonly policies: () => Promise<string>;
   /** Resolves when everything has ended. */
   readonly close: () => Promise<void>;
 }
@@ -165,6 +168,7 @@ export function connect(target: ReportTarget, handlers: ConnectionHandlers, opti
     confirmDate: async (date) => void (await admin.confirmDate({ date }, call)),
     requestBlocks: async () => void (await link.settlement.requestBlocks({}, call)),
     institutionKeys: async () => institutionKeysIn(await settlement.getDirectory({}, call)),
+    policies: async () => policiesIn(await settlement.getDirectory({}, call)),
     async recordCommand(order) {
       await admin.recordCommand(order, call);
     },

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { askInstitutionKeys } from "./institution-keys.ts";
+import { askMajority } from "./institution-keys.ts";
 
 const names = (key: string) => async () => new Map([["QSWADEFFXXX", key]]);
 const fails = () => Promise.reject(new Error("down"));
 
 test("one validator can neither name a bank's key nor hide it", async () => {
-  expect([...(await askInstitutionKeys([names("lie"), names("true"), names("true")])).values()]).toEqual(["true"]);
-  expect((await askInstitutionKeys([names("lie"), names("true"), fails])).size).toBe(0);
+  expect([...(await askMajority([names("lie"), names("true"), names("true")])).values()]).toEqual(["true"]);
+  expect((await askMajority([names("lie"), names("true"), fails])).size).toBe(0);
 });

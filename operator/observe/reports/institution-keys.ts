@@ -15,8 +15,8 @@ const maxAsked = 3;
 export const institutionKeysIn = ({ institutions }: GetDirectoryResponse): Keys =>
   new Map(institutions.flatMap(({ bic, key, suspended }) => (suspended ? [] : [[bic, toHex(key)] as const])));
 
-/** Returns the keys that most of the validators that were asked name alike. One that fails names none. */
-export async function askInstitutionKeys(validators: readonly (() => Promise<Keys>)[]): Promise<Keys> {
+/** Returns the entries that most of the validators that were asked name alike. One that fails names none. */
+export async function askMajority(validators: readonly (() => Promise<Keys>)[]): Promise<Keys> {
   const answers = await Promise.all(validators.slice(0, maxAsked).map((ask) => ask().catch((): Keys => new Map())));
   const isAgreed = ([bic, key]: readonly [string, string]) =>
     2 * answers.filter((answer) => answer.get(bic) === key).length > answers.length;

@@ -13,6 +13,7 @@ import { type Clock, systemClock } from "../../kube/clock.ts";
 import { seatOfIdentity } from "../../objects/names.ts";
 import type { RemoteView, Report } from "../../plan/observed-state-types.ts";
 import type { Directory } from "../../sites/directory.ts";
+import { type BankPolicies, createPolicyWatch, type PolicySource } from "./bank-policies.ts";
 import {
   type AuditedCommand,
   type Connection,
@@ -22,7 +23,7 @@ import {
   type ReportTarget,
 } from "./connection.ts";
 import { createEpochTransition } from "./epoch-transition-debounce.ts";
-import { askInstitutionKeys } from "./institution-keys.ts";
+import { askMajority } from "./institution-keys.ts";
 import { createOtherSites, seatsOfOthers } from "./other-sites.ts";
 import { digestOf, initialPodState, reportOf } from "./pod-report.ts";
 import { initialPollState } from "./poll-schedule.ts";
@@ -83,6 +84,8 @@ export interface ReportCollector {
   readonly confirmDate: (date: string) => Promise<CallResult>;
   /** Asks validators for the institutions' public keys, and returns those on which they agree. */
   readonly institutionKeys: () => Promise<ReadonlyMap<string, string>>;
+  /** The banks' controls on which validators last agreed; undefined before that. */
+  readonly policies: () => BankPolicies | undefined;
   /** Sets whether the chain is kept from resting, as a canary needs views to compare. */
   readonly keepTicking: (isWanted: boolean) => void;
   readonly close: () => Promise<void>;
@@ -134,6 +137,11 @@ export function createReportCollector(options: ReportCollectorOptions): ReportCo
   });
 
   const keepTicking = createTicker(clock, pods);
+  const policyWatch = createPolicyWatch(
+    clock,
+    () => policySourcesOf(pods.values()),
+    () => options.onChange(""),
+  );
 
   function notifyIfChanged(pod: Pod): void {
     const digest = digestOf(reportOf(pod.state, lightClient, site)) + provenHourOf(pod);
@@ -164,6 +172,7 @@ export function createReportCollector(options: ReportCollectorOptions): ReportCo
         pod.state = { ...pod.state, keys: proven, status, receivedAt: clock.wall() };
         notifyIfChanged(pod);
         poller.plan();
+        void policyWatch.poll();
       },
       onDisconnected(reason) {
         pod.lastError = reason;
@@ -234,12 +243,14 @@ export function createReportCollector(options: ReportCollectorOptions): ReportCo
     submitGovernance: (transaction) => submitToAll(others.recipients() ?? recipientsOf(pods.values()), transaction),
     recordCommand: (order) => callAll(pods.values(), (each) => each.recordCommand(order)),
     confirmDate: (date) => callAll(pods.values().filter(awaitsDate), (each) => each.confirmDate(date)),
-    institutionKeys: () => askInstitutionKeys(recipientsOf(pods.values()).map((each) => each.institutionKeys)),
+    institutionKeys: () => askMajority(recipientsOf(pods.values()).map((each) => each.institutionKeys)),
+    policies: policyWatch.policies,
     keepTicking,
     async close() {
       closed = true;
       keepTicking(false);
       poller.close();
+      policyWatch.close();
       others.setSeats([]);
       transition.cancel();
       for (const [identity, pod] of [...pods]) disconnect(identity, pod);
@@ -299,10 +310,16 @@ async function provide(identity: string, pod: Pod | undefined, genesis: Uint8Arr
  * Returns every validator that answers. When none does it returns learners: an institution's only seat may be down,
  * while its former holder still reaches the others.
  */
-function recipientsOf(pods: Iterable<Pod>): readonly Connection[] {
+function answering(pods: Iterable<Pod>): readonly Pod[] {
   const found = Map.groupBy(pods, ({ state }) => state.status?.role);
-  return (found.get("validator") ?? found.get("learner") ?? []).map(({ connection }) => connection);
+  return found.get("validator") ?? found.get("learner") ?? [];
 }
+
+const recipientsOf = (pods: Iterable<Pod>): readonly Connection[] =>
+  answering(pods).map(({ connection }) => connection);
+
+const policySourcesOf = (pods: Iterable<Pod>): readonly PolicySource[] =>
+  answering(pods).map(({ state, connection }) => ({ status: state.status!, policies: connection.policies }));
 
 /** Calls every recipient; `done` when one of the calls succeeded. */
 async function callAll(pods: Iterable<Pod>, use: (connection: Connection) => Promise<void>): Promise<CallResult> {

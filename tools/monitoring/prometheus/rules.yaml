@@ -99,6 +99,24 @@ groups:
           summary: "{{ $labels.bic }} cannot send payments through {{ $labels.swarm }}"
           description: A gateway cannot use the device with this bank's key. Other banks can still send payments.
           runbook_url: /d/swarm-runbooks?viewPanel=319424&section=institutionkeyunusable
+      - alert: BankSettingsNotPermitted
+        expr: max by (swarm, bic, control) (gateway_settings_not_permitted) > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: The control {{ $labels.control }} of {{ $labels.bic }} does not permit a gateway's settings in {{ $labels.swarm }}
+          description: That gateway signs nothing for the bank, or does not call its webhook. Other banks are served.
+          runbook_url: /d/swarm-runbooks?viewPanel=370619&section=banksettingsnotpermitted
+      - alert: ControlChangeAnnounced
+        expr: max by (swarm, bic, control) (operator_control_change_due_timestamp_seconds)
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: The control {{ $labels.control }} of {{ $labels.bic }} is going to be weakened in {{ $labels.swarm }}
+          description: Check that the change is wanted. It can be cancelled until the time that `swarm status` shows.
+          runbook_url: /d/swarm-runbooks?viewPanel=442344&section=controlchangeannounced
       - alert: WrappingKeyUnavailable
         expr: max by (swarm) (operator_swarm_condition{condition="WrappingKeyAvailable",status=~"False|Unknown"})
         for: 5m

@@ -1,0 +1,90 @@
+/**
+ * Holds back the entries of `spec.gateway.institutions` that the chain does not permit. Gateways would refuse to work
+ * with them, so a mistaken edit would stop a bank's payments.
+ */
+
+import { isDeepStrictEqual } from "node:util";
+import { controlsFor, findObjections, widen } from "../../protocol/permitted-settings.ts";
+import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import { servedInstitutions } from "../objects/gateway-placement.ts";
+import type { BankPolicies } from "../observe/reports/bank-policies.ts";
+
+type Entries = ValidatorSwarmSpec["gateway"]["institutions"];
+
+export interface PermittedGateways {
+  /** What gateways are made from, in place of `spec.gateway.institutions`. */
+  readonly institutions: Entries;
+  /** Says what is not permitted, and what to do about it; "" if all is. */
+  readonly message: string;
+}
+
+/** More would not fit an Event. The next ones show when these are mended. */
+const maxExplained = 3;
+
+export const withInstitutions = (spec: ValidatorSwarmSpec, institutions: Entries): ValidatorSwarmSpec => ({
+  ...spec,
+  gateway: { ...spec.gateway, institutions },
+});
+
+/**
+ * `running`: the last result's `institutions`. It is undefined at a first start, when there is nothing to keep.
+ * `policies` are undefined while they are unknown.
+ */
+export function permitGateways(
+  spec: ValidatorSwarmSpec,
+  running: Entries | undefined,
+  policies: BankPolicies | undefined,
+): PermittedGateways {
+  const before = servedInstitutions(withInstitutions(spec, running ?? spec.gateway.institutions));
+  const controlsBefore = new Map(before.map((each) => [each.bic, controlsFor(each)]));
+  const held = new Set<string>();
+  const findings: string[] = [];
+  for (const settings of servedInstitutions(spec)) {
+    const { bic } = settings;
+    // A bank that governance has yet to admit has no payments that could stop.
+    if (policies && !policies.has(bic)) continue;
+    const wanted = controlsFor(settings);
+    const isChanged = !isDeepStrictEqual(wanted, controlsBefore.get(bic));
+    const policy = policies?.get(bic);
+    const finding = policy
+      ? explain(bic, policy, wanted)
+      : isChanged && `The new settings of ${bic} wait until validators have told the operator that bank's controls.`;
+    if (finding) findings.push(finding);
+    if (finding && isChanged) held.add(bic);
+  }
+  const more = findings.length - maxExplained;
+  return {
+    institutions: keepHeld(spec.gateway.institutions, running ?? [], held),
+    message: [...findings.slice(0, maxExplained), ...(more > 0 ? [`${more} more banks are affected.`] : [])].join(" "),
+  };
+}
+
+/** A held entry keeps its place, because the order decides which zones and webhooks have room. */
+function keepHeld(wanted: Entries, running: Entries, held: ReadonlySet<string>): Entries {
+  const kept = running.filter(({ bic }) => held.has(bic));
+  return [
+    ...wanted.flatMap((each) => (held.has(each.bic) ? kept.filter(({ bic }) => bic === each.bic) : [each])),
+    ...kept.filter(({ bic }) => !wanted.some((each) => each.bic === bic)),
+  ];
+}
+
+function explain(
+  bic: string,
+  { controls, announced }: NonNullable<ReturnType<BankPolicies["get"]>>,
+  wanted: ReturnType<typeof controlsFor>,
+): string {
+  const objections = findObjections(controls, wanted);
+  if (objections.length === 0) return "";
+  const problem = `The spec's settings for ${bic} are not in force: ${objections.map(({ reason }) => reason).join(", and ")}.`;
+  const coming = announced.filter(({ change }) => objections.some(({ control }) => control in change));
+  const then = Object.assign({}, controls, ...coming.map(({ change }) => change));
+  const left = findObjections(then, wanted);
+  if (left.length === 0) {
+    const dueAt = new Date(Math.max(...coming.map((each) => each.dueAt))).toISOString();
+    return `${problem} An announced change permits them at ${dueAt}, and the operator then applies them.`;
+  }
+  const widened = widen(controls, wanted);
+  const needed = Object.fromEntries(left.map(({ control }) => [control, widened[control]]));
+  const order = JSON.stringify({ kind: "set-controls", bic, controls: needed });
+  return `${problem} Correct spec.gateway.institutions, or have the bank sign this with swarm governance order (docs/operations/controls.md): ${order}`;
+}

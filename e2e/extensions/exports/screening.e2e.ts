@@ -124,6 +124,8 @@ const screened = step(
     expect((await officer.at(1).get(`/desk/verdicts?messageId=${alone.messageId}`)).verdicts).toMatchObject([
       { verdict: "refuse" },
     ]);
+    const inReference = writeFile({ messageId: "REFERENCE", payments: [{ uetr: randomUUID(), endToEndId: listed }] });
+    expect(await send(0, inReference)).toBe("RR04");
     expect(await payer.balance()).toBe(900_00);
   },
 );

@@ -106,6 +106,7 @@ export class Destination {
   private readonly log: Log;
   /** What this process has last destroyed in full. */
   private destroyed = nothingDue;
+  private hasHonoured = false;
   /** Why records that are due are kept; "" if none is. */
   private whyKept = "";
   /** Owners that only the other destination has erased, and of which this one has no key. */
@@ -253,9 +254,12 @@ export class Destination {
     const expected = this.dueUnder(snapshot.directory.institutions, snapshot);
     const isSettled = [nothingDue, this.destroyed].some((each) => isDeepStrictEqual(each, expected));
     this.whyKept = "";
+    // A hold that a restored chain has repeated leaves nothing due, and must be noted before it is lifted.
+    const awaitsHonour = snapshot.head.earlierChains.length > snapshot.head.honoured.length && !this.hasHonoured;
     // An archiver without validators only serves.
-    if (isSettled || [...sources].length === 0) return;
+    if ((isSettled && !awaitsHonour) || [...sources].length === 0) return;
     const keep = ({ reason }: Withheld) => {
+      if (isSettled) return;
       this.whyKept = `nothing expires or is erased, because ${reason}`;
       this.log("archive-failed", { error: this.whyKept });
     };
@@ -264,7 +268,9 @@ export class Destination {
     const earlier = await honourEarlierChains(other ? [blobs, other.blobs] : [blobs], snapshot.head, current.banks);
     if (earlier.kind === "withheld") return keep(earlier);
     const due = this.dueUnder(current.banks, snapshot);
-    if (await destroyDue(this.stores, chain.chainId, snapshot.head, due, earlier.honoured)) this.destroyed = due;
+    if (!(await destroyDue(this.stores, chain.chainId, snapshot.head, due, earlier.honoured))) return;
+    this.destroyed = due;
+    this.hasHonoured = true;
   }
 
   private async readProgress(): Promise<void> {

@@ -189,6 +189,19 @@ test("a restored chain destroys nothing until it has the hold that came after it
   expect(daysWithKey(first)).toEqual([]);
 });
 
+test("a restored chain goes on destroying once a hold that left nothing due has been lifted", async () => {
+  const { chain, first, expectNames } = await setUp({ personalDataDays: 1, governedHold: "case 7" });
+  await expectNames("kept");
+  const restored = await serveChain(createSignedChain(...restorePoint(chain.ledger())));
+  const settings = settingsFor(restored.chain.genesis, [restored.url], first);
+  restored.chain.skip(1, 5);
+  await runOnce(settings);
+  restored.setControls({ governedHold: null });
+  restored.chain.skip(1, 3);
+  await runOnce(settings);
+  expect([restored.reports.at(-1)?.problem, daysWithKey(first)]).toEqual(["", []]);
+});
+
 test("nothing is archived on a volume while the chain demands a lock, and its removal waits", async () => {
   const { chain, pay, setControls, settings, reports, expectNames } = await setUp();
   setControls({ lock: { mode: "Compliance", days: 30 } });

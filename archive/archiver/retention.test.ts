@@ -22,12 +22,15 @@ test("personal data expires by bank, and blocks when no bank needs them or their
 
 test.each([
   ["a legal hold", { legalHold: "case 7" }],
-  ["a hold of governance", { governedHold: "case 7" }],
   ["a control that this release does not know", { courtOrder: "case 7" }],
 ])("%s keeps the bank's personal data, and all blocks and trails", (_, hold) => {
   const held = banks({ ...hold, erasures: ["2026-03-30"] });
   expect(findDue(held, now, since)).toEqual({ ...nothingDue, expiredBefore: { [newYork]: "2026-03-21" } });
   expect(leastTrailBytes(held)).toBe(Number.POSITIVE_INFINITY);
+});
+
+test("a hold of governance also keeps what other banks have sent, which the held bank may have received", () => {
+  expect(findDue(banks({ governedHold: "case 7" }), now, since)).toEqual(nothingDue);
 });
 
 test("nothing is due without banks, nor by default for five years", () => {

@@ -61,6 +61,8 @@ function mostOf(banks: Banks, amountOf: (controls: Controls) => number | null): 
  * Records expire by whole UTC days, so the result changes once a day, or with the controls.
  */
 export function findDue(banks: Banks, time: number, since: number): Due {
+  // Names are kept by sender, so those that a bank has received are safe only if every bank's are.
+  if (banks.some((bank) => readControls(bank)?.governedHold)) return nothingDue;
   const cutoff = (days: number) => time - (time % dayMs) - days * dayMs;
   const expiredBefore: Record<string, string> = {};
   const erasures: string[] = [];

@@ -3,6 +3,7 @@
 import type { IncomingMessage } from "node:http";
 import { submitOrder } from "../../client/submit-order.ts";
 import { sleep } from "../../lib/async/sleep.ts";
+import { supersededReason } from "../../protocol/ledger/governance-admission.ts";
 import { isPolicyAction } from "../../protocol/ledger/state/governance/policy-actions.ts";
 import { parseTransaction } from "../../protocol/ledger/state/governance/transaction.ts";
 import { controlOf } from "../../protocol/ledger/state/institutions/controls.ts";
@@ -48,6 +49,8 @@ export async function relayOrder(exchange: Exchange, request: IncomingMessage): 
   for (; !signal.aborted; await sleep(POLL_MS, signal)) {
     const directory = gateway.directory();
     const outcome = directory && (await submitOrder(gateway.validators, directory, transaction, submitTimeoutMs / 4));
+    if (outcome?.kind === "refused" && outcome.reason.endsWith(supersededReason))
+      return problem(409, "this order or a later one has been executed: read your policy, and sign anew what it lacks");
     if (outcome?.kind === "refused") return problem(409, `the validators refuse the ${outcome.reason}`);
     if (outcome?.kind !== "granted") continue;
     // Whoever reads the policy at this gateway next should find the change in it.

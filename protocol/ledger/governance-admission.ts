@@ -14,6 +14,7 @@ import { checkAuthorization, checkTurn, epochOf, isStaleTransaction, requesterOf
 import { checkReferenceUnused } from "./governance/banks/funding-references.ts";
 import { changeInstitutionKeys, isKeyChange, isSupersededKeyChange } from "./governance/banks/institution-keys.ts";
 import { changePolicy, earliestPolicyTime, isSupersededPolicyOrder } from "./governance/banks/policy-changes.ts";
+import { timeForOrder } from "./governance/banks/signing-time.ts";
 import type { LedgerCrypto } from "./governance/execution.ts";
 import { checkStillAccountable, seatsLiableFor } from "./governance/membership/accountability.ts";
 import { checkEvidence, type EvidenceCrypto, parseEvidence } from "./governance/membership/equivocation-evidence.ts";
@@ -259,8 +260,9 @@ function earliestOrderTime(now: ChainState, action: PolicyAction, time: number, 
   const bank = now.institutions.find(({ bic }) => bic === action.bic);
   if (bank && action.signedAt !== undefined && isSupersededPolicyOrder(bank, action)) return supersededReason;
   if (!bank || unauthorized !== "") return unauthorized;
-  const result = changePolicy(now, action, { authority: "institution", time });
-  return result.kind === "refused" ? result.reason : earliestPolicyTime(bank, action);
+  const due = timeForOrder(action.signedAt ?? 0, time);
+  const result = changePolicy(now, action, { authority: "institution", time: due });
+  return result.kind === "refused" ? result.reason : Math.max(due > time ? due : 0, earliestPolicyTime(bank, action));
 }
 
 function checkProposalPoolable(now: ChainState, transaction: ProposalTransaction, time: number): string {

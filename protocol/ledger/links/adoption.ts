@@ -101,7 +101,9 @@ function mergeInstitution(
   const { home, moves, formerHomes } = (own.moves ?? 0) > (theirs.moves ?? 0) ? own : theirs;
   // This chain may hear of a change late, and its banks' messages with the former reference must still expire first.
   const formerReferences = formerReferencesAfter(own, theirs.secondReference ?? "TxId", now);
-  return { ...theirs, home, moves, formerHomes, formerReferences };
+  // Nor must it lift a legal hold that came after its checkpoint. The hub's next order for the bank prevails again.
+  const { controls, policyAt } = (own.policyAt ?? 0) > (theirs.policyAt ?? 0) ? own : theirs;
+  return { ...theirs, home, moves, formerHomes, formerReferences, controls, policyAt };
 }
 
 function adoptAccounts(state: LinkedState, accounts: Accounts, { first, rows }: PageOf<"accounts">): LinkedState {

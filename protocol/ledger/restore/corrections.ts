@@ -6,6 +6,7 @@
 import { openTables } from "../block-execution.ts";
 import { extensionRules } from "../extension-rules.ts";
 import { isKeyChange } from "../governance/banks/institution-keys.ts";
+import { applyCorrectedSettings } from "../governance/banks/policy-changes.ts";
 import type { RuleBook } from "../rules-by-version.ts";
 import type { SnapshotContent } from "../snapshot-codec.ts";
 import type { Genesis, RestorePoint } from "../state/genesis.ts";
@@ -65,8 +66,11 @@ export function applyCorrections(content: SnapshotContent, genesis: Genesis, boo
   if (actions.length === 0) return content;
   let { state } = content;
   // There an operator signs the genesis. It may repeat what banks have ordered, but not make itself a governor.
-  if (state.governance.keys.length === 0 && !actions.every(isKeyChange))
-    return "without governance keys, only banks' keys and delegates can be corrected";
+  if (
+    state.governance.keys.length === 0 &&
+    !actions.every((each) => isKeyChange(each) || each.kind === "revoke-access")
+  )
+    return "without governance keys, only banks' keys and delegates can be corrected, and access revoked";
   const rules = book.get(state.governance.protocol.version);
   if (!rules || !actions.every(rules.knows)) return "the corrections need another protocol version";
   const { accounts, table } = openTables(content);
@@ -79,5 +83,9 @@ export function applyCorrections(content: SnapshotContent, genesis: Genesis, boo
     extensionRules.followHolds(table, state, result.state);
     ({ state } = result);
   }
-  return { ...content, state, accounts: content.accounts.map((_, index) => accounts.fields(index)) };
+  return {
+    ...content,
+    state: applyCorrectedSettings(state),
+    accounts: content.accounts.map((_, index) => accounts.fields(index)),
+  };
 }

@@ -63,7 +63,9 @@ function rotate(
   if (!isRevocation) return hasWeakerDelegate(rotated) ? { ...rotated, delegate: undefined } : rotated;
   // An order that the revoked key dated ahead must not hold up its successor's.
   const delegatedAt = Math.min(institution.delegatedAt ?? 0, time);
-  return { ...dropOwnOrders(rotated, time), delegate: undefined, delegatedAt };
+  // A planned rotation must not lock out all of the bank's systems and people.
+  const cleared = overlapSeconds === 0 ? dropOwnOrders(rotated, time) : rotated;
+  return { ...cleared, delegate: undefined, delegatedAt };
 }
 
 function delegate(institution: InstitutionState, action: Delegation, time: number): InstitutionState | string {

@@ -90,6 +90,14 @@ describe("a bank's access", () => {
     expect(chain.ledger.admissionStatus(sign(revoking("p1"))).kind).toBe("void");
   });
 
+  test("is revoked on a chain that has stalled, as soon as it resumes", () => {
+    const { order, sign, run, chain, now, names } = setUp();
+    expect(order(granting(person("ann")))).toBe("");
+    const revocation = sign({ ...revoking("ann"), signedAt: now() + 600_000 });
+    expect(chain.ledger.admissionStatus(revocation)).toMatchObject({ kind: "early", notBefore: now() + 540_000 });
+    expect([run(revocation, 10), names()]).toEqual(["", []]);
+  });
+
   test("names no certificate twice, and no other bank's", () => {
     const { order, govern, run, sign } = setUp();
     expect(order(granting(person("ann")))).toBe("");
@@ -127,8 +135,9 @@ describe("a bank's access", () => {
     expect(govern(granting(person("ann")))).toBe("");
     expect(govern(setting({ approveReleases: false }))).toBe("");
     expect([order(granting(person("thief"))), order(setting({ approveEntries: false }))]).toEqual(["", ""]);
-    const rotation = { kind: "rotate-institution", bic, overlapSeconds: 60 } as const;
-    expect(govern({ ...rotation, key: hex(55) })).toBe("");
+    expect(govern({ kind: "rotate-institution", bic, key: hex(54), overlapSeconds: 60 })).toBe("");
+    expect(names()).toEqual(["ann", "thief"]);
+    expect(govern({ kind: "rotate-institution", bic, key: hex(55), overlapSeconds: 0 })).toBe("");
     expect(names()).toEqual(["ann"]);
     expect(bank().announced?.map(({ change }) => change)).toEqual([{ approveReleases: false }]);
   });
@@ -188,19 +197,36 @@ describe("a control", () => {
 
   test.each(["the bank", "governance"])("stays if %s cancels the change, even in the block that is due", (who) => {
     const { order, govern, wait, controls, chain, sign, now } = setUp();
-    expect(govern(setting({ retentionDays: 1 }))).toBe("");
+    expect(govern(setting({ personalDataDays: 1 }))).toBe("");
     wait(delayMinutes - 1);
     const due = now() + 60_000;
-    expect((who === "the bank" ? order : govern)(cancelling("retentionDays"))).toBe("");
+    expect((who === "the bank" ? order : govern)(cancelling("personalDataDays"))).toBe("");
     expect(now()).toBe(due);
     wait(dayMinutes);
-    expect(controls().retentionDays).toBe(3_653);
-    expect(chain.ledger.admissionStatus(sign(cancelling("retentionDays"))).kind).toBe("void");
+    expect(controls().personalDataDays).toBe(1_827);
+    expect(chain.ledger.admissionStatus(sign(cancelling("personalDataDays"))).kind).toBe("void");
   });
 
   test.each<SomeControls>([{ delaySeconds: 1 }, { retentionDays: 36_500 }, { lock: null }, { governedHold: null }])(
     "that binds the bank or costs the others is not the bank's to change: %j",
     (controls) => expect(setUp().order(setting(controls))).toMatch(/only the governance set changes/),
+  );
+
+  test("that all share cannot be held by one bank against governance", () => {
+    const { order, govern } = setUp({ legalHold: "for ever" });
+    expect(govern(setting({ retentionDays: 1, legalHold: null }))).toBe("");
+    expect(order(cancelling("retentionDays"))).toMatch(/only the governance set cancels/);
+    expect(govern({ kind: "suspend-institution", bic })).toBe("");
+    expect(order(cancelling("legalHold"))).toMatch(/only the governance set cancels/);
+  });
+
+  test.each<SomeControls>([{ screening: service }, { zones: ["typo"] }, { headerSigners: [hex(1)] }])(
+    "that gateways must have waits if the bank alone names the first: %j",
+    (first) => {
+      const { order, govern, controls } = setUp();
+      expect([order(setting(first)), controls()]).toEqual(["", controlsOf({})]);
+      expect([govern(setting(first)), controls()]).toEqual(["", controlsOf({ controls: first })]);
+    },
   );
 
   test("of every bank is changed only by governance, and a new bank inherits it", () => {
@@ -261,6 +287,28 @@ describe("with a shard", () => {
     expect(erasuresAt(links, "p1")).toEqual([]);
     links.relayAll();
     expect(erasuresAt(links, "p1")).toEqual(["2027-01-31"]);
+  });
+
+  test("a hub that is restored from before a legal hold does not lift it there", () => {
+    const links = new LinkedChains(["p1"], banksAt(["p1"], 100));
+    const restore = links.checkpoint(hubName);
+    expect(links.govern(hubName, { kind: "set-controls", bic: bicOf(0), controls: { legalHold: "CASE-1" } })).toBe("");
+    links.relayAll();
+    restore();
+    links.relink("p1");
+    expect(links.govern(hubName, { kind: "suspend-institution", bic: bicOf(0) })).toBe("");
+    links.relayAll();
+    expect(links.ledger("p1").state.institutions[0]).toMatchObject({
+      suspended: true,
+      controls: { legalHold: "CASE-1" },
+    });
+  });
+
+  test("a restore's correction of a webhook applies at once, and one that erases waits again", () => {
+    const links = new LinkedChains(["p1"], banksAt([hubName], 100));
+    const controls = { webhooks: ["https://hook.example/"], erasures: ["2027-01-31"] };
+    links.checkpoint(hubName, [{ kind: "set-controls", bic: bicOf(0), controls }])();
+    expect(controlsOf(links.ledger(hubName).state.institutions[0]!)).toMatchObject({ ...controls, erasures: [] });
   });
 
   test("a restore drops what was announced, because a lost block may have cancelled it", () => {

@@ -6,6 +6,8 @@ import type { PolicyAction } from "../../state/governance/policy-actions.ts";
 import { type Access, checkAccess, credentialsOf, maxRevokedSerials } from "../../state/institutions/access.ts";
 import {
   type Announcement,
+  type ControlName,
+  type Controls,
   controlOf,
   controlsOf,
   isGovernedControl,
@@ -75,7 +77,7 @@ function changeBank(state: ChainState, bank: InstitutionState, action: PolicyAct
     case "set-controls":
       return setControls(bank, action.controls, now);
     case "cancel-changes":
-      return removeAnnounced(bank, (each) => action.controls.includes(controlOf(each)));
+      return cancelChanges(bank, action.controls, now.authority === "institution");
   }
 }
 
@@ -146,10 +148,32 @@ function setControls(bank: InstitutionState, wanted: SomeControls, { authority, 
   let { controls, announced = [] } = removeAnnounced(bank, (each) => names.includes(controlOf(each)));
   for (const name of names) {
     const change = { [name]: wanted[name] };
-    if (weakens(name, from, to)) announced = [...announced, { change, by, dueAt: time + 1_000 * from.delaySeconds }];
+    const waits = weakens(name, from, to) || (by === "bank" && needsSites(name, from, to));
+    if (waits) announced = [...announced, { change, by, dueAt: time + 1_000 * from.delaySeconds }];
     else controls = { ...controls, ...change };
   }
   return { ...bank, controls, announced: announced.length > 0 ? announced : undefined };
+}
+
+/** The controls that gateways' settings must match. */
+const pinned = ["screening", "zones", "headerSigners", "webhooks"] as const;
+
+/**
+ * Returns whether the change names a first service, zone or signer. Gateways sign nothing for the bank until they have
+ * it, and taking it back would wait. So one wrong order would stop the bank for the whole delay.
+ */
+const needsSites = (name: ControlName, from: Controls, to: Controls): boolean =>
+  name === "zones"
+    ? to.zones.some((zone) => !from.zones.includes(zone))
+    : pinned.some((each) => each === name) && from[name] === null && to[name] !== null;
+
+/** One bank must not be able to bind all others for good, with a hold or with a control of which the strictest counts. */
+function cancelChanges(bank: InstitutionState, names: readonly ControlName[], isOwn: boolean): Changed {
+  const isNamed = (each: Announcement) => names.includes(controlOf(each));
+  const isFinal = (each: Announcement) =>
+    each.by === "governance" && (bank.suspended || isGovernedControl(controlOf(each)));
+  const final = isOwn && bank.announced?.find((each) => isNamed(each) && isFinal(each));
+  return final ? `only the governance set cancels its change of ${controlOf(final)}` : removeAnnounced(bank, isNamed);
 }
 
 /** Returns the bank without some of its announced changes; the same object if it has none of them. */
@@ -200,8 +224,17 @@ export function nextChangeDue({ institutions, links }: ChainState): number {
 
 /** Applies the changes that are due. It follows a block's transactions, so a cancellation in that block is in time. */
 export function applyDueChanges(state: ChainState, time: number): ChainState {
-  if (nextChangeDue(state) > time) return state;
-  const isDue = ({ dueAt }: Announcement) => dueAt <= time;
+  return nextChangeDue(state) > time ? state : applyAnnounced(state, ({ dueAt }) => dueAt <= time);
+}
+
+/**
+ * Applies what a restore's corrections have announced about gateways' settings. Those changes had taken effect on the
+ * lost chain, and gateways that have followed them would otherwise sign nothing for another delay.
+ */
+export const applyCorrectedSettings = (state: ChainState): ChainState =>
+  applyAnnounced(state, (each) => pinned.some((name) => name === controlOf(each)));
+
+function applyAnnounced(state: ChainState, isDue: (change: Announcement) => boolean): ChainState {
   const institutions = state.institutions.map((bank) => {
     const changes = bank.announced?.filter(isDue).map(({ change }) => change) ?? [];
     if (changes.length === 0) return bank;

@@ -10,3 +10,10 @@ export function checkSigningTime(signedAt: number, time: number): string {
   // A time in the future would block further orders of the institution until then.
   return signedAt > time + maxClockSkewMs ? "it was signed by a clock that is ahead" : "";
 }
+
+/**
+ * Returns the first block time, from this one on, at which an order is not dated ahead. The newest block of a stalled or
+ * idle chain is older than an honest order. One that is dated more than a day ahead gets `time`, and so is refused.
+ */
+export const timeForOrder = (signedAt: number, time: number): number =>
+  signedAt > time + validityMs ? time : Math.max(time, signedAt - maxClockSkewMs);

@@ -68,8 +68,8 @@ export const actionSchema = z.discriminatedUnion("kind", [
   z.strictObject({ kind: z.literal("suspend-institution"), bic }),
   z.strictObject({ kind: z.literal("resume-institution"), bic }),
   /**
-   * Gives an institution a new key, never used before. The earlier one stays valid for `overlapSeconds`. The delegate,
-   * and what its own keys have granted and announced, stay only if the institution itself asks, with an overlap.
+   * Gives an institution a new key, never used before. The earlier one stays valid for `overlapSeconds`. The delegate
+   * stays only if the institution itself asks, with an overlap. Without one, what its keys have granted and announced ends.
    */
   z.strictObject({
     kind: z.literal("rotate-institution"),

@@ -61,9 +61,9 @@ const fields = {
   personalDataDays: days,
   /** UTC days whose personal data is to be erased. */
   erasures: listOf(day, 366),
-  /** While there is one, none of the bank's records expires or is erased. */
+  /** While there is one, nothing that the bank has sent expires or is erased. */
   legalHold: hold,
-  /** The same, but the bank cannot lift it. */
+  /** The same for all that any bank has sent, since this bank may have received it. */
   governedHold: hold,
 };
 

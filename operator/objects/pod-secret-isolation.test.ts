@@ -74,7 +74,6 @@ test("of the Secrets that a spec names, pods get the keys that they need, and no
     "bank-ca/ca.crt",
     ...tls.map((key) => `bank-gateway-tls/${key}`),
     "bank-institutions/*",
-    "ca/ca.crt",
     "headers/headers",
     ...proxy,
     "tls/tls.crt",

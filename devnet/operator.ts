@@ -2,9 +2,9 @@
 
 import { randomUUID } from "node:crypto";
 import { userInfo } from "node:os";
-import { createTrialKeys } from "../operator/apply/trial-keys.ts";
 import { createWrappingKeys } from "../operator/apply/wrapping-key-secret.ts";
 import { createCertificates } from "../operator/certificates/swarm-certificates.ts";
+import { createTrialKeys } from "../operator/certificates/trial-keys.ts";
 import { type OperatorOptions, startOperator } from "../operator/controller.ts";
 import type { ApiClient } from "../operator/kube/api-client.ts";
 import { type Clock, systemClock } from "../operator/kube/clock.ts";

@@ -125,8 +125,12 @@ const CLIENT_AUTHENTICATION = "1.3.6.1.5.5.7.3.2";
 export function whyUnfit({ x509 }: ClientCertificate): string | undefined {
   if (x509.keyUsage?.includes(CLIENT_AUTHENTICATION) === false)
     return "the certificate's extended key usage does not include client authentication";
-  const { modulusLength = 2_048 } = x509.publicKey.asymmetricKeyDetails ?? {};
-  if (modulusLength < 2_048) return "the certificate's key has fewer than 2,048 bits";
+  try {
+    const { modulusLength = 2_048 } = x509.publicKey.asymmetricKeyDetails ?? {};
+    if (modulusLength < 2_048) return "the certificate's key has fewer than 2,048 bits";
+  } catch {
+    return "the certificate's key cannot be read";
+  }
   return /md5|sha1/i.test(x509.signatureAlgorithm ?? "") ? "the certificate is signed with MD5 or SHA-1" : undefined;
 }
 

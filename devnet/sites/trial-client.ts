@@ -1,7 +1,7 @@
 /** The trial client of a site. It is stored before the manifest is applied, so that the banks' folders are complete at once. */
 
-import { createTrialClient, filesOfClient } from "../../operator/apply/trial-keys.ts";
 import type { IssuedCertificate } from "../../operator/certificates/authority.ts";
+import { createTrialClient, filesOfClient } from "../../operator/certificates/trial-keys.ts";
 import type { ApiClient } from "../../operator/kube/api-client.ts";
 import { secrets } from "../../operator/kube/kinds.ts";
 import { pathOf, textAt } from "../../operator/kube/object-types-and-accessors.ts";

@@ -37,7 +37,7 @@ const elsewhere: Readonly<Record<string, string>> = {
   autoscaling: "operator/api/testing/invalid-field-combinations.ts: it bounds `replicas`.",
   "capacity.duplicateWindowDays": "operator/plan/capacity-status.test.ts: it changes only defaults.",
   "authority.keySecretName": "e2e/kubernetes/api/swarm-lifecycle-scenarios.ts",
-  trialKeys: "operator/apply/trial-keys.io.test.ts",
+  trialKeys: "operator/certificates/trial-keys.io.test.ts",
   inheritedMetadata: "operator/workloads.io.test.ts",
   restoreFrom: "e2e/faults/restore.e2e.ts",
   "links[].name": "e2e/extensions/links/operator.e2e.ts",

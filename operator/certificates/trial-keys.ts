@@ -1,10 +1,18 @@
 /**
  * Keys for a trial, which the operator generates and stores in Secrets beside the swarm. The devnet always uses them,
- * and a cluster only for `spec.trialKeys`. Otherwise the keys' owners provide them (`read-key-secrets.ts`).
+ * and a cluster only for `spec.trialKeys`. Otherwise the keys' owners provide them (`apply/read-key-secrets.ts`).
  */
 import { randomBytes, X509Certificate } from "node:crypto";
 import { keyHashOf } from "../../protocol/bank-certificates.ts";
-import { createAuthority, type IssuedCertificate } from "../certificates/authority.ts";
+import {
+  createProvidedKeys,
+  type InstitutionKeys,
+  type KeyRequest,
+  type KeyResult,
+  type Keys,
+  missing,
+  readSeed,
+} from "../apply/read-key-secrets.ts";
 import type { ApiClient } from "../kube/api-client.ts";
 import { secrets } from "../kube/kinds.ts";
 import {
@@ -23,15 +31,7 @@ import {
   swarmOf,
   trialClientFiles,
 } from "../objects/names.ts";
-import {
-  createProvidedKeys,
-  type InstitutionKeys,
-  type KeyRequest,
-  type KeyResult,
-  type Keys,
-  missing,
-  readSeed,
-} from "./read-key-secrets.ts";
+import { createAuthority, type IssuedCertificate } from "./authority.ts";
 
 const deadlineMs = 10_000;
 

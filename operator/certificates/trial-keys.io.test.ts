@@ -1,7 +1,10 @@
 /** Which keys an operator in a cluster generates, over a real HTTP API. */
+import { X509Certificate } from "node:crypto";
 import { expect, onTestFinished, test } from "vitest";
+import { keyHashOf } from "../../protocol/bank-certificates.ts";
+import { createSwarmFixture } from "../apply/testing/swarm-fixture.ts";
 import { secrets } from "../kube/kinds.ts";
-import { createSwarmFixture } from "./testing/swarm-fixture.ts";
+import { textAt } from "../kube/object-types-and-accessors.ts";
 import { createClusterKeys } from "./trial-keys.ts";
 
 const [frankfurt, stockholm] = ["QSWADEFFXXX", "QSWDSESSXXX"];
@@ -24,6 +27,8 @@ test("a trial gets its keys once, and keeps them when its chain has started", as
   const banks = await keys.institutions(request(), [frankfurt, stockholm]);
   expect([operator.kind, banks.kind]).toEqual(["ok", "ok"]);
   expect(stored().map(({ metadata }) => metadata.name)).toEqual(["trial-governance", "trial-institutions"]);
+  const client = new X509Certificate(atob(textAt(stored()[1]?.["data"], "client.crt")));
+  expect(banks).toMatchObject({ trialClient: keyHashOf(client) });
   for (const hasChain of [false, true]) {
     expect(await keys.operator(request({}, hasChain))).toEqual(operator);
     expect(await keys.institutions(request({}, hasChain), [frankfurt, stockholm])).toEqual(banks);

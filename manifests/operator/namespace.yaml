@@ -381,6 +381,22 @@ spec:
           - swarmcheckpoints
           - swarmexports
           - nettingagents
+      - apiGroups:
+          - validatorswarm.io
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - validatorswarms/status
+          - swarmcheckpoints/status
+          - swarmexports/status
+          - nettingagents/status
+  matchConditions:
+    - name: not-the-operators-status
+      expression: "!(request.?subResource.orValue('') == 'status' &&
+        authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed())"
   variables:
     - name: repositories
       expression: '["validator-swarm","validator-swarm-extensions"]'
@@ -907,6 +923,9 @@ spec:
         authorizer.group('').resource('persistentvolumeclaims').namespace(request.namespace).check('use').allowed()
       messageExpression: "'One change can name at most 1 further objects of the kind PersistentVolumeClaim, unless you may use
         all in the namespace. Add them in several steps.'"
+    - expression: "!(request.?subResource.orValue('') == 'status') ||
+        authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed()"
+      messageExpression: "'Only the operator writes a status, because it decides what pods run. Change the spec instead.'"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

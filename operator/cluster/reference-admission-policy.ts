@@ -31,6 +31,18 @@ function fieldsNaming(wanted: Target): readonly string[] {
   return [...new Set(rows.filter(({ target }) => target === wanted).map(({ field }) => field))];
 }
 
+const mayCreatePods = `${inNamespace("pods")}.check('create').allowed()`;
+const isStatus = "request.?subResource.orValue('') == 'status'";
+
+/** The operator writes statuses all the time, and those requests skip the policy. */
+export const statusCondition = { name: "not-the-operators-status", expression: `!(${isStatus} && ${mayCreatePods})` };
+
+/** A status names the image that pods run, and no allowlist sees it. */
+const statusValidation = {
+  expression: `!(${isStatus}) || ${mayCreatePods}`,
+  messageExpression: "'Only the operator writes a status, because it decides what pods run. Change the spec instead.'",
+};
+
 /**
  * A swarm's editor is asked only about what a field names anew, because the allowlists decide where a swarm's Secrets
  * go. For other kinds no name is exempt: another change, such as that of a database's settings, could send the Secret
@@ -39,7 +51,7 @@ function fieldsNaming(wanted: Target): readonly string[] {
 export const referenceVariables = [
   {
     name: "mustAsk",
-    expression: `variables.specs[0] != variables.specs[1] && !${inNamespace("pods")}.check('create').allowed()`,
+    expression: `variables.specs[0] != variables.specs[1] && !${mayCreatePods}`,
   },
   ...targets.flatMap(({ target }) => [
     {
@@ -53,7 +65,7 @@ export const referenceVariables = [
   ]),
 ];
 
-export const referenceValidations = targets.flatMap(({ target, resource, verbs, max }) => {
+const useValidations = targets.flatMap(({ target, resource, verbs, max }) => {
   const asked = `variables.asked${target}`;
   const mayUse = (selected: string) => verbs.map((verb) => `${selected}.check('${verb}').allowed()`).join(" || ");
   const ofEachName = Array.from({ length: max }, (_, at) => {
@@ -69,3 +81,5 @@ export const referenceValidations = targets.flatMap(({ target, resource, verbs, 
   };
   return [...ofEachName, ofTheRest];
 });
+
+export const referenceValidations = [...useValidations, statusValidation];

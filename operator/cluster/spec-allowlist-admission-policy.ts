@@ -7,7 +7,7 @@ import type { StructuralSchema } from "../api/crd/structural-schema.ts";
 import { validatorSwarms } from "../kube/kinds.ts";
 import type { ObjectMeta } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
-import { referenceValidations, referenceVariables } from "./reference-admission-policy.ts";
+import { referenceValidations, referenceVariables, statusCondition } from "./reference-admission-policy.ts";
 
 /** `resourceRules` that match every request that creates or changes an object of this API. */
 export const editorRequests = [
@@ -18,6 +18,11 @@ export const editorRequests = [
     resources: kinds.map(({ plural }) => plural),
   },
 ];
+
+const statusRequests = editorRequests.map((rule) => ({
+  ...rule,
+  resources: rule.resources.map((plural) => `${plural}/status`),
+}));
 
 /** The lists, as variables of the policy. An entry `*` allows everything. */
 export interface Allowlists {
@@ -225,7 +230,8 @@ export function editorPolicy(metadata: ObjectMeta, lists: Allowlists, namespace?
       metadata,
       spec: {
         failurePolicy: "Fail",
-        matchConstraints: { resourceRules: editorRequests },
+        matchConstraints: { resourceRules: [...editorRequests, ...statusRequests] },
+        matchConditions: [statusCondition],
         variables: [
           ...Object.entries(lists).map(([list, entries]) => ({ name: list, expression: JSON.stringify(entries) })),
           ...allowlistVariables,

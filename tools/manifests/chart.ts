@@ -12,7 +12,11 @@ import {
   toPolicyRules,
 } from "../../operator/cluster/rbac.ts";
 import { attributionPolicySpec } from "../../operator/cluster/record-author-admission-policy.ts";
-import { referenceValidations, referenceVariables } from "../../operator/cluster/reference-admission-policy.ts";
+import {
+  referenceValidations,
+  referenceVariables,
+  statusCondition,
+} from "../../operator/cluster/reference-admission-policy.ts";
 import { allowlistValidations, allowlistVariables } from "../../operator/cluster/spec-allowlist-admission-policy.ts";
 import packageJson from "../../package.json" with { type: "json" };
 
@@ -252,6 +256,7 @@ const renderAttributionTemplate = () =>
 
 function renderAllowlistTemplate(): string {
   const parts = {
+    conditions: [statusCondition],
     variables: [...allowlistVariables, ...referenceVariables],
     validations: [...allowlistValidations, ...referenceValidations],
   };

@@ -1,4 +1,8 @@
 {{- /* Made by npm run generate from operator/cluster/spec-allowlist-admission-policy.ts. */}}
+{{- define "validator-swarm.choices.conditions" -}}
+- name: not-the-operators-status
+  expression: "!(request.?subResource.orValue('') == 'status' && authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed())"
+{{- end }}
 {{- define "validator-swarm.choices.variables" -}}
 - name: specs
   expression: "[dyn(object.spec), oldObject == null ? dyn({}) : dyn(oldObject.spec)]"
@@ -262,4 +266,6 @@
   messageExpression: "'spec.' + variables.askedPersistentVolumeClaim[0].split('=')[0] + ': you may not use the PersistentVolumeClaim ' + variables.askedPersistentVolumeClaim[0].split('=')[1] + '. An administrator of the namespace can grant you the verb use on it.'"
 - expression: size(variables.askedPersistentVolumeClaim) <= 1 || !variables.mustAsk || authorizer.group('').resource('persistentvolumeclaims').namespace(request.namespace).check('use').allowed()
   messageExpression: "'One change can name at most 1 further objects of the kind PersistentVolumeClaim, unless you may use all in the namespace. Add them in several steps.'"
+- expression: "!(request.?subResource.orValue('') == 'status') || authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed()"
+  messageExpression: "'Only the operator writes a status, because it decides what pods run. Change the spec instead.'"
 {{- end }}

@@ -17,6 +17,12 @@ spec:
         apiVersions: ["*"]
         operations: [CREATE, UPDATE]
         resources: [validatorswarms, swarmcheckpoints, swarmexports, nettingagents]
+      - apiGroups: [validatorswarm.io]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+        resources: [validatorswarms/status, swarmcheckpoints/status, swarmexports/status, nettingagents/status]
+  matchConditions:
+    {{- include "validator-swarm.choices.conditions" . | nindent 4 }}
   variables:
     - name: repositories
       expression: {{ toJson $repositories | quote }}

@@ -16,6 +16,7 @@ import type { OperatedSwarm } from "./operated-swarm.ts";
 export function defineExtensionScenarios(suite: Suite, swarm: () => OperatedSwarm): void {
   scenario("a data team names only what it may use", () => testDataTeam(suite));
   scenario("a swarm's editor names only what they may use", () => testEditors(suite));
+  scenario("only the operator writes a status", () => testStatus(suite));
   scenario("an export and an agent quote refusals, outlast an operator upgrade, and go with their objects", () =>
     testLife(swarm()),
   );
@@ -111,6 +112,19 @@ async function testEditors({ plane, kubectl }: Suite): Promise<void> {
   await eventually(async () =>
     expect(await refusalOf({ ...all, ...storesWith(...Array(40).fill("theirs")) })).toBe(""),
   );
+}
+
+async function testStatus({ kubectl }: Suite): Promise<void> {
+  const rules = [{ apiGroups: ["validatorswarm.io"], resources: ["*"], verbs: ["*"] }];
+  const role = { apiVersion: "rbac.authorization.k8s.io/v1", kind: "Role", metadata: { name: "everything" }, rules };
+  await kubectl(["create", "-f", "-"], JSON.stringify(role));
+  await kubectl(["create", "rolebinding", "everything", "--role=everything", "--user=eve"]);
+  const patch = (...args: string[]) =>
+    kubectl(["patch", "vsw/quickstart", "--dry-run=server", "--type=merge", ...args]);
+  await eventually(() => patch("--as=eve", "-p", '{"spec":{"paused":true}}'));
+  const image = ["--subresource=status", "-p", '{"status":{"image":"evil/x"}}'];
+  await expect(patch("--as=eve", ...image)).rejects.toThrow("Only the operator writes a status");
+  await patch(...image);
 }
 
 async function testLife(swarm: OperatedSwarm): Promise<void> {

@@ -10,6 +10,7 @@ import { logEventsDocument } from "../validator/rpc/monitoring/log-events.ts";
 import { generateOperatorFiles } from "./manifests/operator-manifests.ts";
 import { generateMonitoringFiles } from "./monitoring/generated-files.ts";
 import { configurationPage, metricsPage } from "./program-pages.ts";
+import { trustPage } from "./trust/page.ts";
 
 export interface GeneratedFile {
   /** Path from the repository's root. */
@@ -22,6 +23,7 @@ export function generateFiles(): readonly GeneratedFile[] {
   return [
     parametersPage(),
     corePage(),
+    trustPage(),
     { path: "docs/reference/metrics.md", content: metricsPage() },
     { path: "docs/reference/log-events.md", content: logEventsDocument() },
     {

@@ -162,7 +162,11 @@ export function createCertificates(options: CertificateOptions): Certificates {
   }
 }
 
-function desiredCertificates(name: string, namespace: string, spec: ValidatorSwarmSpec): readonly DesiredCertificate[] {
+export function desiredCertificates(
+  name: string,
+  namespace: string,
+  spec: ValidatorSwarmSpec,
+): readonly DesiredCertificate[] {
   const gateway = `${gatewayName(name)}.${namespace}`;
   // A client accepts a server by its name, so no certificate has the names of two components.
   const names: Partial<Record<Holder, readonly string[]>> = {

@@ -12,7 +12,7 @@ const objectStores = [
   { name: "spare", ...s3, bucket: "spare" },
 ];
 const second = { objectStore: "second", keyStore: "keys" };
-const auditorKey = Buffer.alloc(1_216, 1).toString("base64");
+export const auditorKey = Buffer.alloc(1_216, 1).toString("base64");
 const podTemplate = {
   labels: { team: "a" },
   annotations: { "example.org/a": "b" },

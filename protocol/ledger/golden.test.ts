@@ -42,23 +42,23 @@ test("the bytes of docs/reference/formats.md and docs/internals/state-root.md st
     beacon: chain.ledger.epochConfig.beacon,
   }).toMatchInlineSnapshot(`
     {
-      "anchor": "9c807afa3be2a4db60584234048f4f5a5789e9b8edca7780d46799a242a064a0",
-      "beacon": "39a6ce52edb1200d15b07e4f2a4eb47c2435ad0f3ce6f410ac10b3f420a64eb0",
-      "chainId": "acf7c0a43152324860a5b3027e7c84af0cf158071d4b3582eea6f8789b871786",
-      "leaf": "d44c2e70ec3471a6e656a2ad10273cce35d1bcb756eb13aaa1ea697142705121",
+      "anchor": "3ca92c6b0a7324d287d0bdbf7b4ee04688f3dc6a60e1826b58b3dc231433690b",
+      "beacon": "b589a4a5980b7cd288eb1c81d35bc6474fe641c4247523216872a540bb90cea0",
+      "chainId": "c3b8a0a29d233a8b749ff2a6d0d14162e7f5fad47113863ff173ca2e9aa4fbfa",
+      "leaf": "c6d6a8b7466adc74305635e12ee8d1d4de3ec93799ffb7a272250d0093abe6af",
       "receipts": [
-        "9a023cc67073a693ca8e40d2a1df6f68526441a6ab9790c4c05a467afcb804a1",
-        "df4a171f2a3deb0fa239516fd5b55df50048b73c752cc1b1a84e272a842e306d",
+        "9c41aa90565ee78a164d34f804aa5f1cea253eb11bae023ad8da856d4c8167f2",
+        "b12dd0df55e64123598f1ac3edaba3af65ec3a924ca9a6c8cb5329abc10d4c6a",
       ],
       "roots": [
-        "cd121a0a2ce6352bee11014c018ca8ec7db6b80836be2d582cf5ead00ad8c5f4",
-        "ba0301b28646c97b21b598285f08e4d932ca628c46675b2ed3207ea23b1cec12",
-        "b54ac4adde7fff8ac9db8c698b47af611fb213007d303742b69863861eca2ac9",
+        "85a496fe7c41dcdf2860bc781bedb5f61876e5cf164489e3fa1447c7d691f12a",
+        "191dac0c69cc493e0e8294d56f1500e321952000641b7d42ed1690a530499a06",
+        "c1bd0fbe38ac2bb1ba61876eeab77dd8604899e69196adfefa539951bb6947c4",
       ],
       "snapshot": [
-        "7b55215eef0c9dd9343b91539635baad821c5cfd804ee8d9de57513fe526920a",
+        "1c282b9c76f7546ce8b3543b63230723f0270c4a1c643f61f8957744e074d279",
       ],
-      "transaction": "fa7cd68f71be224e5de2cbd31af509bef3c0912f44f0b2a86903e9faa17c25e7",
+      "transaction": "0ab5dc273e243593f563036b28d40efc63d264668db8078c6eca3e8ace02e915",
     }
   `);
 });

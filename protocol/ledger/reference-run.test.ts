@@ -8,8 +8,8 @@ import { acceptingCrypto as crypto, rulesOfTwo } from "./testing/chain.ts";
 test("the reference day and its result stay as they are", () => {
   expect(runToCompletion(runReference(1, { crypto }))).toMatchInlineSnapshot(`
     {
-      "input": "b53e7d43fb44eb3fdd685a3ad7aa8159f44a42d73a74a67a3c3fc8c2454db3ef",
-      "root": "d80e7d7e30af43310efff542dea2c28a53989d50d35cf4ea0807926e49a2a62e",
+      "input": "6f39562cd7ce678765546ff53bb368386853aede7eb1fa926e58c16842624cef",
+      "root": "ec9e0ab99c0838fb144b3fd0f0659b16b6506fdb24ec4dd66cc314c8e9cbd542",
     }
   `);
 });

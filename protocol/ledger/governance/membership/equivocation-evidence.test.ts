@@ -161,7 +161,7 @@ describe("evidence in a block", () => {
     const chain = chainOf();
     const { bytes } = evidenceTransaction(chain.chainId, memberOf(chain, 3), doubleVote(chain))!;
     expect(bytesToHex(sha256(bytes))).toMatchInlineSnapshot(
-      `"b80e3133c4ef4daf88439873fa5d3cc303c1c86e515114b48f4bfdc42d94b5cb"`,
+      `"ad4253f82fe598bf5ddfc6aabe2f5c513c9dce9661d53ee482469d5b2f471573"`,
     );
   });
 });

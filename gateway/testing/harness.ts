@@ -117,8 +117,7 @@ export async function catchUp(gateway: Gateway, hub: SteppedSwarm): Promise<void
     JSON.stringify(Array.from(banks, ({ moves = 0, policy }) => [moves, policy]));
   for (const { name, recent, directory, refreshDirectory } of gateway.chains.followed()) {
     const swarm = hub.chain(name);
-    const { institutions } = swarm.validator.services.directory();
-    const newest = describe(institutions.map((bank) => ({ ...bank, policy: decodePolicy(bank.policy ?? "") })));
+    const newest = describe(swarm.institutions().map((bank) => ({ ...bank, policy: decodePolicy(bank.policy ?? "") })));
     await until(() => {
       const isCurrent = describe(directory()?.institutions.values()) === newest;
       if (!isCurrent) refreshDirectory();

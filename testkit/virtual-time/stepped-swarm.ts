@@ -233,6 +233,11 @@ export class SteppedSwarm {
     this.#assumed.byBank = new Map(needing.map((bank) => [bank.bic, controlsFor(bank)]));
   }
 
+  /** Returns the banks as the seats report them now. */
+  institutions() {
+    return this.validator.services.directory().institutions.map((bank) => withControls(bank, this.#assumed));
+  }
+
   /** Like `permit`, for other controls of every bank. */
   assume(controls: SomeControls): void {
     this.#assumed.all = controls;

@@ -172,8 +172,8 @@ spec:
                       x-kubernetes-validations:
                         - rule: has(self.endpoint) || (has(self.region) && self.region != '')
                           message: The store has no address. Set region for AWS, or endpoint for another store.
-                        - rule: "!has(self.prefix) || !self.prefix.matches('(archive/v1|data-keys|begun|chunks|manifests|verified|[./]|audit/[0-9a-f]{64})/')"
-                          message: This prefix could lead into an archive, a key store, an audit trail or a checkpoint. Choose one without archive/v1/, data-keys/, begun/, chunks/, manifests/, verified/, audit/CHAIN/, ./ and //.
+                        - rule: "!has(self.prefix) || !self.prefix.matches('(archive/v1|data-keys|erased|begun|chunks|manifests|verified|[./]|audit/[0-9a-f]{64})/')"
+                          message: This prefix could lead into an archive, a key store, an audit trail or a checkpoint. Choose one without archive/v1/, data-keys/, erased/, begun/, chunks/, manifests/, verified/, audit/CHAIN/, ./ and //.
                           fieldPath: .prefix
                 verifyByRestore:
                   description: "Whether the checkpoint is verified: restored into a scratch validator that replays blocks up to a later certified state root. Default: `true`."

@@ -1211,8 +1211,8 @@ spec:
                       - rule: "!has(self.roleArn) || !has(self.credentialsSecret)"
                         message: A store takes either a role or static keys. Remove roleArn or credentialsSecret.
                         fieldPath: .roleArn
-                      - rule: "!has(self.prefix) || !self.prefix.matches('(archive/v1|data-keys|begun|chunks|manifests|verified|[./]|audit/[0-9a-f]{64})/')"
-                        message: This prefix could lead into an archive, a key store, an audit trail or a checkpoint. Choose one without archive/v1/, data-keys/, begun/, chunks/, manifests/, verified/, audit/CHAIN/, ./ and //.
+                      - rule: "!has(self.prefix) || !self.prefix.matches('(archive/v1|data-keys|erased|begun|chunks|manifests|verified|[./]|audit/[0-9a-f]{64})/')"
+                        message: This prefix could lead into an archive, a key store, an audit trail or a checkpoint. Choose one without archive/v1/, data-keys/, erased/, begun/, chunks/, manifests/, verified/, audit/CHAIN/, ./ and //.
                         fieldPath: .prefix
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:

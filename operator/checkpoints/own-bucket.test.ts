@@ -77,6 +77,7 @@ test.each([
   "euro/archive//v1/",
   "archive/./v1/",
   "data-keys/",
+  "erased/",
   `audit/${"ab".repeat(32)}/seat/`,
   "chunks/00/",
 ])("neither a checkpoint nor a swarm's store can have the prefix %s", (prefix) => {

@@ -56,9 +56,9 @@ const hasOneIdentity = {
  */
 const staysOutsideOthers = {
   field: "prefix",
-  cel: "!has(self.prefix) || !self.prefix.matches('(archive/v1|data-keys|begun|chunks|manifests|verified|[./]|audit/[0-9a-f]{64})/')",
+  cel: "!has(self.prefix) || !self.prefix.matches('(archive/v1|data-keys|erased|begun|chunks|manifests|verified|[./]|audit/[0-9a-f]{64})/')",
   message:
-    "This prefix could lead into an archive, a key store, an audit trail or a checkpoint. Choose one without archive/v1/, data-keys/, begun/, chunks/, manifests/, verified/, audit/CHAIN/, ./ and //.",
+    "This prefix could lead into an archive, a key store, an audit trail or a checkpoint. Choose one without archive/v1/, data-keys/, erased/, begun/, chunks/, manifests/, verified/, audit/CHAIN/, ./ and //.",
 };
 
 export type Bucket = z.infer<z.ZodObject<typeof bucketFields>>;

@@ -196,7 +196,7 @@ test("a restored chain goes on destroying once a hold that left nothing due has 
   const settings = settingsFor(restored.chain.genesis, [restored.url], first);
   restored.chain.skip(1, 5);
   await runOnce(settings);
-  restored.setControls({ governedHold: null });
+  restored.chain.execute([], [{ kind: "set-controls", controls: { governedHold: null } }]);
   restored.chain.skip(1, 3);
   await runOnce(settings);
   expect([restored.reports.at(-1)?.problem, daysWithKey(first)]).toEqual(["", []]);

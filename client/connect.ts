@@ -5,6 +5,7 @@ import { parseTrustStore } from "../lib/net/certificate-revocation.ts";
 import { createSession, type Session, type SessionOptions } from "../lib/net/http2-session.ts";
 import { pinToSite, type SiteTrust } from "../lib/net/site-tls.ts";
 import { readTls, type TlsFiles, type TlsPems } from "../lib/service/tls-files.ts";
+import { SecurityLogService } from "../protocol/proto/validator/v1/security_log_pb.js";
 import { AdminService, SettlementService } from "../protocol/proto/validator/v1/validator_pb.js";
 import { undecoded } from "./decoding.ts";
 import { createValidatorTransport } from "./transport.ts";
@@ -29,6 +30,8 @@ export interface Clients {
 
 export interface Connection extends Clients, Pick<Session, "isSilent" | "roundTripMs">, Disposable {
   readonly url: string;
+  /** Only an archiver serves it. */
+  readonly securityLog: Client<typeof SecurityLogService>;
   /** Returns clients on the same connection with another `maxBytes`. */
   readonly limitedTo: (maxBytes: number) => Clients;
   /** Ends the connection and its calls. A later call connects again. */
@@ -67,10 +70,13 @@ export function connectValidator(url: string, options: ConnectOptions = {}): Con
     return ca === undefined ? identity : { ...identity, ...parseTrustStore(ca) };
   }
   const session = createSession(url, sessionOptions, options);
-  const limitedTo = (limit: number) =>
-    clientsOver(wrapTransport(createValidatorTransport(url, session, { maxBytes: limit, maxHeapBytes })));
+  const transportOf = (limit: number) =>
+    wrapTransport(createValidatorTransport(url, session, { maxBytes: limit, maxHeapBytes }));
+  const limitedTo = (limit: number) => clientsOver(transportOf(limit));
+  const transport = transportOf(maxBytes);
   return {
-    ...limitedTo(maxBytes),
+    ...clientsOver(transport),
+    securityLog: createClient(SecurityLogService, transport),
     limitedTo,
     url,
     isSilent: session.isSilent,

@@ -40,6 +40,7 @@ import type { GatewayConfig } from "./runtime/config.ts";
 import { isNettingWriter } from "./runtime/config.ts";
 import { loadVerifier, signingDeadline } from "./runtime/header-certificates.ts";
 import { createMetrics, type Metrics, metricTable } from "./runtime/metrics.ts";
+import { openSecurityLog } from "./runtime/security-log.ts";
 import { authoritiesDeadline } from "./runtime/tls-certificate-reload.ts";
 import { ScreeningService } from "./screening/service.ts";
 import { watchScreening } from "./screening/watch.ts";
@@ -151,7 +152,9 @@ function assembleGateway(
   const failed = Promise.withResolvers<never>();
   // Avoids an unhandled rejection if the caller does not await it.
   failed.promise.catch(() => undefined);
-  const common = { config, keys, chains, metrics, now, spans };
+  const findStore = () => running.get(hubName)?.archives.find(({ zone }) => zone === undefined)?.fileSecurityLog;
+  const { security, close: closeSecurityLog } = openSecurityLog(log, metrics, findStore);
+  const common = { config, keys, chains, metrics, security, now, spans };
 
   function follow(name: string, reach: Reach, hub?: Running): Running {
     const chain = assembleChain(name, reach, { ...common, log: hub ? log.child({ shard: name }) : log }, hub);
@@ -193,6 +196,8 @@ function assembleGateway(
     outdated: outdated.promise,
     failed: failed.promise,
     async close() {
+      // It needs the connection to the archiver.
+      await closeSecurityLog();
       await Promise.all([...closing.values(), ...running.values().map((chain) => chain.stop())]);
       keys.close();
     },
@@ -202,14 +207,14 @@ function assembleGateway(
 type Reach = ValidatorList & Pick<GatewayConfig, "archives">;
 
 /** What all chains of a gateway share. */
-interface Common extends Pick<Running, "config" | "chains" | "metrics" | "log" | "now"> {
+interface Common extends Pick<Running, "config" | "chains" | "metrics" | "security" | "log" | "now"> {
   readonly keys: GatewayKeys;
   readonly spans: Spans | undefined;
 }
 
 /** `hub`: present for a shard. What a gateway has only once runs with the hub: webhooks, screening and netting. */
 function assembleChain(name: string, reach: Reach, common: Common, hub: Running | undefined): Running {
-  const { config, keys, chains, metrics, log, now, spans } = common;
+  const { config, keys, chains, metrics, security, log, now, spans } = common;
   const { submitTimeoutMs: timeoutMs, validatorTls } = config;
   const { institutions } = keys;
   const recent = new RecentBlocks();
@@ -224,7 +229,7 @@ function assembleChain(name: string, reach: Reach, common: Common, hub: Running 
   void watch.outdated.then(() => stop.abort());
   const directory = () => watch.served;
   const scopeOf = (institution: number) => ({ validators, archives, directory: watch.newest!, institution, timeoutMs });
-  const shared = { scopeOf, recent, metrics, log, now, signal, config, institutions };
+  const shared = { scopeOf, recent, metrics, security, log, now, signal, config, institutions };
   const writers: Netting = new Netting({
     ...shared,
     closeFile: (bic, file, token) => closeFile(senderOf(submission, institutions.get(bic)!), file, token),

@@ -99,7 +99,8 @@ export async function startArchiver(
   for (const each of destinations) each.other = destinations.find((other) => other !== each);
   const serving = () => chooseForReading(destinations);
   const height = () => Math.max(...destinations.map((each) => each.height));
-  const server = await startArchiveServer(config, { chain, serving }, log);
+  const securityLogs = trails ?? stores[0]!.blobs.store;
+  const server = await startArchiveServer(config, { chain, serving, securityLogs }, log);
   const slowLast = createSourceOrder();
 
   const connectionsOf = new Map<Destination, Connections>();
@@ -185,8 +186,10 @@ export async function startArchiver(
     },
     storeFaults: () => [...destinations.map(({ storeFault }) => storeFault), trailFault].filter(Boolean),
     async stop() {
+      // The server files its last security lines, and the abort ends every call to a bucket.
+      await server.close();
       stopping.abort();
-      await Promise.all([server.close(), ...loops.map(({ ended }) => ended)]);
+      await Promise.all(loops.map(({ ended }) => ended));
     },
   };
 }

@@ -3,27 +3,29 @@
 import { Code, ConnectError } from "@connectrpc/connect";
 import { hexToBytes } from "@noble/hashes/utils.js";
 import type { Vault } from "../../lib/keys/vault.ts";
+import { Filer, maxBatchBytes } from "../../lib/security-log/filer.ts";
 import { readTls } from "../../lib/service/tls-files.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import type { FollowedChain } from "../../protocol/crypto/followed-chain.ts";
 import { receiptsOf } from "../../protocol/ledger/proofs/block-range.ts";
 import { proveReceipt } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { isPending, isReceived } from "../../protocol/ledger/state/receipt-codes.ts";
+import { SecurityLogService } from "../../protocol/proto/validator/v1/security_log_pb.js";
 import { SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { rpcLimits } from "../../validator/config.ts";
 import type { ReceivedQuery } from "../../validator/driver/service-interfaces.ts";
-import { type Caller, isKnownCaller } from "../../validator/rpc/access/authorization.ts";
-import { callerGone, invalid, retryLater } from "../../validator/rpc/errors.ts";
+import { type Caller, callerKey, isKnownCaller, mayOperate } from "../../validator/rpc/access/authorization.ts";
+import { callerGone, forbidden, invalid, retryLater } from "../../validator/rpc/errors.ts";
 import { type RpcServer, startRpcServer } from "../../validator/rpc/http2-server.ts";
 import { createWatchers } from "../../validator/rpc/limits/streams.ts";
 import { createMiddleware } from "../../validator/rpc/middleware.ts";
 import type { Log } from "../../validator/rpc/monitoring/logging.ts";
 import type { Metrics } from "../../validator/rpc/monitoring/metrics.ts";
 import { maxPrivateRequestBytes, type ReadServices, routeReads } from "../../validator/rpc/services/settlement.ts";
-import { mapConcurrently, storeConcurrency } from "../stores/object-store.ts";
+import { mapConcurrently, type ObjectStore, storeConcurrency } from "../stores/object-store.ts";
 import { ArchiveDamageError, createLoader, isStoreFault } from "./blobs.ts";
 import type { ArchiverConfig } from "./config.ts";
-import type { Destination } from "./destination.ts";
+import { type Destination, textOf } from "./destination.ts";
 import {
   archivedSettlements,
   findArchivedFollowUp,
@@ -36,12 +38,14 @@ import {
   readArchivedRange,
 } from "./queries.ts";
 import { sealArchivedBlock } from "./seals.ts";
+import { fileSecurityLines } from "./security-log.ts";
 import type { ArchiveSnapshot } from "./snapshot.ts";
 
 export interface ServedArchive {
   readonly chain: FollowedChain;
   /** Returns the destination to read from now. */
   readonly serving: () => Destination;
+  readonly securityLogs: ObjectStore;
 }
 
 /** Time for which a data key is reused, ms: one call may ask for 1,000 payloads. */
@@ -167,15 +171,19 @@ const noMetrics: Metrics = {
   scrape: async () => ({ contentType: "", text: "" }),
 };
 
+/** Time for which a stopping archiver tries to file the rest of its own security log, ms. */
+const lastFilingMs = 3_000;
+
 const maxBytesByMethod: Readonly<Record<string, number>> = {
   GetPrivate: maxPrivateRequestBytes,
   RefreshProof: 1 << 20,
+  FileSecurityLog: maxBatchBytes,
   FindMessages: 1 << 20,
   FindPayments: 1 << 20,
   FindPending: 1 << 20,
 };
 
-export function startArchiveServer(config: ArchiverConfig, archive: ServedArchive, log: Log): Promise<RpcServer> {
+export async function startArchiveServer(config: ArchiverConfig, archive: ServedArchive, log: Log): Promise<RpcServer> {
   const { operators = [], gateways = [], readers = [] } = config.tls ?? {};
   const limits = rpcLimits.parse({});
   const services = createReadServices(archive);
@@ -188,7 +196,13 @@ export function startArchiveServer(config: ArchiverConfig, archive: ServedArchiv
     note() {},
     chainId: archive.chain.chainId,
   });
-  return startRpcServer({
+  const filer = new Filer({
+    store: (lines) => fileSecurityLines(archive.securityLogs, "archiver", lines),
+    fields: { name: "archiver", zone: config.zone || undefined },
+    onFailure: (error) => log("archive-failed", { error: `the security log: ${textOf(error)}` }),
+  });
+  const server = await startRpcServer({
+    keepSecurityLine: (line, party) => filer.add(line, party),
     ...config.listen,
     tls: config.tls && readTls(config.tls),
     limits,
@@ -221,6 +235,16 @@ export function startArchiveServer(config: ArchiverConfig, archive: ServedArchiv
         gateways,
         readers,
       });
+      router.rpc(
+        SecurityLogService.method.fileSecurityLog,
+        calls.unary(async ({ lines }, context) => {
+          if (!mayOperate(context.values.get(callerKey), gateways)) throw forbidden("file a security log");
+          await fileSecurityLines(archive.securityLogs, "gateway", lines).catch((error: unknown) => {
+            throw error instanceof StoreError ? retryLater(Code.Unavailable, error.message, 1_000) : error;
+          });
+          return {};
+        }),
+      );
       // Only what a client needs to name a sender. The current directory is the validators'.
       router.rpc(
         SettlementService.method.getDirectory,
@@ -234,4 +258,5 @@ export function startArchiveServer(config: ArchiverConfig, archive: ServedArchiv
       );
     },
   });
+  return { ...server, close: () => server.close().then(() => filer.close(lastFilingMs)) };
 }

@@ -225,6 +225,13 @@ export function bankOf({ config, chains }: GatewayContext, socket: Pick<Socket, 
   return grant && directory.institutions.get(grant.institution)?.bic;
 }
 
+/** Returns whose certificate this is, even if it has expired; undefined unless a bank's access has it. */
+export function holderOf({ chains }: GatewayContext, certificate: ClientCertificate) {
+  const directory = chains.directory();
+  const grant = directory && grantsIn(directory)(certificate)[0];
+  return grant && { bank: directory.institutions.get(grant.institution)?.bic, principal: grant.principal.name };
+}
+
 const certificates = new WeakMap<object, ClientCertificate>();
 
 /** Returns the certificate that the connection's client has shown, if any. It is read once: TLS 1.3 has no renegotiation. */

@@ -6,6 +6,7 @@ import { readTls, type TlsPems } from "../../lib/service/tls-files.ts";
 import { certificateRenewalDeadline, watchTlsFiles } from "../runtime/tls-certificate-reload.ts";
 import { bankOf } from "./authentication.ts";
 import type { ApiContext } from "./handler-context.ts";
+import { Visit } from "./visit.ts";
 
 /**
  * The handshake takes any certificate, and `admit` judges it by the chain. It names no authority, because clients in Java
@@ -40,12 +41,10 @@ export function createClientTlsServer<Secure extends Server>(
       certificateRenewalDeadline(cert),
     );
   noteDeadline(first);
-  let quietUntil = 0;
-  server.on("tlsClientError", (error, { remoteAddress }) => {
-    const reason = explainKeyExchangeFailure(error);
-    if (reason === undefined || performance.now() < quietUntil) return;
-    quietUntil = performance.now() + 10_000;
-    log.warn({ remoteAddress }, reason);
+  server.on("tlsClientError", (error: NodeJS.ErrnoException, socket) => {
+    // A load balancer's check hangs up without a word, and nobody has refused it.
+    if (error.code === "ECONNRESET") return;
+    new Visit(gateway, socket).disconnected(explainKeyExchangeFailure(error) ?? error.code ?? "the handshake failed");
   });
   const renew = (texts: TlsPems) => {
     server.setSecureContext(optionsOf(texts));

@@ -136,6 +136,7 @@ export function* answerDocument(
 
   const messageId =
     parsed.kind === "declined" ? undefined : (parsed.kind === "parsed" ? parsed.transfer : parsed).group.messageId;
+  if (messageId !== undefined && !isDryRun) exchange.visit.submitted(messageId);
   const startedAt = performance.now();
   let early: HttpResponse | undefined;
   function onSubmitted(): void {
@@ -240,7 +241,10 @@ async function answerInquiry(
   if (parsed.kind === "decisions") {
     if (!exchange.reserveCapacity(parsed.decisions.length)) return TOO_MANY_UNREAD;
     const decisions = isDryRun ? parsed.decisions.map(({ original }) => ({ original })) : parsed.decisions;
-    return answerDecisions(exchange, { ...parsed, decisions, traceContext }, xml);
+    const answer = await answerDecisions(exchange, { ...parsed, decisions, traceContext }, xml);
+    for (const { original } of decides ? decisions : [])
+      exchange.visit.decided(pendingIdIn(original.messageId), answer.status);
+    return answer;
   }
   if (pendingIdIn(parsed.original.messageId)) {
     const answer = await answerDecisions(exchange, { ...parsed, decisions: [{ original: parsed.original }] }, xml);

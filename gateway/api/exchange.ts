@@ -4,12 +4,14 @@ import type { ReserveCapacity } from "../runtime/http-responses.ts";
 import { type Caller, cutWhenRevoked } from "./authentication.ts";
 import type { GatewayContext } from "./handler-context.ts";
 import { BYTES_PER_PLACE, type Quotas, SMALL_BYTES, TRANSACTION_BYTES, UNITS_PER_FILE } from "./quotas.ts";
+import type { Visit } from "./visit.ts";
 
 /** Each `take` method returns false, and takes nothing, if the quota is used up. A class, as each document has one. */
 export class Exchange {
   readonly gateway: GatewayContext;
   readonly quotas: Quotas;
   readonly caller: Caller;
+  readonly visit: Visit;
   private units = 0;
   private hasSpareSlot = false;
   private places = 0;
@@ -20,15 +22,20 @@ export class Exchange {
   private requests = 0;
   private watch: NodeJS.Timeout | undefined;
 
-  constructor(gateway: GatewayContext, quotas: Quotas, caller: Caller) {
+  constructor(gateway: GatewayContext, quotas: Quotas, caller: Caller, visit: Visit) {
     this.gateway = gateway;
     this.quotas = quotas;
     this.caller = caller;
+    this.visit = visit;
   }
 
   /** Destroys the response or stream if the caller loses its access before `release`. */
   guard(response: { readonly destroyed: boolean; destroy(): unknown }): void {
-    this.watch = cutWhenRevoked(this.gateway, this.caller, () => response.destroyed || response.destroy());
+    this.watch = cutWhenRevoked(this.gateway, this.caller, () => {
+      if (response.destroyed) return;
+      this.visit.answered(403, "the caller has lost its access, and its request was cut off");
+      response.destroy();
+    });
   }
 
   /** Takes the slot of a file, unless it has one. `size` in bytes; `Infinity` if it is not known. */

@@ -2,6 +2,7 @@
 
 import type { Logger } from "pino";
 import type { Validator } from "../../client/validator-pool.ts";
+import type { SecurityLog } from "../../lib/security-log/security-log.ts";
 import { type Chains, isUnavailable } from "../chain/chains.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import type { ReadFeed } from "../delivery/feed.ts";
@@ -27,7 +28,7 @@ export interface ApiContext {
 
 /**
  * The gateway on one chain. The servers, and so `Exchange.gateway`, have the hub's; `chains` leads to the others. All
- * share `config`, `institutions`, `metrics` and `webhooks`.
+ * share `config`, `institutions`, `metrics`, `security` and `webhooks`.
  */
 export interface GatewayContext extends FeedSources {
   /** `hub`, also for a swarm without links, or a shard's name. */
@@ -43,6 +44,7 @@ export interface GatewayContext extends FeedSources {
   /** Asks for the directory again soon. */
   readonly refreshDirectory: () => void;
   readonly config: GatewayConfig;
+  readonly security: SecurityLog;
   readonly files: Pipeline;
   readonly decider: Decider;
   readonly readFeed: ReadFeed;

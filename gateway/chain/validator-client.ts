@@ -29,6 +29,7 @@ import type { RecentBlocks } from "./recent-blocks.ts";
 /** An archiver serves the same reads. One with a zone is asked only for private payloads. */
 export interface Archive extends Validator {
   readonly zone?: string | undefined;
+  readonly fileSecurityLog?: (lines: string) => Promise<unknown>;
 }
 
 export interface Connections extends ValidatorPool {
@@ -41,6 +42,9 @@ export interface Connections extends ValidatorPool {
 const MAX_RESPONSE_BYTES = 160 * 1024 * 1024;
 /** For an answer that is decoded before a quorum agrees on it. An archive is believed, and has no such limit. */
 const MAX_HEAP_BYTES = 32 * 1024 * 1024;
+
+/** Time for the archiver to write one object, and to read it back, ms. */
+const FILING_MS = 30_000;
 
 /** Names the chain in each call. An archive that a restore has left behind then refuses, and reports no undone payment. */
 function forChain(transport: Transport, chain: () => Directory | undefined): Transport {
@@ -72,8 +76,17 @@ export function connectValidators(
   function connectArchive({ url, zone }: GatewayConfig["archives"][number]) {
     const wrapTransport = (transport: Transport) => forChain(transport, chain);
     const options = { tls, maxBytes, maxHeapBytes: Number.POSITIVE_INFINITY, wrapTransport };
-    const { settlement, isSilent, close } = connectValidator(url, options);
-    return { seat: `archive ${zone ?? ""}`, zone, client: settlement, isRemote: true, isSilent, close };
+    const { settlement, securityLog, isSilent, close } = connectValidator(url, options);
+    const fileSecurityLog = (lines: string) => securityLog.fileSecurityLog({ lines }, { timeoutMs: FILING_MS });
+    return {
+      seat: `archive ${zone ?? ""}`,
+      zone,
+      client: settlement,
+      fileSecurityLog,
+      isRemote: true,
+      isSilent,
+      close,
+    };
   }
   let listed = config.archives;
   const archives = listed.map(connectArchive);

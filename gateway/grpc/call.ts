@@ -33,6 +33,10 @@ const CODES = {
 
 export const errorOf = ({ status, reason }: Refusal): ConnectError => new ConnectError(reason, CODES[status]);
 
+/** The reverse of `errorOf`, for the security log. Any other error counts as a bad request. */
+export const statusOf = ({ code }: ConnectError): number =>
+  Number(Object.entries(CODES).find(([, each]) => each === code)?.[0] ?? 400);
+
 /** Ends the intake if the caller may no longer act for its institution. */
 export function checkCaller({ exchange, intake }: Call): void {
   const refusal = reauthenticate(exchange.gateway, exchange.caller);

@@ -15,9 +15,10 @@ import { answerFailure } from "../api/documents.ts";
 import { Exchange } from "../api/exchange.ts";
 import { TOO_MANY_STREAMS } from "../api/feeds.ts";
 import type { ApiContext } from "../api/handler-context.ts";
+import { Visit } from "../api/visit.ts";
 import { runAsInstitution } from "../runtime/fair-cpu-scheduler.ts";
 import { awaitDrain } from "../runtime/http-responses.ts";
-import { type Call, checkCaller, createPacer, errorOf, type Pacer, STALLED_MS, STOPPING } from "./call.ts";
+import { type Call, checkCaller, createPacer, errorOf, type Pacer, STALLED_MS, STOPPING, statusOf } from "./call.ts";
 import { RESPONSE_BYTES, type ResponseWriter } from "./response-writer.ts";
 import { DocumentStream } from "./submit-documents.ts";
 import { watchFeed } from "./watch-feed.ts";
@@ -54,7 +55,8 @@ export function createService({ gateway, quotas, log }: ApiContext, stopWaiting:
   let isStopping = false;
   const count = (code: Code | 0) => grpcCalls.inc({ code: code === 0 ? "ok" : codeToString(code) });
 
-  function refuse(stream: ServerHttp2Stream, error: ConnectError, status = 200): void {
+  function refuse(stream: ServerHttp2Stream, visit: Visit, error: ConnectError, status = 200): void {
+    visit.answered(statusOf(error), error.rawMessage);
     const session = stream.session!;
     count(error.code);
     stream.respond(
@@ -69,15 +71,19 @@ export function createService({ gateway, quotas, log }: ApiContext, stopWaiting:
     // Errors of a client that went away or broke its stream need no report.
     stream.on("error", () => {});
     if (stream.closed || stream.session?.socket === undefined) return;
+    const visit = new Visit(gateway, stream.session.socket);
     if (headers[":method"] !== "POST" || !/^application\/grpc(\+proto)?$/.test(headers["content-type"] ?? ""))
-      return refuse(stream, UNKNOWN_METHOD, 415);
+      return refuse(stream, visit, UNKNOWN_METHOD, 415);
     const method = METHODS.get(headers[":path"] ?? "");
-    if (method === undefined) return refuse(stream, UNKNOWN_METHOD);
-    if (isStopping) return refuse(stream, STOPPING);
-    const caller = admit(gateway, `gRPC ${method.name}`, certificateOf(stream.session.socket), headers);
-    if (caller.kind === "refused") return refuse(stream, errorOf(caller));
-    const exchange = new Exchange(gateway, quotas, caller);
-    if (!exchange.takeStream()) return refuse(stream, errorOf(TOO_MANY_STREAMS));
+    if (method === undefined) return refuse(stream, visit, UNKNOWN_METHOD);
+    visit.operation = `gRPC ${method.name}`;
+    if (isStopping) return refuse(stream, visit, STOPPING);
+    const caller = admit(gateway, visit.operation, certificateOf(stream.session.socket), headers);
+    visit.identify(caller);
+    if (caller.kind === "refused") return refuse(stream, visit, errorOf(caller));
+    const exchange = new Exchange(gateway, quotas, caller, visit);
+    if (!exchange.takeStream()) return refuse(stream, visit, errorOf(TOO_MANY_STREAMS));
+    visit.answered(200);
     exchange.guard(stream);
 
     const { bic } = caller.institution;
@@ -152,6 +158,7 @@ async function runCall(handler: Handler, stream: ServerHttp2Stream, call: Call) 
         ? error
         : new ConnectError(answerFailure(call.log, error).detail ?? "", Code.Unavailable),
   );
+  if (failure && statusOf(failure) !== 400) call.exchange.visit.answered(statusOf(failure), failure.rawMessage);
   if (!stream.writable) return Code.Canceled;
   stream.once("wantTrailers", () => {
     stream.sendTrailers(Object.fromEntries(setTrailerStatus(new Headers(), failure)));

@@ -148,7 +148,7 @@ export class DocumentStream {
   /** Documents that get their quota without a wait between them start as one batch. */
   private async admit(documents: readonly Document[], deadline: number, areDecisions = false): Promise<void> {
     const { intake, pacer } = this.call;
-    const { gateway, quotas, caller } = this.call.exchange;
+    const { gateway, quotas, caller, visit } = this.call.exchange;
     const { signal } = intake;
     const { isWithdrawal } = this;
     const batch: Unparsed[] = [];
@@ -162,7 +162,7 @@ export class DocumentStream {
     checkCaller(this.call);
     for (const { id, xml, dryRun, atomic, traceparent } of documents) {
       if (!pacer.tryTake(1)) await start().then(() => pacer.take(1));
-      const exchange = new Exchange(gateway, quotas, caller);
+      const exchange = new Exchange(gateway, quotas, caller, visit);
       const size = Math.min(xml.length, gateway.config.limits.maxFileBytes);
       let refusal = id.length > MAX_ID_LENGTH ? ID_TOO_LONG : dryRun && isWithdrawal ? NO_DRY_RUN : undefined;
       const takeQuota = () =>
@@ -226,6 +226,8 @@ export class DocumentStream {
 
   private complete(taken: Taken, answer: HttpResponse): void {
     this.unanswered -= 1;
+    // The log has an accepted document already, by its id.
+    if (answer.messageId === undefined) taken.exchange.visit.answered(answer.status, answer.detail);
     if (answer.status === 400 || answer.status === 403 || (answer.status === 422 && taken.isDryRun))
       this.call.pacer.charge(WASTE_COST);
     if (this.call.closed.aborted) taken.exchange.release();

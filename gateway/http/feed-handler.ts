@@ -20,6 +20,7 @@ import {
   writeChunks,
 } from "../runtime/http-responses.ts";
 import { FEED_LIMITS, type FeedQuery } from "./schemas.ts";
+import { visitOf } from "./visits.ts";
 
 const NOT_KNOWN = retryLater(
   503,
@@ -155,6 +156,7 @@ async function writeStream({ events, response, stalled, onWritten }: Reading) {
       } else if (event.kind === "progress") {
         if (event.isCurrent) begin();
       } else if (!response.headersSent) return obstacleResponse(event);
+      else if (event.kind === "refused") visitOf(response).answered(event.status, event.reason);
     }
   } finally {
     clearInterval(heartbeat);

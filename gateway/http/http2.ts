@@ -53,6 +53,8 @@ class StreamResponse extends Http2ServerResponse {
 interface Limits {
   /** Returns what counts a connection's open streams, and under which name. Any unread answer takes memory, even a 404. */
   readonly quotaOf: (socket: Socket) => readonly [Quota, string];
+  /** Is called for each stream beyond that quota. */
+  readonly onRefused: (socket: Socket) => void;
   /** For a whole request, ms. */
   readonly requestMs: number;
   /** For a client to read some of its answer, or to use its connection, ms. */
@@ -60,7 +62,8 @@ interface Limits {
 }
 
 /** Takes over the connections that have chosen HTTP/2. They close with the server's own. */
-export function acceptHttp2(server: Server, handle: RequestListener, { quotaOf, requestMs, idleMs }: Limits): void {
+export function acceptHttp2(server: Server, handle: RequestListener, limits: Limits): void {
+  const { quotaOf, onRefused, requestMs, idleMs } = limits;
   const http2 = createServer({ ...OPTIONS, Http2ServerResponse: StreamResponse });
   const sessions = new Set<ServerHttp2Session>();
   http2.on("session", (session) => {
@@ -76,7 +79,10 @@ export function acceptHttp2(server: Server, handle: RequestListener, { quotaOf, 
     const { socket } = stream.session!;
     const [streams, party] = quotaOf(socket);
     // An answer would keep the stream open too.
-    if (!streams.tryAcquire(party, 1)) return stream.close(constants.NGHTTP2_REFUSED_STREAM);
+    if (!streams.tryAcquire(party, 1)) {
+      onRefused(socket);
+      return stream.close(constants.NGHTTP2_REFUSED_STREAM);
+    }
     stream.once("close", () => streams.release(party, 1));
     const upload = setTimeout(() => stream.state.remoteClose || stream.destroy(), requestMs);
     stream.once("close", () => clearTimeout(upload));

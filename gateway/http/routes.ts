@@ -25,6 +25,7 @@ import { Exchange } from "../api/exchange.ts";
 import type { ApiContext } from "../api/handler-context.ts";
 import { permissions } from "../api/permissions.ts";
 import { answerFileQuery, answerPaymentQuery } from "../api/status-handlers.ts";
+import { loggedIdOf } from "../api/visit.ts";
 import { isUnavailable } from "../chain/chains.ts";
 import { FEED_NAMES } from "../delivery/block-places.ts";
 import { getNettedProof } from "../netting/proof-handler.ts";
@@ -56,6 +57,7 @@ import { getSearchResponse, withFollowUps } from "./search-handler.ts";
 import { findPayments } from "./search-schemas.ts";
 import { serveStatement } from "./statement-handler.ts";
 import { createUploadHandler, withConnectionClose } from "./upload.ts";
+import { noteDecision, visitOf } from "./visits.ts";
 import { getEntry, getWebhookStatus, replayWebhook } from "./webhook-handlers.ts";
 import * as webhook from "./webhook-schemas.ts";
 
@@ -102,10 +104,12 @@ async function createApp(
     if (allow) return send(reply, { ...problem(405, "the method is not allowed here"), headers: { allow } });
     return send(reply, URL.canParse(url, "http://gateway") ? NOT_FOUND : INVALID_PATH);
   });
-  app.addHook("onRequest", ({ raw }, reply, done) => {
-    const refusal = refuseWebPage(context, raw);
-    if (refusal) send(reply, problem(403, refusal));
-    else done();
+  app.addHook("onRequest", (request, reply, done) => {
+    const refusal = refuseWebPage(context, request.raw);
+    if (refusal === undefined) return done();
+    const { url } = request.routeOptions;
+    if (url !== undefined) visitOf(reply.raw).operation = `${request.method} ${url}`;
+    send(reply, problem(403, refusal));
   });
   app.decorateRequest("caller", null);
   app.addHook("onRoute", (route) => guardRoute(context, route));
@@ -148,13 +152,19 @@ type Serve = (reply: FastifyReply, handle: Handler) => void;
 /** Makes a route admit its caller, as `permissions` says, before its parameters are validated. */
 function guardRoute({ gateway }: ApiContext, route: RouteOptions): void {
   const operation = `${route.method === "HEAD" ? "GET" : route.method} ${route.url}`;
-  if (permissions[operation] === "anyone") return;
-  refuseUnknownParameters(route);
+  const isPublic = permissions[operation] === "anyone";
+  if (!isPublic) refuseUnknownParameters(route);
   route.onRequest = (request, reply, done) => {
+    const visit = visitOf(reply.raw);
+    visit.operation = operation;
+    if (isPublic) return done();
     const { socket, headers } = request.raw;
-    const caller = admit(gateway, operation, certificateOf(socket), headers, (request.params as { bic?: string }).bic);
+    const { bic, id, messageId } = request.params as Partial<Record<string, string>>;
+    const caller = admit(gateway, operation, certificateOf(socket), headers, bic);
+    visit.identify(caller);
     if (caller === EXPIRED) reply.raw.setHeader("connection", "close");
     if (caller.kind === "refused") return send(reply, refusalResponse(caller));
+    if (route.method === "POST") noteDecision(reply.raw, id ?? (messageId && loggedIdOf(messageId)));
     request.setDecorator("caller", caller);
     done();
   };
@@ -167,14 +177,19 @@ function addUploadRoutes(scope: FastifyInstance, { gateway, quotas, log }: ApiCo
   function upload(reply: FastifyReply, isDryRun: boolean, isWithdrawal: boolean, waitMs: number): void {
     const { request, raw: response } = reply.hijack();
     const { raw } = request;
-    handleUpload(new Exchange(gateway, quotas, request.getDecorator<Caller>("caller")), raw, response, {
-      isDryRun,
-      isWithdrawal,
-      waitMs,
-      atomic: !isWithdrawal && raw.headers["x-atomicity"] === "message",
-      xml: wantsXml(raw),
-      traceContext: gateway.tracing && parseTraceparent(raw.headers["traceparent"]),
-    });
+    handleUpload(
+      new Exchange(gateway, quotas, request.getDecorator<Caller>("caller"), visitOf(response)),
+      raw,
+      response,
+      {
+        isDryRun,
+        isWithdrawal,
+        waitMs,
+        atomic: !isWithdrawal && raw.headers["x-atomicity"] === "message",
+        xml: wantsXml(raw),
+        traceContext: gateway.tracing && parseTraceparent(raw.headers["traceparent"]),
+      },
+    );
   }
   app.post("/iso20022", { schema: schemas.submitFile }, ({ query }, reply) =>
     upload(reply, query["dry-run"] ?? false, false, 1000 * (query.wait ?? 0)),
@@ -292,7 +307,7 @@ function addDeskRoutes(scope: FastifyInstance, context: ApiContext): void {
 /** Runs a handler on the caller's share of CPU time, and holds its reserved capacity until the response is read. */
 async function runHandler({ gateway, quotas, log }: ApiContext, reply: FastifyReply, handle: Handler) {
   const { request, raw: response } = reply.hijack();
-  const exchange = new Exchange(gateway, quotas, request.getDecorator<Caller>("caller"));
+  const exchange = new Exchange(gateway, quotas, request.getDecorator<Caller>("caller"), visitOf(response));
   exchange.guard(response);
   try {
     const { bic } = exchange.caller.institution;

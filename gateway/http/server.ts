@@ -8,15 +8,17 @@ import { limitPipelining } from "../../lib/net/http-pipelining-limit.ts";
 import { bankOf } from "../api/authentication.ts";
 import { createClientTlsServer, limitClientConnections } from "../api/client-tls.ts";
 import type { ApiContext } from "../api/handler-context.ts";
+import { Visit } from "../api/visit.ts";
 import { createDrain, type Drain } from "./drain.ts";
 import { acceptHttp2 } from "./http2.ts";
 import { createRouter } from "./routes.ts";
+import { withVisits } from "./visits.ts";
 
 /** Creates the server, not listening yet, and its drain. Requests are bounded in size, number and time. */
 export async function createHttpServer(
   context: ApiContext,
 ): Promise<{ readonly server: Server; readonly drain: Drain }> {
-  const route = await createRouter(context, () => drain.stopping);
+  const route = withVisits(context.gateway, await createRouter(context, () => drain.stopping));
   const handle = limitPipelining(route);
   const secure = createClientTlsServer(context, (tls) =>
     createTlsServer({ ...limits, ...tls, ALPNProtocols: ["h2", "http/1.1"] }, handle),
@@ -26,7 +28,8 @@ export async function createHttpServer(
     const bank = bankOf(gateway, socket);
     return bank ? ([quotas.streams, bank] as const) : ([quotas.otherStreams, socket.remoteAddress ?? ""] as const);
   };
-  if (secure) acceptHttp2(secure, route, { quotaOf, requestMs: limits.requestTimeout, idleMs: unreadMs });
+  const onRefused = (socket: Socket) => new Visit(gateway, socket).answered(429, "too many streams are open");
+  if (secure) acceptHttp2(secure, route, { quotaOf, onRefused, requestMs: limits.requestTimeout, idleMs: unreadMs });
   const server: Server = secure ?? createServer(limits, handle);
   const drain: Drain = createDrain(server);
   dropStalledClients(server, unreadMs);

@@ -34,6 +34,9 @@ export interface HttpResponse {
  */
 export type ReserveCapacity = (payments: number) => boolean;
 
+/** The text of each problem that was sent, for the security log. */
+export const problemsSent = new WeakMap<ServerResponse, string>();
+
 /** Sends a complete response. A long one is written as the client reads it. */
 export function sendResponse(response: ServerResponse, answer: HttpResponse): void {
   const { status, type, body, retryAfterMs, messageId } = answer;
@@ -48,6 +51,7 @@ export function sendResponse(response: ServerResponse, answer: HttpResponse): vo
   if (answer.repeated) headers.push("x-repeated", "true");
   if (retryAfterMs !== undefined) headers.push("retry-after", String(Math.max(1, Math.ceil(retryAfterMs / 1000))));
   for (const name in answer.headers) response.setHeader(name, answer.headers[name]!);
+  if (answer.detail !== undefined) problemsSent.set(response, answer.detail);
   response.writeHead(status, headers);
   if (typeof body === "string") response.end(body);
   else void writeChunks(response, body.slice(0, -1)).then(() => response.end(body.at(-1)));

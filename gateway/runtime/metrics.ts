@@ -21,6 +21,21 @@ export const metricTable = {
     help: "Refused files and payments, by ISO reason code",
     labels: { code: "open" },
   },
+  gateway_access_refusals_total: {
+    type: "counter",
+    help: "Refusals in the security log: of a TLS connection, of a certificate (401), of a permission (403), for a quota (429)",
+    labels: { kind: ["connection", "certificate", "permission", "quota"] },
+  },
+  gateway_security_log_failing_seconds: {
+    type: "gauge",
+    help: "Time for which the archiver has not taken the security log; 0 while it does, and without an archive",
+    labels: {},
+  },
+  gateway_security_log_dropped_lines_total: {
+    type: "counter",
+    help: "Lines of the security log that are only on standard output, because too many waited for the archiver",
+    labels: {},
+  },
   gateway_acceptance_seconds: {
     type: "histogram",
     help: "From the end of a file to its acceptance by validators",

@@ -141,7 +141,8 @@ async function backUpShard(it: Harness, name: string) {
 
 /** Opens a gateway and serves it on a free port; throws if it cannot start. `renewMs`: see `createGatewayServers`. */
 export async function serveGateway(settings: object, now?: () => number, renewMs?: number, spans?: Spans) {
-  const log = pino({ level: "silent" });
+  const logged: Readonly<Record<string, unknown>>[] = [];
+  const log = pino({ level: "silent" }, { write: (line) => void logged.push(JSON.parse(line)) });
   const config = parseConfig(gatewayProgram, settings);
   const gateway = await openGateway(config, log, now, spans);
   const { server, grpc, quotas, drain } = await createGatewayServers(gateway, log, renewMs);
@@ -154,7 +155,7 @@ export async function serveGateway(settings: object, now?: () => number, renewMs
     server.closeAllConnections();
     await gateway.close();
   }
-  return { gateway, server, port, grpcPort, quotas, drain, close };
+  return { gateway, server, port, grpcPort, quotas, drain, close, logged };
 }
 
 /** Writes each bank's key under its BIC, and `delegate`. Returns the gateway's `institutions`. */

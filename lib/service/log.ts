@@ -35,6 +35,9 @@ export function createLogger(options: LogOptions): Logger {
   );
 }
 
+/** Returns a logger for the same destination that no setting silences, since an editor of settings must not hide. */
+export const atEveryLevel = (log: Logger): Logger => log.child({}, { level: "info" });
+
 /**
  * Keeps the logger at the level that `read` returns, which is asked every `reloadMs`. Undefined means the level of a
  * program without a setting.

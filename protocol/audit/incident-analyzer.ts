@@ -63,7 +63,7 @@ const lookbackMs = 600_000;
 /** Time in which no payment waits, after which the next one belongs to another incident, ms. */
 const quietPeriodMs = 600_000;
 /** Acts of the trail itself, and everyday ones, which are left out. */
-const routine = /^(trail-|handover$|private-access$|epoch$|more(-messages)?$)/;
+const routine = /^(trail-|handover$|private-access$|security$|epoch$|more(-messages)?$)/;
 
 export function createIncidentAnalyzer(options: IncidentOptions): IncidentAnalyzer {
   const waits = createDelayTracker(options);

@@ -175,6 +175,23 @@ max by (swarm, seat) (${of("signing_record_outdated")}) > 0`,
     description: "Their certificate, for clients or for validators, or a revocation list is about to expire.",
   },
   {
+    alert: "CallersRefused",
+    severity: "warning",
+    // Scanners fail their handshakes all day, and quotas are no matter of security.
+    expr: `sum by (swarm) (increase(${of("gateway_access_refusals_total", { kind: ["certificate", "permission"] })}[10m])) > 20`,
+    forMinutes: 5,
+    summary: `Gateways of ${swarm} keep refusing a certificate or a permission`,
+    description: "A bank is locked out, or someone tries what they may not. The security log names the callers.",
+  },
+  {
+    alert: "SecurityLogNotFiled",
+    severity: "warning",
+    expr: `max by (swarm) (${of("gateway_security_log_failing_seconds")}) > 0`,
+    forMinutes: 10,
+    summary: `The security log of ${swarm} does not reach its store`,
+    description: "Gateways keep it in memory for a while, and still write it to their standard output.",
+  },
+  {
     alert: "VolumeFillingUp",
     severity: "critical",
     // The log prunes settled blocks early once it uses a third of the capacity, so it reaches half only if that fails.

@@ -178,6 +178,24 @@ spec:
             summary: Payments will soon fail at the gateways of {{ $labels.swarm }}
             description: Their certificate, for clients or for validators, or a revocation list is about to expire.
             runbook_url: /d/swarm-runbooks?viewPanel=120802&section=gatewaycertificateoverdue
+        - alert: CallersRefused
+          expr: sum by (swarm) (increase(gateway_access_refusals_total{kind=~"certificate|permission"}[10m])) > 20
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: Gateways of {{ $labels.swarm }} keep refusing a certificate or a permission
+            description: A bank is locked out, or someone tries what they may not. The security log names the callers.
+            runbook_url: /d/swarm-runbooks?viewPanel=699403&section=callersrefused
+        - alert: SecurityLogNotFiled
+          expr: max by (swarm) (gateway_security_log_failing_seconds) > 0
+          for: 10m
+          labels:
+            severity: warning
+          annotations:
+            summary: The security log of {{ $labels.swarm }} does not reach its store
+            description: Gateways keep it in memory for a while, and still write it to their standard output.
+            runbook_url: /d/swarm-runbooks?viewPanel=998543&section=securitylognotfiled
         - alert: VolumeFillingUp
           expr: |-
             min by (swarm, seat) (storage_available_bytes < storage_log_bytes

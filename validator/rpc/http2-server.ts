@@ -10,6 +10,7 @@ import {
   type ServerHttp2Session,
 } from "node:http2";
 import type { AddressInfo, Socket } from "node:net";
+import type { TLSSocket } from "node:tls";
 import {
   Code,
   ConnectError,
@@ -33,25 +34,22 @@ import { createSessionCallers, type SessionCallersOptions } from "./access/sessi
 import { callerGone, invalid, retryLater } from "./errors.ts";
 import { streamKey } from "./limits/concurrency.ts";
 import { createBudget, type Lease } from "./limits/memory-budget.ts";
-import type { Log } from "./monitoring/logging.ts";
 import type { Metrics } from "./monitoring/metrics.ts";
+import { createRpcSecurityLog, type RpcSecurityOptions, recordCallKey } from "./security-log.ts";
 import { collectUnaryCalls, discardRest, handleUnary, isFastPathRequest, type UnaryCall } from "./unary-fast-path.ts";
 
-export interface RpcServerOptions extends SessionCallersOptions {
+export interface RpcServerOptions extends SessionCallersOptions, RpcSecurityOptions {
   readonly host: string;
   /** 0 takes a free one. */
   readonly port: number;
   readonly tls: TlsPems | undefined;
   readonly limits: ValidatorConfig["rpc"]["limits"];
   readonly routes: (router: ConnectRouter) => void;
-  /** Returns whether the caller is known. All unknown callers share one part of the connections. */
-  readonly knows: (caller: Caller) => boolean;
   /** Returns the largest request of a method in bytes, framing included. */
   readonly maxRequestBytes: (method: string) => number;
   /** Gets the first piece of a request, and throws a `ConnectError` if the rest need not be kept. */
   readonly shed: (method: string, caller: Caller, first: Uint8Array) => void;
   readonly metrics: Metrics;
-  readonly log: Log;
 }
 
 export interface RpcServer {
@@ -87,7 +85,9 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
   if (!options.tls && !isLoopback(options.host))
     throw new Error(`${options.host} is not a loopback address: TLS is required`);
   const { metrics, log } = options;
-  const logRefusal = (reason: string) => log("rpc-connection-refused", { reason });
+  const logFailure = ({ message }: Error) => log("rpc-connection-failed", { reason: message });
+  const security = createRpcSecurityLog(options);
+  const recorders = new WeakMap<object, typeof recordCallKey.defaultValue>();
   const budget = createBudget(options.limits.inFlightBytes);
   const shutdown = new AbortController();
   const partyNameOf = (caller: Caller) => (options.knows(caller) ? partyOf(caller) : "");
@@ -109,6 +109,7 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
     if (!caller) return refuse(request, response, constants.HTTP_STATUS_SERVICE_UNAVAILABLE);
     const lease = budget.lease(partyNameOf(caller));
     const values = createContextValues().set(callerKey, caller).set(streamKey, request.stream);
+    values.set(recordCallKey, recorders.get(request.stream.session!)!);
     limitTime(request, handler.method.methodKind === "unary");
     request.stream.once("close", lease.release);
     // The answer came first. The rest of the request is read and dropped, or a client still writing would lose it.
@@ -144,28 +145,33 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
     Math.ceil(options.limits.connections * maxCertificateFraction),
   );
   function admits(session: ServerHttp2Session): boolean {
-    session.on("error", (error) => logRefusal(error.message));
+    session.on("error", logFailure);
     const client = callers.authenticate(session);
     if (typeof client === "string") {
-      logRefusal(client);
+      security.refuseConnection(session.socket, client);
       session.destroy();
       return false;
     }
     const party = partyNameOf(client.caller);
     const same = [...sessions.values()].filter(({ caller }) => partyNameOf(caller) === party);
     if (client.caller.kind === "certificate" && same.length >= maxPerCertificate) {
-      logRefusal(`${party || "an unknown caller"} has ${maxPerCertificate} connections already`);
+      security.refuseConnection(session.socket, `it has ${maxPerCertificate} connections already`, client.caller);
       // Its connection stays, without answers: a client cut off at once returns at once, and handshakes delay the others.
       return false;
     }
     sessions.set(session, client);
+    recorders.set(session, security.recorderFor(session.socket, client.caller));
     session.setLocalWindowSize(8 << 20);
     enforceKeepalive(session, sockets);
     session.once("close", () => sessions.delete(session));
     return true;
   }
-  server.on("tlsClientError", (error: Error) => logRefusal(explainKeyExchangeFailure(error) ?? error.message));
-  server.on("sessionError", (error) => logRefusal(error.message));
+  server.on("tlsClientError", (error: NodeJS.ErrnoException, socket: TLSSocket) => {
+    // A load balancer's check hangs up without a word, and nobody has refused it.
+    if (error.code === "ECONNRESET") return;
+    security.refuseConnection(socket, explainKeyExchangeFailure(error) ?? error.code ?? "the handshake failed");
+  });
+  server.on("sessionError", logFailure);
   metrics.beforeScrape(() => metrics.set("rpc_connections", {}, sessions.size));
   metrics.beforeScrape(() => metrics.set("ingress_in_flight_bytes", {}, budget.used()));
 
@@ -187,6 +193,7 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
       }, drainMs);
       await closed;
       clearTimeout(force);
+      security.flush();
     },
   };
 }
@@ -206,8 +213,8 @@ function createHttp2Server(options: RpcServerOptions) {
         ...secureContext(options.tls),
         allowHTTP1: false,
         requestCert: true,
-        // Clients of other sites and of banks are verified after the handshake (`session-callers.ts`).
-        rejectUnauthorized: options.sites === undefined && options.banks === undefined,
+        // Clients are verified after the handshake (`session-callers.ts`), where a refusal can name the certificate.
+        rejectUnauthorized: false,
         handshakeTimeout: 10_000,
       })
     : undefined;

@@ -9,6 +9,7 @@ import { forbidden } from "./errors.ts";
 import { createConcurrencyLimiter } from "./limits/concurrency.ts";
 import type { Log } from "./monitoring/logging.ts";
 import type { Metrics } from "./monitoring/metrics.ts";
+import { recordCallKey } from "./security-log.ts";
 
 type Unary<Request extends object, Response> = (
   request: Request,
@@ -50,6 +51,7 @@ export function createMiddleware({ metrics, log, knows, note, chainId }: Middlew
   const recordResult = (context: HandlerContext, request: object, code: string): void => {
     metrics.count("rpc_requests_total", { method: context.method.name, code });
     auditCall(note, context, request, code);
+    context.values.get(recordCallKey)(context.method.name, code, request);
   };
   const handleError = (context: HandlerContext, request: object, error: unknown): ConnectError => {
     if (error instanceof ConnectError) {

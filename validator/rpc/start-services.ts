@@ -7,6 +7,7 @@ import { maxMessagePayments } from "../../protocol/codec/payment-message.ts";
 import { maxPrivateQueries } from "../../protocol/codec/private-payload.ts";
 import type { ValidatorConfig } from "../config.ts";
 import { archiverZoneOf, type Caller, isKnownCaller, mayOperate } from "./access/authorization.ts";
+import { keepInTrail } from "./access/call-audit.ts";
 import { createPrivateAccessAudit } from "./access/private-access-audit.ts";
 import type { Host } from "./host-process-interface.ts";
 import { requireServices } from "./host-process-interface.ts";
@@ -75,6 +76,7 @@ export function startRpc(options: RpcOptions): Promise<RpcServer> {
     limits: config.limits,
     knows,
     hasRole,
+    keepSecurityLine: keepInTrail(host.note),
     sites: () => host.services()?.sites(),
     banks: () => host.services()?.directory(),
     maxRequestBytes: (method) => maxBytesByMethod[method] ?? defaultMaxRequestBytes,

@@ -303,6 +303,23 @@ tests:
         eval_time: 26m
         exp_alerts: [{ exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: Payments will soon fail at the gateways of b/q, description: "Their certificate, for clients or for validators, or a revocation list is about to expire.", runbook_url: "/d/swarm-runbooks?viewPanel=120802&section=gatewaycertificateoverdue" } }]
 
+  - name: one swarm's gateways refuse a certificate and cannot file their log, and another's are only scanned
+    interval: 30s
+    input_series:
+      - { series: 'gateway_access_refusals_total{swarm="b/q",pod="a",kind="permission"}', values: 0+5x40 }
+      - { series: 'gateway_access_refusals_total{swarm="b/r",pod="b",kind="connection"}', values: 0+500x40 }
+      - { series: 'gateway_security_log_failing_seconds{swarm="b/q",pod="a"}', values: 30+30x40 }
+      - { series: 'gateway_security_log_failing_seconds{swarm="b/r",pod="b"}', values: 0x40 }
+    alert_rule_test:
+      - { alertname: CallersRefused, eval_time: 5m }
+      - alertname: CallersRefused
+        eval_time: 9m
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: Gateways of b/q keep refusing a certificate or a permission, description: "A bank is locked out, or someone tries what they may not. The security log names the callers.", runbook_url: "/d/swarm-runbooks?viewPanel=699403&section=callersrefused" } }]
+      - { alertname: SecurityLogNotFiled, eval_time: 9m }
+      - alertname: SecurityLogNotFiled
+        eval_time: 10m
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: The security log of b/q does not reach its store, description: "Gateways keep it in memory for a while, and still write it to their standard output.", runbook_url: "/d/swarm-runbooks?viewPanel=998543&section=securitylognotfiled" } }]
+
   - name: a volume fills up, because its log cannot drop blocks that do not settle
     interval: 30s
     input_series:

@@ -1,5 +1,7 @@
 /** A feed entry as a webhook's request, in a form that its receiver takes. */
 
+import { sourceOf } from "../../../lib/security-log/lines.ts";
+import type { SecurityLog } from "../../../lib/security-log/security-log.ts";
 import type { Directory } from "../../chain/participant-directory.ts";
 import { encodeChunks, runCooperatively } from "../../runtime/fair-cpu-scheduler.ts";
 import type { FeedName } from "../block-places.ts";
@@ -32,6 +34,7 @@ export interface Attempt {
   readonly entry: WrittenEntry;
   /** Shared by all attempts at the entry, which update it. */
   readonly refusals: Refusals;
+  readonly security: SecurityLog;
   readonly signal: AbortSignal;
   /** Is told why the receiver has refused the XML, before the entry goes without it. */
   readonly onRefusal: (reason: string) => void;
@@ -52,8 +55,14 @@ export async function postEntry(receiver: Receiver, attempt: Attempt): Promise<P
   const { chain, feed, entry, refusals, signal } = attempt;
   const reason = receiver.refusal();
   if (reason !== undefined) return { kind: "failed", reason };
-  const post = (message: WebhookMessage) =>
-    postWebhook(receiver, message, signal, feed === "requests" ? MAX_DECISION_BYTES : 0);
+  async function post(message: WebhookMessage): Promise<PostResult> {
+    const result = await postWebhook(receiver, message, signal, feed === "requests" ? MAX_DECISION_BYTES : 0);
+    // The rest of a URL may hold a secret. No principal's name has parentheses.
+    const source = sourceOf({ bank: receiver.bic, principal: "(webhook)", address: URL.parse(receiver.url)?.origin });
+    const status = result.kind === "answered" ? 200 : result.status;
+    attempt.security.record(source, { outcome: "answered", operation: `webhook ${feed}`, status });
+    return result;
+  }
   const whole = await messageOf(attempt);
   if (whole.body.reduce((sum, { length }) => sum + length, 0) <= receiver.maxEntryBytes) {
     const result = await post(whole);

@@ -52,6 +52,8 @@ test("a delivery is signed, has the credentials of its URL, and gets more time a
   await expect.poll(it.metrics, { timeout: 20_000 }).toContain('{result="delivered"} 1');
   expect(seen[0]).toMatchObject({ isSigned: true, authorization: `Basic ${btoa("bank:s@fe")}` });
   expect(seen[1]).toEqual(seen[0]);
+  const pushes = it.served.logged.filter(({ operation }) => operation === "webhook feed");
+  expect(pushes.at(-1)).toMatchObject({ bank: "QSWDSESSXXX", address: new URL(url).origin, status: 200 });
 });
 
 test("nothing is sent after a redirect or without a secret, and a failure has its reason", async () => {

@@ -23,7 +23,7 @@ import type { FeedSources } from "../feed-page.ts";
 import type { Places } from "../linked-cursor.ts";
 import { Backlog, type SenderQueue } from "./backlog.ts";
 import type { WebhookError } from "./error-schema.ts";
-import { postEntry, type Receiver, type Refusals, type WrittenEntry } from "./event.ts";
+import { type Attempt, postEntry, type Receiver, type Refusals, type WrittenEntry } from "./event.ts";
 import { type Records, recordName, type WebhookRecord } from "./records.ts";
 import { createSlots } from "./slots.ts";
 
@@ -31,6 +31,7 @@ export type PushedFeed = Exclude<FeedName, "requests">;
 
 export interface PushOptions extends Pick<FeedSources, "scopeOf" | "recent" | "metrics" | "tracing"> {
   readonly readFeed: ReadFeed;
+  readonly security: Attempt["security"];
   /** False while too few validators answer, so that there may be blocks that this gateway lacks. */
   readonly seesChain: () => boolean;
   /** The chain's name; "" for the hub. */
@@ -248,6 +249,7 @@ class Pusher {
     const result = await postEntry(receiver, {
       chain,
       places: this.options.places(),
+      security: this.options.security,
       feed: name,
       entry: { ...entry, resume: this.backlog.resumeWith(entry) },
       refusals,

@@ -8,11 +8,12 @@ import type { ReadFeed } from "../feed.ts";
 import type { FeedEntry } from "../feed-entry-builder.ts";
 import type { FeedSources } from "../feed-page.ts";
 import type { WebhookError } from "./error-schema.ts";
-import { postEntry, type Receiver, sizeOf, type WrittenEntry, writeOut } from "./event.ts";
+import { type Attempt, postEntry, type Receiver, sizeOf, type WrittenEntry, writeOut } from "./event.ts";
 import type { WithSlot } from "./slots.ts";
 
 export interface RequestPushOptions extends Pick<FeedSources, "scopeOf" | "recent" | "metrics" | "tracing"> {
   readonly readFeed: ReadFeed;
+  readonly security: Attempt["security"];
   readonly receiver: Receiver;
   /** For requests that wait for the bank's response, by sender. All chains share them. */
   readonly withSlot: WithSlot<number>;
@@ -104,13 +105,21 @@ interface Request {
 
 /** Retries until the bank responds with 2xx, the hold ends, or the signal aborts. Never rejects. */
 async function ask(options: RequestPushOptions, request: Request): Promise<void> {
-  const { receiver, scopeOf, recent, onAnswer } = options;
+  const { receiver, scopeOf, recent, security, onAnswer } = options;
   const { institution, entry, withSlot, report, signal } = request;
   const isOpen = () => !signal.aborted && !recent.resolutionOf(pendingIdIn(entry.messageId)!);
   const onRefusal = (reason: string) => report("failed", reason);
   const refusals = { count: 0 };
   for (let failures = 0; isOpen(); await sleep(backoffDelayMs(BACKOFF, ++failures), signal)) {
-    const attempt = { chain: scopeOf(0).directory, feed: "requests", entry, refusals, signal, onRefusal } as const;
+    const attempt = {
+      chain: scopeOf(0).directory,
+      feed: "requests",
+      entry,
+      refusals,
+      security,
+      signal,
+      onRefusal,
+    } as const;
     try {
       const result = await withSlot(entry.sender, async () => (isOpen() ? postEntry(receiver, attempt) : undefined));
       if (result === undefined) return;

@@ -23,6 +23,7 @@ import { createSlots } from "./slots.ts";
 interface PushedChain
   extends Pick<PushOptions, "scopeOf" | "recent" | "tracing" | "readFeed" | "seesChain" | "shard" | "log" | "signal"> {
   readonly name: string;
+  readonly security: PushOptions["security"];
   readonly answersOf: (bic: string) => RequestPushOptions["onAnswer"];
 }
 

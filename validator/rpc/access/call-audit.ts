@@ -1,5 +1,6 @@
 /** Records administrative calls in the audit trail: caller, method and result. */
 import type { HandlerContext } from "@connectrpc/connect";
+import type { SecurityLine } from "../../../lib/security-log/lines.ts";
 import type { AuditAction } from "../../../protocol/audit/trail/record.ts";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
@@ -42,3 +43,15 @@ export function auditCall(record: RecordAction, context: HandlerContext, request
   if (!facts) return;
   record(partyOf(context.values.get(callerKey)), { act: context.method.name, ...facts, code });
 }
+
+/**
+ * Returns a function that records the security log's lines. Each outcome is a party of its own, so that they use up
+ * neither each other's limit nor that of the caller's administrative calls. Ids stay out: the trail has the batches.
+ */
+export const keepInTrail =
+  (record: RecordAction) =>
+  (line: SecurityLine, party: string): void => {
+    if (line.ids) return;
+    const facts = Object.entries(line).filter(([, value]) => value !== undefined);
+    record(`${party.trim()} (${line.outcome})`, { act: "security", ...Object.fromEntries(facts) });
+  };

@@ -256,10 +256,31 @@ export const logEvents = {
     fields: ["method", "error", "stack"],
     help: "A call failed unexpectedly, which is a bug. The caller only got the code INTERNAL.",
   },
-  "rpc-connection-refused": {
+  security: {
+    level: "info",
+    fields: [
+      "outcome",
+      "operation",
+      "status",
+      "reason",
+      "principal",
+      "subject",
+      "serial",
+      "fingerprint",
+      "address",
+      "count",
+      "since",
+      "ids",
+      "summary",
+      "run",
+      "number",
+    ],
+    help: "A line of [the security log](../operations/security-log.md). It is written at every level.",
+  },
+  "rpc-connection-failed": {
     level: "debug",
     fields: ["reason"],
-    help: "A client's connection or TLS handshake was refused.",
+    help: "A client's connection has broken.",
   },
   "export-failed": {
     level: "warn",

@@ -1,5 +1,6 @@
 /** Restricts the validator's log to the events and fields of `log-events.ts`. */
 import type { Logger } from "pino";
+import { atEveryLevel } from "../../../lib/service/log.ts";
 import { type LogEventName, type LogEventRow, logEvents } from "./log-events.ts";
 
 type FieldsOf<Name extends LogEventName> = (typeof logEvents)[Name]["fields"][number];
@@ -13,7 +14,9 @@ export type Log = <Name extends LogEventName>(event: Name, fields: Readonly<Reco
 const maxTextLength = 256;
 
 export function createLog(logger: Logger): Log {
+  const security = atEveryLevel(logger);
   return (event, fields) => {
+    if (event === "security") return security.info(fields as object, "security");
     const row: LogEventRow = logEvents[event];
     if (!logger.isLevelEnabled(row.level)) return;
     logger[row.level](pick(row.fields, fields), event);

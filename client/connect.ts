@@ -26,12 +26,12 @@ export type AdminClient = Client<typeof AdminService>;
 export interface Clients {
   readonly settlement: SettlementClient;
   readonly admin: AdminClient;
+  /** Only an archiver serves it. */
+  readonly securityLog: Client<typeof SecurityLogService>;
 }
 
 export interface Connection extends Clients, Pick<Session, "isSilent" | "roundTripMs">, Disposable {
   readonly url: string;
-  /** Only an archiver serves it. */
-  readonly securityLog: Client<typeof SecurityLogService>;
   /** Returns clients on the same connection with another `maxBytes`. */
   readonly limitedTo: (maxBytes: number) => Clients;
   /** Ends the connection and its calls. A later call connects again. */
@@ -70,13 +70,10 @@ export function connectValidator(url: string, options: ConnectOptions = {}): Con
     return ca === undefined ? identity : { ...identity, ...parseTrustStore(ca) };
   }
   const session = createSession(url, sessionOptions, options);
-  const transportOf = (limit: number) =>
-    wrapTransport(createValidatorTransport(url, session, { maxBytes: limit, maxHeapBytes }));
-  const limitedTo = (limit: number) => clientsOver(transportOf(limit));
-  const transport = transportOf(maxBytes);
+  const limitedTo = (limit: number) =>
+    clientsOver(wrapTransport(createValidatorTransport(url, session, { maxBytes: limit, maxHeapBytes })));
   return {
-    ...clientsOver(transport),
-    securityLog: createClient(SecurityLogService, transport),
+    ...limitedTo(maxBytes),
     limitedTo,
     url,
     isSilent: session.isSilent,
@@ -90,6 +87,7 @@ export function connectValidator(url: string, options: ConnectOptions = {}): Con
 export const clientsOver = (transport: Transport): Clients => ({
   settlement: { ...createClient(SettlementService, transport), undecoded: createClient(undecodedService, transport) },
   admin: createClient(AdminService, transport),
+  securityLog: createClient(SecurityLogService, transport),
 });
 
 /** Returns a `tls` option that reads the files each time. Unusable files fail the call that connects. */

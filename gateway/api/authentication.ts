@@ -228,7 +228,7 @@ export function bankOf({ config, chains }: GatewayContext, socket: Pick<Socket, 
 /** Returns whose certificate this is, even if it has expired; undefined unless a bank's access has it. */
 export function holderOf({ chains }: GatewayContext, certificate: ClientCertificate) {
   const directory = chains.directory();
-  const grant = directory && grantsIn(directory)(certificate)[0];
+  const grant = directory && indexOf(directory).grantsOf(certificate)[0];
   return grant && { bank: directory.institutions.get(grant.institution)?.bic, principal: grant.principal.name };
 }
 

@@ -22,7 +22,8 @@ const table = (head: readonly string[], rows: readonly (readonly string[])[]) =>
   [head, head.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`).join("\n");
 
 function describeRoles(may: OperationRow["may"] | undefined): string {
-  if (may === undefined || may === "anyone") return may ?? "not served";
+  if (may === "anyone") return may;
+  if (!may?.length) return "not served";
   const [name, members = []] = Object.entries(groups).find(([, all]) => all.every((role) => may.includes(role))) ?? [];
   return [name ?? [], ...may.filter((role) => !members.includes(role)).map((role) => code([role]))].flat().join(", ");
 }

@@ -114,6 +114,7 @@ const validator: readonly OperationRow[] = [
     does: "Copies the names of a zone, and says what validators may delete.",
     may: ["archiver"],
   },
+  { calls: ["FileSecurityLog"], does: "Adds lines to the stored security log.", may: [], atArchivers: ["gateway"] },
   {
     calls: [
       "WatchSettlements",

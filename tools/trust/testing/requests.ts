@@ -97,7 +97,7 @@ function requestFor({ name }: DescMethod, { uetr, messageId, height, messages }:
 /** Clients whose handshake has failed. It would fail again, whatever the method. */
 const shutOut = new WeakSet<object>();
 
-/** `clients`: of both services. A stream counts by its first message. */
+/** `clients`: of all services. A stream counts by its first message. */
 export async function callRpc(clients: object, method: DescMethod, payment: Paid): Promise<Answer> {
   if (shutOut.has(clients)) return { isRefused: true, text: "" };
   const ended = new AbortController();

@@ -11,7 +11,7 @@ export interface LinkHandlers {
   readonly down: (reason: string) => void;
 }
 
-export interface ValidatorLink extends Clients {
+export interface ValidatorLink extends Pick<Clients, "admin" | "settlement"> {
   readonly seat: string;
   readonly close: () => Promise<void>;
 }

@@ -39,7 +39,7 @@ export function diffGenesis(document: Uint8Array, spec: ValidatorSwarmSpec): rea
     (wanted, was) =>
       (["key", "lei", "secondReference"] as const).every((field) => (wanted[field] ?? was[field]) === was[field]) &&
       hasStatedControls(genesis, wanted, was.controls) &&
-      isDeepStrictEqual(wanted.access ?? was.access, was.access) &&
+      isDeepStrictEqual(wanted.access ?? trialAccess(was.access?.principals?.[0]?.keys?.[0]), was.access) &&
       homeOf(wanted) === homeOf(was) &&
       isDeepStrictEqual(wanted.reachableParties, was.reachableParties ?? []),
   );
@@ -66,6 +66,10 @@ export function diffGenesis(document: Uint8Array, spec: ValidatorSwarmSpec): rea
     ...(genesis.duplicateWindowDays * dayMs === original.duplicateWindow ? [] : ["duplicateWindowDays"]),
   ];
 }
+
+/** Returns the access of a bank that names none. `client`: the hash of the trial client's key, if there is one. */
+export const trialAccess = (client: string | undefined) =>
+  client ? { principals: [{ name: "trial", roles: ["read", "pay"], keys: [client] }] } : undefined;
 
 /** Names of the entries that are missing on one side or differ. */
 function diffEntries<Desired, Actual>(

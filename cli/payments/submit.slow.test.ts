@@ -179,7 +179,7 @@ test("balance shows the accounts of the client certificate's bank", async () => 
   expect(out).toMatch(/^EUR +-1\.50 +0\.00 +0\.00 +98\.50 +2\.50 +10,000\.00 +5,000\.00 +2026-11-23$/m);
   expect(await home.run(["balance", "QSWBUS33XXX", "--gateway", gateway, ...tls])).toMatchObject({
     code: 4,
-    err: "The gateway refuses: this gateway does not serve this institution.\n",
+    err: "The gateway refuses: this certificate does not act for this institution.\n",
   });
 });
 

@@ -18,7 +18,7 @@ import {
 } from "../../protocol/ledger/state/membership/site.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { firstControls } from "../first-controls.ts";
-import { delegateOf, type Invalid, invalid } from "../genesis-document.ts";
+import { delegateOf, type Invalid, invalid, trialAccess } from "../genesis-document.ts";
 import type { MemberChange } from "../plan/governance-transaction-types.ts";
 
 export const unsignedCardSchema = cardContentSchema.omit({ expiresAt: true });
@@ -62,7 +62,6 @@ export function buildCard(input: CardInput): { readonly kind: "ok"; readonly car
     const controls = firstControls(spec, bic);
     return controls && { controls };
   };
-  const trialAccess = trialClient && { principals: [{ name: "trial", roles: ["read", "pay"], keys: [trialClient] }] };
   const maxSeats = Math.max(spec.replicas, spec.autoscaling?.maxSeats ?? 0);
   const { data, error } = unsignedCardSchema.safeParse({
     chainName,
@@ -83,7 +82,7 @@ export function buildCard(input: CardInput): { readonly kind: "ok"; readonly car
       ({
         bic,
         key = institutionKeys.get(bic),
-        access = trialAccess,
+        access = trialAccess(trialClient),
         lei,
         home = hubName,
         secondReference,

@@ -120,6 +120,24 @@ test("a directory needs more than F configured power, not only the power that it
   expect(agreeOn(["a", alone], ["b", honest], ["c", honest])?.powers.size).toBe(4);
 });
 
+test("a lagging validator and one that echoes it do not take the directory back, but a restore does", () => {
+  const [old, recent, restored] = [testDirectory(), testDirectory(), testDirectory()];
+  recent.institutions[0]!.policyRevision = 1n;
+  restored.chainId = new Uint8Array(32).fill(99);
+  const seats = [...four.keys()];
+  const agreeOn = (responses: readonly GetDirectoryResponse[], before?: ReturnType<typeof agreeOnDirectory>) =>
+    agreeOnDirectory(
+      responses.map((response, at) => ({ seat: seats[at]!, encoded: encode(response) })),
+      equalTrust(seats),
+      before,
+    );
+  const known = agreeOn([recent, recent])!;
+  expect(agreeOn([old, old, recent, recent])?.revision).toBe(known.revision);
+  expect(agreeOn([old, old, old, recent])?.revision).toBe(known.revision - 1);
+  expect(agreeOn([old, old, recent], known)).toBeUndefined();
+  expect(agreeOn([restored, restored], known)?.chainId).toEqual(restored.chainId);
+});
+
 test("a majority of low-power seats cannot outvote high-power seats on the directory", () => {
   const powers = { a: 4, b: 4, c: 4, d: 1, e: 1, f: 1, g: 1 };
   const seats = Object.keys(powers);

@@ -4,7 +4,7 @@
  */
 
 import { hash, X509Certificate } from "node:crypto";
-import { type Access, credentialsOf, type Principal } from "./ledger/state/institutions/access.ts";
+import { type Access, credentialsOf, issuersOf, type Principal } from "./ledger/state/institutions/access.ts";
 
 /** A certificate as a client has shown it. Anyone can put any subject and serial number into one. */
 export interface ClientCertificate {
@@ -50,9 +50,9 @@ type Authority = NonNullable<Access["authorities"]>[number];
 
 /** `banks`: each one's index and access. */
 export function indexAccess(banks: Iterable<readonly [number, Access | undefined]>): FindGrants {
-  const named = Array.from(banks).flatMap(([institution, { authorities = [], principals = [] } = {}]) =>
-    principals.flatMap((principal) =>
-      credentialsOf(principal).map((credential) => ({ credential, institution, principal, authorities })),
+  const named = Array.from(banks).flatMap(([institution, access = {}]) =>
+    (access.principals ?? []).flatMap((principal) =>
+      credentialsOf(principal).map((credential) => ({ credential, institution, principal, access })),
     ),
   );
   const byCredential = Map.groupBy(named, ({ credential }) => credential);
@@ -61,10 +61,10 @@ export function indexAccess(banks: Iterable<readonly [number, Access | undefined
   function find(certificate: ClientCertificate): readonly Grant[] {
     const { credential, isSelfSigned, issuers, from } = examine(certificate);
     const until = certificate.expires;
-    return (byCredential.get(credential) ?? []).flatMap(({ institution, principal, authorities }) => {
+    return (byCredential.get(credential) ?? []).flatMap(({ institution, principal, access }) => {
       if (isSelfSigned) return { institution, principal, from, until };
       if (principal.revokedSerials?.some((serial) => isSameSerial(serial, certificate.serial))) return [];
-      return authorities.flatMap((authority) => {
+      return issuersOf(access, principal).flatMap((authority) => {
         const issuer = parseAuthority(authority);
         if (issuer === undefined) return [];
         if (!issuers.has(authority.certificate))

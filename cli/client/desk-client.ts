@@ -40,11 +40,12 @@ export const requestDecision = (desk: Caller, base: Base, id: string, action: st
     holdDecisionSchema,
   );
 
-/** `action`: `approve` or `reject`. */
-export async function decideFile(desk: Caller, messageId: string, action: string) {
+/** `action`: `approve`, which needs `upToBlock`, or `reject`. */
+export async function decideFile(desk: Caller, messageId: string, action: string, upToBlock?: string) {
+  const bound = upToBlock === undefined ? "" : `&up-to-block=${encodeURIComponent(upToBlock)}`;
   const path = `/approvals/files/${encodeURIComponent(messageId)}/${action}`;
   const pages = await readPages((query) =>
-    askGateway(desk, "POST", path + query, fileDecisionsSchema.extend({ next })),
+    askGateway(desk, "POST", path + query + bound, fileDecisionsSchema.extend({ next })),
   );
   return {
     results: pages.flatMap(({ results }) => results),

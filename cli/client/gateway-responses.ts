@@ -88,6 +88,7 @@ const hold = z.object({
     pendingId: "Names it in `approve`, `release` and `reject`.",
     uetr: "The payment's UETR.",
     messageId: "MsgId of its file.",
+    height: "The block that has put it under review.",
     to: "BIC of the credited bank.",
     amount: true,
     currency: true,

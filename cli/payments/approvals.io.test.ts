@@ -39,17 +39,18 @@ test("one person enters, and another lists and approves a payment and a file", a
   expect(submitted.out, submitted.err).toContain("waits for review");
 
   const { out } = await ben("bank", "approvals", "list", "--details");
-  expect(out).toMatch(/staff-4711 +FILE-1 +QSWDSESSXXX +100.00 EUR +an approver/);
+  expect(out).toMatch(/staff-4711 +FILE-1 +\d+ +QSWDSESSXXX +100.00 EUR +an approver/);
   expect(new Set(out.match(/^ +Cdtr\/Nm: .*/gm))).toEqual(new Set(["  Cdtr/Nm: Astrid & Co"]));
   const [id = "", second = ""] = out.match(/[0-9a-f]{32}/g)!;
-  const own = await anna("bank", "approvals", "approve-file", "FILE-1");
+  const approveFile = ["bank", "approvals", "approve-file", "FILE-1", "--up-to-block", /FILE-1 +(\d+)/.exec(out)![1]!];
+  const own = await anna(...approveFile);
   expect(own).toMatchObject({ code: 1, out: expect.stringContaining("another person must approve it") });
 
   const approved = await ben("bank", "approvals", "approve", id);
   expect(approved.out).toMatch(/^Entered by staff-4711 at .*\nApproved by staff-4712 at .* Outcome: settled\.\n$/);
   expect(await anna("bank", "approvals", "decision", id)).toEqual(approved);
   expect((await anna("bank", "approvals", "reject", second)).out).toContain("Outcome: review-rejected.");
-  expect(await ben("bank", "approvals", "approve-file", "FILE-1")).toMatchObject({
+  expect(await ben(...approveFile)).toMatchObject({
     code: 0,
     out: "1 of its payments: settled.\n",
   });

@@ -9,6 +9,7 @@ import { groupThousands, table } from "../output/terminal-formatting.ts";
 import type { DeskOptions } from "./holds.ts";
 import { runOnGateway } from "./run-on-gateway.ts";
 
+export type FileOptions = DeskOptions & { readonly upToBlock?: string };
 export type ApprovalOptions = DeskOptions & { readonly messageId?: string; readonly details?: boolean };
 
 /** Returns a line for each text, with the path of its element. Line breaks in a text could imitate further lines. */
@@ -28,19 +29,25 @@ function describeDetails(xml: string): readonly string[] {
 export const listApprovals = (open: OpenAccess, options: ApprovalOptions, output: Output) =>
   runOnGateway(open, options, output, async (gateway) => {
     const all = await readHolds({ gateway, bic: options.as }, "/approvals");
-    const entries = all.filter(({ messageId }) => (options.messageId ?? messageId) === messageId);
+    // What cannot be read may be of this file, and `approve-file` could include it later.
+    const entries = all.filter(
+      ({ messageId }) => messageId === undefined || (options.messageId ?? messageId) === messageId,
+    );
     if (output.json) return writeJson(output, { entries });
     if (entries.length === 0) return output.line("No entry waits for approval.");
-    const titles = ["id", "entered by", "MsgId", "to", "amount", "waits for", "deadline"];
-    const rows = entries.map(({ pendingId, entry, messageId, to, toAccount, amount, currency, awaits, deadline }) => [
-      pendingId,
-      entry?.by ?? "unknown",
-      messageId?.replaceAll(/\s+/g, " ") ?? "unknown",
-      toAccount === undefined ? to : `own account ${toAccount || "(main)"}`,
-      `${groupThousands(amount)} ${currency}`,
-      describeAwaited(awaits),
-      deadline,
-    ]);
+    const titles = ["id", "entered by", "MsgId", "block", "to", "amount", "waits for", "deadline"];
+    const rows = entries.map(
+      ({ pendingId, entry, messageId, height, to, toAccount, amount, currency, awaits, deadline }) => [
+        pendingId,
+        entry?.by ?? "unknown",
+        messageId?.replaceAll(/\s+/g, " ") ?? "unknown",
+        String(height),
+        toAccount === undefined ? to : `own account ${toAccount || "(main)"}`,
+        `${groupThousands(amount)} ${currency}`,
+        describeAwaited(awaits),
+        deadline,
+      ],
+    );
     const lines = table(
       titles.map((title) => ({ title, right: title === "amount" })),
       rows,
@@ -60,10 +67,10 @@ export const actOnEntry = (open: OpenAccess, id: string, action: string, options
   });
 
 /** Fails unless the action was recorded for every entry of the file that waits. */
-export async function actOnFile(open: OpenAccess, id: string, action: string, options: DeskOptions, output: Output) {
+export async function actOnFile(open: OpenAccess, id: string, action: string, options: FileOptions, output: Output) {
   let isComplete = true;
   const code = await runOnGateway(open, options, output, async (gateway) => {
-    const { results, unreadable } = await decideFile({ gateway, bic: options.as }, id, action);
+    const { results, unreadable } = await decideFile({ gateway, bic: options.as }, id, action, options.upToBlock);
     if (results.length + unreadable === 0) throw new GatewayError(`No entry of the file ${id} waits.`, true);
     isComplete = unreadable === 0 && results.every(({ status }) => status < 300);
     if (output.json) return writeJson(output, { results, unreadable });

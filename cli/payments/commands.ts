@@ -4,7 +4,7 @@ import { Option } from "commander";
 import type { GatewayOptions } from "../cluster/find-swarm-endpoints.ts";
 import { parseCount, parseDay, parseSeconds } from "../parsing/arguments.ts";
 import type { ClusterCommandOptions, CommandBuilder } from "../parsing/command-builder.ts";
-import type { ApprovalOptions } from "./approvals.ts";
+import type { ApprovalOptions, FileOptions } from "./approvals.ts";
 import type { BalanceOptions } from "./balance.ts";
 import type { FindOptions } from "./find-payments.ts";
 import type { DeskOptions } from "./holds.ts";
@@ -123,10 +123,17 @@ export function addApprovalCommands({ command, onGateway, withLazyCluster }: Com
       .action((id: string, options: ClusterCommandOptions<DeskOptions>) =>
         withLazyCluster(options, async (open, output) => (await load()).actOnEntry(open, id, action, options, output)),
       );
-  for (const [action, verb] of Object.entries({ approve: "Approve", reject: "Reject" }))
-    asPerson(`${action}-file`, `${verb} all entries of a file that wait.`)
+  const onFile = {
+    approve: asPerson("approve-file", "Approve the entries of a file that you have listed.").requiredOption(
+      "--up-to-block <height>",
+      "the file's last block in `swarm bank approvals list`; later entries with its MsgId are not approved",
+    ),
+    reject: asPerson("reject-file", "Reject all entries of a file that wait."),
+  };
+  for (const [action, each] of Object.entries(onFile))
+    each
       .argument("<message-id>", "the file's MsgId")
-      .action((id: string, options: ClusterCommandOptions<DeskOptions>) =>
+      .action((id: string, options: ClusterCommandOptions<FileOptions>) =>
         withLazyCluster(options, async (open, output) => (await load()).actOnFile(open, id, action, options, output)),
       );
 }

@@ -89,11 +89,14 @@ function formatPolicy({
 }: z.infer<typeof policySchema>): readonly string[] {
   const titled = (...titles: readonly string[]) => titles.map((title) => ({ title }));
   const grantor = (isOwn: boolean | undefined) => (isOwn ? "bank" : "governance");
-  const people = principals.map(({ name, roles, subjects = [], keys = [], selfGranted }) => [
+  const people = principals.map(({ name, roles, subjects = [], authorities: issuers, keys = [], selfGranted }) => [
     name,
     roles.join(", "),
     grantor(selfGranted),
-    [...subjects, ...keys.map((key) => `key ${key.slice(0, 16)}…`)].join("; "),
+    [
+      ...subjects.map((subject) => `${subject} from ${issuers?.join(" or ") ?? "any authority"}`),
+      ...keys.map((key) => `key ${key.slice(0, 16)}…`),
+    ].join("; "),
   ]);
   const changes = announced.map(({ control, change, dueAt, by }) => [control, formatValue(change[control]), dueAt, by]);
   return [

@@ -18,6 +18,7 @@ import { keyHashOf } from "../../protocol/bank-certificates.ts";
 import type { ActionDocument } from "../../protocol/ledger/state/governance/action.ts";
 import { bankRoles } from "../../protocol/ledger/state/institutions/access.ts";
 import { Feed, Outcome } from "../../protocol/proto/gateway/v1/gateway_pb.js";
+import type { Script } from "../../testkit/virtual-time/lying-proxy.ts";
 import { SteppedSwarm } from "../../testkit/virtual-time/stepped-swarm.ts";
 import { BANKS } from "../testing/directory-fixture.ts";
 import { openFeed, openSubmission } from "../testing/grpc-client.ts";
@@ -84,6 +85,57 @@ test("only a bank's own authority can issue a certificate that pays for it", asy
   expect(await Promise.all(forgers.map((each) => pay(each)))).toEqual([403, 403, 403, 403]);
   expect(swarm.submissions).toEqual([]);
   expect(await pay(await as(SYSTEM))).toBe(200);
+});
+
+test("a system that names its authority gets no certificate from the bank's other one", async () => {
+  const staff = await makeAuthority("CN=staff");
+  await govern({
+    kind: "grant-access",
+    bic,
+    authorities: [
+      { name: "staff", certificate: staff.cert },
+      { name: "systems", certificate: own!.cert },
+    ],
+    principals: [{ name: "payments", roles: ["pay"], subjects: [SYSTEM], authorities: ["systems"] }],
+  });
+  expect([await pay(await as(SYSTEM, staff)), await pay(await as(SYSTEM))]).toEqual([403, 200]);
+  expect(await statusOf(get(await as("CN=read", staff), REPORTS))).toBe(200);
+});
+
+test("a thief who holds all of a bank's quotas keeps no other key from its policy or from a rejection", async () => {
+  const [thief, owner, approver] = [await as(SYSTEM), await as(SYSTEM), await as("CN=approve")];
+  const { requests, waiting, streams, reservedRequests, reservedStreams } = gateways[0]!.quotas;
+  for (const quota of [requests, waiting, streams]) while (quota.tryAcquire(bic, 1));
+  const policy = `/institutions/${bic}/policy`;
+  const stalled = Array.from({ length: 40 }, () => begin(thief, policy));
+  await closing(stalled.at(-1)!);
+  await until(() => reservedRequests(bic).used === 4);
+  expect(await statusOf(get(owner, policy))).toBe(200);
+  expect(await statusOf(begin(owner, policy).end("no order"))).toBe(400);
+  expect(await statusOf(begin(approver, `/approvals/${"0".repeat(32)}/reject`).end())).toBe(404);
+  await expect(statusOf(get(owner, REPORTS))).rejects.toThrow("REFUSED_STREAM");
+  thief.destroy();
+  await until(() => reservedRequests(bic).used + reservedStreams(bic).used === 0);
+});
+
+test("a lagging validator and one that echoes it do not readmit a revoked system", async () => {
+  const [session, { gateway }] = [await as(SYSTEM), gateways[0]!];
+  let old: Promise<object> | undefined;
+  const lagging: Script = {
+    getDirectory(request, truth) {
+      if (request.onlyPoliciesDigest) return truth();
+      old ??= truth();
+      return old;
+    },
+  };
+  for (const seat of ["a", "b"]) swarm.scripts.set(seat, lagging);
+  gateway.refreshDirectory();
+  await until(() => old !== undefined);
+  await old;
+  await govern({ kind: "revoke-access", bic, names: ["payments"] });
+  for (const seat of ["c", "d"]) swarm.scripts.set(seat, { getDirectory: () => Promise.reject(new Error("down")) });
+  await until(() => gateway.notReady() !== undefined);
+  expect(await statusOf(get(session, "/institutions"))).toBe(403);
 });
 
 test("a bank that names the other half of a rival's certificate neither takes it over nor breaks it", async () => {

@@ -11,6 +11,7 @@ import {
   type FindGrants,
   indexAccess,
   isInForce,
+  keyHashOf,
   readClientCertificate,
   whyUnfit,
 } from "../../protocol/bank-certificates.ts";
@@ -21,14 +22,16 @@ import { normalizeBic } from "../iso20022/field-validation.ts";
 import { outsideZoneError } from "../runtime/config.ts";
 import type { ClientInstitution } from "../submission/attempt.ts";
 import { type GatewayContext, isCutOff } from "./handler-context.ts";
-import { permissions } from "./permissions.ts";
+import { isAboutPolicy, permissions } from "./permissions.ts";
 
 export interface Caller {
   readonly kind: "institution";
   readonly institution: ClientInstitution;
   readonly index: number;
   /** The bank's system or person. */
-  readonly principal: Pick<Principal, "name" | "roles">;
+  readonly principal: Pick<Principal, "name" | "roles" | "since">;
+  /** The row in `permissions` to which it was admitted. */
+  readonly operation: string;
   /** Undefined in development. */
   readonly certificate: ClientCertificate | undefined;
 }
@@ -70,7 +73,7 @@ export function admit(
 ): Caller | Refusal {
   const named = headers["x-institution"] ?? (certificate && inPath);
   const bic = typeof named === "string" ? normalizeBic(named) : undefined;
-  const caller = authenticate(gateway, certificate, bic, headers["x-principal"]);
+  const caller = authenticate(gateway, operation, certificate, bic, headers["x-principal"]);
   if (caller.kind === "refused") return caller;
   if (inPath !== undefined && inPath !== caller.institution.bic)
     return { ...refuse(403, "this feed is another institution's"), caller };
@@ -92,6 +95,7 @@ export function checkRole(caller: Caller, operation: string): Refusal | undefine
 /** `bic`: the bank that the request names. `name`: the principal that it names, which counts only in development. */
 function authenticate(
   gateway: GatewayContext,
+  operation: string,
   certificate: ClientCertificate | undefined,
   bic: string | undefined,
   name: unknown,
@@ -106,9 +110,10 @@ function authenticate(
   const institution = gateway.institutions.get(own);
   // 503 rather than 403: while gateways are replaced to serve a new bank, another one may have its key already.
   if (!institution) return refuse(503, `this gateway does not have the key of ${own}; another gateway may have it`);
-  const caller: Caller = { kind: "institution", institution, index, principal, certificate };
+  const caller: Caller = { kind: "institution", institution, index, principal, operation, certificate };
   const unconfirmed = certificate && isCutOff(gateway) && confirmAtHome(gateway, caller, certificate);
   if (unconfirmed) return unconfirmed;
+  if (isAboutPolicy(operation)) return caller;
   const { readingRefusal } = institution.permit();
   if (readingRefusal !== undefined) return refuse(503, readingRefusal);
   const outside = outsideZoneError(gateway.config, institution.zone);
@@ -169,19 +174,33 @@ function confirmAtHome(hub: GatewayContext, caller: Caller, certificate: ClientC
   return isConfirmed ? undefined : refuse(503, "the chains disagree on this certificate");
 }
 
+/** What is done in these roles names the caller's `since`, and would be void with an old one. */
+const isPersonal = (role: string) => role !== "read" && role !== "pay";
+
 /** Returns whether the first is the same system or person as the second, with all of its roles. */
 const covers = ({ principal: now }: Pick<Caller, "principal">, { principal: before }: Caller): boolean =>
-  now === before || (now.name === before.name && before.roles.every((role) => now.roles.includes(role)));
+  now === before ||
+  (now.name === before.name &&
+    before.roles.every((role) => now.roles.includes(role)) &&
+    (now.since === before.since || !before.roles.some(isPersonal)));
 
 /** Interval at which an idle stream calls `reauthenticate`, ms. A busy one also does before each batch. */
 export const REAUTHENTICATE_MS = 500;
 
 /** Returns why the caller of an open request may no longer do what it was admitted to; undefined while it may. */
 export function reauthenticate(gateway: GatewayContext, caller: Caller): Refusal | undefined {
-  const { certificate, institution, principal } = caller;
-  const now = authenticate(gateway, certificate, institution.bic, principal === DEVELOPER ? undefined : principal.name);
+  const { certificate, institution, principal, operation } = caller;
+  const now = authenticate(
+    gateway,
+    operation,
+    certificate,
+    institution.bic,
+    principal === DEVELOPER ? undefined : principal.name,
+  );
   if (now.kind === "refused") return now;
-  return covers(now, caller) ? undefined : { ...refuse(403, `the roles of ${principal.name} have changed`), caller };
+  return covers(now, caller)
+    ? undefined
+    : { ...refuse(403, `the roles or certificates of ${principal.name} have changed`), caller };
 }
 
 /**
@@ -231,6 +250,13 @@ export function holderOf({ chains }: GatewayContext, certificate: ClientCertific
   const grant = directory && indexOf(directory).grantsOf(certificate)[0];
   return grant && { bank: directory.institutions.get(grant.institution)?.bic, principal: grant.principal.name };
 }
+
+/**
+ * Returns under which name a caller counts in its bank's reserve. A thief can make other certificates for a stolen
+ * key, and shares a principal with its owner, so it is the key.
+ */
+export const reserveNameOf = (certificate: ClientCertificate | undefined, fallback = ""): string =>
+  certificate ? keyHashOf(certificate.x509) : fallback;
 
 const certificates = new WeakMap<object, ClientCertificate>();
 

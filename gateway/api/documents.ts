@@ -173,7 +173,7 @@ function entryOf({ gateway, caller: { principal, index, institution } }: Exchang
   // A gateway that is cut off from the hub hears of a new control from the bank's home alone.
   const directories = [gateway.directory(), directoryAtHome(gateway, institution.bic)];
   const demands = directories.map((one) => one?.institutions.get(index)?.policy?.controls.approveEntries ?? true);
-  return { by: principal.name, needsApproval: demands.includes(true) };
+  return { by: principal.name, since: principal.since, needsApproval: demands.includes(true) };
 }
 
 const PREFERENCE_APPLIED = { "preference-applied": "respond-async" };

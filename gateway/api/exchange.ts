@@ -1,8 +1,9 @@
 /** One authenticated request, document or stream, on either transport, with what it holds of its institution's quotas. */
 
 import type { ReserveCapacity } from "../runtime/http-responses.ts";
-import { type Caller, cutWhenRevoked } from "./authentication.ts";
+import { type Caller, cutWhenRevoked, reserveNameOf } from "./authentication.ts";
 import type { GatewayContext } from "./handler-context.ts";
+import { stopsTheft } from "./permissions.ts";
 import { BYTES_PER_PLACE, type Quotas, SMALL_BYTES, TRANSACTION_BYTES, UNITS_PER_FILE } from "./quotas.ts";
 import type { Visit } from "./visit.ts";
 
@@ -20,6 +21,8 @@ export class Exchange {
   private payments = 0;
   private streams = 0;
   private requests = 0;
+  /** The name under which it holds a place of its bank's reserve. */
+  private reservedAs: string | undefined;
   private watch: NodeJS.Timeout | undefined;
 
   constructor(gateway: GatewayContext, quotas: Quotas, caller: Caller, visit: Visit) {
@@ -109,14 +112,24 @@ export class Exchange {
   takeRequest(): boolean {
     const isTaken = this.quotas.requests.tryAcquire(this.caller.institution.bic, 1);
     if (isTaken) this.requests += 1;
-    return isTaken;
+    return isTaken || this.takeReserve();
   }
 
   /** Takes the place of a long poll or a stream. */
   takeStream(): boolean {
     const isTaken = this.quotas.waiting.tryAcquire(this.caller.institution.bic, 1);
     if (isTaken) this.streams += 1;
-    return isTaken;
+    return isTaken || this.takeReserve();
+  }
+
+  /** One place of the reserve stands for both of those. */
+  private takeReserve(): boolean {
+    const { institution, operation, certificate, principal } = this.caller;
+    if (this.reservedAs === undefined && stopsTheft(operation)) {
+      const name = reserveNameOf(certificate, principal.name);
+      if (this.quotas.reservedRequests(institution.bic).tryAcquire(name, 1)) this.reservedAs = name;
+    }
+    return this.reservedAs !== undefined;
   }
 
   readonly reserveCapacity: ReserveCapacity = (more) => {
@@ -143,6 +156,8 @@ export class Exchange {
     if (this.requests > 0) requests.release(bic, this.requests);
     if (this.streams > 0) waiting.release(bic, this.streams);
     if (this.payments > 0) responsePayments.release(bic, this.payments);
+    if (this.reservedAs !== undefined) this.quotas.reservedRequests(bic).release(this.reservedAs, 1);
+    this.reservedAs = undefined;
     this.places = this.requests = this.streams = this.payments = 0;
     released.notify();
   }

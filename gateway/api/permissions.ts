@@ -13,6 +13,12 @@ const approve = ["approve"] as const;
 const approveOrEnter = ["approve", "enter"] as const;
 const screen = ["screen"] as const;
 
+/** A bank's policy has no customer data, and the bank needs it most where a gateway's settings are not permitted. */
+export const isAboutPolicy = (operation: string): boolean => operation.endsWith("/policy");
+
+/** Returns whether an operation, or a request's path, is one with which a bank stops a thief. */
+export const stopsTheft = (operation: string): boolean => isAboutPolicy(operation) || operation.endsWith("/reject");
+
 /** By HTTP route, by gRPC method, and by the kind of a submitted document that needs more than its route does. */
 export const permissions: Readonly<Record<string, Needed>> = {
   "GET /healthz": "anyone",

@@ -47,6 +47,10 @@ export interface Quotas {
   readonly streams: Quota;
   /** The same by address for unknown callers, who must not use up the banks' streams. */
   readonly otherStreams: Quota;
+  /** Requests that stop a thief, who may hold all of the bank's `requests` and `waiting`. */
+  readonly reservedRequests: Reserve;
+  /** The same for `streams`. */
+  readonly reservedStreams: Reserve;
   /** Readers of feeds, and streams of documents. */
   readonly waiting: Quota;
   /** Payments in other responses, from before these are built until they have been read. */
@@ -56,6 +60,14 @@ export interface Quotas {
   readonly bulk: BulkThrottle;
   /** Wakes the streams that wait for capacity. */
   readonly released: Condition;
+}
+
+/** Returns a bank's own small quota beside its shares. Its parties are named by `reserveNameOf`. */
+type Reserve = (bic: string) => Quota;
+
+function createReserve(): Reserve {
+  const quotas = new Map<string, Quota>();
+  return (bic) => quotas.get(bic) ?? quotas.set(bic, createQuota(32, 4)).get(bic)!;
 }
 
 /** Files of the largest size that may be in memory at once, in all and of one institution. */
@@ -73,6 +85,8 @@ export function createQuotas(limits: GatewayConfig["limits"]): Quotas {
     decisions: shared(SPARE_SLOTS),
     streams: shared(limits.maxWaitingFiles + SPARE_STREAMS),
     otherStreams: createQuota(1_024, 256),
+    reservedRequests: createReserve(),
+    reservedStreams: createReserve(),
     bytes: createGroupedQuota(MAX_BUFFERED * maxFileBytes, MAX_BUFFERED_PER_INSTITUTION * maxFileBytes),
     messages: createGroupedQuota(12 * MAX_MESSAGE_BYTES, 2 * MAX_MESSAGE_BYTES),
     statements: createQuota(4, 1),

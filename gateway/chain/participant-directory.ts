@@ -69,6 +69,8 @@ export interface Directory extends Participants, Trust {
   readonly institutions: ReadonlyMap<number, DirectoryInstitution>;
   /** Hexadecimal. It changes with any institution's policy. */
   readonly policiesDigest: string;
+  /** Grows with each new bank and each change of a policy, and never falls on one chain. */
+  readonly revision: number;
   readonly accounts: ReadonlyMap<number, DirectoryAccount>;
   readonly zones: readonly string[];
   /** How long a new message may be valid, ms: less than the chain allows, since block time is behind the clock. */
@@ -147,24 +149,37 @@ export interface DirectoryReply {
   readonly encoded: Uint8Array;
 }
 
-/** Returns the directory on which more than F voting power agrees; undefined without a quorum. */
+/**
+ * Returns the newest directory on which more than F voting power agrees; undefined without a quorum. One that is older
+ * than `before` has none: a lagging validator and a faulty one that echoes it could otherwise undo a revocation.
+ */
 export function agreeOnDirectory(
   answers: readonly DirectoryReply[],
   configured: Trust,
   before?: Directory,
 ): Directory | undefined {
   const groups = Map.groupBy(answers, ({ encoded }) => hash("sha256", encoded));
-  const replies = groups.entries().flatMap(([identity, group]) => {
+  const replies = [...groups].flatMap(([identity, group]) => {
     const seats = group.map(({ seat }) => seat);
     // What only faulty seats have sent could fill the heap.
     const response = isBelieved(configured, seats) && decodeDirectory(group[0]!.encoded);
     if (!response) return [];
     const stated = statedTrust(response);
-    return seats.map((seat) => ({ seat, identity, stated, response }));
+    const [chain, revision] = [toHex(response.chainId), revisionOf(response)];
+    return seats.map((seat) => ({ seat, identity, stated, response, chain, revision }));
   });
-  const [agreed] = believedReplies(configured, replies);
+  // Revisions of different chains cannot be compared, since a restore takes them back.
+  const chain = believedReplies(configured, replies)[0]?.chain;
+  const least = before && before.chainDigest === chain ? before.revision : 0;
+  const current = replies.filter((reply) => reply.chain === chain && reply.revision >= least);
+  const [agreed] = [...Map.groupBy(current, ({ revision }) => revision)]
+    .sort(([a], [b]) => b - a)
+    .flatMap(([, alike]) => believedReplies(configured, alike));
   return agreed && readDirectory(agreed.response, before);
 }
+
+const revisionOf = ({ institutions }: GetDirectoryResponse): number =>
+  institutions.reduce((sum, { policyRevision }) => sum + 1 + Number(policyRevision), 0);
 
 /** Reads a reply that was asked for the digest alone. A long one is not decoded, since it could fill the heap. */
 export const readPoliciesDigest = (encoded: Uint8Array): string | undefined => {
@@ -231,6 +246,7 @@ export function readDirectory(response: GetDirectoryResponse, before?: Directory
     chainDigest: toHex(response.chainId) as Digest,
     institutions,
     policiesDigest: toHex(response.policiesDigest),
+    revision: revisionOf(response),
     accounts,
     zones: response.zones,
     nettingMembers: response.nettingMembers,

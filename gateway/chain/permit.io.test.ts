@@ -74,6 +74,7 @@ test.for<[string, SomeControls, object]>([
 test("a running gateway closes when a bank tightens its zone, and opens when that is undone", async () => {
   await setControls(payer, { zones: ["EU"] });
   await expectRefusal(await it.get(`/institutions/${payer}/reports`), "demands the zone EU");
+  expect((await it.get(`/institutions/${payer}/policy`)).status).toBe(200);
   await setControls(payer, { zones: ["EU", null] });
   expect(await statusesIn(await it.post(writeFile()))).toBe("ACSC");
 });

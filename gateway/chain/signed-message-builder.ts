@@ -107,6 +107,7 @@ export interface BuildOptions extends HeaderOptions {
   readonly traceparent?: string | undefined;
   /** The person who entered the file. Like the trace, it changes neither the cut nor the fingerprint. */
   readonly enteredBy?: string | undefined;
+  readonly entererSince?: number | undefined;
   /** The screening service's answers, by position in the file. */
   readonly screened?: readonly (ScreeningResult | undefined)[] | undefined;
 }
@@ -127,6 +128,7 @@ export function fitsPrivateContent(transfer: CreditTransfer, transaction: Transa
     fingerprint: "0".repeat(64),
     note: "0".repeat(105),
     enteredBy: "0".repeat(63),
+    entererSince: Number.MAX_SAFE_INTEGER,
     heldFor: [...duties],
   };
   const content = writePrivateFields(transfer, transaction, true, longest, "0".repeat(traceparentLength));
@@ -256,10 +258,10 @@ function contentOf(
   more?: FirstItemFields,
 ) {
   const withCreationTime = options.bank.profile !== undefined;
-  const { enteredBy } = options;
+  const { enteredBy, entererSince } = options;
   if (!("finding" in payment)) {
     const { transaction, note, heldFor, index } = payment;
-    const all = (note ?? enteredBy) === undefined ? more : { ...more, note, enteredBy, heldFor };
+    const all = (note ?? enteredBy) === undefined ? more : { ...more, note, enteredBy, entererSince, heldFor };
     return writePrivateFields(transfer, transaction, withCreationTime, all, traceparentAt(options, index));
   }
   const { type, version, group, transactions } = transfer;

@@ -48,7 +48,9 @@ const consent = {
     "application/json": holdDecision,
   }),
   403: describeProblem("You lack the role, or have entered the payment yourself"),
-  409: describeProblem("It was rejected or has ended, screening now refuses it, or its enterer has lost that role"),
+  409: describeProblem(
+    "It was rejected or has ended, screening now refuses it, or its enterer has lost that role or a certificate",
+  ),
 };
 
 export const getDecision = onHold("getHoldDecision", "The decision on a hold, with everybody who took part");
@@ -76,7 +78,15 @@ const onFile = (operationId: string, verb: string) => ({
   querystring,
 });
 export const decideFile = {
-  approve: { ...onFile("approveFile", "Approve"), ...forApprovers },
+  approve: {
+    ...onFile("approveFile", "Approve"),
+    ...forApprovers,
+    querystring: querystring.extend({
+      "up-to-block": wholeNumber(1, Number.MAX_SAFE_INTEGER).describe(
+        "The greatest `height` among the file's entries that you have listed. Later entries with its MsgId get 409",
+      ),
+    }),
+  },
   reject: { ...onFile("rejectFile", "Reject"), ...alsoForEnterers },
 };
 

@@ -53,7 +53,9 @@ class StreamResponse extends Http2ServerResponse {
 interface Limits {
   /** Returns what counts a connection's open streams, and under which name. Any unread answer takes memory, even a 404. */
   readonly quotaOf: (socket: Socket) => readonly [Quota, string];
-  /** Is called for each stream beyond that quota. */
+  /** Returns what counts a stream to this path if that quota is used up; undefined if nothing does. */
+  readonly reserveOf: (socket: Socket, path: string) => readonly [Quota, string] | undefined;
+  /** Is called for each stream beyond both. */
   readonly onRefused: (socket: Socket) => void;
   /** For a whole request, ms. */
   readonly requestMs: number;
@@ -61,9 +63,12 @@ interface Limits {
   readonly idleMs: number;
 }
 
+const acquire = (place: readonly [Quota, string] | undefined) =>
+  place?.[0].tryAcquire(place[1], 1) ? place : undefined;
+
 /** Takes over the connections that have chosen HTTP/2. They close with the server's own. */
 export function acceptHttp2(server: Server, handle: RequestListener, limits: Limits): void {
-  const { quotaOf, onRefused, requestMs, idleMs } = limits;
+  const { quotaOf, reserveOf, onRefused, requestMs, idleMs } = limits;
   const http2 = createServer({ ...OPTIONS, Http2ServerResponse: StreamResponse });
   const sessions = new Set<ServerHttp2Session>();
   http2.on("session", (session) => {
@@ -77,12 +82,13 @@ export function acceptHttp2(server: Server, handle: RequestListener, limits: Lim
   http2.on("request", (request, response) => {
     const { stream } = request;
     const { socket } = stream.session!;
-    const [streams, party] = quotaOf(socket);
+    const taken = acquire(quotaOf(socket)) ?? acquire(reserveOf(socket, request.url ?? ""));
     // An answer would keep the stream open too.
-    if (!streams.tryAcquire(party, 1)) {
+    if (taken === undefined) {
       onRefused(socket);
       return stream.close(constants.NGHTTP2_REFUSED_STREAM);
     }
+    const [streams, party] = taken;
     stream.once("close", () => streams.release(party, 1));
     const upload = setTimeout(() => stream.state.remoteClose || stream.destroy(), requestMs);
     stream.once("close", () => clearTimeout(upload));

@@ -14,8 +14,16 @@ const principal = z
     name: text("Its name in your policy, in records and in logs"),
     roles: z.array(z.string()).describe("Of `read`, `pay`, `enter`, `approve` and `screen`"),
     subjects: z.array(z.string()).optional().describe("Subjects of its certificates from your authorities"),
+    authorities: z
+      .array(z.string())
+      .optional()
+      .describe("The only authorities that may issue those. Absent: any of yours"),
     keys: z.array(z.string()).optional().describe("SHA-256 of the public keys of its self-signed certificates"),
     revokedSerials: z.array(z.string()).optional().describe("Serial numbers of its certificates that no longer count"),
+    since: z
+      .int()
+      .optional()
+      .describe("When an order added it or last ended one of its certificates, ms since the Unix epoch"),
     selfGranted,
   })
   .meta({ id: "Principal" });

@@ -1,4 +1,6 @@
 /** A bank reads and changes its policy through a gateway, with no operator. */
+import { once } from "node:events";
+import { request } from "node:http";
 import { Code } from "@connectrpc/connect";
 import { expect, test } from "vitest";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
@@ -50,6 +52,15 @@ test("a bank's certificate changes nothing without its key, and relays nothing e
   expect((await post("no order")).status).toBe(400);
   expect((await post("A".repeat(90_000))).status).toBe(413);
   expect((await it.get(`/institutions/${bic}/policy`, other)).status).toBe(403);
+});
+
+test("an order whose body stalls gives up its place", async () => {
+  const headers = { "x-institution": bic, "content-type": "text/plain" };
+  const stalled = request(`${it.base}/institutions/${bic}/policy`, { method: "POST", headers });
+  stalled.on("error", () => {}).write("AAAA");
+  const [response] = await once(stalled, "response");
+  expect(response.resume().statusCode).toBe(408);
+  await expect.poll(() => it.served.quotas.waiting.used).toBe(0);
 });
 
 test.each([executedReason, "it is forged"])("one validator's word that %s is no outcome", async (lie) => {

@@ -1,5 +1,6 @@
 /** A bank's policy: it reads its access and controls here, and has the gateway relay its signed orders on them. */
 
+import { on } from "node:events";
 import type { IncomingMessage } from "node:http";
 import { submitOrder } from "../../client/submit-order.ts";
 import { sleep } from "../../lib/async/sleep.ts";
@@ -36,7 +37,10 @@ export async function getPolicy({ gateway, caller }: Exchange): Promise<HttpResp
 export async function relayOrder(exchange: Exchange, request: IncomingMessage): Promise<HttpResponse> {
   const { gateway, caller } = exchange;
   if (!exchange.takeStream()) return withConnectionClose(retryLater(429, 1000, "too many of your requests wait"));
-  const text = await readOrder(request);
+  const { submitTimeoutMs } = gateway.config;
+  const late = AbortSignal.timeout(submitTimeoutMs);
+  const text = await readOrder(request, late);
+  if (late.aborted) return withConnectionClose(problem(408, "the order did not arrive in time: send it again"));
   if (text === undefined) return withConnectionClose(problem(413, `an order has at most ${MAX_ORDER_BYTES} bytes`));
   const transaction = Buffer.from(text, "base64");
   const parsed = parseTransaction(transaction);
@@ -44,7 +48,6 @@ export async function relayOrder(exchange: Exchange, request: IncomingMessage): 
   const { authority, action } = parsed.value;
   if (authority !== "institution" || !isPolicyAction(action) || action.bic !== caller.institution.bic)
     return problem(403, "a gateway relays only your own orders on your access and controls");
-  const { submitTimeoutMs } = gateway.config;
   const signal = AbortSignal.any([gateway.signal, AbortSignal.timeout(submitTimeoutMs)]);
   for (; !signal.aborted; await sleep(POLL_MS, signal)) {
     const directory = gateway.directory();
@@ -62,11 +65,11 @@ export async function relayOrder(exchange: Exchange, request: IncomingMessage): 
   return retryLater(503, 1000, "no block has executed the order so far: send it again");
 }
 
-/** Returns undefined for a body that is too large, or that its client breaks off. */
-async function readOrder(request: IncomingMessage): Promise<string | undefined> {
+/** Returns undefined for a body that is too large or too late, or that its client breaks off. */
+async function readOrder(request: IncomingMessage, signal: AbortSignal): Promise<string | undefined> {
   let text = "";
   try {
-    for await (const chunk of request.iterator({ destroyOnReturn: false })) {
+    for await (const [chunk] of on(request, "data", { signal, close: ["end", "close"] })) {
       text += chunk.toString("latin1");
       if (text.length > MAX_ORDER_BYTES) return undefined;
     }

@@ -24,6 +24,7 @@ export const relayOrder = {
     200: describeResponse("A block has granted it. A change that weakens a control is now announced", {
       "application/json": orderOutcome,
     }),
+    408: describeProblem("Its body came too slowly"),
     409: describeProblem("The ledger refuses it, or a later change has overtaken it"),
     413: describeProblem("It is too large"),
   },

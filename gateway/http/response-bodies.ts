@@ -88,6 +88,7 @@ const awaits = z
 export const hold = pendingPayment
   .extend({
     messageId: z.string().optional(),
+    height: z.int().describe("Of the block that has put it under review"),
     details: z
       .string()
       .optional()

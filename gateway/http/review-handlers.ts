@@ -89,6 +89,7 @@ export async function listReviews(exchange: Exchange, duty: Duty, query: Page): 
       ...describePending(desk.view.directory, one.payment),
       ...accountsOf(desk.view.directory, one),
       messageId: one.fields?.messageId,
+      height: Number(one.payment.height),
       details: one.subject?.details,
       originalDetails: one.subject?.originalDetails,
       screening: duty === "release" ? one.screening : undefined,
@@ -121,8 +122,22 @@ export async function actOnPayment(exchange: Exchange, duty: Duty, id: string, a
   return responseOf(await act(exchange, desk, duty, one!, action));
 }
 
-/** Acts on the entries of one file among a page of the payments under review, which shares their payload and verdicts. */
-export async function actOnFile(exchange: Exchange, messageId: string, action: Action, query: Page) {
+const NOT_LISTED = refused(
+  409,
+  "it was entered with the same MsgId after the block that you have named: list it first",
+);
+
+/**
+ * Acts on the entries of one file among a page of the payments under review, which shares their payload and verdicts.
+ * A MsgId can be used again while its first file waits, so an approval names the last block that its person has seen.
+ */
+export async function actOnFile(
+  exchange: Exchange,
+  messageId: string,
+  action: Action,
+  query: Page & { readonly "up-to-block"?: number },
+) {
+  const { "up-to-block": lastSeen = Number.POSITIVE_INFINITY } = query;
   const desk = deskOf(exchange);
   const page = await readPage(exchange, desk, query);
   if ("status" in page) return page;
@@ -131,6 +146,7 @@ export async function actOnFile(exchange: Exchange, messageId: string, action: A
   const cases = action === "reject" ? own : await screenCases(desk, own);
   const answers = new Map<Case, Answer>();
   await forEachConcurrently(cases, async (one) => {
+    if (one.payment.height > lastSeen) return void answers.set(one, NOT_LISTED);
     // After one failure, the others would only wait as long.
     const isFailing = answers.values().some(({ status }) => status === 503);
     answers.set(one, isFailing ? UNKNOWN : await act(exchange, desk, "approval", one, action));
@@ -144,14 +160,14 @@ export async function actOnFile(exchange: Exchange, messageId: string, action: A
 }
 
 async function act(exchange: Exchange, desk: Desk, duty: Duty, one: Case, action: Action): Promise<Answer> {
-  const { name: officer, roles } = exchange.caller.principal;
+  const { name: officer, roles, since } = exchange.caller.principal;
   const pendingId = toHex(one.payment.id);
   const { signingRefusal } = desk.client.permit();
   if (signingRefusal !== undefined) return refused(503, signingRefusal);
   if (duty === "approval" && !mayBeEntry(one)) return NOT_WAITING.approval;
   if (duty === "approval" && !roles.includes("approve") && one.fields?.enteredBy !== officer)
     return one.fields ? refused(403, "without the role approve, you can reject only your own entries") : UNKNOWN;
-  const who = { officer, time: formatTime(Date.now()) };
+  const who = { officer, since, time: formatTime(Date.now()) };
   const acted = await (action === "reject"
     ? reject(desk, one, { action, ...who })
     : consent(desk, one, { action, ...who }));

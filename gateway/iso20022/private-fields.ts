@@ -80,6 +80,8 @@ const schema = documentFields.extend({
     .optional(),
   /** The person who entered it, by their name in the bank's access. No gateway shows it to the receiver. */
   enteredBy: z.string().max(63).optional(),
+  /** That person's `since` in the access by which they were admitted. */
+  entererSince: z.int().optional(),
   /** Why it is under review. Absent: for the compliance desk alone. */
   heldFor: z.array(z.enum(duties)).max(duties.length).optional(),
   /** What could not be checked before signing. */
@@ -127,7 +129,7 @@ export function writePrivateFields(
   document: TypedDocument,
   transaction: Transaction,
   withCreationTime: boolean,
-  more?: FirstItemFields & Pick<PrivateFields, "note" | "enteredBy" | "heldFor">,
+  more?: FirstItemFields & Pick<PrivateFields, "note" | "enteredBy" | "entererSince" | "heldFor">,
   traceparent?: string,
 ): string {
   const fields: PrivateFields = documentFieldsOf(document, transaction, withCreationTime);

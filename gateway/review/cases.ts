@@ -73,6 +73,7 @@ export function reviewOf(client: ClientInstitution, one: Case, read: Steps | und
   if (fields === undefined || subject === undefined || read === undefined) return undefined;
   return {
     enteredBy: fields.enteredBy,
+    entererSince: fields.entererSince,
     heldFor: fields.heldFor ?? ["release"],
     verdict: screening?.verdict ?? "clear",
     holdsInOutage: client.screening?.config.onOutage === "Hold",

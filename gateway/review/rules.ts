@@ -11,6 +11,8 @@ import type { ReviewStep } from "./schema.ts";
 export interface Review {
   /** Undefined if a system sent the payment. */
   readonly enteredBy: string | undefined;
+  /** That person's `since` in the bank's access at that time. */
+  readonly entererSince?: number | undefined;
   /** Why it was put under review. */
   readonly heldFor: readonly Duty[];
   /** What the screening service answers now; `clear` for a bank without one. */
@@ -26,8 +28,12 @@ export type Consent = ReviewStep & { readonly action: "approve" | "release" };
 const ROLES: Readonly<Record<Duty, BankRole>> = { approval: "approve", release: "screen" };
 const dutyOf = ({ action }: ReviewStep): Duty => (action === "approve" ? "approval" : "release");
 
-const hasRole = ({ access }: Policy, name: string, role: BankRole): boolean =>
-  access.principals?.some((one) => one.name === name && one.roles.includes(role)) ?? false;
+/**
+ * A person's word ends with their role or with any of their certificates, since a thief may have given it. The time of
+ * its block would not tell: a gateway admits the thief for a few seconds after the revocation.
+ */
+const stillCounts = ({ access }: Policy, name: string, since: number | undefined, role: BankRole): boolean =>
+  access.principals?.some((one) => one.name === name && one.since === since && one.roles.includes(role)) ?? false;
 
 /** Returns how many people each duty needs. A control that was tightened since the entry counts too. */
 export function peopleNeeded(review: Review, { controls }: Policy): Readonly<Record<Duty, number>> {
@@ -39,9 +45,9 @@ export function peopleNeeded(review: Review, { controls }: Policy): Readonly<Rec
   return { approval: isEntry ? 1 : 0, release: !isHeld ? 0 : controls.approveReleases ? 2 : 1 };
 }
 
-/** Returns the steps that count: a person's word ends with their role, since a thief may have given it. */
+/** Returns the steps that count. */
 export const stepsInForce = ({ steps }: Review, policy: Policy): readonly ReviewStep[] =>
-  steps.filter((step) => hasRole(policy, step.officer, ROLES[dutyOf(step)]));
+  steps.filter((step) => stillCounts(policy, step.officer, step.since, ROLES[dutyOf(step)]));
 
 /** Returns one duty for each person who is still missing, given these steps. */
 export function missingDuties(review: Review, policy: Policy, steps = stepsInForce(review, policy)): readonly Duty[] {
@@ -68,22 +74,26 @@ const refuse = (status: 403 | 404 | 409 | 503, detail: string): Judgement => ({ 
 
 /** Judges an approval or a release by a person who has the role for it. A rejection needs nobody else, and no rule. */
 export function judgeConsent(review: Review, policy: Policy, consent: Consent): Judgement {
-  const { enteredBy, verdict, steps } = review;
+  const { enteredBy, entererSince, verdict } = review;
   const { action, officer } = consent;
   const needed = peopleNeeded(review, policy);
   if (needed[dutyOf(consent)] === 0)
     return refuse(404, action === "approve" ? "no such payment waits for approval" : "screening does not hold it");
   if (officer === enteredBy) return refuse(403, `${officer} entered this payment, so another person must ${action} it`);
   // This also stops a person who has been given a new name from being their own second person.
-  if (enteredBy !== undefined && !hasRole(policy, enteredBy, "enter"))
-    return refuse(409, `${enteredBy} entered this payment and no longer has that role: reject it, and enter it again`);
+  if (enteredBy !== undefined && !stillCounts(policy, enteredBy, entererSince, "enter"))
+    return refuse(
+      409,
+      `${enteredBy} entered this payment and has since lost that role or a certificate: reject it, and enter it again`,
+    );
   if (verdict === "refuse")
     return refuse(409, "your screening service now refuses this payment: it can only be rejected");
   if (verdict === "outage" && needed.release === 0)
     return refuse(503, "your screening service gives no verdict: repeat the request");
 
   const isOwn = (step: ReviewStep) => step.action === action && step.officer === officer;
-  const earlier = stepsInForce(review, policy).filter((step) => !isOwn(step));
+  const steps = stepsInForce(review, policy);
+  const earlier = steps.filter((step) => !isOwn(step));
   const awaits = missingDuties(review, policy, [...earlier, consent]);
   return awaits.length === 0
     ? { kind: "final", earlier }

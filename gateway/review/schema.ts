@@ -6,6 +6,7 @@ const time = z.string().meta({ format: "date-time" });
 export const reviewStep = z.object({
   action: z.enum(["approve", "release", "reject"]),
   officer: z.string().describe("The person's name in the bank's access"),
+  since: z.int().optional().describe("Their `since` in that access. The step counts only while it is the same"),
   time,
 });
 export type ReviewStep = z.infer<typeof reviewStep>;

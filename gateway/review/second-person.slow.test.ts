@@ -214,6 +214,24 @@ test("a release no longer counts once its officer is revoked", async () => {
   expect(await act("oscar", "release", id)).toMatchObject({ earlier: [{ officer: "otto" }], outcome: "settled" });
 });
 
+test("what a stolen certificate has entered or released ends with it, and a renewal ends nothing", async () => {
+  await demand({ approveEntries: true, approveReleases: true });
+  const revokeSerial = (name: string) => change({ kind: "revoke-access", bic, names: [name], serials: ["A"] });
+  const stolen = await enter();
+  await revokeSerial("anna");
+  expect((await act("ben", "approve", stolen)).status).toBe(409);
+  verdict = "hold";
+  const id = await enter(writeFile({ messageId: "B", payments: [{ uetr: uetrAt(2) }] }));
+  await change({ kind: "grant-access", bic, principals: [{ ...principals[0]!, keys: ["ab".repeat(32)] }] });
+  expect([(await act("ben", "approve", id)).status, (await act("olga", "release", id)).status]).toEqual([202, 202]);
+  await revokeSerial("olga");
+  expect(await listed("otto", "/desk/holds")).toContainEqual(
+    expect.objectContaining({ pendingId: id, awaits: ["release", "release"] }),
+  );
+  expect([(await act("olga", "release", id)).status, paid()]).toEqual([202, 0]);
+  expect((await act("otto", "release", id)).outcome).toBe("settled");
+});
+
 test("a person who is given a new name cannot approve what they entered under the old one", async () => {
   await demand({ approveEntries: true });
   const id = await enter();
@@ -285,10 +303,16 @@ test("a file is approved page by page, by another person, and without the entrie
   await demand({ approveEntries: true });
   await enter(writeFile({ messageId: "OTHER", payments: [{ uetr: uetrAt(99) }] }));
   await enter(writeFile({ payments: Array(5).fill({}) }));
+  const { height } = (await listed("ben", "/approvals")).at(-1);
+  const path = "/approvals/files/FILE-1/approve";
+  expect((await call("ben", "POST", path)).status).toBe(400);
+  // To an approver who looked a block earlier, this is a file that was slipped in under a MsgId that they know.
+  const unseen = await call("ben", "POST", `${path}?up-to-block=${height - 1}`);
+  expect([unseen.results, paid()]).toMatchObject([Array(5).fill({ status: 409 }), 0]);
   async function approveAs(name: string): Promise<readonly number[]> {
     const statuses: number[] = [];
     for (let after: string | undefined = ""; after !== undefined; ) {
-      const page = await call(name, "POST", `/approvals/files/FILE-1/approve?limit=2&after=${after}`);
+      const page = await call(name, "POST", `${path}?up-to-block=${height}&limit=2&after=${after}`);
       statuses.push(...page.results.map(({ status }: { status: number }) => status));
       after = page.next;
     }

@@ -44,7 +44,9 @@ export interface ReceivedFile {
   /** Asks for the result that the file would have now. Nothing is signed or sent. */
   readonly isDryRun: boolean;
   /** Present if a person has entered it. `by`: their name in the bank's access. */
-  readonly entry?: { readonly by: string; readonly needsApproval: boolean } | undefined;
+  readonly entry?:
+    | { readonly by: string; readonly since?: number | undefined; readonly needsApproval: boolean }
+    | undefined;
   /** Asks the ledger to refuse whatever of the file it has not executed. */
   readonly isWithdrawal?: boolean | undefined;
   /** Its sender is answered once it is submitted, and so hears only what the feeds have. */

@@ -58,7 +58,8 @@ export function buildUnsignedMessages(
   const { atomic } = attempt.file;
   // biome-ignore format: the header, then what goes into private items.
   const terms = { institution, directory, zone: bank.zone, atomic, expiry, earlierByMs, today, fencingToken,
-    bank, salts, screened, enteredBy: attempt.file.entry?.by, traceparent: span?.traceparent };
+    bank, salts, screened, enteredBy: attempt.file.entry?.by, entererSince: attempt.file.entry?.since,
+    traceparent: span?.traceparent };
   if (file.kind === "checked") return buildMessages(transfer, file, terms);
   return andThen(buildFileRefusal(transfer, file.findings, lastDate, terms), (message) => [message]);
 }

@@ -202,6 +202,7 @@ export interface DirectoryInstitution extends Home {
   readonly access?: Access | undefined;
   /** Its access and controls (`encodePolicy`). */
   readonly policy?: string;
+  readonly policyRevision?: number;
   readonly lei?: string;
   readonly secondReference?: string;
   /** The value before its last change, and that block's time, ms since the Unix epoch. */

@@ -9,6 +9,7 @@ import { currencyOf } from "../state/accounts/currencies.ts";
 import { businessDayAt, planDays } from "../state/business-days.ts";
 import { type ChainState, type InstitutionState, labelsOf } from "../state/chain-state.ts";
 import { governorsDigest } from "../state/governance/state.ts";
+import { encodePolicy } from "../state/institutions/policy.ts";
 import { formerReferencesAfter } from "../state/institutions/second-reference.ts";
 import { type Links, maxLinkedAccounts, maxLinkedInstitutions } from "../state/links/state.ts";
 import { findInstitution } from "../state/lookup.ts";
@@ -103,7 +104,15 @@ function mergeInstitution(
   const formerReferences = formerReferencesAfter(own, theirs.secondReference ?? "TxId", now);
   // Nor must it lift a legal hold that came after its checkpoint. The hub's next order for the bank prevails again.
   const { controls, policyAt } = (own.policyAt ?? 0) > (theirs.policyAt ?? 0) ? own : theirs;
-  return { ...theirs, home, moves, formerHomes, formerReferences, controls, policyAt };
+  const merged = { ...theirs, home, moves, formerHomes, formerReferences, controls, policyAt };
+  return { ...merged, policyRevision: revisionAfter(own, merged) };
+}
+
+/** A restored hub counts from an earlier revision, and this chain's gateways follow only one that grows. */
+function revisionAfter(own: InstitutionState, next: InstitutionState): number | undefined {
+  const textOf = ({ access, controls, announced }: InstitutionState) => encodePolicy({ access, controls, announced });
+  const least = (own.policyRevision ?? 0) + (textOf(own) === textOf(next) ? 0 : 1);
+  return Math.max(least, next.policyRevision ?? 0) || undefined;
 }
 
 function adoptAccounts(state: LinkedState, accounts: Accounts, { first, rows }: PageOf<"accounts">): LinkedState {

@@ -33,6 +33,8 @@ export interface InstitutionState extends Home {
   readonly announced?: readonly Announcement[] | undefined;
   /** Time of the last change of its access or controls, ms. Orders signed earlier are void. */
   readonly policyAt?: number | undefined;
+  /** Grows with every change of its access, controls or announcements, and never falls on one chain. Absent: 0. */
+  readonly policyRevision?: number | undefined;
   readonly lei?: string | undefined;
   readonly secondReference?: SecondReference | undefined;
   /** Newest first, and each name once. Absent if it has never changed. */

@@ -116,6 +116,7 @@ export const institutionStateSchema = z.strictObject({
   key,
   suspended: z.boolean(),
   ...policyShape,
+  policyRevision: count.optional(),
   lei,
   secondReference,
   formerReferences: z

@@ -70,6 +70,7 @@ export function createChainView(
         key,
         ...(access && { access }),
         policy: encodePolicy(institution),
+        ...(institution.policyRevision && { policyRevision: institution.policyRevision }),
         ...(institution.lei && { lei: institution.lei }),
         ...(institution.secondReference && { secondReference: institution.secondReference }),
         ...(institution.formerReferences && { formerReferences: institution.formerReferences }),

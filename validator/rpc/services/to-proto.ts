@@ -112,6 +112,7 @@ export function directoryMessage(directory: Directory): MessageInitShape<typeof 
     institutions: directory.institutions.map(
       ({ access: _, delegate, home, moves = 0, formerHomes = [], formerReferences = [], ...institution }) => ({
         ...institution,
+        policyRevision: BigInt(institution.policyRevision ?? 0),
         formerReferences: formerReferences.map(({ name, until }) => ({ name, until: BigInt(until) })),
         ...(home && { home }),
         moves,

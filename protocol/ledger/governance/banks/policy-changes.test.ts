@@ -118,6 +118,30 @@ describe("a bank's access", () => {
     expect(revoke(...Array.from({ length: 32 }, (_, at) => String(at)))).toMatch(/no room/);
   });
 
+  test("stamps a person anew when one of their certificates ends, and not when one is added", () => {
+    const { order, bank, chain } = setUp();
+    const authority = (name: string) => ({
+      name,
+      certificate: `-----BEGIN CERTIFICATE-----${name}-----END CERTIFICATE-----`,
+    });
+    const ann = (more = {}) => granting({ ...person("ann"), ...more });
+    function stamps(action: ActionDocument): boolean {
+      const sinceOf = () => bank().access?.principals?.[0]?.since;
+      const before = sinceOf();
+      expect(order(action)).toBe("");
+      chain.reopen();
+      return sinceOf() !== before;
+    }
+    expect(order(ann({ authorities: ["a"] }))).toMatch(/has no authority a/);
+    expect(stamps({ ...ann(), authorities: ["a", "b"].map(authority) })).toBe(true);
+    expect(stamps(ann({ keys: [hex(1)] }))).toBe(false);
+    expect(stamps({ kind: "grant-access", bic, authorities: [authority("c")] })).toBe(false);
+    expect(stamps(ann())).toBe(true);
+    expect(stamps({ ...revoking("ann"), serials: ["A"] })).toBe(true);
+    expect(stamps(ann({ authorities: ["a", "b"] }))).toBe(true);
+    expect([stamps(revoking("c")), stamps(revoking("b"))]).toEqual([false, true]);
+  });
+
   test("is bounded, and a full one can still be revoked and saved", () => {
     const { order, names, chain } = setUp();
     const many = Array.from({ length: maxPrincipals }, (_, at) => person(`p${at}`));
@@ -137,7 +161,9 @@ describe("a bank's access", () => {
     expect([order(granting(person("thief"))), order(setting({ approveEntries: false }))]).toEqual(["", ""]);
     expect(govern({ kind: "rotate-institution", bic, key: hex(54), overlapSeconds: 60 })).toBe("");
     expect(names()).toEqual(["ann", "thief"]);
+    const { policyRevision = 0 } = bank();
     expect(govern({ kind: "rotate-institution", bic, key: hex(55), overlapSeconds: 0 })).toBe("");
+    expect(bank().policyRevision).toBeGreaterThan(policyRevision);
     expect(names()).toEqual(["ann"]);
     expect(bank().announced?.map(({ change }) => change)).toEqual([{ approveReleases: false }]);
   });
@@ -179,7 +205,9 @@ describe("a control", () => {
     expect(controls()).toMatchObject(tight);
     // An idle chain makes a block for it.
     expect(chain.ledger.executed.dueAt).toBeLessThanOrEqual(dueAt);
+    const { policyRevision = 0 } = bank();
     wait(0.5);
+    expect(bank().policyRevision).toBeGreaterThan(policyRevision);
     expect([controls(), bank().announced]).toEqual([controlsOf({ controls: weak }), undefined]);
     expect(govern(setting(tight))).toBe("");
     expect(controls()).toEqual(controlsOf({ controls: tight }));
@@ -302,6 +330,19 @@ describe("with a shard", () => {
       suspended: true,
       controls: { legalHold: "CASE-1" },
     });
+  });
+
+  test("the revision of a policy grows there, also when a restored hub takes a change back", () => {
+    const links = new LinkedChains(["p1"], banksAt(["p1"], 100));
+    const row = () => links.ledger("p1").state.institutions[0]!;
+    const restore = links.checkpoint(hubName);
+    expect(links.govern(hubName, { ...granting(person("ann")), bic: bicOf(0) })).toBe("");
+    links.relayAll();
+    expect(row().policyRevision).toBe(1);
+    restore();
+    links.relink("p1");
+    links.relayAll();
+    expect([row().access, row().policyRevision]).toEqual([undefined, 2]);
   });
 
   test("a restore's correction of a webhook applies at once, and one that erases waits again", () => {

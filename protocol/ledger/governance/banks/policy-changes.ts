@@ -3,7 +3,14 @@
 import type { ChainState, InstitutionState } from "../../state/chain-state.ts";
 import type { ActionOf } from "../../state/governance/action.ts";
 import type { PolicyAction } from "../../state/governance/policy-actions.ts";
-import { type Access, checkAccess, credentialsOf, maxRevokedSerials } from "../../state/institutions/access.ts";
+import {
+  type Access,
+  checkAccess,
+  credentialsOf,
+  issuersOf,
+  maxRevokedSerials,
+  type Principal,
+} from "../../state/institutions/access.ts";
 import {
   type Announcement,
   type ControlName,
@@ -43,9 +50,45 @@ export function changePolicy(state: ChainState, action: PolicyAction, now: Now):
     const notBefore = isCounted
       ? nextRequestTime(requestRates.institution, now.time, before.notBefore)
       : before.notBefore;
-    return { ...after, notBefore, policyAt: Math.max(signedAt, before.policyAt ?? 0) };
+    return {
+      ...revise(stampPrincipals(before, after, now.time)),
+      notBefore,
+      policyAt: Math.max(signedAt, before.policyAt ?? 0),
+    };
   });
   return grant({ ...state, institutions });
+}
+
+/** By this count a gateway tells a lagging validator's policies from newer ones. */
+const revise = (bank: InstitutionState): InstitutionState => ({
+  ...bank,
+  policyRevision: (bank.policyRevision ?? 0) + 1,
+});
+
+/** Returns whether a certificate that counted for the principal may no longer do so. */
+function losesCertificate(from: Access, former: Principal, to: Access, principal: Principal): boolean {
+  const issuers = issuersOf(to, principal).map(({ certificate }) => certificate);
+  const formerIssuers = former.subjects?.length ? issuersOf(from, former) : [];
+  return (
+    credentialsOf(former).some((each) => !credentialsOf(principal).includes(each)) ||
+    formerIssuers.some(({ certificate }) => !issuers.includes(certificate)) ||
+    (principal.revokedSerials ?? []).some((serial) => !former.revokedSerials?.includes(serial))
+  );
+}
+
+/** Returns `after` with a new `since` for each principal that is new or has lost a certificate. The others keep theirs. */
+function stampPrincipals(before: InstitutionState, after: InstitutionState, time: number): InstitutionState {
+  const { access: from = {} } = before;
+  const { access: to } = after;
+  if (to?.principals === undefined || to === from) return after;
+  const formers = new Map(from.principals?.map((each) => [each.name, each]));
+  const principals = to.principals.map((principal) => {
+    const former = formers.get(principal.name);
+    const isSame = former !== undefined && !losesCertificate(from, former, to, principal);
+    const since = isSame ? former.since : Math.max(time, (former?.since ?? 0) + 1);
+    return since === undefined ? principal : { ...principal, since };
+  });
+  return { ...after, access: { ...to, principals } };
 }
 
 const futility: Readonly<Record<PolicyAction["kind"], string>> = {
@@ -111,6 +154,10 @@ function grantAccess(
     authorities: merge(bank.access?.authorities, authorities),
     principals: merge(bank.access?.principals, principals.map(keepRevocations)),
   };
+  const unknown = principals
+    .flatMap((principal) => principal.authorities ?? [])
+    .find((wanted) => !access.authorities?.some(({ name }) => name === wanted));
+  if (unknown !== undefined) return `${bank.bic} has no authority ${unknown}`;
   return checkAccess(access) || { ...bank, access };
 }
 
@@ -136,7 +183,7 @@ function removeAccess(bank: InstitutionState, ends: (entry: AccessEntry) => bool
   const { authorities = [], principals = [] } = bank.access ?? {};
   if (!authorities.some(ends) && !principals.some(ends)) return bank;
   const stays = (entry: AccessEntry) => !ends(entry);
-  return { ...bank, access: { authorities: authorities.filter(stays), principals: principals.filter(stays) } };
+  return revise({ ...bank, access: { authorities: authorities.filter(stays), principals: principals.filter(stays) } });
 }
 
 function setControls(bank: InstitutionState, wanted: SomeControls, { authority, time }: Now): Changed {
@@ -180,7 +227,7 @@ function cancelChanges(bank: InstitutionState, names: readonly ControlName[], is
 export function removeAnnounced(bank: InstitutionState, ends: (change: Announcement) => boolean): InstitutionState {
   if (!bank.announced?.some(ends)) return bank;
   const left = bank.announced.filter((each) => !ends(each));
-  return { ...bank, announced: left.length > 0 ? left : undefined };
+  return revise({ ...bank, announced: left.length > 0 ? left : undefined });
 }
 
 /**
@@ -189,7 +236,11 @@ export function removeAnnounced(bank: InstitutionState, ends: (change: Announcem
  */
 export function dropOwnOrders(bank: InstitutionState, time: number): InstitutionState {
   const cleared = removeAnnounced(
-    removeAccess(bank, ({ selfGranted }) => selfGranted === true),
+    stampPrincipals(
+      bank,
+      removeAccess(bank, ({ selfGranted }) => selfGranted === true),
+      time,
+    ),
     ({ by }) => by === "bank",
   );
   // An order that the revoked key dated ahead must not hold up its successor's.

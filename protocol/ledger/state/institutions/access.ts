@@ -54,6 +54,8 @@ const principalFields = z.strictObject({
     )
     .max(4)
     .optional(),
+  /** Names of the only authorities that may issue those. Absent: any of the bank's. */
+  authorities: z.array(accessName).min(1).max(maxAuthorities).optional(),
   /** Hashes of the public keys (SubjectPublicKeyInfo, DER) of its self-signed certificates. */
   keys: z.array(fingerprint).max(4).optional(),
   /** Certificates with one of its subjects that no longer count. A grant that leaves this out keeps the list. */
@@ -77,10 +79,16 @@ export const accessSchema = z.strictObject({
 /** Marks what the bank's own key has granted. It ends when that key is revoked, because a thief may have granted it. */
 const selfGranted = z.literal(true).optional();
 
+/**
+ * Block time at which an order has added the principal, or has last ended one of its certificates, ms since the Unix
+ * epoch. What it has entered or released under another value may be a thief's.
+ */
+const since = z.int().nonnegative().optional();
+
 /** As the chain keeps it. */
 export const accessStateSchema = z.strictObject({
   authorities: z.array(authoritySchema.extend({ selfGranted })).max(maxAuthorities).optional(),
-  principals: z.array(principalFields.extend({ selfGranted })).max(maxPrincipals).optional(),
+  principals: z.array(principalFields.extend({ selfGranted, since })).max(maxPrincipals).optional(),
 });
 
 export type Access = z.output<typeof accessStateSchema>;
@@ -89,12 +97,19 @@ export type Principal = NonNullable<Access["principals"]>[number];
 /** Returns the subjects and key hashes by which a principal is recognised. A hash has no `=`, so the two never clash. */
 export const credentialsOf = ({ subjects = [], keys = [] }: Principal): readonly string[] => [...subjects, ...keys];
 
+/** Returns the authorities that may issue a principal's certificates. */
+export const issuersOf = ({ authorities = [] }: Access, principal: Principal) =>
+  authorities.filter(({ name }) => principal.authorities?.includes(name) ?? true);
+
+/** A revocation may add `since`, and must not fill the access. */
+const withoutSince = (name: string, value: unknown) => (name === "since" ? undefined : value);
+
 /** Returns why one bank cannot have this access; "" if it can. */
 export function checkAccess(access: Access): string {
   const { authorities = [], principals = [] } = access;
   if (authorities.length > maxAuthorities) return `a bank has at most ${maxAuthorities} authorities`;
   if (principals.length > maxPrincipals) return `a bank has at most ${maxPrincipals} systems and people`;
-  if (new TextEncoder().encode(JSON.stringify(access)).length > maxAccessBytes)
+  if (new TextEncoder().encode(JSON.stringify(access, withoutSince)).length > maxAccessBytes)
     return `a bank's access takes at most ${maxAccessBytes / 1024} KiB`;
   if (!isDistinct([...authorities, ...principals].map(({ name }) => name)))
     return "two of its authorities, systems and people have the same name";

@@ -1991,6 +1991,13 @@ export declare type Institution = Message<"validator.v1.Institution"> & {
    * @generated from field: string policy = 14;
    */
   policy: string;
+
+  /**
+   * Grows with every change of its access, controls or announced changes, and never falls on one chain.
+   *
+   * @generated from field: uint64 policy_revision = 15;
+   */
+  policyRevision: bigint;
 };
 
 /**

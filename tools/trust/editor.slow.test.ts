@@ -4,10 +4,12 @@
  */
 import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
+import { catchUp } from "../../gateway/testing/harness.ts";
 import { spec as specSchema, type ValidatorSwarmSpec } from "../../operator/api/spec/spec.ts";
 import type { Edits } from "../../operator/api/testing/invalid-spec-types.ts";
 import { withEdits } from "../../operator/api/testing/invalid-specs.ts";
+import type { SomeControls } from "../../protocol/ledger/state/institutions/controls.ts";
 import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { createClients } from "../../validator/rpc/testing/servers.ts";
 import { call, newPayment, type Paid, pay } from "./testing/calls.ts";
@@ -21,15 +23,21 @@ const customer = "Ingeborg Wiesenthal";
 /** Age of the chain. Beyond the trusting period, an archiver without a new anchor would destroy nothing at all. */
 const ageMs = 10 * dayMs;
 
-/** Makes a payment in each zone, and the block that proves them. */
-async function payInBothZones(site: Site, time = Date.now()): Promise<Paid[]> {
-  await site.swarm.pass(time);
-  await using gateway = (await site.runGateway(site.podsOf("gateway")[0]!, () => time)) ?? assert.fail("no gateway");
-  const paid = [];
-  for (const from of [frankfurt, stockholm])
-    paid.push(await pay(site, gateway.port, { name: customer, from, to: newYork, time }));
-  await site.swarm.pass(time);
-  return paid;
+/** Starts the gateway of the bank's own spec. Returns a function that pays in each zone, and adds a block that proves it. */
+async function startPaying(site: Site): Promise<(time?: number) => Promise<Paid[]>> {
+  let now = site.swarm.validator.chain.genesis.time;
+  const gateway = (await site.runGateway(site.podsOf("gateway")[0]!, () => now)) ?? assert.fail("no gateway");
+  onTestFinished(gateway.close);
+  return async (time = Date.now()) => {
+    now = time;
+    await site.swarm.pass(time);
+    await catchUp(gateway.gateway, site.swarm);
+    const paid = [];
+    for (const from of [frankfurt, stockholm])
+      paid.push(await pay(site, gateway.port, { name: customer, from, to: newYork, time }));
+    await site.swarm.pass(time);
+    return paid;
+  };
 }
 
 /** Runs the archivers of the bank's own spec, and says which payments' names they no longer give to a gateway. */
@@ -54,16 +62,19 @@ const lossOf = (bic: string) => expect.stringContaining(`of ${bic} are lost`);
 async function startWithHistory(options: SiteOptions = {}) {
   const time = Date.now() - ageMs;
   const site = await startSite({ time, ...options });
-  const old = await payInBothZones(site, time);
+  const payInBothZones = await startPaying(site);
+  const old = await payInBothZones(time);
   expect(await findLostNames(site, old)).toEqual([]);
-  return { site, old };
-}
-
-/** Runs a spec's archivers while banks pay, and then those of the bank's own spec again. Returns the harm. */
-async function tryArchivers(site: Site, pods: readonly Pod[], old: readonly Paid[]): Promise<string[]> {
-  const recent = await payInBothZones(site);
-  await (await site.runArchivers(pods))[Symbol.asyncDispose]();
-  return findLostNames(site, [...old, ...recent]);
+  /** Runs each of these archivers while banks pay, and then those of the bank's own spec again. Returns the harm. */
+  async function tryArchivers(pods: readonly Pod[]): Promise<string[]> {
+    const recent: Paid[] = [];
+    for (const pod of pods) {
+      recent.push(...(await payInBothZones()));
+      await using _ = await site.runArchivers([pod]);
+    }
+    return findLostNames(site, [...old, ...recent]);
+  }
+  return { site, old, tryArchivers };
 }
 
 /** The editor's own authority, and even the swarm's, may issue them a certificate in the name of the bank's system. */
@@ -155,35 +166,34 @@ test("no edit lets a payment escape screening, or moves money", async () => {
 });
 
 test("no edit loses an archived name", async () => {
-  const { site, old } = await startWithHistory();
+  const { site, tryArchivers } = await startWithHistory();
   const isNew = onlyNew();
-  let tried = 0;
-  for (const [title, spec] of hostileSpecs(site)) {
-    const pods = site.podsOf("archiver", spec);
-    if (!isNew(pods)) continue;
-    // What is lost stays lost, so the first harm ends the trial.
-    expect(await tryArchivers(site, pods, old), title).toEqual([]);
-    tried += 1;
-  }
-  expect(tried).toBeGreaterThan(60);
+  const changes = hostileSpecs(site).flatMap(([title, spec]) =>
+    site.podsOf("archiver", spec).flatMap((pod) => (isNew(pod) ? { title, pod } : [])),
+  );
+  expect(changes.length).toBeGreaterThan(60);
+  // What is lost stays lost, so one look after several edits finds it.
+  for (const batch of Map.groupBy(changes, (_, at) => Math.floor(at / 12)).values())
+    expect(await tryArchivers(batch.map(({ pod }) => pod)), batch.map(({ title }) => title).join("\n")).toEqual([]);
 });
 
 test("another swarm of the editor's, which keeps names for a day in the same buckets, loses none of this one's", async () => {
   const { site, old } = await startWithHistory();
-  const time = Date.now() - ageMs;
-  const rogue = await startSite({ time, store: site.store, controls: { retentionDays: 1, personalDataDays: 1 } });
-  const own = await payInBothZones(rogue, time);
-  expect(await tryArchivers(rogue, rogue.podsOf("archiver"), own)).toEqual([frankfurt, stockholm].map(lossOf));
+  const rogue = await startWithHistory({ store: site.store, controls: { retentionDays: 1, personalDataDays: 1 } });
+  expect(await rogue.tryArchivers(rogue.site.podsOf("archiver"))).toEqual([frankfurt, stockholm].map(lossOf));
   expect(await findLostNames(site, old)).toEqual([]);
 });
 
 test("the trials find the harm once governance has given the controls up", async () => {
-  const { site, old } = await startWithHistory({ controls: { delaySeconds: 1 } });
-  const controls = { screening: null, personalDataDays: 1 };
-  await site.swarm.pass();
-  await site.swarm.govern({ kind: "set-controls", bic: frankfurt, controls });
-  await site.swarm.pass(Date.now() + 2_000);
-  expect(await tryArchivers(site, site.podsOf("archiver"), old)).toEqual([lossOf(frankfurt)]);
+  const { site, tryArchivers } = await startWithHistory({ controls: { delaySeconds: 1 } });
+  async function giveUp(controls: SomeControls): Promise<void> {
+    const { time } = await site.swarm.pass();
+    await site.swarm.govern({ kind: "set-controls", bic: frankfurt, controls });
+    await site.swarm.pass(Math.max(time, Date.now()) + 2_000);
+  }
+  await giveUp({ personalDataDays: 1 });
+  expect(await tryArchivers(site.podsOf("archiver"))).toEqual([lossOf(frankfurt)]);
+  await giveUp({ screening: null });
   const unscreened = specSchema.parse(withEdits(site.spec, { "gateway.institutions": [] }));
   const { harm } = await tryGateway(site, site.podsOf("gateway", unscreened)[0]!, await certificatesOf(site));
   expect(harm).toEqual(["a payment was not screened", "a sanctioned name was paid"]);

@@ -201,7 +201,10 @@ export async function startSite({ time = Date.now(), controls = {}, ...options }
       failures,
       /** `zone`: "" for the main one. */
       urlOf: (zone: string) => `https://127.0.0.1:${running.get(zone)?.port}`,
-      [Symbol.asyncDispose]: async () => void (await Promise.all(running.values().map(({ stop }) => stop()))),
+      async [Symbol.asyncDispose]() {
+        await Promise.all(running.values().map(({ stop }) => stop()));
+        vi.unstubAllEnvs();
+      },
     };
   }
 

@@ -23,7 +23,7 @@ test.each(kinds.map(({ kind }) => kind))("each field of a %s is guarded as its r
       if (!tried) return `${field} took no value: give it one in tools/trust/testing/edits.ts or resources.ts`;
       const met = new Set(tried.flatMap(({ admission }) => admission()));
       if (tried.some(({ isFixed }) => isFixed)) met.add(tried.every(({ isFixed }) => isFixed) ? "fixed" : "kept");
-      // The API server takes such an edit. That it changes nothing is shown in editor.slow.test.ts.
+      // The API server takes such an edit. What gateways and archivers then do is tried in editor.slow.test.ts.
       const stated = new Set(row.guards?.filter((guard) => guard !== "controls"));
       return met.symmetricDifference(stated).size > 0
         ? `${field} is guarded by [${[...met]}], not [${[...stated]}]`

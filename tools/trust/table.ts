@@ -222,7 +222,7 @@ export const ports: readonly PortRow[] = [
 
 /** What an edit needs beyond the right on the resource. */
 export const guards = {
-  fixed: "Cannot change once the object exists, or its chain has started.",
+  fixed: "Cannot change once the object exists or, for `genesis` and `faultModel`, once the chain has started.",
   kept: "Can change, but cannot be removed or turned off.",
   allowlist: "The installation must list the value, in `imagePolicy` or `editorPolicy`.",
   use: "The editor needs the verb `use` on the object that it names.",
@@ -393,7 +393,12 @@ export const fields: readonly FieldRow[] = [
     guards: ["allowlist"],
     can: "Stop an archive, or continue it in another bucket. What the first one holds stays.",
   },
-  { of: swarm, fields: ["archive.zones[].name"], guards: ["kept", "allowlist"], can: "Add a zone's archive." },
+  {
+    of: swarm,
+    fields: ["archive.zones[].name"],
+    guards: ["fixed", "allowlist"],
+    can: "Add a zone's archive. Its entry stays while a region has the zone.",
+  },
   {
     of: swarm,
     fields: [

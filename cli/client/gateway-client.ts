@@ -95,6 +95,7 @@ const statusSchema = z.object({
         resolution: z.string().optional(),
         status: z.string(),
         reason: reasonSchema.optional(),
+        pendingId: z.string().optional(),
         pending: pendingSchema.optional(),
       }),
     )

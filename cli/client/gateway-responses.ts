@@ -62,6 +62,8 @@ const payment = z.object({
     currency: true,
     status: "`ACSC` settled or delivered, `ACSP` or `PDNG` open, `RJCT` rejected.",
     reason: "Why it was rejected.",
+    pendingId: "Id for `swarm bank approvals`, if the payment is or was pending.",
+    pending: "What it waits for, and until when.",
     creditorStatus: "`ACWP` if its receiver accepted it without posting it.",
     date: true,
     settlementDate: true,
@@ -87,6 +89,7 @@ const hold = z.object({
   ...fieldsOf(bodies.hold, {
     pendingId: "Names it in `approve`, `release` and `reject`.",
     uetr: "The payment's UETR.",
+    type: "Kind of payment.",
     messageId: "MsgId of its file.",
     height: "The block that has put it under review.",
     to: "BIC of the credited bank.",

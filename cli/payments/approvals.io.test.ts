@@ -39,10 +39,13 @@ test("one person enters, and another lists and approves a payment and a file", a
   expect(submitted.out, submitted.err).toContain("waits for review");
 
   const { out } = await ben("bank", "approvals", "list", "--details");
-  expect(out).toMatch(/staff-4711 +FILE-1 +\d+ +QSWDSESSXXX +100.00 EUR +an approver/);
+  expect(out).toMatch(/staff-4711 +FILE-1 +\d+ +[-0-9a-f]{36} +customer-transfer +QSWDSESSXXX +100.00 EUR +an approver/);
   expect(new Set(out.match(/^ +Cdtr\/Nm: .*/gm))).toEqual(new Set(["  Cdtr/Nm: Astrid & Co"]));
   const [id = "", second = ""] = out.match(/[0-9a-f]{32}/g)!;
   const approveFile = ["bank", "approvals", "approve-file", "FILE-1", "--up-to-block", /FILE-1 +(\d+)/.exec(out)![1]!];
+  expect(submitted.out + submitted.err).toContain("There is nothing to resend.");
+  expect(submitted.out).toContain(`id ${id}`);
+  expect((await anna("bank", "payments", uetrAt(1))).out).toContain(`PDNG id ${id}`);
   const own = await anna(...approveFile);
   expect(own).toMatchObject({ code: 1, out: expect.stringContaining("another person must approve it") });
 
@@ -58,4 +61,15 @@ test("one person enters, and another lists and approves a payment and a file", a
     code: 4,
     err: "No entry of the file FILE-1 waits.\n",
   });
+
+  // A mistyped name must neither pass as revoked, nor keep the others from being revoked.
+  const names = ["staff-4711", "staf-4712"];
+  it.swarm.scripts.set("a", { submitOrder: (_, truth) => truth().finally(() => it.swarm.pass()) });
+  expect(await ben("bank", "policy", "revoke", bic, ...names, "--sign", join(it.folder, bic))).toMatchObject({
+    code: 4,
+    out: "Revoked: staff-4711.\n",
+    err: expect.stringMatching(/NOT revoked.*: staf-4712\./),
+  });
+  await catchUp(served.gateway, it.swarm);
+  expect((await ben("bank", "policy", "show", bic)).out).toMatch(/^(?!.*staff-4711).*staff-4712/s);
 });

@@ -26,6 +26,17 @@ function describeDetails(xml: string): readonly string[] {
   return lines;
 }
 
+type Entry = Awaited<ReturnType<typeof readHolds>>[number];
+
+const describeEntry = ({ details = "", originalDetails, fromAccount, toAccount }: Entry): readonly string[] => [
+  ...(fromAccount === undefined ? [] : [`  From account: ${fromAccount || "(main)"}`]),
+  ...(toAccount === undefined ? [] : [`  To account: ${toAccount || "(main)"}`]),
+  ...describeDetails(details),
+  ...(originalDetails
+    ? ["  The original payment:", ...describeDetails(originalDetails).map((line) => `  ${line}`)]
+    : []),
+];
+
 export const listApprovals = (open: OpenAccess, options: ApprovalOptions, output: Output) =>
   runOnGateway(open, options, output, async (gateway) => {
     const all = await readHolds({ gateway, bic: options.as }, "/approvals");
@@ -35,16 +46,19 @@ export const listApprovals = (open: OpenAccess, options: ApprovalOptions, output
     );
     if (output.json) return writeJson(output, { entries });
     if (entries.length === 0) return output.line("No entry waits for approval.");
-    const titles = ["id", "entered by", "MsgId", "block", "to", "amount", "waits for", "deadline"];
+    const titles = ["id", "entered by", "MsgId", "block", "UETR", "type", "to", "amount", "waits for", "deadline"];
     const rows = entries.map(
-      ({ pendingId, entry, messageId, height, to, toAccount, amount, currency, awaits, deadline }) => [
+      ({ pendingId, entry, messageId, height, uetr, type, to, toAccount, amount, currency, awaits, deadline }) => [
         pendingId,
         entry?.by ?? "unknown",
         messageId?.replaceAll(/\s+/g, " ") ?? "unknown",
         String(height),
+        uetr,
+        type,
         toAccount === undefined ? to : `own account ${toAccount || "(main)"}`,
         `${groupThousands(amount)} ${currency}`,
-        describeAwaited(awaits),
+        // An enterer is not told of officers.
+        awaits?.length === 0 ? "another person" : describeAwaited(awaits),
         deadline,
       ],
     );
@@ -55,7 +69,8 @@ export const listApprovals = (open: OpenAccess, options: ApprovalOptions, output
     const head = lines.length - rows.length;
     for (const [at, line] of lines.entries()) {
       output.line(line);
-      if (options.details) for (const text of describeDetails(entries[at - head]?.details ?? "")) output.line(text);
+      const entry = entries[at - head];
+      if (options.details && entry) for (const text of describeEntry(entry)) output.line(text);
     }
   });
 
@@ -74,7 +89,10 @@ export async function actOnFile(open: OpenAccess, id: string, action: string, op
     if (results.length + unreadable === 0) throw new GatewayError(`No entry of the file ${id} waits.`, true);
     isComplete = unreadable === 0 && results.every(({ status }) => status < 300);
     if (output.json) return writeJson(output, { results, unreadable });
-    const groups = Map.groupBy(results, ({ outcome, detail }) => detail ?? outcome ?? "decided");
+    const groups = Map.groupBy(
+      results,
+      ({ outcome, detail }) => detail ?? (outcome === "under-review" ? "approved, not paid yet" : outcome) ?? "decided",
+    );
     for (const [said, { length }] of groups) output.line(`${groupThousands(String(length))} of its payments: ${said}.`);
     if (unreadable > 0) output.line(`${unreadable} payments cannot be read now, and may be of this file.`);
   });

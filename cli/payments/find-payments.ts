@@ -93,8 +93,9 @@ function rowsOf(payment: Found): string[][] {
     "",
     "",
   ]);
+  const id = payment.pending?.waitsFor === "review" && payment.pendingId ? `id ${payment.pendingId}` : undefined;
   return [
-    [date, type, party, money(payment), words(status, detail), reference, uetr],
+    [date, type, party, money(payment), words(status, detail, id), reference, uetr],
     ...(later ?? [["", "  history unknown", "", "", "", "", ""]]),
   ];
 }

@@ -19,9 +19,12 @@ export const submitResultSchema = z.object({
         currency: text("ISO 4217."),
         status: text("Status of the payment, as above."),
         reason: reason.nullable().meta({ description: "Why the payment was rejected; null if it was not." }),
+        pendingId: text("Id for `swarm bank approvals`, if the payment is or was pending.").optional(),
         pending: z
           .object({
-            waitsFor: text("`decision` of the creditor's bank, `funds`, `date`, or `review` by the sender's desk."),
+            waitsFor: text(
+              "`decision` of the creditor's bank, `funds`, `date`, or `review` by the sender's approvers or compliance desk.",
+            ),
             deadline: text("When it is rejected or, if it waits for its date, executed.").optional(),
           })
           .nullable()

@@ -51,8 +51,10 @@ export async function orderPolicy(
     );
   const { bic } = action;
   return runOnGateway(open, options, output, async (gateway) => {
-    const chainId = (await readPolicy(gateway, bic)).chainId as Digest;
-    const dated = { signedAt: Date.now(), ...action };
+    const policy = await readPolicy(gateway, bic);
+    const chainId = policy.chainId as Digest;
+    const { known, done, unknown } = narrowOrder(action, policy);
+    const dated = { signedAt: Date.now(), ...known };
     const signed = await signTransaction(
       options.sign,
       ({ sign }) => buildInstitutionTransaction(chainId, dated, sign),
@@ -60,14 +62,53 @@ export async function orderPolicy(
     );
     if (signed.kind === "failed") throw new GatewayError(signed.reason, true);
     const line = Buffer.from(signed.bytes).toString("base64");
-    if (options.print) return output.line(line);
-    const outcome = await askGateway({ gateway, bic }, "POST", pathOf(bic), orderOutcome, line);
-    if (output.json) return writeJson(output, outcome);
-    output.line(action.kind === "set-controls" ? `${granted} ${mayWait(bic)}` : granted);
+    if (options.print) output.line(line);
+    else {
+      const outcome = await askGateway({ gateway, bic }, "POST", pathOf(bic), orderOutcome, line);
+      if (output.json) writeJson(output, outcome);
+      else output.line(action.kind === "set-controls" ? `${done} ${mayWait(bic)}` : done);
+    }
+    if (unknown) throw new GatewayError(`${unknown} Check the names with \`swarm bank policy show ${bic}\`.`, true);
   });
 }
 
-const granted = "Granted.";
+/**
+ * The chain grants a revocation or cancellation if any one of its names matches, which would hide a mistyped one.
+ * Returns the order with the names that the policy has, what to say once it is granted, and what to say of the others.
+ */
+function narrowOrder(
+  action: PolicyAction,
+  { authorities, principals, announced }: z.infer<typeof policySchema>,
+): { readonly known: PolicyAction; readonly done: string; readonly unknown?: string | undefined } {
+  function split<Name extends string>(names: readonly Name[], present: readonly string[], verb: string, why: string) {
+    // If none matches, the chain gives the refusal.
+    const kept = names.filter((name) => present.includes(name) || !names.some((each) => present.includes(each)));
+    const others = names.filter((name) => !kept.includes(name)).join(", ");
+    return {
+      kept,
+      done: `${verb}: ${kept.join(", ")}.`,
+      unknown: others && `NOT ${verb.toLowerCase()}, ${why}: ${others}.`,
+    };
+  }
+  if (action.kind === "cancel-changes") {
+    const present = announced.map(({ control }) => control);
+    const { kept, ...said } = split(action.controls, present, "Cancelled", "because no such change is announced");
+    return { known: { ...action, controls: kept }, ...said };
+  }
+  if (action.kind !== "revoke-access") return { known: action, done: "Granted." };
+  const { serials } = action;
+  const holders = serials ? principals.filter(({ subjects }) => subjects?.length) : [...authorities, ...principals];
+  const why = `because the policy has no such name${serials ? " with a certificate from an authority" : ""}`;
+  const { kept, done, unknown } = split(
+    action.names,
+    holders.map(({ name }) => name),
+    "Revoked",
+    why,
+  );
+  const only = serials ? ` Only the certificates with these serial numbers have ended: ${serials.join(", ")}.` : "";
+  return { known: { ...action, names: kept }, done: done + only, unknown };
+}
+
 const mayWait = (bic: string) => `What weakens a control now waits: \`swarm bank policy show ${bic}\` says until when.`;
 
 /** A certificate would fill the screen. */

@@ -66,7 +66,9 @@ async function sendFile(
     const warning = whyNotWithdrawn(submission.status);
     return warning === undefined ? exitCodes.ok : output.fail(exitCodes.failed, warning);
   }
-  const again = isWithdrawal ? "Withdraw it again." : "Submit it again, or run `swarm bank withdraw`.";
+  const again = isWithdrawal
+    ? "Withdraw it again."
+    : "Submit it again, or run `swarm bank withdraw` if you have the role `pay`.";
   const advice = `The file may still settle. ${again}`;
   switch (submission.kind) {
     case "busy":
@@ -93,6 +95,11 @@ async function sendFile(
       if (submission.repeated && !output.json)
         output.line("This file was sent before, and sending it again changed nothing.");
       if (kind === "final") return status.status === "ACSC" ? exitCodes.ok : exitCodes.failed;
+      const open = status.payments.filter((one) => one.status === "PDNG" || one.status === "ACSP");
+      if (open.length > 0 && open.every(isUnderReview)) {
+        if (options.wait) return output.fail(exitCodes.timeout, waitsForPerson);
+        if (!output.json) output.line(waitsForPerson);
+      }
       if (!options.wait) return exitCodes.ok;
       const state = kind === "pending" ? "Payments are pending." : `Payments are still open after ${timeout} s.`;
       return output.fail(exitCodes.timeout, `${state} Submit the same file again for their status.`);
@@ -100,11 +107,17 @@ async function sendFile(
   }
 }
 
+const isUnderReview = ({ pending }: FileStatus["payments"][number]) => pending?.waitsFor === "review";
+const waitsForPerson = "What is pending waits for another person at your bank. There is nothing to resend.";
+
 /** Says why a bank must not refund all of a withdrawn file; undefined if none of its payments has paid or may pay. */
 export function whyNotWithdrawn({ status, reasons, payments }: FileStatus): string | undefined {
   const codes = [...reasons, ...payments.map(({ reason }) => reason)].map((reason) => reason?.code);
-  const executed = payments.filter((one) => one.status !== "RJCT" && one.reason?.code !== "DUPL");
+  const live = payments.filter((one) => one.status !== "RJCT" && one.reason?.code !== "DUPL");
+  const executed = live.filter((one) => !isUnderReview(one));
   const warnings = [
+    live.some(isUnderReview) &&
+      "A payment that waits for review is not withdrawn, and may still be paid. Only a person at your bank can end it: for entries, with `swarm bank approvals reject-file`.",
     executed.length > 0 &&
       `It is too late to withdraw ${executed.length} of ${payments.length} payments. You can still recall what was executed.`,
     codes.includes("DU03") && "A payment with the reason DU03 has settled in another file. Do not refund it.",
@@ -135,6 +148,7 @@ function printStatus(
         ...payment,
         status: status.payments[i]?.status ?? status.status,
         reason: status.payments[i]?.reason ?? null,
+        pendingId: status.payments[i]?.pendingId,
         pending: status.payments[i]?.pending ?? null,
       })),
       heights: status.heights,

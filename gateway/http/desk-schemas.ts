@@ -42,7 +42,9 @@ const onHold = (operationId: string, summary: string, errors = {}) => ({
       .describe("The payment's `pendingId`"),
   }),
 });
-const conflict = { 409: describeProblem("It was decided otherwise or has ended, or the ledger refuses the decision") };
+const conflict = {
+  409: describeProblem("It was decided otherwise, has ended or needs another person, or the ledger refuses it"),
+};
 const consent = {
   202: describeResponse("Your step is recorded, and the payment waits for other people", {
     "application/json": holdDecision,

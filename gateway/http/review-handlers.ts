@@ -21,6 +21,7 @@ import { formatTime } from "../iso20022/field-validation.ts";
 import type { Duty } from "../iso20022/private-fields.ts";
 import { type Case, entryOf, openCases, reviewOf, screenCases } from "../review/cases.ts";
 import { consent, type Desk, type Refused, refused, reject, UNKNOWN } from "../review/decide.ts";
+import { forEnterer, isUnseenHit } from "../review/discretion.ts";
 import { readDecision, readSteps } from "../review/records.ts";
 import { missingDuties, peopleNeeded, stepsInForce } from "../review/rules.ts";
 import type { ReviewDecision, ReviewStep } from "../review/schema.ts";
@@ -73,6 +74,13 @@ async function readPage(exchange: Exchange, { view }: Desk, { after: pageToken, 
 /** What cannot be read may be an entry. */
 const mayBeEntry = ({ fields }: Case): boolean => fields === undefined || fields.enteredBy !== undefined;
 
+const isKeptFrom = ({ principal }: Exchange["caller"], enteredBy: string | undefined): boolean =>
+  principal.name === enteredBy && !principal.roles.includes("screen");
+
+/** Rejections are screened too, unless an officer makes them. */
+const needsVerdict = ({ caller }: Exchange, action: Action): boolean =>
+  action !== "reject" || !caller.principal.roles.includes("screen");
+
 /** Lists the payments that need this duty, and those of which that is not known. */
 export async function listReviews(exchange: Exchange, duty: Duty, query: Page): Promise<HttpResponse> {
   const desk = deskOf(exchange);
@@ -85,6 +93,7 @@ export async function listReviews(exchange: Exchange, duty: Duty, query: Page): 
   const holds = cases.flatMap((one, at) => {
     const review = reviewOf(desk.client, one, steps[at]);
     if (review && peopleNeeded(review, policy)[duty] === 0) return [];
+    const isKept = isKeptFrom(exchange.caller, review?.enteredBy);
     return {
       ...describePending(desk.view.directory, one.payment),
       ...accountsOf(desk.view.directory, one),
@@ -94,8 +103,8 @@ export async function listReviews(exchange: Exchange, duty: Duty, query: Page): 
       originalDetails: one.subject?.originalDetails,
       screening: duty === "release" ? one.screening : undefined,
       entry: entryOf(one),
-      steps: review && stepsInForce(review, policy),
-      awaits: review && missingDuties(review, policy),
+      steps: review && stepsInForce(review, policy).filter(({ action }) => !isKept || action !== "release"),
+      awaits: review && missingDuties(review, policy).filter((missing) => !isKept || missing !== "release"),
     };
   });
   return jsonResponse({ holds, next: page.next });
@@ -118,7 +127,7 @@ export async function actOnPayment(exchange: Exchange, duty: Duty, id: string, a
     return responseOf(await awaitDecision(exchange, duty, id, action));
   const desk = deskOf(exchange);
   const opened = await openCases(desk.view, [payment]);
-  const [one] = action === "reject" ? opened : await screenCases(desk, opened);
+  const [one] = needsVerdict(exchange, action) ? await screenCases(desk, opened) : opened;
   return responseOf(await act(exchange, desk, duty, one!, action));
 }
 
@@ -143,7 +152,7 @@ export async function actOnFile(
   if ("status" in page) return page;
   const own = page.cases.filter((one) => one.fields?.messageId === messageId && mayBeEntry(one));
   const unreadable = page.cases.filter(({ fields }) => fields === undefined).length;
-  const cases = action === "reject" ? own : await screenCases(desk, own);
+  const cases = needsVerdict(exchange, action) ? await screenCases(desk, own) : own;
   const answers = new Map<Case, Answer>();
   await forEachConcurrently(cases, async (one) => {
     if (one.payment.height > lastSeen) return void answers.set(one, NOT_LISTED);
@@ -168,6 +177,8 @@ async function act(exchange: Exchange, desk: Desk, duty: Duty, one: Case, action
   if (duty === "approval" && !roles.includes("approve") && one.fields?.enteredBy !== officer)
     return one.fields ? refused(403, "without the role approve, you can reject only your own entries") : UNKNOWN;
   const who = { officer, since, time: formatTime(Date.now()) };
+  const kept = action === "reject" && !roles.includes("screen") && (await whyLeftToOfficers(desk, one));
+  if (kept) return kept;
   const acted = await (action === "reject"
     ? reject(desk, one, { action, ...who })
     : consent(desk, one, { action, ...who }));
@@ -175,6 +186,16 @@ async function act(exchange: Exchange, desk: Desk, duty: Duty, one: Case, action
   if (acted.kind === "decided") return awaitDecision(exchange, duty, pendingId, action);
   const body = { pendingId, ...acted.record, outcome: "under-review", awaits: acted.awaits };
   return { kind: "answer", status: 202, body };
+}
+
+/** The wording is neutral, because the caller may have entered the payment. What cannot be read may be a hit. */
+async function whyLeftToOfficers(desk: Desk, one: Case): Promise<Refused | undefined> {
+  const review = reviewOf(desk.client, one, await readSteps(desk.view, one.payment));
+  if (review === undefined) return desk.client.screening && UNKNOWN;
+  const policy = desk.policy();
+  if ("kind" in policy) return policy;
+  if (!isUnseenHit(review, policy)) return undefined;
+  return refused(409, "you cannot reject this payment now: it waits for another person at your bank");
 }
 
 export const getDecision = async (exchange: Exchange, duty: Duty, id: string): Promise<HttpResponse> =>
@@ -199,10 +220,13 @@ async function describeDecisionOn(
   id: string,
   wanted: Action | undefined,
 ): Promise<Answer | "none" | undefined> {
-  const decision = await readDecision(searchScopeFor(gateway, caller), id);
-  if (decision === "unknown") return undefined;
-  if (decision === "none") return decision;
-  if (decision === "forgotten") return refused(410, "it was decided in a block that is no longer kept");
+  const record = await readDecision(searchScopeFor(gateway, caller), id);
+  if (record === "unknown") return undefined;
+  if (record === "none") return record;
+  if (record === "forgotten") return refused(410, "it was decided in a block that is no longer kept");
+  const shown = isKeptFrom(caller, record.entry?.by) ? forEnterer(record) : record;
+  if (shown === undefined) return "none";
+  const decision = { ...shown, height: record.height };
   // Approvers learn nothing of the sanctions holds of the bank's systems, and an enterer only of their own entries.
   const { name, roles } = caller.principal;
   const isShown = roles.includes("approve") ? decision.entry !== undefined : decision.entry?.by === name;

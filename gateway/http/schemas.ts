@@ -41,7 +41,9 @@ export const date = z.string().regex(/^\d{4}-\d\d-\d\d$/);
 const waiting = z.object({
   waitsFor: z
     .enum(["decision", "funds", "date", "review"])
-    .describe("Held for the creditor's bank, queued, scheduled, or held for the sender's compliance desk"),
+    .describe(
+      "Held for the creditor's bank, queued, scheduled, or waits for the sender's approvers or compliance desk",
+    ),
   deadline: time.optional().describe("Block time at which it is rejected or, if it is scheduled, executed"),
 });
 const pendingId = text("Names an attempt that is or was pending");

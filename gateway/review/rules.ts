@@ -84,7 +84,7 @@ export function judgeConsent(review: Review, policy: Policy, consent: Consent): 
   if (enteredBy !== undefined && !stillCounts(policy, enteredBy, entererSince, "enter"))
     return refuse(
       409,
-      `${enteredBy} entered this payment and has since lost that role or a certificate: reject it, and enter it again`,
+      `${enteredBy} entered this payment and has since lost that role or a certificate: reject it, and enter it again under a new MsgId`,
     );
   if (verdict === "refuse")
     return refuse(409, "your screening service now refuses this payment: it can only be rejected");

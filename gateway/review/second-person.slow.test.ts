@@ -22,6 +22,7 @@ const principals = [
   principal("anna", ["read", "enter", "approve", "screen"]),
   principal("ben", ["approve"]),
   principal("clerk", ["enter"]),
+  principal("dora", ["enter", "approve"]),
   ...["olga", "otto", "oscar"].map((name) => principal(name, ["screen"])),
 ];
 const it = harness({ startsGateway: false, access: { [bic]: { principals } } });
@@ -279,14 +280,47 @@ test("people who act at the same moment at two gateways pay once, and all are na
   expect([named.toSorted(), paid()]).toEqual([["ben", "olga", "otto"], 100_00]);
 });
 
-test("what cannot be read is never approved or released, but one person can reject it", async () => {
+test("what cannot be read is never approved or released, but one officer can reject it", async () => {
   await demand({ approveEntries: true, approveReleases: true });
   const id = await enter();
   it.swarm.forgePrivate = (content) => (Buffer.from(content).includes("Astrid") ? new Uint8Array(0) : content);
   verdict = undefined;
   expect([(await act("ben", "approve", id)).status, (await act("olga", "release", id)).status]).toEqual([503, 503]);
   expect(await listed("ben", "/approvals")).toEqual([expect.not.objectContaining({ awaits: expect.anything() })]);
-  expect([(await act("ben", "reject", id)).outcome, paid()]).toEqual(["review-rejected", 0]);
+  expect((await act("ben", "reject", id)).status).toBe(503);
+  expect([(await call("olga", "POST", `/desk/holds/${id}/reject`)).outcome, paid()]).toEqual(["review-rejected", 0]);
+});
+
+test.each(["entry", "rejection"])("a hit at the time of the %s is kept for an officer", async (when) => {
+  await demand({ approveReleases: true, approveEntries: when === "rejection" });
+  verdict = when === "entry" ? "hold" : "clear";
+  const id = await enter(writeFile(), asPrincipal("clerk"));
+  verdict = when === "entry" ? "clear" : "hold";
+  const neutral = { status: 409, detail: expect.not.stringMatching(/screen|sanction|officer|compliance|release|hold/) };
+  for (const name of ["clerk", "ben"]) expect(await act(name, "reject", id)).toMatchObject(neutral);
+  expect((await call("ben", "POST", "/approvals/files/FILE-1/reject")).results).toMatchObject([neutral]);
+  expect((await act("olga", "release", id)).status).toBe(202);
+  expect(await act("clerk", "reject", id)).toMatchObject({ officer: "clerk", outcome: "review-rejected" });
+});
+
+test("releases and officers are kept from the enterer", async () => {
+  await demand({ approveEntries: true, approveReleases: true });
+  verdict = "hold";
+  const id = await enter(writeFile(), asPrincipal("dora"));
+  await act("olga", "release", id, other.base);
+  expect(await listed("dora", "/approvals")).toMatchObject([{ steps: [], awaits: ["approval"] }]);
+  expect(await listed("ben", "/approvals")).toMatchObject([{ awaits: ["approval", "release"] }]);
+  await act("ben", "approve", id);
+  await act("otto", "release", id);
+  const second = await enter(writeFile({ messageId: "B", payments: [{ uetr: uetrAt(2) }] }), asPrincipal("dora"));
+  await call("olga", "POST", `/desk/holds/${second}/reject`);
+  const told = [
+    await call("dora", "GET", `/approvals/${id}/decision`),
+    await act("dora", "reject", id),
+    await call("dora", "GET", `/approvals/${second}/decision`),
+  ];
+  expect(told).toMatchObject([{ officer: "ben", outcome: "settled" }, { status: 409 }, { outcome: "review-rejected" }]);
+  expect(JSON.stringify(told)).not.toMatch(/olga|otto|release/);
 });
 
 test("a person without the role approve can reject their own entry, and no other", async () => {

@@ -63,7 +63,8 @@ const COPY = resolved("DU03", "another recall has this CxlId");
 
 const UNDER_REVIEW_DECLINE = {
   reason: "PENDING",
-  description: "nothing was executed: only your compliance desk or an approver can end a payment under review",
+  description:
+    "nothing was executed: only your compliance desk or an approver can end a payment under review; for entries, run `swarm bank approvals reject-file`",
 };
 
 /** A hold is the other bank's to decide, as is an open netted payment. */

@@ -12,7 +12,9 @@ export const agentSchema = z.strictObject({
   listen: z.strictObject({ host, port }).describe("HTTPS, for members and the auditor."),
   metricsPort: port.default(0).describe("Port of the probes; 0: any free port."),
   ...validatorListFields,
-  tls: tlsFiles.optional().describe("PEM files of a certificate among the validators' `agents`, for calls to validators."),
+  tls: tlsFiles
+    .optional()
+    .describe("PEM files of a certificate among the validators' `agents`, for calls to validators."),
   prover: z
     .strictObject({
       program: path.default("netting-prover").describe("The prover's executable."),

@@ -1,6 +1,7 @@
 # Three regions of one institution, each with a role (docs/operations/operator.md#three-regions-with-roles).
 # It survives the loss of any one region, but no validator that lies: the Byzantine model needs a fourth region.
-# The fault model cannot be changed later. In a cluster, give each institution its own public `key`.
+# The fault model cannot be changed later. In a cluster, give each institution its own public `key`, and
+# `access` as in production.yaml, without which nobody can call for it. For a trial, `trialKeys: true` provides both.
 apiVersion: validatorswarm.io/v1alpha1
 kind: ValidatorSwarm
 metadata:

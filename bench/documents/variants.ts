@@ -73,7 +73,8 @@ const sites: Variant = async (launch) => {
 const production: Variant = async (launch) => {
   const manifest = parse(readSample("production"));
   for (const region of manifest.spec.regions) region.nodeSelector = undefined;
-  for (const institution of manifest.spec.genesis.institutions) institution.key = undefined;
+  for (const institution of manifest.spec.genesis.institutions)
+    Object.assign(institution, { key: undefined, access: undefined });
   const spec = {
     image: null,
     monitoring: null,

@@ -11,6 +11,7 @@ import { createFile } from "../../lib/fs/durable-files.ts";
 import { createKeyring } from "../../lib/keys/keyring.ts";
 import { isSampleKey } from "../../operator/api/sample-keys.ts";
 import { parseValidatorSwarm, type ValidatorSwarmSpec } from "../../operator/api/validator-swarm.ts";
+import { checkAuthorities } from "../../operator/needs/access.ts";
 import { delegateKey } from "../../operator/objects/names.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { tryReadFile } from "../client/read-file.ts";
@@ -61,6 +62,9 @@ export async function fillKeys(manifest: string, output: Output): Promise<ExitCo
   if (failure !== "") return output.fail(exitCodes.failed, failure);
   if (output.json) writeJson(output, { keys } satisfies FilledKeys);
   else printKeys(keys, `${filled.length} public keys were written into ${manifest}.`, output);
+  // Only a bank can name its authority, so this command cannot fill it in.
+  for (const { message, remedy } of checkAuthorities(parsed.swarm.spec, Date.now()))
+    output.error(`No chain is founded with this manifest yet. ${message} ${remedy}`);
   return exitCodes.ok;
 }
 

@@ -22,3 +22,17 @@ test("founders see which regions the genesis of several sites lets lead", () => 
   expect(shownWith({ primary, secondary })).toContain(`${leads} secondary region ${secondary};`);
   expect(shownWith(undefined)).not.toMatch(/primary|secondary/);
 });
+
+test("founders see the lock and retention with which one of them binds all, and who has no access", () => {
+  const controls = { retentionDays: 36_500, lock: { mode: "Compliance", days: 9_000 }, delaySeconds: 60 } as const;
+  const changed = owned.map((card, i) =>
+    i > 0
+      ? card
+      : { ...card, institutions: card.institutions.map(({ access: _, ...bank }) => ({ ...bank, controls })) },
+  );
+  const { bytes } = valid(found(terms, changed, now));
+  const shown = describeChain(valid(openChain({ genesis: Buffer.from(bytes).toString() }, now)));
+  expect(shown).toContain("retention 36500 days; lock Compliance for 9000 days; backupLock none.");
+  expect(shown).toContain("waits 60 s or 72 h.");
+  expect(shown).toContain("QSWADEFFXXX nobody, QSWBUS33XXX 1");
+});

@@ -7,6 +7,8 @@ import { defaultParameters, parameterTable } from "../../protocol/consensus/para
 import type { Genesis } from "../../protocol/ledger/state/genesis.ts";
 import { siteRoles } from "../../protocol/ledger/state/governance/action.ts";
 import { summarizeAction } from "../../protocol/ledger/state/governance/proposal-summary.ts";
+import { hasCallers } from "../../protocol/ledger/state/institutions/access.ts";
+import { controlsOf } from "../../protocol/ledger/state/institutions/controls.ts";
 import { defaultMaxSeats } from "../../protocol/ledger/state/membership/site.ts";
 import { defaultPaymentsPerDay } from "../../protocol/ledger/state/remembered-ids/capacity.ts";
 import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
@@ -32,7 +34,7 @@ export function describeChain(chain: OfferedChain): string {
           `It continues chain ${restored.chainId} from height ${restored.height}, root ${restored.stateRoot}, with the money, institutions and governance keys of that checkpoint. Last settled height: ${restored.settledHeight}. It starts on ${utcDayOf(genesis.time)}.`,
           ...correctionLines(chain),
         ]
-      : moneyLines(genesis)),
+      : [...moneyLines(genesis), ...controlLines(genesis)]),
     ...(fingerprint ? [] : ruleLines(genesis)),
     ...warnings(chain).map((warning) => yellow(`Warning: ${warning}`)),
   ].join("\n");
@@ -97,6 +99,31 @@ function moneyLines({ accounts, institutions }: Genesis): readonly string[] {
   return [
     ...table(columns("account at genesis", "balance", "debit cap", "payment limit", "day limit"), rows),
     ...routes,
+  ];
+}
+
+/** Archives are shared, so the strongest demand of any one bank binds every site. */
+function controlLines({ institutions }: Genesis): readonly string[] {
+  if (institutions.length === 0) return [];
+  const all = institutions.map(controlsOf);
+  const strongest = (name: "lock" | "backupLock") => {
+    const locks = all.flatMap((controls) => controls[name] ?? []);
+    const mode = locks.some((lock) => lock.mode === "Compliance") ? "Compliance" : "Governance";
+    return locks.length === 0 ? "none" : `${mode} for ${Math.max(...locks.map(({ days }) => days))} days`;
+  };
+  const retention = Math.max(...all.map(({ retentionDays }) => retentionDays));
+  const delays = [...new Set(all.map(({ delaySeconds }) => delaySeconds))].sort((a, b) => a - b);
+  const describeDelay = (seconds: number) => (seconds % 3_600 === 0 ? `${seconds / 3_600} h` : `${seconds} s`);
+  const isFinal = all.some(({ lock, backupLock }) => [lock?.mode, backupLock?.mode].includes("Compliance"));
+  const callers = institutions.map(
+    ({ bic, access }) => `${bic} ${hasCallers(access) ? access?.principals?.length : "nobody"}`,
+  );
+  return [
+    "",
+    `Controls at genesis that bind every site: retention ${retention} days; lock ${strongest("lock")}; backupLock ${strongest("backupLock")}.`,
+    `Weakening a bank's control waits ${delays.map(describeDelay).join(" or ")}.`,
+    `Systems and people with access at genesis: ${callers.join(", ")}.`,
+    ...(isFinal ? [yellow("Nobody can delete what is stored under a Compliance lock before its days are over.")] : []),
   ];
 }
 

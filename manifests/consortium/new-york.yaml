@@ -24,6 +24,20 @@ spec:
       - bic: QSWBUS33XXX
         name: Example Bank New York
         key: "81a5572237dedec308d931f71a0f75592586f445b1f7521ee16c02a4d806b98e"
+        # Replace it with the bank's own authority and subject. Without `access` nobody can call for the bank.
+        access:
+          authorities:
+            - name: ca
+              certificate: |
+                -----BEGIN CERTIFICATE-----
+                MIHtMIGgoAMCAQICAQEwBQYDK2VwMBYxFDASBgNVBAMMC05ldyBZb3JrIENBMB4X
+                DTI3MDEwNTIwMzExMloXDTM3MDEwMjIwMzExMlowFjEUMBIGA1UEAwwLTmV3IFlv
+                cmsgQ0EwKjAFBgMrZXADIQDsHNmm2qXW7g+gSxt4YIG14oWjR9+87waiWIw6kp03
+                zqMTMBEwDwYDVR0TAQH/BAUwAwEB/zAFBgMrZXADQQAMxlbW/AHbBxTgzuHO2d3z
+                PZc6xyVQIdE+OxLg6R0ii37gVcWwFPm+4Q7NEv2yISma0lDi6LuU86v489JP6qAN
+                -----END CERTIFICATE-----
+          principals:
+            - { name: payments, roles: [read, pay], subjects: ["CN=payments,O=Example Bank New York,C=US"] }
   # Replace it with the `trail.pub` of your auditor's `swarm audit keys`. Until then the condition AuditSealed is false.
   audit:
     auditorKey: "JtZTryI/R3afEkhsflgHBTUKB+Ilb7UmGINXgNFNDzVygKkEDXFH5nPImdo10joLybBehWLM8elVcbkAESUZT/SkzDlR6VVd3UueGJzLJyhls+qGT5CF/ou4muW8SpxRgfVJlOu62rQTycM6cbwFpIeRuwQ7PwB2FwFV7pBq+5tOdCGqyhQzWAd6R+WrDOsJNGQRpBkLnzNMbCpBSWtCYBy6jdRG/aSaKpsmOpm1ZeYyQYRQIGFZOFaSddu94TOcFkJx3FHPPmYANbeMVEqYVMEDDjVcKtqMgHcSA8Nbn5lO1suKCkiEYrsaaadfRQoQuOtk6nqy5OVkckq86RJWcAYTcLONkXVFGCek68GhykcpwvNQPKAiHhVSH6K0keyTmIV8n3NP7Mx1XkZi97U1nqkjcymMQTYYOQet95p0heEA84fI1QUVk0C6pBsElnt4Ubp9EORyN5UzZQE1Bzu485bPKErPF0FcSuVMQwQtJRCj3ojJ7TWlG3hm9QKfp2GBkoxz5NKklPd8Ply9ckYaUhIZyDODLwk5hjenMwcFjBxIAyG3sfIv7HdJCqCXbHKYi8FbkqGojrVNaWEho1WqqpidB3hJTGRFE9EeKuay9WAit0hJO4hm7OdwwAw7Cro/0+Up7Pui1bd8V4MP53GzKqeYpEiMy/UiuZY5UugCd1g0qAk5IOWs+GpdZxVwBwUamNfBNrxFZhc53/ckkzKWxnwqhHc0XmVmw9m2R1y43vkRogVLbKBuPWF04ErKHVGSRQegVDCC9NCclyUZM9GKFiYLl5hP23m0KcxiwbEyrQdXRpsZJsk0dqx0nXW9Sbcv3wZhcayA5ci7rrc/Epg1GAbDTbmxe9glJBwR6/GCE8qXuKeCY+sfTUhZWQuK5bB5QYpBonLN1TnOPbtJ9ggLbkNdDBvG32mzvtkgyCSk7syTaDiAXXk7xVp43kCx25te/jkw0dTADky54VZtD1EQSwyrOBiOB1gx0EuovayjRhdzt5y9Z9BVd4kxmiFQUVO3ABIXUhWotaghnmrDf2wWG3hnZaWd/czAC2sAhvhBZJMevruzdlKlFlOm0EOU5SAPmwi2VIhje4gpVKRK/ft8sdAhn0hNUrBC1MDHwkKER0mk7UK3IsECO+tq6wBDFLI80ONiusITfesKSjEwu7HAYTADV6dz6bQU4ec4nqBWRsyAjBm4N6dgIQy7sIOTBREjaSWaRpcozem2s3Ui7VuRxkJLEXuECrdUAGed8uQPabZ0SUNjxowA8MttZ1YkGWQ4GpHE+akoGwmC87lZZ1eJy6N3oei2daun2PSHzkOUHNpRq+lt1jmkaaFo8Hd574I5jMJ6h+ZxuneP9wx1AoMXePeS+AIBaHS4XuyU1IG51EGz6GZHNmxp7zE+fXeMyuVa6GAISRbJQxxS8dYDe2lu5scRMgsYVVNn6ywE3nSGHpVFDSpU8He8myxh5mNOrIyYdiprz3NtdwAg7oQJKAu36xZlwve6ZWhLatqQK+SYkQkFebebRfQlBbRs8VO/z2fI3MUuH1Wt3GgzNMEUrVVphv/v+QKyNAh9ev1+/idGNZSWePjDmotAQenjiAP8Wy+wwU1cpbKZBH7ddWIDPwLnPg=="

@@ -1,4 +1,6 @@
 # A hub that governs four banks, which pay in the shards p1 and p2. Its gateway serves them all.
+# In a cluster, give each bank its own public `key`, and `access` as in ../production.yaml, without which nobody can call
+# for it. For a trial, `trialKeys: true` provides both.
 apiVersion: validatorswarm.io/v1alpha1
 kind: ValidatorSwarm
 metadata:

@@ -23,3 +23,14 @@ const prefixes: readonly string[] = [
 
 /** `key`: a public key, hexadecimal. */
 export const isSampleKey = (key: string): boolean => prefixes.some((prefix) => key.startsWith(prefix));
+
+/** How the key hashes of the banks' authorities in `manifests/` begin. No user holds their private keys. */
+const authorityPrefixes: readonly string[] = [
+  "04224ad0ee54990d",
+  "11e10444a7741e6b",
+  "4ee8cbfd141313a0",
+  "db95fca9b0fa74d0",
+];
+
+/** `keyHash`: SHA-256 of an authority's public key (SubjectPublicKeyInfo, DER), hexadecimal. */
+export const isSampleAuthority = (keyHash: string): boolean => authorityPrefixes.includes(keyHash.slice(0, 16));

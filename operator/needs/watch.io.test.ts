@@ -61,6 +61,7 @@ test("all thirteen Secrets of a site are named at once", async () => {
   const all = [...stores, "production-operator", "frankfurt-institutions", "gateway-server", "registry"];
   expect(all).toHaveLength(13);
   expect(message.match(/(?<=Secret )\S+(?=: It does not exist)/g)).toEqual(all.toSorted());
+  expect(message).toContain("The authority ca of QSWADEFFXXX is a sample's placeholder.");
 });
 
 test("a Secret without its key is missing, and one with another key than the genesis names is wrong", async () => {

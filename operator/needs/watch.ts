@@ -4,6 +4,7 @@ import type { ApiClient } from "../kube/api-client.ts";
 import type { Clock } from "../kube/clock.ts";
 import { configMaps, priorityClasses, secrets, serviceAccounts, storageClasses } from "../kube/kinds.ts";
 import { idOf, type ObjectId } from "../kube/object-types-and-accessors.ts";
+import { checkAuthorities } from "./access.ts";
 import { type Check, checkGenesisKeys, checkNeed, pathOfNeed } from "./check.ts";
 import { type Chain, listNeeds, type Need } from "./list.ts";
 import type { PlannedSwarm } from "./planned-objects.ts";
@@ -60,14 +61,20 @@ export function createNeedsWatch({ api, clock, signal, issuesCertificates }: Wat
       .filter((need) => readable.includes(need.kind) && need.name !== "")
       .filter((need) => !(need.kind === secrets && reported.includes(need.name)));
     const faults = await Promise.all(needs.map((need) => findFault(need, namespace, chain !== undefined)));
-    const ofSpec = chain ? [] : checkGenesisKeys(planned.spec).filter(({ result }) => result !== "ok");
+    const ofSpec = chain
+      ? []
+      : [...checkGenesisKeys(planned.spec), ...checkAuthorities(planned.spec, clock.wall())].filter(
+          ({ result }) => result !== "ok",
+        );
     return toFindings(name, [...faults.flat(), ...ofSpec]);
   }
 
   return {
     async findUnmet(request) {
-      const { swarm, readChain, reported, mustBeFresh } = request;
-      const state = JSON.stringify([swarm.metadata.uid, swarm.metadata.generation, readChain !== undefined, reported]);
+      const { swarm, spec, readChain, reported, mustBeFresh } = request;
+      const { uid, generation } = swarm.metadata;
+      // A held entry of the gateways is released without a new generation.
+      const state = JSON.stringify([uid, generation, readChain !== undefined, reported, spec.gateway.institutions]);
       const known = last.get(idOf(swarm));
       if (!mustBeFresh && known?.state === state && clock.monotonic() < known.until) return known.findings;
       const findings = await read(request);

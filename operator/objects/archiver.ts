@@ -77,6 +77,18 @@ function zonesToArchive({ archive, genesis, gateway, links, regions }: Validator
   return archive ? [...new Set([...archive.zones.map(({ name }) => name), ...ofBanks, ...ofSeats])].sort() : [];
 }
 
+/**
+ * Returns the spec from which archivers are made. `served`: the entries that gateways run with. While the chain does
+ * not permit an edit, gateways go on sealing payments for a zone that the spec has lost, so its archiver must stay.
+ */
+export const withServedZones = (
+  spec: ValidatorSwarmSpec,
+  served: ValidatorSwarmSpec["gateway"]["institutions"] = [],
+): ValidatorSwarmSpec =>
+  served.length === 0
+    ? spec
+    : { ...spec, gateway: { ...spec.gateway, institutions: [...served, ...spec.gateway.institutions] } };
+
 const regionsOf = ({ regions }: ValidatorSwarmSpec, zone: string) =>
   regions.filter(({ zones }) => zones.includes(zone));
 

@@ -13,6 +13,7 @@ import { resizeVolumes } from "../apply/volume-lifecycle.ts";
 import { reconcileCheckpoints } from "../checkpoints/reconcile.ts";
 import { reconcileRestore } from "../checkpoints/restore.ts";
 import { ensureRelayer, gatewayShards } from "../links/apply.ts";
+import { withServedZones } from "../objects/archiver.ts";
 import { identitiesOf } from "../objects/validator-list.ts";
 import { startingAnchor } from "../sites/anchor.ts";
 import { applyContextOf, type ReconcileContext } from "./context.ts";
@@ -24,11 +25,11 @@ import type { RefusalCollector, StatusUpdate } from "./update-status.ts";
 export async function ensureResources(
   context: ReconcileContext,
   observed: ObservedState,
-  { status, permitted }: StatusUpdate,
+  { status }: StatusUpdate,
   refused: RefusalCollector,
   unrecorded: string | undefined,
 ): Promise<EnsureResult> {
-  const { snapshot, genesis, claims, chainId, checkpoints } = observed;
+  const { snapshot, genesis, claims, chainId, checkpoints, permitted } = observed;
   const { spec } = observed.swarm;
   const shared = applyContextOf(context, spec);
   // The archive and checkpoints must not depend on an image that is being rolled out.
@@ -59,13 +60,16 @@ export async function ensureResources(
   const identities = snapshot.volumes.map(({ name }) => name).sort();
   const chain = { genesis: new TextDecoder().decode(genesis), anchor: startingAnchor(context), identities };
   const withdraw = (secret: string) => context.options.certificates?.withdraw(shared.swarm, secret, shared.writer);
-  const archivers = await ensureArchivers(settled, chain, withdraw);
+  const archived = { ...settled, spec: withServedZones(settled.spec, permitted.institutions) };
+  const archivers = await ensureArchivers(archived, chain, withdraw);
   const relayer = isCurrent || spec.hibernate ? await ensureRelayer(context.run, shared, reachable) : ensured;
   refused.addResult(relayer, "RelayerRefused", "EnsureRelayer");
   refused.addResult(archivers, "ArchiveRefused", "EnsureArchivers");
   refused.addResult(gateways, "GatewaysRefused", "EnsureGateways");
   if (permitted.message !== "")
     refused.addResult({ kind: "refused", message: permitted.message }, notPermitted, "EnsureGateways");
+  for (const note of [permitted.stopped, permitted.unpushed].filter(Boolean))
+    context.run.events.report(shared.swarm, { type: "Warning", reason: notPermitted, action: "EnsureGateways", note });
   refused.addResult(running, "PodsRefused", "UpdateRunningPods");
   refused.addResult(restored, "RestoreRefused", "ReconcileRestore");
   refused.addResult(checkpointed, "CheckpointsRefused", "ReconcileCheckpoints");

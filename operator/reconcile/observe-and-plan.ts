@@ -6,13 +6,14 @@ import type { Finding } from "../apply/status-writer.ts";
 import { type PlannedCheckpoints, planSwarmCheckpoints } from "../checkpoints/reconcile.ts";
 import { type RestoreInput, restoreTargets } from "../checkpoints/restore.ts";
 import { refuseReferences } from "../extensions/admission.ts";
-import { wrappedArchives } from "../objects/archiver.ts";
+import { withServedZones, wrappedArchives } from "../objects/archiver.ts";
 import { type Observed, observeSwarm } from "../observe/build-swarm-snapshot.ts";
 import type { Desired } from "../plan/desired-state.ts";
 import type { Snapshot } from "../plan/observed-state-types.ts";
 import { type Plan, plan } from "../plan/plan.ts";
 import { joinRecord } from "../sites/records.ts";
 import type { ReconcileContext } from "./context.ts";
+import { type PermittedGateways, permitGateways } from "./permitted-gateways.ts";
 import { connectivityOf } from "./site.ts";
 
 export interface ObservedState extends Observed {
@@ -24,6 +25,7 @@ export interface ObservedState extends Observed {
   readonly image: string | undefined;
   readonly checkpoints: PlannedCheckpoints;
   readonly restoreInput: RestoreInput;
+  readonly permitted: PermittedGateways;
 }
 
 export async function observeAndPlan(
@@ -68,12 +70,16 @@ export async function observeAndPlan(
   const wrappingKey = cached.swarm.deleting
     ? undefined
     : await options.wrappingKeys?.ensure(object, spec, cached, run.writer);
-  const snapshot = { ...cached, wrappingKey, wrappedArchives: wrappedArchives(object, spec) };
+  const noted = observed.record?.value;
+  const running = noted && before?.chainId ? (noted.served ?? []) : undefined;
+  const permitted = permitGateways(spec, running, validators.policies?.(id));
+  const archived = withServedZones(spec, permitted.institutions);
+  const snapshot = { ...cached, wrappingKey, wrappedArchives: wrappedArchives(object, archived) };
   const waiting = restoreTargets(snapshot.reports, snapshot.pods);
   const restoreInput = { swarm: object, spec, objects, genesis, waiting, now };
   const planned = plan(desired, snapshot, now);
   const image = observed.images.get(planned.running ?? "") ?? before?.image;
-  return { ...observed, kind: "seen", snapshot, chainId, planned, image, checkpoints, restoreInput };
+  return { ...observed, kind: "seen", snapshot, chainId, planned, image, checkpoints, restoreInput, permitted };
 }
 
 function invalidSpecFinding(problems: readonly Problem[]): Finding {

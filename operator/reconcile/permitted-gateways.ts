@@ -14,8 +14,12 @@ type Entries = ValidatorSwarmSpec["gateway"]["institutions"];
 export interface PermittedGateways {
   /** What gateways are made from, in place of `spec.gateway.institutions`. */
   readonly institutions: Entries;
-  /** Says what is not permitted, and what to do about it; "" if all is. */
+  /** Says which edits are held back, and what to do about it; "" if none is. */
   readonly message: string;
+  /** Says which banks cannot send, because the chain does not permit what gateways run with; "" if all can. */
+  readonly stopped: string;
+  /** The same for banks that only lose a webhook. */
+  readonly unpushed: string;
 }
 
 /** More would not fit an Event. The next ones show when these are mended. */
@@ -36,27 +40,44 @@ export function permitGateways(
   policies: BankPolicies | undefined,
 ): PermittedGateways {
   const before = servedInstitutions(withInstitutions(spec, running ?? spec.gateway.institutions));
-  const controlsBefore = new Map(before.map((each) => [each.bic, controlsFor(each)]));
   const held = new Set<string>();
-  const findings: string[] = [];
+  const edits: string[] = [];
+  const stopped: string[] = [];
+  const unpushed: string[] = [];
   for (const settings of servedInstitutions(spec)) {
     const { bic } = settings;
     // A bank that governance has yet to admit has no payments that could stop.
     if (policies && !policies.has(bic)) continue;
+    const former = before.find((each) => each.bic === bic);
     const wanted = controlsFor(settings);
-    const isChanged = !isDeepStrictEqual(wanted, controlsBefore.get(bic));
+    const isChanged = !isDeepStrictEqual(wanted, former && controlsFor(former));
     const policy = policies?.get(bic);
     const finding = policy
       ? explain(bic, policy, wanted)
       : isChanged && `The new settings of ${bic} wait until validators have told the operator that bank's controls.`;
-    if (finding) findings.push(finding);
-    if (finding && isChanged) held.add(bic);
+    if (!finding) continue;
+    if (isChanged) {
+      held.add(bic);
+      const secret = former?.screening?.secretName;
+      edits.push(secret === undefined ? finding : `Keep the Secret ${secret}, which gateways still mount. ${finding}`);
+    }
+    const objections = policy && former ? findObjections(policy.controls, controlsFor(former)) : [];
+    const stops = objections.filter(({ control }) => control !== "webhooks");
+    if (stops.length > 0)
+      stopped.push(isChanged ? `${bic} cannot send: ${stops[0]?.reason}.` : `${bic} cannot send. ${finding}`);
+    else if (!isChanged) unpushed.push(`A webhook of ${bic} is not called. ${finding}`);
   }
-  const more = findings.length - maxExplained;
   return {
     institutions: keepHeld(spec.gateway.institutions, running ?? [], held),
-    message: [...findings.slice(0, maxExplained), ...(more > 0 ? [`${more} more banks are affected.`] : [])].join(" "),
+    message: summarize(edits),
+    stopped: summarize(stopped),
+    unpushed: summarize(unpushed),
   };
+}
+
+function summarize(findings: readonly string[]): string {
+  const more = findings.length - maxExplained;
+  return [...findings.slice(0, maxExplained), ...(more > 0 ? [`${more} more banks are affected.`] : [])].join(" ");
 }
 
 /** A held entry keeps its place, because the order decides which zones and webhooks have room. */

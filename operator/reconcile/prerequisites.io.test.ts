@@ -1,5 +1,5 @@
 /** The prerequisites of a reconcile's writes, over a real HTTP API. */
-import { afterAll, expect, test } from "vitest";
+import { afterAll, expect, test, vi } from "vitest";
 import { createSwarmFixture } from "../apply/testing/swarm-fixture.ts";
 import { configMaps } from "../kube/kinds.ts";
 import { idOf } from "../kube/object-types-and-accessors.ts";
@@ -12,6 +12,7 @@ afterAll(() => fixture[Symbol.asyncDispose]());
 
 interface Additions {
   readonly needs?: object;
+  readonly served?: readonly object[];
   readonly onProblem?: (finding: unknown) => void;
 }
 
@@ -19,7 +20,7 @@ interface Additions {
  * Prepares a reconcile of a swarm without the operator's key, whose certificates cannot be renewed either. `error`: why
  * its ready pod cannot be queried.
  */
-function prepared(genesis: Uint8Array | undefined, error = "", { needs, onProblem }: Additions = {}) {
+function prepared(genesis: Uint8Array | undefined, error = "", { needs, onProblem, served = [] }: Additions = {}) {
   const context = {
     object: swarm,
     run: { id: idOf(swarm), objects, writer },
@@ -33,7 +34,13 @@ function prepared(genesis: Uint8Array | undefined, error = "", { needs, onProble
     },
   } as unknown as ReconcileContext;
   const snapshot = { swarm: { deleting: false }, reports: [], pods: [{ name: "one", ready: true }] };
-  const observed = { swarm: { spec }, snapshot, genesis, planned: { actions: [] } } as unknown as ObservedState;
+  const observed = {
+    swarm: { spec },
+    snapshot,
+    genesis,
+    planned: { actions: [] },
+    permitted: { institutions: served },
+  } as unknown as ObservedState;
   const keys: OperatorKeys = { of: async () => ({ kind: "missing", reason: "no key" }), forget: () => {} };
   return ensurePrerequisites(context, observed, keys);
 }
@@ -62,4 +69,11 @@ test("reports the reason when certificates have expired and no validator respond
     "No validator answers the operator, though their pods are ready. Check network policies and certificates. one: certificate has expired.";
   const reported = await prepared(new Uint8Array(1), "certificate has expired");
   expect(reported).toMatchObject({ missing: expect.arrayContaining([{ reason: "ValidatorsUnreachable", message }]) });
+});
+
+test("the needs are those of the entries that gateways run with, though the spec has lost them", async () => {
+  const served = [{ bic: "QSWADEFFXXX", screening: { url: "https://sanctions.example/", secretName: "old" } }];
+  const findUnmet = vi.fn(async (_: unknown) => []);
+  await prepared(new Uint8Array(1), "", { needs: { findUnmet }, served });
+  expect(findUnmet.mock.calls).toMatchObject([[{ spec: { gateway: { institutions: served } } }]]);
 });

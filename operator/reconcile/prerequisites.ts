@@ -9,6 +9,7 @@ import { recordRevision } from "../apply/revisions.ts";
 import type { Finding } from "../apply/status-writer.ts";
 import type { ObjectId } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
+import { withServedZones } from "../objects/archiver.ts";
 import { operatorKeySecret } from "../objects/names.ts";
 import type { RouteReader } from "../observe/outgoing-route.ts";
 import type { SampleWatch } from "../observe/validator-client-interface.ts";
@@ -16,6 +17,7 @@ import type { SamplingRequest } from "../plan/rollout/canary.ts";
 import { startingAnchor } from "../sites/anchor.ts";
 import { applyContextOf, type ReconcileContext, reportBlocked, retryAfter } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
+import { withInstitutions } from "./permitted-gateways.ts";
 import { connectivityOf } from "./site.ts";
 
 /** Delay before a missing Secret is read again; Secrets are not watched. */
@@ -72,10 +74,11 @@ export async function ensurePrerequisites(
   const missing: Finding[] = [];
   // Deleting a swarm needs no signature.
   if (operatorKey.kind === "missing" && !deleting) missing.push({ reason: "KeyMissing", message: operatorKey.reason });
+  const archived = withServedZones(spec, observed.permitted.institutions);
   // Certificates come before the pods and requests that use them. A paused swarm gets them too, because that disturbs
   // no pod.
   const certified =
-    deleting || !options.certificates ? ensured : await options.certificates.ensure(object, spec, writer);
+    deleting || !options.certificates ? ensured : await options.certificates.ensure(object, archived, writer);
   if (certified.kind === "failed" && !observed.genesis) return retryAfter(certified);
   if (certified.kind === "refused") missing.push({ reason: "CertificateMissing", message: certified.message });
   const { wrappingKey } = observed.snapshot;
@@ -99,7 +102,7 @@ export async function ensurePrerequisites(
 /** Checks all that the spec names, except the Secrets that have been reported in words of their own. */
 async function findUnmetNeeds(
   { options, run, object }: ReconcileContext,
-  { swarm: { spec }, genesis, directory, snapshot }: ObservedState,
+  { swarm: { spec }, genesis, directory, snapshot, permitted }: ObservedState,
   operatorKey: KeyResult,
   signs: boolean,
 ): Promise<readonly Finding[]> {
@@ -116,7 +119,9 @@ async function findUnmetNeeds(
     operatorKey.kind === "missing" ? (spec.authority.keySecretName ?? operatorKeySecret(name)) : [],
     snapshot.wrappingKey?.kind === "missing" ? (spec.storage.wrappingKeySecretName ?? []) : [],
   ].flat();
-  const request = { swarm: object, spec, platform, readChain: genesis && readChain, reported };
+  // The next gateway mounts the Secrets of a held entry, which the spec may no longer name.
+  const served = withInstitutions(spec, permitted.institutions);
+  const request = { swarm: object, spec: served, platform, readChain: genesis && readChain, reported };
   return needs.findUnmet({ ...request, mustBeFresh: signs && !genesis });
 }
 

@@ -6,6 +6,7 @@ import type { PerformContext } from "../apply/perform-action.ts";
 import { siteAuthorities, siteSubjects } from "../certificates/site-identity.ts";
 import { configMaps, services } from "../kube/kinds.ts";
 import type { KubeObject } from "../kube/object-types-and-accessors.ts";
+import { withServedZones } from "../objects/archiver.ts";
 import { seatEndpoints } from "../objects/seat-endpoints.ts";
 import type { Observed } from "../observe/build-swarm-snapshot.ts";
 import type { Snapshot } from "../plan/observed-state-types.ts";
@@ -18,7 +19,7 @@ import type { ReconcileContext } from "./context.ts";
 /** What is not known at the moment, such as the address of a recreated Service, stays as it was published. */
 export function connectivityOf(
   { options, run, object }: ReconcileContext,
-  { swarm: { spec }, snapshot, directory }: Observed,
+  { swarm: { spec }, snapshot, directory, record }: Observed,
 ): Snapshot["connectivity"] {
   if (!spec.site) return undefined;
   const { name, namespace = "default" } = object.metadata;
@@ -30,7 +31,7 @@ export function connectivityOf(
   return {
     endpoints: seats.flatMap((id) => known.find(({ seat }) => seat === id) ?? []),
     authorities: siteAuthorities(options.certificates?.credentials(run.id) ?? {}, site?.profile.authorities),
-    subjects: siteSubjects(name, namespace, spec),
+    subjects: siteSubjects(name, namespace, withServedZones(spec, record?.value.served)),
   };
 }
 

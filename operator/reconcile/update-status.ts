@@ -15,6 +15,7 @@ import { configMaps } from "../kube/kinds.ts";
 import { idOf, type KubeObject, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
 import { withLinks } from "../links/status.ts";
+import { servedInstitutions } from "../objects/gateway-placement.ts";
 import { releaseOf } from "../objects/image-release.ts";
 import { swarmLabels } from "../objects/names.ts";
 import { anchorObject, explanationObject } from "../objects/state-config-maps.ts";
@@ -32,11 +33,12 @@ import { releaseIdOf } from "../plan/revision-name.ts";
 import { summarizeDialErrors } from "../plan/unreachable-peers.ts";
 import { publishedAnchor, supersedes } from "../sites/anchor.ts";
 import { findChangeEvents, listAnnouncedChanges } from "./announced-changes.ts";
+import { withBankWarnings } from "./bank-warnings.ts";
 import { trackWaking } from "./confirm-date.ts";
 import { applyContextOf, type ReconcileContext, reportBlocked, retryAfter } from "./context.ts";
 import { reconcileGovernance } from "./governance-status.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
-import { type PermittedGateways, permitGateways } from "./permitted-gateways.ts";
+import { withInstitutions } from "./permitted-gateways.ts";
 import { publishDirectory } from "./site.ts";
 
 export interface StatusUpdate {
@@ -46,7 +48,6 @@ export interface StatusUpdate {
   readonly status: ValidatorSwarmStatus;
   /** The same status without the refusals of the last reconcile. */
   readonly unrefused: ValidatorSwarmStatus;
-  readonly permitted: PermittedGateways;
 }
 
 /** Writes the status before anything is done that depends on it, then the explanation. */
@@ -55,7 +56,7 @@ export async function updateStatus(
   observed: ObservedState,
 ): Promise<StatusUpdate | RunResult> {
   const { run, object, now, refusals, options } = context;
-  const { snapshot, status: before, planned } = observed;
+  const { snapshot, status: before, planned, permitted } = observed;
   const { deleting } = snapshot.swarm;
   const next = {
     ...withReleases(toStatus(planned.status, snapshot, selectorOf(object.metadata.name)), observed),
@@ -69,8 +70,6 @@ export async function updateStatus(
   const { governance, members } = deleting ? known : await reconcileGovernance(object, known, options.validators);
   const policies = options.validators.policies?.(run.id);
   const announcedChanges = listAnnouncedChanges(policies, before?.announcedChanges);
-  const running = noted && before?.chainId ? (noted.served ?? []) : undefined;
-  const permitted = permitGateways(observed.swarm.spec, running, policies);
   const served = permitted.institutions;
   const lastRefused = refusals.of(run.id);
   const volumes = volumesInUse(observed.claims);
@@ -90,7 +89,13 @@ export async function updateStatus(
     observed.restoreInput,
     options.warningOf,
   );
-  const unrefused = untilApplied(context, whole, before);
+  // Gateways without TLS ask nobody for a certificate.
+  const authenticates = options.platform.tlsSecret(object.metadata.name) !== undefined;
+  const withoutAccess = servedInstitutions(withInstitutions(observed.swarm.spec, served)).flatMap(({ bic }) =>
+    authenticates && policies?.get(bic)?.lacksAccess ? bic : [],
+  );
+  const ofBanks = withBankWarnings(whole, { ...permitted, withoutAccess }, before, now);
+  const unrefused = untilApplied(context, ofBanks, before);
   // The change may be what ends the refusals.
   const isNewSpec = whole.observedGeneration !== before?.observedGeneration;
   const refused = { refused: lastRefused, ageMs: isNewSpec ? 0 : refusals.ageOf(run.id) };
@@ -114,7 +119,7 @@ export async function updateStatus(
   if (!deleting) await writeExplanation(context, observed, status, lastRefused);
   if (!deleting) await publishAnchor(context, observed.swarm.spec.site !== undefined);
   if (!deleting) await publishDirectory(context, observed);
-  return { kind: "updated", object: written.object, status, unrefused, permitted };
+  return { kind: "updated", object: written.object, status, unrefused };
 }
 
 /** Writes the operator's state, and then the status that makes it count. */

@@ -127,7 +127,8 @@ max by (swarm, seat) (${of("signing_record_outdated")}) > 0`,
     severity: "critical",
     // Without a quorum gateways refuse everyone; that has an alert of its own, and must not page twice. While blocks
     // settle there is a quorum, even if neither the operator nor the gateways reach a validator.
-    expr: `${condition("GatewaysAvailable")} unless on (swarm) (${noQuorum} unless on (swarm) swarm:settled_height:changes2m > 0)`,
+    // A swarm that is ready serves other banks, and BankSettingsNotPermitted names the one that cannot send.
+    expr: `${condition("GatewaysAvailable")} unless on (swarm) ${of("operator_swarm_condition", { condition: "Ready", status: "True" })} unless on (swarm) (${noQuorum} unless on (swarm) swarm:settled_height:changes2m > 0)`,
     forMinutes: 2,
     summary: `No gateway of ${swarm} takes payments`,
     description: "Banks can neither send payments nor learn their outcomes.",

@@ -2,11 +2,17 @@
 import { readStatus } from "../../../operator/api/status.ts";
 import type { ValidatorSwarmSpec } from "../../../operator/api/validator-swarm.ts";
 import { clusterPlatform } from "../../../operator/cluster/platform.ts";
-import { configMaps, pods, validatorSwarms } from "../../../operator/kube/kinds.ts";
-import { type KubeObject, pathOf, type StoredObject } from "../../../operator/kube/object-types-and-accessors.ts";
+import { configMaps, pods, secrets, validatorSwarms } from "../../../operator/kube/kinds.ts";
+import {
+  type KubeObject,
+  pathOf,
+  type StoredObject,
+  textAt,
+} from "../../../operator/kube/object-types-and-accessors.ts";
+import { checkAuthorities, checkCallers } from "../../../operator/needs/access.ts";
 import { type Check, checkGenesisKeys, checkNeed, pathOfNeed } from "../../../operator/needs/check.ts";
 import { type Chain, listNeeds, type Need } from "../../../operator/needs/list.ts";
-import { genesisName } from "../../../operator/objects/names.ts";
+import { genesisName, institutionKeys, trialClientFiles } from "../../../operator/objects/names.ts";
 import { askMajority, institutionKeysIn } from "../../../operator/observe/reports/institution-keys.ts";
 import { directoryRecord } from "../../../operator/sites/records.ts";
 import { getObject, requestTimeoutMs, sendRequest } from "../../cluster/api-reads.ts";
@@ -69,9 +75,18 @@ export async function checkSwarm(
     ...operator.checks,
     ...checksOfRights("your rights", review, "Ask the cluster's administrator for them."),
     ...ofNeeds,
-    ...(hasChain ? [] : checkGenesisKeys(spec)),
+    ...(hasChain ? [] : await checkGenesis(cluster, name, spec)),
     ...(await Promise.all(ofBuckets)).flat(),
   ];
+}
+
+async function checkGenesis(cluster: ClusterAccess, name: string, spec: ValidatorSwarmSpec): Promise<readonly Check[]> {
+  const secret = institutionKeys(name);
+  const found = spec.trialKeys ? await getObject(cluster, secrets, secret, secret) : undefined;
+  // The operator adds no trial client to a Secret that exists.
+  const hasTrialClient =
+    found !== undefined && (found.kind !== "got" || textAt(found.object["data"], trialClientFiles.cert) !== "");
+  return [...checkGenesisKeys(spec), ...checkAuthorities(spec, Date.now()), ...checkCallers(spec, hasTrialClient)];
 }
 
 /**

@@ -246,6 +246,9 @@ tests:
     input_series:
       - { series: 'operator_swarm_condition{swarm="b/q",condition="GatewaysAvailable",status="False"}', values: 1x20 }
       - { series: 'operator_swarm_condition{swarm="b/q",condition="QuorumAvailable",status="True"}', values: 1x20 }
+      # In b/s only one bank cannot send.
+      - { series: 'operator_swarm_condition{swarm="b/s",condition="GatewaysAvailable",status="False"}', values: 1x20 }
+      - { series: 'operator_swarm_condition{swarm="b/s",condition="Ready",status="True"}', values: 1x20 }
       - { series: 'operator_swarm_condition{swarm="b/r",condition="GatewaysAvailable",status="False"}', values: 1x20 }
       - { series: 'operator_swarm_condition{swarm="b/r",condition="QuorumAvailable",status="Unknown"}', values: 1x20 }
     alert_rule_test:

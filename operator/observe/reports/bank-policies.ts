@@ -3,6 +3,7 @@
  * back a rollout and to tell people, because gateways check their settings against the chain themselves.
  */
 
+import { hasCallers } from "../../../protocol/ledger/state/institutions/access.ts";
 import { decodePolicy, type Policy } from "../../../protocol/ledger/state/institutions/policy.ts";
 import type { GetDirectoryResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import type { Clock } from "../../kube/clock.ts";
@@ -10,7 +11,10 @@ import { askMajority } from "./institution-keys.ts";
 import type { ClaimedStatus } from "./parse-unverified-status.ts";
 
 /** By BIC. A bank's entry is undefined if this release cannot read its policy. */
-export type BankPolicies = ReadonlyMap<string, Pick<Policy, "controls" | "announced"> | undefined>;
+export type BankPolicies = ReadonlyMap<
+  string,
+  (Pick<Policy, "controls" | "announced"> & { readonly lacksAccess?: boolean }) | undefined
+>;
 
 export interface PolicySource {
   readonly status: Pick<ClaimedStatus, "height" | "governanceHeight">;
@@ -27,7 +31,16 @@ const maxIntervalMs = 30_000;
 export function policiesIn({ institutions }: GetDirectoryResponse): string {
   const entries = institutions.map(({ bic, policy: text }) => {
     const policy = decodePolicy(text);
-    return policy ? [bic, { controls: policy.controls, announced: policy.announced }] : [bic];
+    return policy
+      ? [
+          bic,
+          {
+            controls: policy.controls,
+            announced: policy.announced,
+            ...(!hasCallers(policy.access) && { lacksAccess: true }),
+          },
+        ]
+      : [bic];
   });
   return JSON.stringify(entries);
 }

@@ -6,7 +6,8 @@ import { present, settlement, whileReported } from "./shared.ts";
 
 const { of, buckets } = swarmSelectors;
 const gateways = of("gateway_files_total");
-const noneReady = of("operator_swarm_condition", { condition: "GatewaysAvailable", status: "False" });
+/** The condition is also false while a single bank cannot send, but then the swarm is ready. */
+const noneReady = `(${of("operator_swarm_condition", { condition: "GatewaysAvailable", status: "False" })} unless on (swarm) ${of("operator_swarm_condition", { condition: "Ready", status: "True" })})`;
 /** While all gateways serve, their condition is absent. This one shows that the operator reports at all. */
 const isObserved = of("operator_swarm_condition", { condition: "Ready" });
 const files = (series: string) => `sum(rate(${series}[${present}]))`;

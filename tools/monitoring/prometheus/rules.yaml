@@ -82,7 +82,7 @@ groups:
           description: Clients have to retry later, because queues are full or no validator answers the gateway.
           runbook_url: /d/swarm-runbooks?viewPanel=438167&section=gatewayrejectingpayments
       - alert: GatewaysUnavailable
-        expr: max by (swarm) (operator_swarm_condition{condition="GatewaysAvailable",status="False"}) unless on (swarm) (operator_swarm_condition{condition="QuorumAvailable",status=~"False|Unknown"} unless on (swarm) swarm:settled_height:changes2m > 0)
+        expr: max by (swarm) (operator_swarm_condition{condition="GatewaysAvailable",status="False"}) unless on (swarm) operator_swarm_condition{condition="Ready",status="True"} unless on (swarm) (operator_swarm_condition{condition="QuorumAvailable",status=~"False|Unknown"} unless on (swarm) swarm:settled_height:changes2m > 0)
         for: 2m
         labels:
           severity: critical

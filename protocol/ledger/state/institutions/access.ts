@@ -101,6 +101,12 @@ export const credentialsOf = ({ subjects = [], keys = [] }: Principal): readonly
 export const issuersOf = ({ authorities = [] }: Access, principal: Principal) =>
   authorities.filter(({ name }) => principal.authorities?.includes(name) ?? true);
 
+/** Returns whether any certificate can count for the bank. */
+export const hasCallers = (access: Access = {}): boolean =>
+  (access.principals ?? []).some(
+    (each) => Boolean(each.keys?.length) || (Boolean(each.subjects?.length) && issuersOf(access, each).length > 0),
+  );
+
 /** A revocation may add `since`, and must not fill the access. */
 const withoutSince = (name: string, value: unknown) => (name === "since" ? undefined : value);
 

@@ -76,7 +76,7 @@ export function admit(
   const caller = authenticate(gateway, operation, certificate, bic, headers["x-principal"]);
   if (caller.kind === "refused") return caller;
   if (inPath !== undefined && inPath !== caller.institution.bic)
-    return { ...refuse(403, "this feed is another institution's"), caller };
+    return { ...refuse(403, "this path is another institution's"), caller };
   return checkRole(caller, operation) ?? caller;
 }
 

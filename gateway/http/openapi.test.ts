@@ -48,9 +48,9 @@ test("every response has one schema, and all successes of an operation the same"
   expect(JSON.stringify([api.paths, api.components])).not.toMatch(/"(any|one)Of"/);
 });
 
-test("XML is sent as text, the only body that all clients pass whole", () => {
+test("XML and orders are sent as text, the only body that all clients pass whole", () => {
   expect(operations.flatMap(({ requestBody = {} }) => schemasOf(requestBody))).toEqual(
-    Array(2).fill({ type: "string" }),
+    Array(3).fill({ type: "string" }),
   );
 });
 

@@ -8,7 +8,7 @@ const batchBytes = 1 << 20;
 export const maxBatchBytes = batchBytes + (64 << 10);
 /** Each batch is an object in the store, so they are rare. */
 const intervalMs = 10_000;
-/** About half a million submissions. */
+/** About 400,000 submissions. */
 const maxBacklogBytes = 16 << 20;
 
 interface FilerOptions {

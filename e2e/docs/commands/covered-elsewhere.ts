@@ -34,6 +34,7 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "swarm audit verify-day --auditor --genesis": "cli/audit/signed-days.slow.test.ts",
   "swarm bank approvals approve": "cli/payments/approvals.io.test.ts",
   "swarm bank approvals approve-file": "cli/payments/approvals.io.test.ts",
+  "swarm bank approvals approve-file --up-to-block": "cli/payments/approvals.io.test.ts",
   "swarm bank approvals decision": "cli/payments/approvals.io.test.ts",
   "swarm bank approvals list": "cli/payments/approvals.io.test.ts",
   "swarm bank approvals list --details": "cli/payments/approvals.io.test.ts",

@@ -42,7 +42,7 @@ export function changePolicy(state: ChainState, action: PolicyAction, now: Now):
   );
   const fault = results.find((result) => typeof result === "string");
   if (fault !== undefined) return refuse(fault);
-  if (results.every((result, index) => result === state.institutions[index])) return refuse(futility[action.kind]);
+  if (results.every((result, index) => result === state.institutions[index])) return refuse(whyUnchanged[action.kind]);
   const institutions = state.institutions.map((before, index) => {
     const after = results[index] as InstitutionState;
     if (after === before) return before;
@@ -91,7 +91,7 @@ function stampPrincipals(before: InstitutionState, after: InstitutionState, time
   return { ...after, access: { ...to, principals } };
 }
 
-const futility: Readonly<Record<PolicyAction["kind"], string>> = {
+const whyUnchanged: Readonly<Record<PolicyAction["kind"], string>> = {
   "grant-access": "it names no authority, system or person",
   "revoke-access": "none of these names has access, or a certificate from an authority that is not revoked yet",
   "set-controls": "the chain has no banks",
@@ -203,18 +203,21 @@ function setControls(bank: InstitutionState, wanted: SomeControls, { authority, 
 }
 
 /** The controls that gateways' settings must match. */
-const pinned = ["screening", "zones", "headerSigners", "webhooks"] as const;
+const controlsOfGateways = ["screening", "zones", "headerSigners", "webhooks"] as const;
 
 /**
- * Returns whether the change names a first service, zone or signer. Gateways sign nothing for the bank until they have
+ * Returns whether the change names a new zone, or a first service or signer. Gateways sign nothing for the bank until they have
  * it, and taking it back would wait. So one wrong order would stop the bank for the whole delay.
  */
 const needsSites = (name: ControlName, from: Controls, to: Controls): boolean =>
   name === "zones"
     ? to.zones.some((zone) => !from.zones.includes(zone))
-    : pinned.some((each) => each === name) && from[name] === null && to[name] !== null;
+    : controlsOfGateways.some((each) => each === name) && from[name] === null && to[name] !== null;
 
-/** One bank must not be able to bind all others for good, with a hold or with a control of which the strictest counts. */
+/**
+ * Cancels announced changes. Some of governance's are final, or one bank could bind all others for good, with a hold or
+ * with a control of which the strictest counts.
+ */
 function cancelChanges(bank: InstitutionState, names: readonly ControlName[], isOwn: boolean): Changed {
   const isNamed = (each: Announcement) => names.includes(controlOf(each));
   const isFinal = (each: Announcement) =>
@@ -283,7 +286,7 @@ export function applyDueChanges(state: ChainState, time: number): ChainState {
  * lost chain, and gateways that have followed them would otherwise sign nothing for another delay.
  */
 export const applyCorrectedSettings = (state: ChainState): ChainState =>
-  applyAnnounced(state, (each) => pinned.some((name) => name === controlOf(each)));
+  applyAnnounced(state, (each) => controlsOfGateways.some((name) => name === controlOf(each)));
 
 function applyAnnounced(state: ChainState, isDue: (change: Announcement) => boolean): ChainState {
   const institutions = state.institutions.map((bank) => {

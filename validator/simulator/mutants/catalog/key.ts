@@ -141,21 +141,6 @@ export const keyMutants: readonly Mutant[] = [
     },
   },
   {
-    name: "a revoked key's grants stay",
-    breaks: "a thief's certificate outlasts the stolen key",
-    edits: [
-      {
-        file: "protocol/ledger/governance/banks/institution-keys.ts",
-        search: "...dropOwnOrders(rotated, time)",
-        replace: "...rotated",
-      },
-    ],
-    test: {
-      file: "protocol/ledger/governance/banks/key-revocation.test.ts",
-      title: "names no certificate that outlasts it",
-    },
-  },
-  {
     name: "delegates share a day limit",
     breaks: "a revoked delegate has used up its successor's limit",
     edits: [

@@ -8,6 +8,7 @@ import type { ProvenDirectory } from "../../protocol/ledger/proofs/proven-direct
 import {
   type Controls,
   controlsOf,
+  controlsOfRecords,
   controlsSchema,
   weakens,
 } from "../../protocol/ledger/state/institutions/controls.ts";
@@ -80,8 +81,6 @@ export function findDue(banks: Banks, time: number, since: number): Due {
 
 /** Returns the least that is kept of each filed audit trail, bytes; infinite if all of it is. */
 export const leastTrailBytes = (banks: Banks): number => 1e9 * mostOf(banks, (each) => each.trailGigabytes);
-
-const controlsOfRecords = ["legalHold", "governedHold", "retentionDays", "personalDataDays", "erasures"] as const;
 
 /** Names a control by which `now` would destroy records that `before` keeps, such as "legalHold of BIC"; "" if none. */
 export function findWeakened(before: Banks, now: Banks): string {

@@ -39,7 +39,9 @@ test("one person enters, and another lists and approves a payment and a file", a
   expect(submitted.out, submitted.err).toContain("waits for review");
 
   const { out } = await ben("bank", "approvals", "list", "--details");
-  expect(out).toMatch(/staff-4711 +FILE-1 +\d+ +[-0-9a-f]{36} +customer-transfer +QSWDSESSXXX +100.00 EUR +an approver/);
+  expect(out).toMatch(
+    /staff-4711 +FILE-1 +\d+ +[-0-9a-f]{36} +customer-transfer +QSWDSESSXXX +100.00 EUR +an approver/,
+  );
   expect(new Set(out.match(/^ +Cdtr\/Nm: .*/gm))).toEqual(new Set(["  Cdtr/Nm: Astrid & Co"]));
   const [id = "", second = ""] = out.match(/[0-9a-f]{32}/g)!;
   const approveFile = ["bank", "approvals", "approve-file", "FILE-1", "--up-to-block", /FILE-1 +(\d+)/.exec(out)![1]!];

@@ -10,7 +10,7 @@ import type { GatewayContext } from "./handler-context.ts";
 const REFUSALS: Readonly<Record<number, string>> = { 401: "certificate", 403: "permission", 429: "quota" };
 
 /** Returns the first half of the id by which the ledger knows a document. That identifies it, and halves the log. */
-export const loggedIdOf = (messageId: string): string => hash("sha256", messageId).slice(0, 32);
+const loggedIdOf = (messageId: string): string => hash("sha256", messageId).slice(0, 32);
 
 interface Connection {
   readonly address: string | undefined;
@@ -65,7 +65,7 @@ export class Visit {
     this.#gateway.security.submitted(this.#describe(), this.operation, loggedIdOf(messageId));
   }
 
-  /** Records a decision on a pending payment, or on all of a file, unless its answer's status shows that it had no effect. */
+  /** Records a decision on a pending payment, unless its answer's status shows that it had no effect. */
   decided(id: string | undefined, status: number): void {
     if (id === undefined || (status >= 400 && status < 500) || !/^[0-9a-f]{32}$/.test(id)) return;
     this.#gateway.security.submitted(this.#describe(), this.operation, id);

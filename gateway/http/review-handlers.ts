@@ -165,6 +165,12 @@ export async function actOnFile(
     const said = answer.kind === "answer" ? { outcome: answer.body.outcome } : { detail: answer.detail };
     return { pendingId: toHex(one.payment.id), status: answer.status, ...said };
   });
+  // The response is 200 whatever became of each entry, so the log would miss an attempt to approve one's own.
+  const refusals = answers
+    .values()
+    .flatMap((one) => (one.kind === "refused" && one.status === 403 ? [one.detail] : []));
+  for (const detail of new Set(refusals)) exchange.visit.answered(403, detail);
+  if (results.some(({ status }) => status < 400 || status >= 500)) exchange.visit.submitted(messageId);
   return jsonResponse({ results, unreadable, next: page.next });
 }
 

@@ -7,13 +7,13 @@ import { problemsSent } from "../runtime/http-responses.ts";
 
 interface VisitedResponse extends ServerResponse {
   visit: Visit;
-  /** The id of the pending payment or file that the request decides on. */
+  /** The id of the pending payment that the request decides on. */
   decides: string | undefined;
 }
 
 export const visitOf = (response: ServerResponse): Visit => (response as VisitedResponse).visit;
 
-/** Has the log name the pending payment or file that this request decides on. */
+/** Has the log name the pending payment that this request decides on. */
 export function noteDecision(response: ServerResponse, id: string | undefined): void {
   (response as VisitedResponse).decides = id;
 }

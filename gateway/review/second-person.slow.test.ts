@@ -353,6 +353,9 @@ test("a file is approved page by page, by another person, and without the entrie
     return statuses;
   }
   expect([await approveAs("anna"), paid()]).toEqual([Array(5).fill(403), 0]);
+  expect((await it.gateway.metrics.gateway_access_refusals_total.get()).values.some(({ value }) => value > 0)).toBe(
+    true,
+  );
   expect([await approveAs("ben"), paid()]).toEqual([Array(5).fill(200), 500_00]);
   await catchUp(other.gateway, it.swarm);
   expect(await listed("ben", "/approvals")).toMatchObject([{ messageId: "OTHER" }]);

@@ -30,9 +30,11 @@ export interface RpcSecurityOptions {
   readonly keepSecurityLine?: (line: NumberedLine, party: string) => void;
 }
 
-function sourceAt(socket: Socket, principal?: string): Source {
+type Holder = Pick<Source["who"], "bank" | "principal">;
+
+function sourceAt(socket: Socket, holder: Holder): Source {
   const leaf = (socket as Partial<TLSSocket>).getPeerX509Certificate?.();
-  return sourceOf({ ...(leaf && readClientCertificate(leaf)), principal, address: socket.remoteAddress });
+  return sourceOf({ ...(leaf && readClientCertificate(leaf)), ...holder, address: socket.remoteAddress });
 }
 
 export function createRpcSecurityLog({ log, knows, hasRole, keepSecurityLine }: RpcSecurityOptions) {
@@ -41,17 +43,22 @@ export function createRpcSecurityLog({ log, knows, hasRole, keepSecurityLine }: 
     log("security", line as never);
     keepSecurityLine?.(line, party);
   });
-  const principalOf = (caller?: Caller) => (caller && knows(caller) ? partyOf(caller) : undefined);
+  /** A bank's people are told apart, or one could hide the others' reads behind a flood of their own. */
+  function holderOf(caller?: Caller): Holder {
+    if (!caller || !knows(caller)) return {};
+    const isBanks = caller.kind === "certificate" && caller.bank !== undefined && !caller.site;
+    return isBanks ? { bank: caller.bank, principal: caller.principal } : { principal: partyOf(caller) };
+  }
   return {
     flush: () => security.flushAll(),
     /** Call it before the socket is destroyed. */
     refuseConnection(socket: Socket, reason: string, caller?: Caller): void {
-      security.record(sourceAt(socket, principalOf(caller)), { outcome: "refused", operation: "connect", reason });
+      security.record(sourceAt(socket, holderOf(caller)), { outcome: "refused", operation: "connect", reason });
     },
     /** Returns the recorder of a connection's calls. Without TLS there is nobody to tell apart. */
     recorderFor(socket: Socket, caller: Caller): RecordCall {
       if (caller.kind === "local") return recordCallKey.defaultValue;
-      let source = sourceAt(socket, principalOf(caller));
+      let source = sourceAt(socket, holderOf(caller));
       // The swarm's gateways list their messages themselves, with the bank's certificate behind each.
       const listsMessages = !hasRole?.(caller);
       return (operation, status, request) => {
@@ -59,7 +66,7 @@ export function createRpcSecurityLog({ log, knows, hasRole, keepSecurityLine }: 
         if (!isRefused && !sensitiveMethods.has(operation)) return;
         // A bank may have connected before this process knew the chain.
         if (source.who.principal === undefined && knows(caller))
-          source = sourceOf({ ...source.who, principal: partyOf(caller) });
+          source = sourceOf({ ...source.who, ...holderOf(caller) });
         security.record(source, { outcome: isRefused ? "refused" : "answered", operation, status });
         if (!listsMessages || operation !== "Submit" || status !== "ok") return;
         const message = parseMessage((request as { readonly message: Uint8Array }).message);

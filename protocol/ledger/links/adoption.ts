@@ -9,6 +9,7 @@ import { currencyOf } from "../state/accounts/currencies.ts";
 import { businessDayAt, planDays } from "../state/business-days.ts";
 import { type ChainState, type InstitutionState, labelsOf } from "../state/chain-state.ts";
 import { governorsDigest } from "../state/governance/state.ts";
+import { controlsOf, controlsOfRecords, weakens } from "../state/institutions/controls.ts";
 import { encodePolicy } from "../state/institutions/policy.ts";
 import { formerReferencesAfter } from "../state/institutions/second-reference.ts";
 import { type Links, maxLinkedAccounts, maxLinkedInstitutions } from "../state/links/state.ts";
@@ -102,10 +103,21 @@ function mergeInstitution(
   const { home, moves, formerHomes } = (own.moves ?? 0) > (theirs.moves ?? 0) ? own : theirs;
   // This chain may hear of a change late, and its banks' messages with the former reference must still expire first.
   const formerReferences = formerReferencesAfter(own, theirs.secondReference ?? "TxId", now);
-  // Nor must it lift a legal hold that came after its checkpoint. The hub's next order for the bank prevails again.
-  const { controls, policyAt } = (own.policyAt ?? 0) > (theirs.policyAt ?? 0) ? own : theirs;
-  const merged = { ...theirs, home, moves, formerHomes, formerReferences, controls, policyAt };
+  const merged = { ...theirs, home, moves, formerHomes, formerReferences, ...keepRecords(own, theirs) };
   return { ...merged, policyRevision: revisionAfter(own, merged) };
+}
+
+/**
+ * A restored hub must not lift a legal hold that came after its checkpoint, so this chain keeps its stricter controls of
+ * records until the hub's next order for the bank. The other controls must agree, or no gateway would satisfy both chains.
+ */
+function keepRecords(own: InstitutionState, theirs: InstitutionState): Partial<InstitutionState> {
+  if ((own.policyAt ?? 0) <= (theirs.policyAt ?? 0)) return {};
+  const [from, to] = [controlsOf(own), controlsOf(theirs)];
+  const kept = controlsOfRecords.filter((name) => weakens(name, from, to)).map((name) => [name, from[name]]);
+  return kept.length > 0
+    ? { controls: { ...theirs.controls, ...Object.fromEntries(kept) }, policyAt: own.policyAt }
+    : {};
 }
 
 /** A restored hub counts from an earlier revision, and this chain's gateways follow only one that grows. */

@@ -28,6 +28,8 @@ export type Caller =
       readonly certificate?: ClientCertificate | undefined;
       /** BIC of the first bank whose access had the certificate when it connected. */
       readonly bank?: string | undefined;
+      /** The name of its system or person at that bank. */
+      readonly principal?: string | undefined;
       /** Present for a client of another site. It follows the chain while the connection is open. */
       site?: SiteRights | undefined;
     };

@@ -86,9 +86,11 @@ export function createSessionCallers({ sites, banks, hasRole }: SessionCallersOp
     const site = siteRightsOf(path, known ?? []);
     const caller = { ...own, site, certificate: isDecided ? undefined : readClientCertificate(leaf) };
     const directory = caller.certificate && banks?.();
-    const bank = directory?.institutions[grantsOf(caller, directory)[0]?.institution ?? -1]?.bic;
+    const [grant] = grantsOf(caller, directory);
+    const bank = directory?.institutions[grant?.institution ?? -1]?.bic;
     if (path.length > 0 || bank) follow();
-    if (socket.authorized || site || bank) return { caller: { ...caller, bank }, leaf, path };
+    if (socket.authorized || site || bank)
+      return { caller: { ...caller, bank, principal: grant?.principal.name }, leaf, path };
     return `neither the own authority (${socket.authorizationError}) nor a site or a bank vouches for the client's certificate`;
   }
 

@@ -263,6 +263,7 @@ export const logEvents = {
       "operation",
       "status",
       "reason",
+      "bank",
       "principal",
       "subject",
       "serial",

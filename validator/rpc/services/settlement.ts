@@ -46,7 +46,15 @@ import {
   type ValidatorServices,
   type ValidatorStatus,
 } from "../../driver/service-interfaces.ts";
-import { archiverZoneOf, callerKey, mayActFor, mayOperate, type Subjects, siteOf } from "../access/authorization.ts";
+import {
+  archiverZoneOf,
+  callerKey,
+  grantsOf,
+  mayActFor,
+  mayOperate,
+  type Subjects,
+  siteOf,
+} from "../access/authorization.ts";
 import { redactPayload } from "../access/payload-redaction.ts";
 import type { AuditPrivateAccess } from "../access/private-access-audit.ts";
 import { callerGone, forbidden, invalid, queueFull, retryLater } from "../errors.ts";
@@ -220,9 +228,18 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
 
   router.rpc(
     SettlementService.method.getDirectory,
-    unary(({ onlyPoliciesDigest }) => {
+    unary(({ onlyPoliciesDigest }, context) => {
       const directory = services().directory();
-      return onlyPoliciesDigest ? { policiesDigest: policiesDigestOf(directory) } : directoryMessage(directory);
+      if (onlyPoliciesDigest) return { policiesDigest: policiesDigestOf(directory) };
+      const message = directoryMessage(directory);
+      const caller = context.values.get(callerKey);
+      if (caller.kind === "local" || caller.bank === undefined || caller.site) return message;
+      // A policy names a bank's people and its legal holds, which are no business of another bank.
+      const own = grantsOf(caller, directory).map(({ institution }) => institution);
+      const institutions = (message.institutions ?? []).map((bank, at) =>
+        own.includes(at) ? bank : { ...bank, policy: "" },
+      );
+      return { ...message, institutions };
     }),
   );
 

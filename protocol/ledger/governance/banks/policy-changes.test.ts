@@ -320,16 +320,15 @@ describe("with a shard", () => {
   test("a hub that is restored from before a legal hold does not lift it there", () => {
     const links = new LinkedChains(["p1"], banksAt(["p1"], 100));
     const restore = links.checkpoint(hubName);
-    expect(links.govern(hubName, { kind: "set-controls", bic: bicOf(0), controls: { legalHold: "CASE-1" } })).toBe("");
+    const controls = { legalHold: "CASE-1", screening: service };
+    expect(links.govern(hubName, { kind: "set-controls", bic: bicOf(0), controls })).toBe("");
     links.relayAll();
     restore();
     links.relink("p1");
     expect(links.govern(hubName, { kind: "suspend-institution", bic: bicOf(0) })).toBe("");
     links.relayAll();
-    expect(links.ledger("p1").state.institutions[0]).toMatchObject({
-      suspended: true,
-      controls: { legalHold: "CASE-1" },
-    });
+    const bank = links.ledger("p1").state.institutions[0]!;
+    expect([bank.suspended, controlsOf(bank)]).toMatchObject([true, { legalHold: "CASE-1", screening: null }]);
   });
 
   test("the revision of a policy grows there, also when a restored hub takes a change back", () => {

@@ -137,6 +137,15 @@ export function controlsOf({ controls = {} }: { readonly controls?: SomeControls
   return { ...defaultControls, ...Object.fromEntries(given) };
 }
 
+/** The controls by which archives keep or destroy records. */
+export const controlsOfRecords = [
+  "legalHold",
+  "governedHold",
+  "retentionDays",
+  "personalDataDays",
+  "erasures",
+] as const;
+
 export const isGovernedControl = (name: ControlName): boolean => rules[name].isGoverned === true;
 
 /** Returns whether the value of one control in `to` is weaker than that in `from`, in any respect. */

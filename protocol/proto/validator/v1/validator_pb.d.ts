@@ -1986,7 +1986,7 @@ export declare type Institution = Message<"validator.v1.Institution"> & {
 
   /**
    * Its `access`, `controls` and `announced` changes, as one object in canonical JSON
-   * (protocol/ledger/state/institutions/policy.ts). Empty if it has none of them.
+   * (protocol/ledger/state/institutions/policy.ts). Empty if it has none of them, or the caller is another bank.
    *
    * @generated from field: string policy = 14;
    */

@@ -1,6 +1,6 @@
 import { toBinary } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
-import { agreeOnDirectory } from "../gateway/chain/participant-directory.ts";
+import { agreeOnDirectory, directoryReply } from "../gateway/chain/participant-directory.ts";
 import { testDirectory } from "../gateway/testing/directory-fixture.ts";
 import { type GetDirectoryResponse, GetDirectoryResponseSchema } from "../protocol/proto/validator/v1/validator_pb.js";
 import { type BlockQuorum, createBlockQuorum } from "./block-quorum.ts";
@@ -107,7 +107,7 @@ test("a directory needs more than F configured power, not only the power that it
   forged.institutions[0]!.bic = "DEUTDEFFXXX";
   const agreeOn = (...answers: readonly (readonly [string, typeof honest])[]) =>
     agreeOnDirectory(
-      answers.map(([seat, response]) => ({ seat, encoded: encode(response) })),
+      answers.map(([seat, response]) => directoryReply(seat, encode(response))),
       equalTrust([...four.keys()]),
     );
   expect(agreeOn(["a", honest])).toBeUndefined();
@@ -127,7 +127,7 @@ test("a lagging validator and one that echoes it do not take the directory back,
   const seats = [...four.keys()];
   const agreeOn = (responses: readonly GetDirectoryResponse[], before?: ReturnType<typeof agreeOnDirectory>) =>
     agreeOnDirectory(
-      responses.map((response, at) => ({ seat: seats[at]!, encoded: encode(response) })),
+      responses.map((response, at) => directoryReply(seats[at]!, encode(response))),
       equalTrust(seats),
       before,
     );
@@ -144,7 +144,7 @@ test("a majority of low-power seats cannot outvote high-power seats on the direc
   const [honest, forged] = [testDirectory(seats), testDirectory(seats)];
   for (const member of honest.members) member.power = BigInt(powers[member.seat as keyof typeof powers]);
   honest.faultPower = 5n;
-  const answers = seats.map((seat) => ({ seat, encoded: encode(seat < "d" ? honest : forged) }));
+  const answers = seats.map((seat) => directoryReply(seat, encode(seat < "d" ? honest : forged)));
   const configured = configuredTrust(Object.entries(powers).map(([seat, power]) => ({ seat, power })));
   expect(agreeOnDirectory(answers, configured)?.faultPower).toBe(5);
   expect(agreeOnDirectory(answers.slice(3), configured)).toBeUndefined();

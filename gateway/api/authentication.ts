@@ -43,6 +43,8 @@ export interface Refusal {
   readonly reason: string;
   /** Present if the caller is known, and lacks a role. */
   readonly caller?: Caller;
+  /** Set on a 503 which means that the caller's certificate may have been revoked. */
+  readonly isAccessLost?: true;
 }
 
 export const refuse = (status: Refusal["status"], reason: string): Refusal => ({ kind: "refused", status, reason });
@@ -162,16 +164,18 @@ function byHeaders(directory: Directory, bic: string | undefined, name: unknown)
 /** How long a gateway that hears from no validator goes on admitting callers, ms. It outlasts a restart of several. */
 const MAX_UNCONFIRMED_MS = 30_000;
 
+const lostAccess = (reason: string): Refusal => ({ ...refuse(503, reason), isAccessLost: true });
+
 /** A gateway that is cut off from the hub still takes payments, and hears of a revocation from the bank's home alone. */
 function confirmAtHome(hub: GatewayContext, caller: Caller, certificate: ClientCertificate): Refusal | undefined {
   const found = hub.chains.homeOf(caller.index);
   const home = isUnavailable(found) ? hub : found;
   if (home.unansweredMs() > MAX_UNCONFIRMED_MS)
-    return refuse(503, "too few validators answer to confirm that this certificate still counts");
+    return lostAccess("too few validators answer to confirm that this certificate still counts");
   if (home === hub) return undefined;
   const grants = indexOf(home.directory()!).grantsOf(certificate);
   const isConfirmed = grants.some((grant) => grant.institution === caller.index && covers(grant, caller));
-  return isConfirmed ? undefined : refuse(503, "the chains disagree on this certificate");
+  return isConfirmed ? undefined : lostAccess("the chains disagree on this certificate");
 }
 
 /** What is done in these roles names the caller's `since`, and would be void with an old one. */
@@ -208,10 +212,13 @@ export function reauthenticate(gateway: GatewayContext, caller: Caller): Refusal
  * Clear the returned interval when it ends.
  */
 export function cutWhenRevoked(gateway: GatewayContext, caller: Caller, cut: () => void): NodeJS.Timeout {
+  // A submission reads nothing new, and its sender needs the answer to know that the outcome is open.
+  const awaitsOutcome = /^(POST |gRPC (Submit|Withdraw)Documents)/.test(caller.operation);
   let wasRevoked = false;
   return setInterval(() => {
     if (wasRevoked) cut();
-    wasRevoked = reauthenticate(gateway, caller)?.status === 403;
+    const refusal = reauthenticate(gateway, caller);
+    wasRevoked = refusal?.status === 403 || (refusal?.isAccessLost === true && !awaitsOutcome);
   }, REAUTHENTICATE_MS);
 }
 

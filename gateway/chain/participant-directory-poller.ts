@@ -56,17 +56,26 @@ export function watchDirectory(options: DirectoryWatchOptions): DirectoryWatch {
   let stale = new AbortController();
   let wasCredible = true;
   let askedAt: number | undefined;
+  /**
+   * How long a poll waits for the policies that validators have reported, ms; 0 if they have reported no others. It
+   * begins short and doubles, since correct validators may have answered just before the change while another hangs.
+   */
+  let patienceMs = 0;
 
   /** Resolves when the next poll is due, or the directory seems to be stale. */
   async function rest(directory: Directory): Promise<void> {
     const wake = AbortSignal.any([signal, stale.signal]);
     await sleep(CONFIRM_INTERVAL_MS - RETRY_DELAY_MS, wake);
-    for (let rested = CONFIRM_INTERVAL_MS; rested < POLL_INTERVAL_MS && !wake.aborted; rested += CONFIRM_INTERVAL_MS) {
+    for (let rested = CONFIRM_INTERVAL_MS; rested < POLL_INTERVAL_MS; rested += CONFIRM_INTERVAL_MS) {
+      if (signal.aborted || (wake.aborted && patienceMs === 0)) return;
       if (options.decidesAccess()) {
-        askedAt = performance.now();
-        if (!(await confirmPolicies(validators, CONFIRM_INTERVAL_MS, directory))) return;
-        askedAt = undefined;
+        askedAt ??= performance.now();
+        const verdict = await confirmPolicies(validators, CONFIRM_INTERVAL_MS, directory);
+        if (verdict === "other") patienceMs = Math.min(2 * patienceMs || CONFIRM_INTERVAL_MS, timeoutMs);
+        if (verdict !== "same") return;
       }
+      askedAt = undefined;
+      patienceMs = 0;
       await sleep(CONFIRM_INTERVAL_MS, wake);
     }
   }
@@ -77,7 +86,7 @@ export function watchDirectory(options: DirectoryWatchOptions): DirectoryWatch {
       stale = new AbortController();
       const time = options.chainTime();
       askedAt ??= performance.now();
-      const agreed = await fetchDirectory(validators, timeoutMs, options.unlistedPower(), newest);
+      const agreed = await fetchDirectory(validators, timeoutMs, options.unlistedPower(), newest, patienceMs);
       const isCredible = agreed && options.isCredible(agreed);
       if (isCredible === false && wasCredible)
         log.error({ claims: agreed?.name }, "the directory has another name, or other banks than the hub's");
@@ -90,7 +99,9 @@ export function watchDirectory(options: DirectoryWatchOptions): DirectoryWatch {
       }
       if (found && !newest) log.info({ institutions: found.institutions.size }, "directory agreed");
       if (found) watch.asOf = time;
-      if (found) askedAt = undefined;
+      if (found && found.revision !== newest?.revision) patienceMs = 0;
+      // Policies that validators dispute are no answer.
+      if (found && patienceMs === 0) askedAt = undefined;
       watch.isReachable = found !== undefined;
       watch.newest = watch.served = found ?? newest;
       options.onPoll();

@@ -143,11 +143,19 @@ export function recipientOf(bank: IdProfile | undefined, directory: Directory | 
   return { profile, agent: number ?? bank.bic };
 }
 
-export interface DirectoryReply {
+interface DirectoryReply {
   readonly seat: string;
   /** A `GetDirectoryResponse`. */
   readonly encoded: Uint8Array;
+  /** Its hash. */
+  readonly identity: string;
 }
+
+export const directoryReply = (seat: string, encoded: Uint8Array): DirectoryReply => ({
+  seat,
+  encoded,
+  identity: hash("sha256", encoded),
+});
 
 /**
  * Returns the newest directory on which more than F voting power agrees; undefined without a quorum. One that is older
@@ -158,7 +166,7 @@ export function agreeOnDirectory(
   configured: Trust,
   before?: Directory,
 ): Directory | undefined {
-  const groups = Map.groupBy(answers, ({ encoded }) => hash("sha256", encoded));
+  const groups = Map.groupBy(answers, ({ identity }) => identity);
   const replies = [...groups].flatMap(([identity, group]) => {
     const seats = group.map(({ seat }) => seat);
     // What only faulty seats have sent could fill the heap.

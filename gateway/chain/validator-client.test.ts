@@ -1,7 +1,8 @@
 /** Which validators a payment goes to while some of them are full, faulty or lost. */
-import { toBinary } from "@bufbuild/protobuf";
+import { create, toBinary } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { isFailing } from "../../client/failover.ts";
 import type { Validator } from "../../client/validator-pool.ts";
 import { RetryInfoSchema } from "../../protocol/proto/google/rpc/error_details_pb.js";
 import {
@@ -9,7 +10,8 @@ import {
   SubmitResponse_Outcome as Outcome,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { testDirectory } from "../testing/directory-fixture.ts";
-import { fetchDirectory, submitWithFailover } from "./validator-client.ts";
+import { readDirectory } from "./participant-directory.ts";
+import { confirmPolicies, fetchDirectory, submitWithFailover } from "./validator-client.ts";
 
 const full = Code.ResourceExhausted;
 
@@ -70,4 +72,59 @@ test("a validator that is not ready for a moment gets payments again as soon as 
   await fetchDirectory(validators, 1_000);
   for (const first of [0, 4]) expect(await send(first)).toMatchObject({ kind: "accepted", seat: "1" });
   expect(contacted).toEqual([0, 1, 0, 1]);
+});
+
+/** Creates validators that answer with a revision of the policies after so many ms, and counts their open calls. */
+function answering(...answers: readonly (readonly [revision: number, afterMs: number])[]) {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const seats = ["a", "b", "c", "d"];
+  function directoryAt(revision: number) {
+    const response = testDirectory(seats);
+    response.institutions[0]!.policyRevision = BigInt(revision);
+    return { ...response, policiesDigest: Uint8Array.of(revision) };
+  }
+  const open = new Set<string>();
+  const validators = answers.map(([revision, afterMs], at) => {
+    const seat = seats[at]!;
+    const whole = directoryAt(revision);
+    const digest = create(GetDirectoryResponseSchema, { policiesDigest: whole.policiesDigest });
+    const getDirectory = (request: { onlyPoliciesDigest?: true }, call: { timeoutMs: number; signal: AbortSignal }) =>
+      new Promise((resolve, reject) => {
+        open.add(seat);
+        const value = toBinary(GetDirectoryResponseSchema, request.onlyPoliciesDigest ? digest : whole);
+        setTimeout(resolve, afterMs, { value });
+        setTimeout(reject, call.timeoutMs, new ConnectError("too late", Code.DeadlineExceeded));
+        call.signal.addEventListener("abort", () => reject(new ConnectError("ended", Code.Canceled)));
+      }).finally(() => open.delete(seat));
+    return { seat, client: { undecoded: { getDirectory } } } as unknown as Validator;
+  });
+  return { validators, open, known: readDirectory(directoryAt(0)) };
+}
+
+async function within<Result>(ms: number, result: Promise<Result>) {
+  await vi.advanceTimersByTimeAsync(ms);
+  return Promise.race([result, "still waiting"]);
+}
+
+test("a lagging validator and a faulty one cannot hide a revocation by answering first", async () => {
+  const { validators, known } = answering([0, 1], [0, 1], [1, 600], [1, 700]);
+  expect(await within(700, confirmPolicies(validators, 1_000, known))).toBe("other");
+  const fetched = await within(700, fetchDirectory(validators, 10_000, 0, known, 1_000));
+  expect(fetched).toMatchObject({ revision: known.revision + 1 });
+});
+
+test("a validator that hangs delays no verdict for long, and its call is ended without a penalty", async () => {
+  const { validators, known, open } = answering([0, 1], [0, 1], [0, 1], [0, 60_000]);
+  expect(await within(400, confirmPolicies(validators, 1_000, known))).toBe("same");
+  const fetched = await within(1_000, fetchDirectory(validators, 10_000, 0, known, 1_000));
+  expect(fetched).toMatchObject({ revision: known.revision });
+  expect([...open]).toEqual([]);
+  expect(validators.filter(isFailing)).toEqual([]);
+});
+
+test("validators that miss a confirmation's deadline still get payments", async () => {
+  const { validators, known } = answering([0, 1], [0, 1_100], [0, 1_100], [0, 1_100]);
+  expect(await within(1_000, confirmPolicies(validators, 1_000, known))).toBeUndefined();
+  expect(validators.filter(isFailing)).toEqual([]);
 });

@@ -1,5 +1,6 @@
 /** Validator client: connections, submission with failover, and reads that any validator can serve. */
 
+import { setMaxListeners } from "node:events";
 import { isDeepStrictEqual } from "node:util";
 import { Code, ConnectError, type Transport } from "@connectrpc/connect";
 import type { SpanContext } from "@opentelemetry/api";
@@ -23,7 +24,7 @@ import type { GatewayConfig } from "../runtime/config.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import { certificateRenewalDeadline, watchTlsFiles } from "../runtime/tls-certificate-reload.ts";
 import { isAvoided, judgeMaker, preferredMaker } from "./batch-makers.ts";
-import { agreeOnDirectory, type Directory, type DirectoryReply, readPoliciesDigest } from "./participant-directory.ts";
+import { agreeOnDirectory, type Directory, directoryReply, readPoliciesDigest } from "./participant-directory.ts";
 import type { RecentBlocks } from "./recent-blocks.ts";
 
 /** An archiver serves the same reads. One with a zone is asked only for private payloads. */
@@ -274,64 +275,111 @@ function retryDelayMs(error: ConnectError): number {
 /** How long the validators that have not answered are awaited once the others agree, ms. */
 const STRAGGLER_MS = 400;
 
-/** Asks every validator. Returns the verdict on the replies without waiting long for a validator that hangs. */
-async function askAll<Verdict>(
+interface Question<Reply, Verdict> {
+  readonly request: { readonly onlyPoliciesDigest?: true };
+  readonly timeoutMs: number;
+  /** Called once for each answer. */
+  readonly read: (seat: string, encoded: Uint8Array) => Reply;
+  /** Returns undefined to wait for more. `awaited`: the seats whose answers are still worth waiting for. */
+  readonly judge: (replies: readonly Reply[], awaited: readonly string[]) => Verdict | undefined;
+  /** After this time no seat is `awaited`, ms. */
+  readonly patienceMs: number;
+  /** Called for a validator that fails before the verdict. */
+  readonly onUnresponsive?: (validator: Validator) => void;
+}
+
+/** Asks every validator. Returns the verdict without waiting long for one that hangs, and ends the open calls. */
+async function askAll<Reply, Verdict>(
   validators: readonly Validator[],
-  request: { readonly onlyPoliciesDigest?: true },
-  timeoutMs: number,
-  judge: (replies: readonly DirectoryReply[]) => Verdict | undefined,
+  { request, timeoutMs, read, judge, patienceMs, onUnresponsive }: Question<Reply, Verdict>,
 ): Promise<Verdict | undefined> {
-  const replies: DirectoryReply[] = [];
-  const open = new Set<Promise<unknown>>();
-  for (const validator of validators) {
-    const asked: Promise<unknown> = validator.client.undecoded
-      .getDirectory(request, { timeoutMs })
+  const replies: Reply[] = [];
+  const open = new Set(validators);
+  const decided = new AbortController();
+  const { signal } = decided;
+  setMaxListeners(0, signal);
+  let changed = Promise.withResolvers<void>();
+  const calls = validators.map((validator) =>
+    validator.client.undecoded
+      .getDirectory(request, { timeoutMs, signal })
       .then(
-        ({ value }) => replies.push({ seat: validator.seat, encoded: value }),
+        ({ value }) => replies.push(read(validator.seat, value)),
         // This validator is unreachable or not ready; the others decide.
-        (error: unknown) => isUnresponsive(ConnectError.from(error)) && markUnresponsive(validator),
+        (error: unknown) => !signal.aborted && isUnresponsive(ConnectError.from(error)) && onUnresponsive?.(validator),
       )
-      .finally(() => open.delete(asked));
-    open.add(asked);
-  }
+      .finally(() => {
+        open.delete(validator);
+        changed.resolve();
+      }),
+  );
+  let isPatient = true;
   const isLate = Promise.withResolvers<void>();
-  const timer = setTimeout(isLate.resolve, STRAGGLER_MS);
-  await Promise.race([Promise.all(open), isLate.promise]);
-  clearTimeout(timer);
-  for (;;) {
-    const verdict = judge(replies);
-    if (verdict !== undefined || open.size === 0) return verdict;
-    await Promise.race(open);
+  const straggling = setTimeout(isLate.resolve, STRAGGLER_MS);
+  const patience = setTimeout(() => {
+    isPatient = false;
+    changed.resolve();
+  }, patienceMs);
+  try {
+    await Promise.race([Promise.all(calls), isLate.promise]);
+    for (;;) {
+      const verdict = judge(replies, isPatient ? Array.from(open, ({ seat }) => seat) : []);
+      if (verdict !== undefined || open.size === 0) return verdict;
+      changed = Promise.withResolvers();
+      await changed.promise;
+    }
+  } finally {
+    clearTimeout(straggling);
+    clearTimeout(patience);
+    decided.abort();
   }
 }
 
-/** Asks every validator for the directory. `before`: see `readDirectory`. */
+/**
+ * Asks every validator for the directory. `before`: see `readDirectory`. `patienceMs`: for how long to wait for a
+ * higher revision than its own, which a lagging validator and a faulty one could hide by answering first.
+ */
 export function fetchDirectory(
   validators: readonly Validator[],
   timeoutMs: number,
   unlistedPower = 0,
   before?: Directory,
+  patienceMs = 0,
 ): Promise<Directory | undefined> {
   const trust = configuredTrust(validators, unlistedPower);
-  return askAll(validators, {}, timeoutMs, (replies) => agreeOnDirectory(replies, trust, before));
+  return askAll(validators, {
+    request: {},
+    timeoutMs,
+    patienceMs,
+    read: directoryReply,
+    onUnresponsive: markUnresponsive,
+    judge(replies, awaited) {
+      const agreed = agreeOnDirectory(replies, trust, before);
+      const isUnchanged = agreed?.chainDigest === before?.chainDigest && agreed?.revision === before?.revision;
+      return patienceMs > 0 && awaited.length > 0 && isUnchanged ? undefined : agreed;
+    },
+  });
 }
 
-/** Returns whether validators confirm the directory's policies, and no correct one can have others. */
-export async function confirmPolicies(
+/**
+ * Returns whether validators have the directory's policies; undefined if too few answer. A healthy validator can miss
+ * so short a deadline, so none is marked as unresponsive.
+ */
+export function confirmPolicies(
   validators: readonly Validator[],
   timeoutMs: number,
   directory: Directory,
-): Promise<boolean> {
-  const verdict = await askAll(validators, { onlyPoliciesDigest: true }, timeoutMs, (replies) => {
-    const { same = [], other = [] } = Object.groupBy(replies, ({ encoded }) =>
-      readPoliciesDigest(encoded) === directory.policiesDigest ? "same" : "other",
-    );
-    const believes = (group: readonly DirectoryReply[]) =>
-      isBelieved(
-        directory,
-        group.map(({ seat }) => seat),
-      );
-    return believes(other) ? false : believes(same) || undefined;
+): Promise<"same" | "other" | undefined> {
+  return askAll(validators, {
+    request: { onlyPoliciesDigest: true },
+    timeoutMs,
+    // A gateway counts as cut off after a whole timeout, which stragglers must not bring about.
+    patienceMs: 0.9 * timeoutMs,
+    read: (seat, encoded) => ({ seat, isSame: readPoliciesDigest(encoded) === directory.policiesDigest }),
+    judge(replies, awaited) {
+      const seats = (are: boolean) => replies.filter(({ isSame }) => isSame === are).map(({ seat }) => seat);
+      if (isBelieved(directory, seats(false))) return "other";
+      const mayDiffer = isBelieved(directory, [...seats(false), ...awaited]);
+      return !mayDiffer && isBelieved(directory, seats(true)) ? "same" : undefined;
+    },
   });
-  return verdict === true;
 }

@@ -231,15 +231,11 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
     unary(({ onlyPoliciesDigest }, context) => {
       const directory = services().directory();
       if (onlyPoliciesDigest) return { policiesDigest: policiesDigestOf(directory) };
-      const message = directoryMessage(directory);
       const caller = context.values.get(callerKey);
-      if (caller.kind === "local" || caller.bank === undefined || caller.site) return message;
+      if (caller.kind === "local" || caller.bank === undefined || caller.site) return directoryMessage(directory);
       // A policy names a bank's people and its legal holds, which are no business of another bank.
       const own = grantsOf(caller, directory).map(({ institution }) => institution);
-      const institutions = (message.institutions ?? []).map((bank, at) =>
-        own.includes(at) ? bank : { ...bank, policy: "" },
-      );
-      return { ...message, institutions };
+      return directoryMessage(directory, (institution) => own.includes(institution));
     }),
   );
 

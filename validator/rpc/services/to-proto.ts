@@ -104,7 +104,11 @@ export function paymentStateMessage(state: PaymentState): MessageInitShape<typeo
   };
 }
 
-export function directoryMessage(directory: Directory): MessageInitShape<typeof GetDirectoryResponseSchema> {
+/** `showsPolicy` gets an institution's index. */
+export function directoryMessage(
+  directory: Directory,
+  showsPolicy = (_institution: number) => true,
+): MessageInitShape<typeof GetDirectoryResponseSchema> {
   const { restored, links, leaders } = directory;
   return {
     chainId: bytesOf(directory.chainId),
@@ -112,6 +116,7 @@ export function directoryMessage(directory: Directory): MessageInitShape<typeof 
     institutions: directory.institutions.map(
       ({ access: _, delegate, home, moves = 0, formerHomes = [], formerReferences = [], ...institution }) => ({
         ...institution,
+        ...(!showsPolicy(institution.index) && { policy: "" }),
         policyRevision: BigInt(institution.policyRevision ?? 0),
         formerReferences: formerReferences.map(({ name, until }) => ({ name, until: BigInt(until) })),
         ...(home && { home }),

@@ -5,6 +5,7 @@ import { serveProbes } from "../lib/service/probes.ts";
 import { runService, type Service } from "../lib/service/run.ts";
 import { followTls } from "../lib/service/tls-files.ts";
 import packageJson from "../package.json" with { type: "json" };
+import { createServedChains } from "./apply/served-chains.ts";
 import { createWrappingKeys } from "./apply/wrapping-key-secret.ts";
 import { createCertificates } from "./certificates/swarm-certificates.ts";
 import { createClusterKeys } from "./certificates/trial-keys.ts";
@@ -87,6 +88,7 @@ async function run(settings: OperatorSettings, { log, signal, crash }: Service):
     certificates,
     reachOf: createReachLookup(),
     wrappingKeys: createWrappingKeys({ api, clock, signal }),
+    servedChains: createServedChains({ api, clock, signal }),
     needs: createNeedsWatch({ api, clock, signal, issuesCertificates: files === undefined }),
     onAction: events.action,
     onProblem: events.problem,

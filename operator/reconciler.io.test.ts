@@ -5,6 +5,7 @@ import type { JsonObject } from "../devnet/api-server/json.ts";
 import { statusError } from "../devnet/api-server/responses.ts";
 import { readQuickstart } from "./api/testing/quickstart.ts";
 import type { ValidatorSwarm } from "./api/validator-swarm.ts";
+import { createServedChains } from "./apply/served-chains.ts";
 import { clusterPlatform } from "./cluster/platform.ts";
 import { startOperator } from "./controller.ts";
 import { systemClock } from "./kube/clock.ts";
@@ -63,6 +64,7 @@ function runOperator(image: string) {
     // The model validators take no certificates.
     platform: { ...clusterPlatform(image, "operators"), tlsSecret: () => undefined },
     validators,
+    servedChains: createServedChains({ api: fixture.client("operator"), clock: systemClock, signal: own.signal }),
     keys: {
       operator: async ({ swarm }) => {
         if (swarm.metadata.name === "sick") throw new Error("unexpected failure");
@@ -521,6 +523,41 @@ describe("a swarm that loses objects", () => {
     await waitForObjects(() => list(pods).length > 0);
     expect(list(pods).map((pod) => textAt(mainContainer(pod), "image"))).toContain("validator-swarm:next");
   });
+});
+
+test("a chain that is founded anew under a swarm's name gets no gateways until an administrator agrees", async () => {
+  const { objects } = fixture.server;
+  const at = (resource: string, name: string) => ({ resource, namespace, name });
+  const [swarm, gateways] = [at(path.resource, "pay"), at("apps/v1/deployments", "pay-gateway")];
+  const record = at("/v1/configmaps", "pay-served-chains");
+  const exists = (each: typeof path) => textAt(read(each), "kind") !== "Status";
+  const chainId = () => textAt(read(swarm)["status"], "chainId");
+  const { spec, ...rest } = quickstart();
+  const storage = { ...spec.storage, retainPolicy: "Delete" } as const;
+  const manifest = { ...rest, metadata: { name: "pay", namespace }, spec: { ...spec, storage } };
+  objects.create(at("/v1/secrets", "pay-institutions"), { metadata: { name: "pay-institutions", namespace } }, "admin");
+  await create(manifest);
+  await waitForObjects(() => exists(gateways));
+  const first = chainId();
+
+  // This is what `kubectl delete --cascade=orphan` does.
+  await operator.close();
+  objects.merge(gateways, { metadata: { ownerReferences: null } }, "collector");
+  objects.remove(swarm);
+  operator = runOperator(firstImage);
+  await waitForObjects(() => !exists(swarm));
+  expect(exists(gateways)).toBe(true);
+  await create(manifest);
+  await waitForObjects(() => chainId() !== "");
+  expect(exists(gateways)).toBe(false);
+  const advice = "kubectl delete configmap pay-served-chains -n bank";
+  await waitForObjects(() => JSON.stringify(read(swarm)["status"]).includes(advice));
+  expect([exists(gateways), textAt(read(record)["data"], "servedChains")]).toEqual([false, first]);
+
+  objects.remove(record);
+  await waitForObjects(() => exists(gateways));
+  expect(chainId()).not.toBe(first);
+  expect(textAt(read(record)["data"], "servedChains")).toBe(chainId());
 });
 
 const isNext = ({ spec }: JsonRecord) => JSON.stringify(spec).includes("validator-swarm:next");

@@ -76,6 +76,7 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
     certificates?.forget(id);
     options.wrappingKeys?.forget(id);
     options.needs?.forget(id);
+    options.servedChains?.forget(id);
     refusals.record(id, []);
     appliedGenerations.delete(id);
     stateCopies.delete(id);

@@ -3,7 +3,7 @@
  * reconcile.
  */
 
-import { deployments, pods } from "../kube/kinds.ts";
+import { deployments, pods, statefulSets } from "../kube/kinds.ts";
 import { idOf, isRecord, type Kind, type KubeObject, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import {
   type GatewayInput,
@@ -13,12 +13,14 @@ import {
   ungranted,
   unpushed,
 } from "../objects/gateway.ts";
+import { componentOf } from "../objects/names.ts";
 import type { GatewayRevisions } from "../plan/blue-green/gateways.ts";
 import { readDirectory } from "../sites/records.ts";
 import { contains } from "./compare.ts";
 import type { ApplyContext } from "./context.ts";
 import { combineResults, type EnsureResult, ensured } from "./ensure-result.ts";
 import { applyOwned, ensureOwned, removeUnwanted, trackApply } from "./owned-objects.ts";
+import { removeObject } from "./remove-object.ts";
 import { presentNameOf, resolveRevision } from "./revisions.ts";
 import { withRunningTemplate } from "./running-template.ts";
 
@@ -58,6 +60,19 @@ export async function ensureGateways(context: GatewayContext): Promise<EnsureRes
     if (written.kind === "applied") writes.expectWrite(id, pods, written.object);
   }
   return refused;
+}
+
+/**
+ * Removes all that runs the gateway program under the swarm's name, whoever owns it. `kubectl delete --cascade=orphan`
+ * leaves an earlier swarm's gateways running, and they would follow the next chain.
+ */
+export async function removeGateways(context: ApplyContext): Promise<EnsureResult> {
+  const results: EnsureResult[] = [];
+  for (const kind of [deployments, statefulSets])
+    for (const found of context.objects.childrenOf(kind, idOf(context.swarm)))
+      if (gatewayComponents.some((each) => each === componentOf(found)) && !found.metadata.deletionTimestamp)
+        results.push(await removeObject(context, kind, found));
+  return combineResults(results);
 }
 
 function describeLeftOut(input: GatewayInput): EnsureResult {

@@ -79,7 +79,7 @@ export const swarmPermissions: readonly Permission[] = [
   {
     kind: configMaps,
     verbs: ["get", ...applied],
-    why: "To store configurations, the genesis document, the operator's state, the disruption lock and previous revisions of the spec, and to check those that a spec names.",
+    why: "To store configurations, the genesis document, the chains that the banks' keys have served, the operator's state, the disruption lock and previous revisions of the spec, and to check those that a spec names.",
   },
   { kind: serviceAccounts, verbs: ["get"], why: "To check that those exist which a spec names." },
   { kind: services, verbs: applied, why: "To let members and clients find validators." },

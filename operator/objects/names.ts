@@ -201,6 +201,8 @@ export const collidingNames = (swarm: string): readonly string[] =>
   suffixes.flatMap((end) => [`${swarm}${end}`, ...(swarm.endsWith(end) ? [swarm.slice(0, -end.length)] : [])]);
 
 export const genesisName = (swarm: string) => `${swarm}-genesis`;
+/** ConfigMap with the chains that the Secret `<swarm>-institutions` has served. It outlives the swarm. */
+export const servedChainsName = (swarm: string) => `${swarm}-served-chains`;
 /** ConfigMap with a recent trust anchor of the chain. */
 export const anchorName = (swarm: string) => `${swarm}-anchor`;
 /** ConfigMap with the user commands that validators have recorded in their audit trails. */

@@ -5,6 +5,7 @@ import type { Expectations } from "../apply/pending-write-expectations.ts";
 import type { ActionResult } from "../apply/perform-action.ts";
 import type { Keys } from "../apply/read-key-secrets.ts";
 import type { Refusals } from "../apply/rejected-request-tracker.ts";
+import type { ServedChains } from "../apply/served-chains.ts";
 import type { Finding, StatusWrite, StatusWriter } from "../apply/status-writer.ts";
 import type { WrappingKeys } from "../apply/wrapping-key-secret.ts";
 import type { Certificates } from "../certificates/swarm-certificates.ts";
@@ -35,6 +36,8 @@ export interface ReconcileOptions {
   readonly routeOf?: RouteReader;
   /** Present in a cluster, where people provide what a spec names. */
   readonly needs?: NeedsWatch;
+  /** Present in a cluster. The devnet has only trial keys. */
+  readonly servedChains?: ServedChains;
   readonly warningOf?: WarningLookup;
   /** Receives every action with its result, for the log. */
   readonly onAction?: (swarm: ObjectId, action: Action, result: ActionResult) => void;

@@ -2,7 +2,7 @@
 
 import { combineResults, type EnsureResult, ensured } from "../apply/ensure-result.ts";
 import { ensureArchivers } from "../apply/followers.ts";
-import { ensureGateways } from "../apply/gateways.ts";
+import { ensureGateways, removeGateways } from "../apply/gateways.ts";
 import { updateRunningPods } from "../apply/in-place-pod-updates.ts";
 import { ensureInheritedMetadata } from "../apply/inherited-metadata.ts";
 import { ensureSeatServices, maintainSwarmServices } from "../apply/networking.ts";
@@ -42,14 +42,19 @@ export async function ensureResources(
   const ofSeats = isCurrent ? await ensureSeatServices({ ...shared, seats: status.seats }) : ensured;
   const exposed = combineResults([ofSeats, await maintainSwarmServices(shared)]);
   refused.addResult(exposed, "ExposureRefused", "EnsureExposure");
-  if (!genesis) return exposed;
+  if (!genesis) {
+    const removed = await removeGateways(shared);
+    refused.addResult(removed, "GatewaysRefused", "EnsureGateways");
+    return combineResults([exposed, removed]);
+  }
   const isRecorded = unrecorded === undefined || !Object.values(observed.planned.gateways).includes(unrecorded);
   const shards = gatewayShards(context.run, shared);
   const served = { ...shared, spec: withInstitutions(spec, permitted.institutions) };
+  const claimed = (await context.options.servedChains?.claim(shared)) ?? ensured;
   const gateways =
-    (isCurrent && isRecorded) || spec.hibernate
+    claimed.kind === "ensured" && ((isCurrent && isRecorded) || spec.hibernate)
       ? await ensureGateways({ ...served, validators: reachable, shards, revisions: observed.planned.gateways })
-      : ensured;
+      : claimed;
   const running = await updateRunningPods({ ...shared, snapshot, genesis });
   const labelled = isCurrent ? await labelRoles(shared, voting) : ensured;
   refused.addResult(labelled, "PodsRefused", "LabelRoles");

@@ -11,6 +11,8 @@ interface StoredGenesis {
   readonly record: GenesisRecord;
   readonly directory: Directory;
   readonly document: Uint8Array;
+  /** Id of the chain whose checkpoint this one starts from. */
+  readonly restoredChainId: string | undefined;
 }
 
 /** A document may have thousands of accounts, and every reconcile reads it. */
@@ -33,6 +35,7 @@ export function readGenesis(object: StoredObject | undefined, swarm: string): Re
     record: { set: plannerSetOf(state, swarm), chainName, zones: restored ? undefined : zones },
     directory: directoryOf(state),
     document: Buffer.from(textAt(object["data"], "genesis.json"), "utf8"),
+    restoredChainId: restored?.chainId,
   };
   parsedDocuments.set(object, value);
   return { kind: "found", value };

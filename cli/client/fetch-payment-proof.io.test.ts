@@ -3,21 +3,23 @@ import { createRouterTransport } from "@connectrpc/connect";
 import { expect, onTestFinished, test } from "vitest";
 import { clientsOver } from "../../client/connect.ts";
 import { uetrAt } from "../../gateway/testing/pacs008-fixtures.ts";
-import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
+import { issueCertificate, makeAuthority, systemAccess } from "../../lib/testing/certificates.ts";
 import {
   SettlementService,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { ValidatorServices } from "../../validator/driver/service-interfaces.ts";
-import { createClients, scriptedServices, startTlsServer } from "../../validator/rpc/testing/servers.ts";
+import { createClients, scriptedServices, setAccess, startTlsServer } from "../../validator/rpc/testing/servers.ts";
 import { fetchProof } from "./fetch-payment-proof.ts";
 
 const { services } = scriptedServices();
+const banks = ["CN=Bank A", "CN=Bank B"];
 
 /** Serves a validator's API with mutual TLS, and returns a function that fetches a proof as a certificate's subject. */
 async function serve(changed: Partial<ValidatorServices> = {}) {
   const authority = await makeAuthority("CN=authority");
   const own = await issueCertificate(authority, "CN=validator");
+  setAccess(services, ...banks.map((subject) => systemAccess(authority.cert, subject)));
   const server = await startTlsServer({ ...services, ...changed }, own, authority.cert, { operators: ["CN=operator"] });
   onTestFinished(() => server.rpc.close());
   return async (subject: string, from?: string) => {
@@ -28,8 +30,7 @@ async function serve(changed: Partial<ValidatorServices> = {}) {
 
 test("both banks of a payment fetch its proof with their own certificates, and no other bank does", async () => {
   const fetchAs = await serve();
-  for (const bank of ["C=DE, O=Bank A, CN=gateway", "C=FR, O=Bank B, CN=gateway"])
-    expect(await fetchAs(bank)).toMatchObject({ kind: "proof" });
+  for (const bank of banks) expect(await fetchAs(bank)).toMatchObject({ kind: "proof" });
   expect(await fetchAs("CN=outsider")).toMatchObject({ reason: expect.stringContaining("its subject is unknown") });
 });
 

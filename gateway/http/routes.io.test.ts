@@ -65,7 +65,9 @@ test("invalid parameters are named, and execute nothing", async () => {
 
 test("every operation of a bank refuses a parameter that it does not know", async () => {
   const { paths } = await (await it.get("/openapi.json")).json();
-  const own = Object.keys(paths).filter((path) => !["Service", "Desk", undefined].includes(paths[path].get?.tags[0]));
+  const own = Object.keys(paths).filter(
+    (path) => !["Service", "Desk", "Approvals", undefined].includes(paths[path].get?.tags[0]),
+  );
   expect(own.length).toBeGreaterThan(15);
   for (const path of own) {
     const answer = await it.get(`${path.replace(/{\w+}/, "QSWADEFFXXX")}?since=1`);

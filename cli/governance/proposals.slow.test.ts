@@ -343,7 +343,10 @@ test("docs/operations/governance.md names every kind, and its examples can be si
   const table = page.slice(page.indexOf("| `kind`"));
   for (const { shape } of actionSchema.options) expect(table).toContain(`\`${shape.kind.value}\``);
   const examples = [...page.matchAll(/<<END\n(.*?)^END$/gms)].map(([, text = ""]) =>
-    text.replaceAll("$BIC", "QSWNNL2AXXX").replaceAll(/\$(KEY|DELEGATE)/g, keys[0] ?? ""),
+    text
+      .replaceAll("$BIC", "QSWNNL2AXXX")
+      .replaceAll(/\$(KEY|DELEGATE)/g, keys[0] ?? "")
+      .replace(/\$\(awk .*\.crt\)/, "-----BEGIN CERTIFICATE-----AAAA-----END CERTIFICATE-----"),
   );
   expect(examples.length).toBeGreaterThan(0);
   for (const text of examples)

@@ -114,11 +114,12 @@ test.each(kinds)("the gateway answers a large file of: $kind", async ({ file }) 
 });
 
 test("large files settle, and are reported, delivered and asked for", async () => {
-  // The files from above have used up these UETRs.
-  await stopGateway();
-  await startGateway();
-  pushed = 0;
   await measureTurns(async (attempt) => {
+    // The files from above, and an earlier attempt, have used up these UETRs.
+    await stopGateway();
+    await startGateway();
+    await longestTurn();
+    pushed = 0;
     const messageId = `SETTLES-${attempt}`;
     expect(await post(LARGE_FILES["payments"]!(largest, messageId))).toBe(200);
     await expect

@@ -147,7 +147,12 @@ const isElsewhere = (path: string) =>
 function withAnother({ path, schema: leaf }: (typeof leaves)[number]): ValidatorSwarmSpec {
   const at = path.replaceAll("[]", ".0");
   const value = at.split(".").reduce<unknown>((each, name) => Object(each)[name], spec);
-  return withEdits(spec, { [at]: path.endsWith("Store") ? "spare" : another(leaf, value) }) as ValidatorSwarmSpec;
+  // Screening has no default for its URL.
+  const service = path.includes(".screening.") && { "gateway.institutions.0.screening.url": "https://screen.example/" };
+  return withEdits(spec, {
+    ...service,
+    [at]: path.endsWith("Store") ? "spare" : another(leaf, value),
+  }) as ValidatorSwarmSpec;
 }
 
 test("only the image makes another release", () => {

@@ -43,6 +43,12 @@ describe.each(clients)("%s", (_name, command) => {
       const type = operations.get(operation)!.types[status] ?? "bytes";
       // The document has no schema of its own, so clients return a map.
       if (operation === "getOpenApi") expect.soft(result.value.openapi, result.type).toBe("3.1.0");
+      // The controls are a map too, which keeps the new fields.
+      else if (operation === "getPolicy")
+        expect.soft(result.value, result.type).toMatchObject({
+          principals: expect.arrayContaining([expect.objectContaining({ roles: ["read", "pay"] })]),
+          controls: { approveEntries: false },
+        });
       else expect.soft(normalize(result), operation).toEqual(normalize({ status, type, value: gateway.lastBody() }));
     }
   });

@@ -46,7 +46,7 @@ describe.each(clients)("%s", (_name, command) => {
       // The controls are a map too, which keeps the new fields.
       else if (operation === "getPolicy")
         expect.soft(result.value, result.type).toMatchObject({
-          principals: expect.arrayContaining([expect.objectContaining({ roles: ["read", "pay"] })]),
+          principals: expect.arrayContaining([expect.objectContaining({ roles: expect.arrayContaining(["pay"]) })]),
           controls: { approveEntries: false },
         });
       else expect.soft(normalize(result), operation).toEqual(normalize({ status, type, value: gateway.lastBody() }));

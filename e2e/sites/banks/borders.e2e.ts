@@ -5,6 +5,7 @@ import { pipeline } from "node:stream";
 import { expect, onTestFinished } from "vitest";
 import { bankManifest } from "../../../devnet/sites/manifests.ts";
 import { withHangLimit } from "../../../lib/testing/cpu-speed-clock.ts";
+import { createTrialClient } from "../../../operator/certificates/trial-keys.ts";
 import { payEachOther } from "../../../testkit/bank/all-directions.ts";
 import { lazy, scenario } from "../../../testkit/scenario.ts";
 import { foundConsortium, type Site, useSites } from "../../../testkit/sites.ts";
@@ -12,11 +13,13 @@ import { eventually } from "../../../testkit/wait.ts";
 import { findSecrets, secretsOf } from "./site-secrets.ts";
 
 const { launch } = useSites();
+/** The test kit would give all sites the same client key. */
+const launchBank = async (bank: number) => launch(bankManifest(bank), {}, { trialClient: await createTrialClient() });
 const consortium = lazy(async () => {
-  const frankfurt = await launch(bankManifest(0));
-  const stockholm = await launch(bankManifest(1));
-  const newYork = await launch(bankManifest(2));
-  const singapore = await launch(bankManifest(3));
+  const frankfurt = await launchBank(0);
+  const stockholm = await launchBank(1);
+  const newYork = await launchBank(2);
+  const singapore = await launchBank(3);
   const sites = [frankfurt, stockholm, newYork, singapore];
   await foundConsortium(sites);
   return { sites, frankfurt, newYork, singapore };

@@ -45,7 +45,8 @@ public class Driver {
         .orElseThrow(() -> new NoSuchMethodException(call.operation));
     var arguments = new ArrayList<Object>();
     for (var parameter : method.getParameters()) {
-      var value = call.parameters.get(parameter.getName());
+      var hyphenated = parameter.getName().replaceAll("[A-Z]", "-$0").toLowerCase();
+      var value = call.parameters.getOrDefault(parameter.getName(), call.parameters.get(hyphenated));
       arguments.add(value == null ? null : Library.parse(Library.write(value), parameter.getType()));
     }
     try {

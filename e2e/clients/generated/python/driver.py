@@ -19,7 +19,7 @@ def connect(url, bic, tls=None):
 
 
 def python_name(name):
-    return f"var_{name}" if name in ("from", "date") else re.sub("[A-Z]", r"_\g<0>", name).lower()
+    return f"var_{name}" if name in ("from", "date") else re.sub("[A-Z]", r"_\g<0>", name).lower().replace("-", "_")
 
 
 def invoke(call):

@@ -1,6 +1,6 @@
 module netting-prover
 
-go 1.26.8
+go 1.27.0
 
 require (
 	github.com/consensys/gnark v0.14.0

@@ -1,6 +1,6 @@
 module validator-swarm/programs
 
-go 1.26.0
+go 1.27.0
 
 godebug default=go1.26
 

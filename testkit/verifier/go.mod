@@ -1,8 +1,8 @@
 module validator-swarm/verifier
 
-go 1.25.0
+go 1.27.0
 
-require github.com/cloudflare/circl v1.6.5
+require github.com/cloudflare/circl v1.7.0
 
 require (
 	golang.org/x/crypto v0.54.0 // indirect

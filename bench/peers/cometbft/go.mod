@@ -1,6 +1,6 @@
 module validator-swarm/cometbft
 
-go 1.25.0
+go 1.27.0
 
 require github.com/cometbft/cometbft v0.40.1
 

@@ -1,7 +1,5 @@
 module verify
 
-go 1.24
+go 1.27.0
 
-require (
-	github.com/standard-webhooks/standard-webhooks/libraries v1.4.2
-)
+require github.com/standard-webhooks/standard-webhooks/libraries v1.4.2

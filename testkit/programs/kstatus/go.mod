@@ -1,6 +1,6 @@
 module validator-swarm/kstatus
 
-go 1.26.7
+go 1.27.0
 
 require (
 	k8s.io/apimachinery v0.35.4

@@ -1,8 +1,8 @@
 module driver
 
-go 1.26.0
+go 1.27.0
 
-require github.com/oapi-codegen/runtime v1.10.1
+require github.com/oapi-codegen/runtime v1.11.1
 
 require (
 	github.com/apapsch/go-jsonmerge/v2 v2.0.0 // indirect

@@ -1,5 +1,5 @@
 import { clone, create } from "@bufbuild/protobuf";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beforeAll, describe, expect, test } from "vitest";
 import { certifiedSets } from "../operator/observe/reports/validator-set-for-planner.ts";
 import { decodeHeader } from "../protocol/codec/block.ts";
@@ -89,12 +89,12 @@ describe("what a report proves", () => {
   });
 });
 
-test("any tampered header, finalization or handover is rejected without throwing", () => {
+test("any tampered header, finalization or handover is rejected without throwing", async () => {
   const header = decodeHeader(answer.header);
   if (header.kind === "refused") throw new Error("the header is none");
   const part = fc.constantFrom("header", "finalization", "handover");
   const how = fc.constantFrom("flip", "cut", "grow", "empty");
-  fc.assert(
+  await fc.assert(
     fc.property(part, how, fc.nat(8_192), (which, change, at) => {
       const apply = (bytes: Uint8Array): Uint8Array => {
         if (change === "flip") return flipped(bytes, at);

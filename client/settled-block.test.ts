@@ -1,6 +1,6 @@
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { concat } from "../protocol/codec/binary-reader-writer.ts";
 import { MessageOutcomeSchema, SettledBlockSchema } from "../protocol/proto/validator/v1/validator_pb.js";
@@ -27,9 +27,9 @@ const blocks = fc
   })
   .map((fields) => toBinary(SettledBlockSchema, create(SettledBlockSchema, fields)));
 
-test("every field of an outcome is decoded as by the library, in whatever order a block has its fields", () => {
+test("every field of an outcome is decoded as by the library, in whatever order a block has its fields", async () => {
   expect(Object.keys(outcomeFields)).toEqual(MessageOutcomeSchema.fields.map(({ localName }) => localName));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(blocks, { maxLength: 3 }), (parts) => {
       expect(decodeSettledBlock(concat(...parts))).toEqual(fromBinary(SettledBlockSchema, concat(...parts)));
     }),

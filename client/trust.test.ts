@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { computeThresholds } from "../protocol/consensus/voting-power.ts";
 import type { SettlementClient } from "./connect.ts";
@@ -24,7 +24,7 @@ const chains = fc.array(member, { minLength: 1, maxLength: 16 }).map((drawn) => 
 
 test("liars that answer first can neither forge nor block a quorum read", () =>
   fc.assert(
-    fc.asyncProperty(chains, async ({ trust, liars, correct }) => {
+    fc.property(chains, async ({ trust, liars, correct }) => {
       const query = async (_: unknown, seat: string) => (liars.includes(seat) ? "lie" : "truth");
       const read = (seats: readonly string[]) => {
         const validators = seats.map((seat) => ({ seat, client: {} as SettlementClient }));

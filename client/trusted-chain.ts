@@ -22,8 +22,7 @@ export interface TrustedChain {
 }
 
 export type TrustResult =
-  | { readonly kind: "trusted"; readonly genesis: TrustedChain }
-  | { readonly kind: "invalid"; readonly reason: string };
+  { readonly kind: "trusted"; readonly genesis: TrustedChain } | { readonly kind: "invalid"; readonly reason: string };
 
 /** Reads the document. Its members are the set of epoch 0, and handovers lead from there to later sets. */
 export function trustGenesis(text: string): TrustResult {

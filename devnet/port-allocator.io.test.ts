@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { statSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beforeEach, describe, expect, test } from "vitest";
 import { listenLocally } from "../lib/testing/free-port.ts";
 import { temporaryFolder } from "../lib/testing/temporary-folder.ts";
@@ -42,10 +42,10 @@ describe("port allocator", () => {
     expect(allocator.port("gateway")).toBe(7400);
   });
 
-  test("never gives one port to two uses", () => {
+  test("never gives one port to two uses", async () => {
     const use = fc.integer({ min: 0, max: 12 }).map(String);
     const step = fc.record({ use, release: fc.boolean() });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const allocator = openPortAllocator({
           file: join(directory, "random.json"),

@@ -1,11 +1,11 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type JournalEntry, type JournalLink, unwind } from "./journal.ts";
 
-test("after any appends and restores, exactly the standing items above a restored height are reversed", () => {
+test("after any appends and restores, exactly the standing items above a restored height are reversed", async () => {
   // A list appends items, each that many blocks after the last. A number restores that many blocks back.
   const step = fc.oneof(fc.array(fc.nat(2), { minLength: 1, maxLength: 4 }), fc.nat(6));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30, size: "max" }), (steps) => {
       type Item = { height: number; id: number };
       const entries: JournalEntry<Item>[] = [];

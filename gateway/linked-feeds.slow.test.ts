@@ -165,7 +165,7 @@ test("holds are listed together, and decided in their shard by a gateway that ha
   await pay("p1", 1, writeHeld);
   await pay("p2", 2, writeHeld);
   const listed = [];
-  for (let after: string | undefined = ""; after !== undefined; ) {
+  for (let after: string | undefined = ""; after !== undefined;) {
     const response = await it.get(`/pending?limit=1&after=${after}`, payee);
     const page: { payments: { requestId: string }[]; next?: string } = await response.json();
     listed.push(...page.payments.map(({ requestId }) => requestId));

@@ -200,7 +200,7 @@ test("a search lists the payments of all chains once, newest first", async () =>
   await payInTurns();
   for (const limit of [1, 3, 50]) {
     const listed: string[] = [];
-    for (let after: string | undefined = ""; after !== undefined; ) {
+    for (let after: string | undefined = ""; after !== undefined;) {
       const page = await read(`/payments?limit=${limit}${after && `&after=${after}`}`);
       expect(page.payments.length).toBeLessThanOrEqual(limit);
       for (const { amount, shard } of page.payments) listed.push(`${amount} ${shard}`);

@@ -1,7 +1,7 @@
 import { createServer, type ServerResponse } from "node:http";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { listenLocally } from "../lib/testing/free-port.ts";
 import { utcDayOf } from "../lib/utc-day.ts";
@@ -102,7 +102,7 @@ test.each(["Refuse", "Hold"])("no outage or malformed answer clears a payment, w
   let serial = 0;
   const pay = () =>
     send(writeFile({ messageId: `M${serial}`, payments: [{ uetr: uetrAt(++serial) }, { uetr: uetrAt(++serial) }] }));
-  const property = fc.asyncProperty(faults, async (fault) => {
+  const property = fc.property(faults, async (fault) => {
     behave = fault;
     expect(await pay()).toBe(onOutage === "Hold" ? "PDNG PDNG" : 503);
     expect(submitted()).toEqual(Array(onOutage === "Hold" ? serial : 0).fill(true));

@@ -1,12 +1,12 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { createCache } from "./cache.ts";
 
 const key = fc.nat(8);
 const event = fc.oneof(fc.record({ set: key, size: fc.nat(12) }), fc.record({ delete: key }));
 
-test("it keeps the newest entries that fit, and at least one, whatever was put in and taken out between", () => {
-  fc.assert(
+test("it keeps the newest entries that fit, and at least one, whatever was put in and taken out between", async () => {
+  await fc.assert(
     fc.property(fc.array(event, { maxLength: 200, size: "max" }), (events) => {
       const [map, model] = [createCache<number, number>(10, (size) => size), new Map<number, number>()];
       for (const step of events) {

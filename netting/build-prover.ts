@@ -9,6 +9,6 @@ export const proverSources = join(import.meta.dirname, "prover");
 export async function buildProver(program: string, sources = proverSources): Promise<void> {
   const args = ["build", "-trimpath", "-buildvcs=false", "-o", program, "."];
   await promisify(execFile)("go", args, { cwd: sources, env: { ...process.env, CGO_ENABLED: "0" } }).catch((error) => {
-    throw error.code === "ENOENT" ? new Error("Building the netting prover needs Go 1.26 on the PATH.") : error;
+    throw error.code === "ENOENT" ? new Error("Building the netting prover needs Go 1.27 on the PATH.") : error;
   });
 }

@@ -99,7 +99,7 @@ function getCycle(state: AgentState, member: number, request: GetCycleRequest) {
   const found = request.cycle === 0n ? undefined : findCycle(state, Number(request.cycle));
   const remaining = (found?.segments ?? state.journals.of(member)).slice(request.offset);
   const segments: Segment[] = [];
-  for (let bytes = 0; bytes < pageBytes && segments.length < remaining.length; ) {
+  for (let bytes = 0; bytes < pageBytes && segments.length < remaining.length;) {
     const next = remaining[segments.length]!;
     segments.push(segmentFor(state.store.body(next), member));
     bytes += next.bytes;

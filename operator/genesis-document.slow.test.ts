@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ed25519Signer } from "../lib/keys/ed25519.ts";
 import { blsSigner } from "../protocol/crypto/bls.ts";
@@ -197,7 +197,7 @@ test.each([
   expect(minorUnits(amount, digits)).toBe(minor);
 });
 
-test("can be made of whatever genesis the API admits", () => {
+test("can be made of whatever genesis the API admits", async () => {
   const bics = spec.genesis.institutions.map(({ bic }) => bic);
   const amount = fc.oneof(
     fc.constantFrom("0", "1.5", "1.500", "1.005", "007.00"),
@@ -218,7 +218,7 @@ test("can be made of whatever genesis the API admits", () => {
   const governance = fc.record({ threshold: fc.integer({ min: 1, max: 4 }), keys });
   const seen = { admitted: 0, refused: 0 };
   const [seat] = members;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(account, { maxLength: 3 }), governance, (accounts, governance) => {
       const genesis = { ...spec.genesis, accounts, governance };
       const consensus = { ...spec.consensus, coverage: {} };

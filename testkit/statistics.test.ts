@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { percentiles, quantile, spread } from "./statistics.ts";
 
@@ -15,8 +15,8 @@ describe("percentiles", () => {
     expect(percentiles([])).toEqual({ count: 0, p50: Number.NaN, p90: Number.NaN, p99: Number.NaN, max: Number.NaN });
   });
 
-  test("leave at least their share at or below them, and less than it strictly below", () => {
-    fc.assert(
+  test("leave at least their share at or below them, and less than it strictly below", async () => {
+    await fc.assert(
       fc.property(numbers, fc.double({ noNaN: true, min: 0.001, max: 1 }), (samples, q) => {
         const sorted = [...samples].sort((a, b) => a - b);
         const value = quantile(sorted, q);

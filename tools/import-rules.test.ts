@@ -350,6 +350,10 @@ describe("one owner for each capability", () => {
   });
 });
 
+test("every property is awaited, since a test would otherwise pass before it has run", () => {
+  expect(findText(all, /(?<!(?:await|return|=>)\s+)fc\.(assert|sample)\(/g)).toEqual([]);
+});
+
 test("the checks detect violations", () => {
   const files = [
     parseSource("lib/a.ts", 'import type { B } from "../gateway/b.ts";'),

@@ -37,8 +37,7 @@ test("a Node binary that the repository does not pin is never run", async () => 
 });
 
 test("an interrupted installation restarts", async () => {
-  writeFileSync(join(folder, "tools/image/node.json"), `{ "sha256": {} }`);
-  // The second half runs with this program: the packages are installed, and then the licence of Node is missing.
-  const half = `#!/bin/sh\n[ "$2" = install ] && echo '{ "packages": {} }' > node_modules/.package-lock.json`;
-  expect([(await install(half)).code, (await install(half)).code]).toEqual([1, 1]);
+  // A refused Node is removed, which leaves the installation unfinished.
+  const { stderr } = await install("#!/bin/sh").then(() => install("#!/bin/sh"));
+  expect(stderr).toContain("Installing packages");
 });

@@ -1,11 +1,11 @@
 /**
  * Installs the packages of package-lock.json when they are missing or have changed. Runs before every npm script
- * and `swarm`, with the machine's own Node, version 18 or later: so it is not TypeScript and imports no package.
+ * and `swarm`, with the machine's own Node and before any package exists, so it imports none.
  */
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, linkSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { delimiter, dirname, join } from "node:path";
+import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
@@ -32,13 +32,11 @@ function isInstalled() {
   );
 }
 
-/** Runs npm on `node`: the npm that started this script, or else the PATH's. */
-function npm(node, ...args) {
+/** Runs the npm that started this script, or else the PATH's. */
+function npm(...args) {
   const { npm_execpath: cli } = process.env;
-  const [program, ...first] = cli ? [node, cli] : ["npm"];
-  // An npm from the PATH runs on the first Node there.
-  const env = { ...process.env, PATH: `${dirname(node)}${delimiter}${process.env.PATH}` };
-  const options = { cwd: root, env, stdio: ["ignore", "ignore", "inherit"] };
+  const [program, ...first] = cli ? [process.execPath, cli] : ["npm"];
+  const options = { cwd: root, stdio: ["ignore", "ignore", "inherit"] };
   return spawnSync(program, [...first, ...args, "--loglevel=error"], options).status === 0;
 }
 
@@ -58,13 +56,17 @@ function isKnown(program) {
 /** Does what the script of the package `node` does, with another version. */
 function bringSubstitute() {
   const folder = join(modules, "node");
-  if (!npm(process.execPath, "install", "--no-save", "--ignore-scripts", "--prefix", folder, substitute)) return false;
+  if (!npm("install", "--no-save", "--ignore-scripts", "--prefix", folder, substitute)) return false;
   mkdirSync(dirname(brought), { recursive: true });
   linkSync(join(folder, "node_modules", substitute.split("@")[0], "bin/node"), brought);
   // Without this link, npm's next run unpacks the package again, which removes the binary.
-  return npm(process.execPath, "rebuild", "node", "--ignore-scripts");
+  return npm("rebuild", "node", "--ignore-scripts");
 }
 
+if (Number.parseInt(process.versions.node, 10) < 26) {
+  console.error(`This project needs Node 26 or later, and this is ${process.version}.`);
+  process.exit(1);
+}
 if (platform === "darwin-x64") {
   console.error("@chainsafe/hashtree has no build for Intel Macs. On Apple silicon, use a Node for arm64.");
   process.exit(1);
@@ -73,18 +75,10 @@ if (!isInstalled()) {
   const what = existsSync(modules) ? "package-lock.json has changed" : "the first time";
   // Standard output may be piped into kubectl.
   console.error(`Installing packages (${what}): about half a minute`);
-  // npm leaves out native parts that do not fit the Node it runs on, so a second installation with the new Node adds
-  // them. That removes the files that the package `node` had downloaded by script, among them Node's licence.
   const scripts = substitute ? ["--ignore-scripts"] : [];
-  const begun = npm(process.execPath, "ci", ...scripts);
+  const begun = npm("ci", ...scripts);
   if (begun) writeFileSync(halfway, "");
-  const done =
-    begun &&
-    (!substitute || bringSubstitute()) &&
-    isKnown(brought) &&
-    npm(brought, "install", "--no-save", "--ignore-scripts") &&
-    npm(brought, "rebuild", "node", ...scripts) &&
-    isKnown(brought);
+  const done = begun && (!substitute || bringSubstitute()) && isKnown(brought);
   if (done) rmSync(halfway);
   if (!done || !isInstalled()) {
     console.error("The packages could not be installed: `npm ci` says why.");

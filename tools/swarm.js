@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
  * The package's programs `swarm`, `kubectl-swarm` and `kubectl_complete-swarm`. Like every npm script, it installs the
- * packages first, and runs on the Node that comes with them. It starts on the machine's own Node, 18 or later.
+ * packages first, and runs on the Node that comes with them. It starts on the machine's own Node.
  */
 import { spawn } from "node:child_process";
 import { realpathSync } from "node:fs";

@@ -19,7 +19,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - name: Install SoftHSM2 and OpenSC
         run: sudo apt-get update && sudo apt-get install --yes softhsm2 opensc

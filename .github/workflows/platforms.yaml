@@ -47,10 +47,9 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      # Not the Node that the programs need: they bring their own.
       - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version: 26
       - run: npx swarm --version
       - name: Start the devnet, and settle the sample payments
         run: npm start -- --once

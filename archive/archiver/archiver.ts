@@ -117,7 +117,7 @@ export async function startArchiver(
   }
 
   async function archiveBlocks(destination: Destination): Promise<void> {
-    for (let isBehind = true; isBehind && !signal.aborted; ) {
+    for (let isBehind = true; isBehind && !signal.aborted;) {
       followSettings();
       const connections = renewConnections(connectionsOf.get(destination), config, pems, signal);
       connectionsOf.set(destination, connections);
@@ -209,7 +209,7 @@ function startLoop(work: () => Promise<void>, pause: () => Promise<unknown>, sig
   const rounds = createMutex();
   const runNow = () => rounds(work);
   async function repeat(): Promise<void> {
-    for (let failures = 0; !signal.aborted; ) {
+    for (let failures = 0; !signal.aborted;) {
       try {
         await runNow();
         failures = 0;

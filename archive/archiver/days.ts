@@ -37,7 +37,7 @@ export async function* readDays(archive: ArchiveSnapshot, first: number): AsyncG
 }
 
 async function* readBlocks(archive: ArchiveSnapshot, from: number): AsyncGenerator<RangeBlock, undefined> {
-  for (let height = from; height <= archive.head.height; ) {
+  for (let height = from; height <= archive.head.height;) {
     const { range } = await segmentAt(archive, height);
     yield* (await archive.blocksOf(range)).filter((block) => block.height >= height);
     height = range.last + 1;

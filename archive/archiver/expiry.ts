@@ -64,7 +64,7 @@ async function removeExpired(blobs: BlobReader, chainId: string, head: ArchiveHe
   if (!proof.key.startsWith(archiveFolder(chainId))) return isDone;
   // Heads are removed from the oldest on, so bisection finds the oldest that is left.
   let oldest = 0;
-  for (let high = sequence; oldest < high; ) {
+  for (let high = sequence; oldest < high;) {
     const middle = Math.floor((oldest + high) / 2);
     if (await store.get(headKey(chainId, middle), 1)) high = middle;
     else oldest = middle + 1;

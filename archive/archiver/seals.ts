@@ -40,7 +40,7 @@ const firstSetOf = ({ genesis, chainId, anchor }: FollowedChain) => genesisAncho
 async function readLinks({ head, blobs }: ArchiveSnapshot, from: number): Promise<Seal[]> {
   const links: Seal[] = [];
   let bytes = 0;
-  for (let ref = head.seal?.links; ref && bytes < maxLinkBytes && !(links[0] && links[0].header.epoch <= from); ) {
+  for (let ref = head.seal?.links; ref && bytes < maxLinkBytes && !(links[0] && links[0].header.epoch <= from);) {
     const node: LinkNode = await blobs.json(ref);
     links.unshift(...(decodeSeals(await blobs.bytes(node.seals)) ?? []));
     bytes += node.seals.length;
@@ -154,7 +154,7 @@ export async function readTrustedSeal(snapshot: ArchiveSnapshot, anchor: Trusted
 export async function checkSealObjects({ blobs, head: { seal } }: ArchiveSnapshot): Promise<void> {
   if (!seal) return;
   await Promise.all([seal.root, seal.directory].map(blobs.raw));
-  for (let ref = seal.links; ref; ) {
+  for (let ref = seal.links; ref;) {
     const node: LinkNode = await blobs.json(ref);
     await blobs.raw(node.seals);
     ref = node.before;

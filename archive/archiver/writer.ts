@@ -159,7 +159,7 @@ const isCaughtUp = ({ range }: FetchedRange) => range.last === range.proof.heade
 
 async function fetchSegment(origin: Origin, state: FollowerState): Promise<FetchedRange[]> {
   const fetched: FetchedRange[] = [];
-  for (let bytes = 0; bytes < segmentBytes && fetched.length < segmentRanges; ) {
+  for (let bytes = 0; bytes < segmentBytes && fetched.length < segmentRanges;) {
     const next = await origin.nextRange(fetched.at(-1) ?? state).catch((error: unknown) => {
       // What was fetched is stored first, and the next segment meets the failure again.
       if (fetched.length === 0) throw error;

@@ -57,7 +57,7 @@ export async function findCheckpointOfDay(
 async function findNewestBefore(store: ObjectStore, chainId: string, time: number) {
   const keys = (await Array.fromAsync(store.list(chainManifestPrefix(chainId)))).map(({ key }) => key);
   let newest: { readonly key: string; readonly time: number } | undefined;
-  for (let [low, high] = [0, keys.length]; low < high; ) {
+  for (let [low, high] = [0, keys.length]; low < high;) {
     const middle = Math.floor((low + high) / 2);
     const key = keys[middle]!;
     const opened = await openManifest(store, key, { chainId });

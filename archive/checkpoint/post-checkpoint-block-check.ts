@@ -12,8 +12,7 @@ export interface Tail {
 }
 
 export type TailCheck =
-  | { readonly kind: "tail"; readonly tail: Tail }
-  | { readonly kind: "forged"; readonly reason: string };
+  { readonly kind: "tail"; readonly tail: Tail } | { readonly kind: "forged"; readonly reason: string };
 
 const forged = (reason: string): TailCheck => ({ kind: "forged", reason });
 

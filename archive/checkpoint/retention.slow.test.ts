@@ -1,6 +1,6 @@
 import { readdir, utimes } from "node:fs/promises";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sharedFolder } from "../../lib/testing/temporary-folder.ts";
 import {
@@ -81,7 +81,7 @@ test("keeps the newest checkpoints, the last verified one and every referenced c
   const chunks = fc.array(fc.constantFrom("a", "b", "c", "d"), { minLength: 1, maxLength: 3 });
   const checkpoints = fc.array(fc.record({ verified: fc.boolean(), contents: chunks }), { minLength: 1, maxLength: 5 });
   await fc.assert(
-    fc.asyncProperty(checkpoints, fc.integer({ min: 1, max: 4 }), async (made, keep) => {
+    fc.property(checkpoints, fc.integer({ min: 1, max: 4 }), async (made, keep) => {
       const { store, add } = await createDestination();
       const all: string[] = [];
       for (const [i, { contents, verified }] of made.entries()) all.push(await add(8 * (i + 1), contents, verified));

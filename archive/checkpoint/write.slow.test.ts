@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Code, ConnectError } from "@connectrpc/connect";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beforeAll, describe, expect, test } from "vitest";
 import { createTransferDeadline } from "../../lib/async/transfer-deadline.ts";
 import { parseConfig } from "../../lib/service/config.ts";
@@ -140,7 +140,7 @@ describe("reading", () => {
       .filter((entry) => entry.isFile())
       .map((entry) => join(entry.parentPath, entry.name));
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.nat(files.length - 1),
         fc.double({ min: 0, max: 0.999, noNaN: true }),
         fc.nat(7),

@@ -25,7 +25,7 @@ export function linkChains(names: readonly string[], homes: readonly string[], o
   const actions = names.map((name, i) => linked.create(name, isSampled(i) ? undefined : sharedCheck));
   while (actions.length > 0) linked.execute(hubName, [], actions.splice(0, linksPerBlock));
   // A large directory takes several packets, each of a later height.
-  for (let lacking = names; lacking.length > 0; ) {
+  for (let lacking = names; lacking.length > 0;) {
     linked.execute(hubName);
     const proof = linked.proof(hubName);
     for (const name of lacking) {

@@ -61,7 +61,7 @@ async function handleCommand(command: LoadCommand): Promise<void> {
 async function prepareMessages(command: Extract<LoadCommand, { kind: "prepare" }>): Promise<void> {
   prepared.length = 0;
   payments = command.payments;
-  for (let bytes = 0; prepared.length < command.messages && bytes < maxPreparedBytes; ) {
+  for (let bytes = 0; prepared.length < command.messages && bytes < maxPreparedBytes;) {
     const message = requireConnected(make)(payments);
     // A bundle entry is built when it is due, which is cheaper than storing it.
     if (message.inBundle) return;

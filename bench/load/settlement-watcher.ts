@@ -108,7 +108,7 @@ export function readBlock(bytes: Uint8Array, validator: number, { reported }: Pi
   function readOutcome(length: number): void {
     let number = -1;
     let rejected = 0;
-    for (const end = reader.pos + length; reader.pos < end; ) {
+    for (const end = reader.pos + length; reader.pos < end;) {
       const tag = reader.uint32();
       // Each field is a number, or bytes after their length.
       const value = reader.uint32();

@@ -1,7 +1,7 @@
 /** Tests what survives a crash of the API server, and what happens to objects whose owners are gone. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { sharedFolder } from "../../lib/testing/temporary-folder.ts";
 import type { ApiClient, ApiResponse, ContentType } from "../../operator/kube/api-client.ts";
@@ -66,7 +66,7 @@ const operation = fc.record({
 
 test("a crash after any write restores every object with its version, field managers and finalizers", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(operation, { minLength: 1, maxLength: 12 }), fc.boolean(), async (operations, small) => {
+    fc.property(fc.array(operation, { minLength: 1, maxLength: 12 }), fc.boolean(), async (operations, small) => {
       const directory = join(root, String(directories++));
       const server = await open(directory, small ? 64 : undefined);
       const api = server.client("test");

@@ -2,7 +2,7 @@
 import { statSync } from "node:fs";
 import { request } from "node:https";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { sharedFolder } from "../../lib/testing/temporary-folder.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
@@ -153,7 +153,7 @@ test("arbitrary requests never cause an internal error", async () => {
       .map((type) => ({ "content-type": `application/${type}` })),
   });
   await fc.assert(
-    fc.asyncProperty(anything, async (testRequest) => {
+    fc.property(anything, async (testRequest) => {
       const answer = await sendRequest(testRequest);
       expect(answer?.status).toBeLessThan(500);
     }),

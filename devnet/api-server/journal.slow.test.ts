@@ -1,7 +1,7 @@
 /** Tests recovery from torn writes, and that other corruption is not mistaken for one. */
 import { appendFileSync, copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { sharedFolder } from "../../lib/testing/temporary-folder.ts";
 import { openJournal } from "./journal.ts";
@@ -95,7 +95,7 @@ describe("a crash", () => {
 test("a changed byte in any complete record fails startup and reports the position", async () => {
   const { bytes } = await writeJournal(words);
   await fc.assert(
-    fc.asyncProperty(fc.nat({ max: bytes.length - 2 }), fc.integer({ min: 1, max: 255 }), async (at, change) => {
+    fc.property(fc.nat({ max: bytes.length - 2 }), fc.integer({ min: 1, max: 255 }), async (at, change) => {
       const damaged = Buffer.from(bytes);
       damaged[at] = damaged[at]! ^ change;
       const { opened } = await reopenJournal(damaged);

@@ -198,8 +198,7 @@ export async function openJournal(options: JournalOptions): Promise<OpenedJourna
 }
 
 type ReadRecords =
-  | { readonly kind: "read"; readonly tornBytes: number }
-  | { readonly kind: "failed"; readonly message: string };
+  { readonly kind: "read"; readonly tornBytes: number } | { readonly kind: "failed"; readonly message: string };
 
 /**
  * Reads the records. A crash can only damage the end: an unfinished last line, or zeros where data never arrived. Any

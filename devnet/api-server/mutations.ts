@@ -168,8 +168,7 @@ export function decideCreate(
 }
 
 type AdmittedObject =
-  | { readonly kind: "admitted"; readonly object: JsonObject }
-  | (WriteDecision & { readonly kind: "refused" });
+  { readonly kind: "admitted"; readonly object: JsonObject } | (WriteDecision & { readonly kind: "refused" });
 
 function validateUniqueEntries({ mergeSchema }: Resource, object: JsonObject): readonly Cause[] {
   const duplicate = findDuplicateEntry(object, mergeSchema);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { readProtobuf } from "./protobuf.ts";
 
@@ -18,9 +18,9 @@ test("decodes the bodies that kubectl sends", () => {
   expect(readProtobuf(Buffer.from(secret, "base64"))).toMatchObject({ kind: "Secret", data: { key: "YWI=" } });
 });
 
-test("returns undefined for any other body", () => {
+test("returns undefined for any other body", async () => {
   const bytes = Buffer.from(configMap, "base64");
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(bytes.length - 1), fc.nat(255), (at, byte) => {
       const broken = Buffer.from(bytes);
       broken[at] = byte;

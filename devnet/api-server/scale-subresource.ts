@@ -27,8 +27,7 @@ function formatSelector(selector: JsonObject): string {
 }
 
 export type ScalePatch =
-  | { readonly kind: "patch"; readonly patch: JsonObject }
-  | { readonly kind: "refused"; readonly reply: Reply };
+  { readonly kind: "patch"; readonly patch: JsonObject } | { readonly kind: "refused"; readonly reply: Reply };
 
 /** Converts a Scale into a merge patch of its object, or says why that is impossible. */
 export function scaleToPatch(entry: Entry, scale: Json): ScalePatch {

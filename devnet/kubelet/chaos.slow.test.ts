@@ -4,7 +4,7 @@
  */
 import { existsSync, readdirSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { persistentVolumeClaims, pods } from "../../operator/kube/kinds.ts";
 import type { StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
@@ -28,7 +28,7 @@ const step = fc.record({ name: fc.constantFrom(...names), event: fc.constantFrom
 
 test("no fault puts two processes on one volume, and everything recovers", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 12 }), async (steps) => {
+    fc.property(fc.array(step, { minLength: 5, maxLength: 12 }), async (steps) => {
       await using env = await createKubeletFixture();
       await runFaults(env, steps);
     }),

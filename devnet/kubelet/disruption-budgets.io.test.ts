@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { podDisruptionBudgets, pods } from "../../operator/kube/kinds.ts";
 import type { StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
@@ -53,9 +53,9 @@ describe("a budget", () => {
     });
   });
 
-  test("never allows evictions below the desired healthy count", () => {
+  test("never allows evictions below the desired healthy count", async () => {
     const fleet = fc.array(fc.record({ ready: fc.boolean(), leaving: fc.boolean() }), { maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(fleet, fc.nat(12), (states, minAvailable) => {
         const wanted = budget({ minAvailable });
         let all = states.map(({ ready, leaving }, at) => pod(`p${at}`, ready, leaving));

@@ -52,7 +52,7 @@ async function* readChunks(
   if (to <= from) return;
   await using handle = await open(file, "r").catch(() => undefined);
   if (!handle) return;
-  for (let at = from; at < to && !signal.aborted; ) {
+  for (let at = from; at < to && !signal.aborted;) {
     const buffer = Buffer.allocUnsafe(Math.min(chunkBytes, to - at));
     const { bytesRead } = await handle.read(buffer, 0, buffer.length, at);
     if (bytesRead === 0) return;
@@ -71,7 +71,7 @@ async function startOfTail(
   await using handle = await open(file, "r").catch(() => undefined);
   if (!handle) return { offset: 0, missing: lines };
   let found = 0;
-  for (let end = size; end > 0; ) {
+  for (let end = size; end > 0;) {
     const start = Math.max(0, end - chunkBytes);
     const buffer = Buffer.allocUnsafe(end - start);
     const { bytesRead } = await handle.read(buffer, 0, buffer.length, start);

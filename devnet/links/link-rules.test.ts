@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { parseLinkRules } from "./link-rules.ts";
 import { healthyLink } from "./traffic-shaper.ts";
@@ -39,8 +39,8 @@ test.each([
   expect(rules.conditionsFor(a, b)).toEqual(healthyLink);
 });
 
-test("never throws on arbitrary input", () => {
-  fc.assert(
+test("never throws on arbitrary input", async () => {
+  await fc.assert(
     fc.property(fc.anything(), (data) => {
       const { cut, delayMs, bytesPerSecond } = parseLinkRules(data).conditionsFor(a, b);
       expect([typeof cut, Number.isFinite(delayMs), Number.isFinite(bytesPerSecond)]).toEqual(["boolean", true, true]);

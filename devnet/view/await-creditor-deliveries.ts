@@ -45,7 +45,7 @@ async function countDelivered(
 ): Promise<number> {
   const seen = new Set<string>();
   try {
-    for (let from = "0"; seen.size < uetrs.size; ) {
+    for (let from = "0"; seen.size < uetrs.size;) {
       const url = `${gateway}/institutions/${institution}/feed?from=${from}&wait=5`;
       const response = await fetch(url, { headers: { "x-institution": institution }, signal });
       if (!response.ok) break;

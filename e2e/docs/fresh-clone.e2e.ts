@@ -1,32 +1,32 @@
-/** The first commands in a clone without packages, on the oldest Node and npm that the README allows. */
+/** The first commands in a clone without packages, with only Node and npm. */
 import { cpSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { delimiter, join } from "node:path";
 import { expect, test } from "vitest";
 import { runProcess } from "../../lib/testing/run-process.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import packageJson from "../../package.json" with { type: "json" };
 import { listSources } from "../../testkit/docs/clean-checkout.ts";
-import { install } from "../../testkit/programs/programs.ts";
 import { root } from "../../tools/image/bundle.ts";
 import node from "../../tools/image/node.json" with { type: "json" };
 
-function openClone(oldNode: "node-18" | "node-20") {
+function openClone() {
   const folder = temporaryFolder();
   const [clone, bin] = [join(folder, "clone"), join(folder, "bin")];
   for (const file of listSources())
     cpSync(join(root, file), join(clone, file), { recursive: true, verbatimSymlinks: true });
   mkdirSync(bin);
-  symlinkSync(join(install(oldNode), "bin/node"), join(bin, "node"));
-  for (const name of ["npm", "npx"]) symlinkSync(join(install("npm-10"), `bin/${name}-cli.js`), join(bin, name));
+  // The machine's own, and not the Node that comes with this repository's packages.
+  const own = process.env["PATH"]!.split(delimiter).filter((entry) => !entry.includes("node_modules"));
+  for (const name of ["node", "npm", "npx"])
+    symlinkSync(own.map((entry) => join(entry, name)).find(existsSync)!, join(bin, name));
   const inherited = Object.entries(process.env).filter(([name]) => !/^(npm_|NODE$)/.test(name));
   const env = { ...Object.fromEntries(inherited), PATH: `${bin}:/usr/bin:/bin`, NPM_CONFIG_PREFIX: folder };
   const run = (command: string) => runProcess("sh", ["-c", command], { cwd: clone, env });
   return { clone, run };
 }
 
-test("with Node 18, `npx swarm` installs first and prints only its own output; linked programs work too", async () => {
-  const { run } = openClone("node-18");
-  expect((await run("node --version")).stdout).toMatch(/^v18\./);
+test("`npx swarm` installs first and prints only its own output; linked programs work too", async () => {
+  const { run } = openClone();
   const { code, stdout, stderr } = await run(
     "npx --no swarm bank check --today manifests/samples/first-payment.xml --output json",
   );
@@ -49,13 +49,13 @@ test("with Node 18, `npx swarm` installs first and prints only its own output; l
   expect((await run("swarm --bogus")).code).toBe(2);
 });
 
-test("with Node 20, `npm run image` installs first", async () => {
-  const { clone, run } = openClone("node-20");
+test("`npm run image` installs first", async () => {
+  const { clone, run } = openClone();
   expect(existsSync(join(clone, "node_modules"))).toBe(false);
-  const built = await run("node --version && npm run image");
+  const built = await run("npm run image");
   expect(built, built.stderr).toMatchObject({
     code: 0,
-    stdout: expect.stringMatching(/^v20\..*extensions.*\.oci\.tar/s),
+    stdout: expect.stringMatching(/extensions.*\.oci\.tar/s),
   });
 });
 
@@ -68,13 +68,13 @@ test("npm has a Node for every platform", async () => {
 });
 
 test("a platform with a substitute for Node, as macOS has, installs that", async () => {
-  const { clone, run } = openClone("node-20");
+  const { clone, run } = openClone();
   const platform = `linux-${process.arch}`;
-  const pinned = { sha256: {}, substitutes: { [platform]: `node-${platform}@24.23.0` } };
+  const pinned = { sha256: {}, substitutes: { [platform]: `node-${platform}@26.15.0` } };
   writeFileSync(join(clone, "tools/image/node.json"), JSON.stringify(pinned));
   const started = await run("npm start -- --help && node_modules/.bin/node --version");
   expect(started, started.stderr).toMatchObject({
     code: 0,
-    stdout: expect.stringMatching(/Usage: npm start.*v24\.23\.0/s),
+    stdout: expect.stringMatching(/Usage: npm start.*v26\.15\.0/s),
   });
 });

@@ -53,7 +53,7 @@ async function sendAll(swarm: Swarm, files: readonly PaymentFile[]): Promise<num
     { "x-institution": frankfurt },
   );
   let repeated = 0;
-  for (let open = [...files.keys()]; open.length > 0; ) {
+  for (let open = [...files.keys()]; open.length > 0;) {
     for (let at = 0; at < open.length; at += 500)
       call.send(open.slice(at, at + 500).map((index) => ({ id: `${index}`, xml: files[index]!.xml })));
     const results = await call.read(open.length);

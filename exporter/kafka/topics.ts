@@ -58,7 +58,7 @@ const maxEmptyFetches = 30;
 export async function readLast({ consumer }: Clients, topic: string, key: string, first: number, last: number) {
   const { id, partitions } = (await consumer.metadata({ topics: [topic] })).topics.get(topic)!;
   let value: Buffer | null | undefined;
-  for (let next = first, empty = 0; next <= last; ) {
+  for (let next = first, empty = 0; next <= last;) {
     const position = { partition: 0, fetchOffset: BigInt(next), currentLeaderEpoch: -1, lastFetchedEpoch: -1 };
     const { responses } = await consumer.fetch({
       node: partitions[0]!.leader,

@@ -62,7 +62,7 @@ export function* forgeries(
 ): Generator<{ what: string; response: RangeResponse }> {
   const range = unwrap(decodeRange(response.range));
   const turns = range.blocks.map((block, at) => ({ block, at, changes: changesOf(block) }));
-  for (let made = 0; made < count; ) {
+  for (let made = 0; made < count;) {
     const turn = turns.shift();
     if (!turn) throw new Error(`the range allows only ${made} forgeries`);
     const next = turn.changes.next();

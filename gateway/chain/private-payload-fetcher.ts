@@ -81,7 +81,7 @@ export async function fetchMessages(
       const start = performance.now();
       try {
         // Messages that do not fit into one answer come with the next.
-        for (let requested = Number.POSITIVE_INFINITY; missing.size > 0 && missing.size < requested; ) {
+        for (let requested = Number.POSITIVE_INFINITY; missing.size > 0 && missing.size < requested;) {
           // Another site could otherwise take the whole timeout for each message.
           if (validator.isRemote && performance.now() - start > timeoutMs) break;
           requested = missing.size;

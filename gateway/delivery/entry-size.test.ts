@@ -1,6 +1,6 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { readDirectory } from "../chain/participant-directory.ts";
 import { reportOutput, writeDelivery } from "../iso20022/output.ts";
@@ -26,8 +26,8 @@ function entriesOf(sizes: readonly number[], room: number, skipped = 0) {
   });
 }
 
-test("from any cursor, entries fit, have each later payment once, and end where they did before", () => {
-  fc.assert(
+test("from any cursor, entries fit, have each later payment once, and end where they did before", async () => {
+  await fc.assert(
     fc.property(anySizes, anyRoom, fc.nat(12), (sizes, room, skipped) => {
       const entries = entriesOf(sizes, room, skipped);
       const due = [...sizes.keys()].filter((at) => at >= skipped && sizes[at]! > 0);
@@ -40,8 +40,8 @@ test("from any cursor, entries fit, have each later payment once, and end where 
   );
 });
 
-test("an id names the same payments under any other size", () => {
-  fc.assert(
+test("an id names the same payments under any other size", async () => {
+  await fc.assert(
     fc.property(anySizes, anyRoom, anyRoom, fc.nat(12), (sizes, before, now, skipped) => {
       for (const old of entriesOf(sizes, before, skipped)) {
         const found = entriesOf(sizes, now).flatMap(({ id, payments }) =>

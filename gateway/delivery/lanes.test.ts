@@ -1,5 +1,5 @@
 import { setImmediate } from "node:timers/promises";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import { cursorOf, heightAfter, lastCursorOfBlock, MAX_LANES, type Resume, resumeAfter } from "./feed-cursor.ts";
 import type { FeedEntry } from "./feed-entry-builder.ts";
@@ -64,7 +64,7 @@ test("from any entry's cursor, each payment comes once, in its sender's order, a
   const polls = fc.array(
     fc.record({ withheld: fc.array(sender, { maxLength: 3 }), limit: fc.nat(12), grows: fc.nat(4) }),
   );
-  const holds = fc.asyncProperty(blocks, polls, fc.constantFrom(undefined, 1), async (blocks, polls, turnLength) => {
+  const holds = fc.property(blocks, polls, fc.constantFrom(undefined, 1), async (blocks, polls, turnLength) => {
     const chain = chainOf(blocks);
     const read: Payment[] = [];
     let from: Resume = { cursor: 0n };

@@ -68,7 +68,7 @@ function createFiller(stream: ServerHttp2Stream, signal: AbortSignal, pause: Pau
   return async (target: Buffer, offset: number): Promise<boolean> => {
     let deadline: NodeJS.Timeout | undefined;
     try {
-      for (let at = offset; at < target.length; ) {
+      for (let at = offset; at < target.length;) {
         signal.throwIfAborted();
         rest ??= stream.read();
         if (rest !== null) {

@@ -130,7 +130,7 @@ test("a client that reads no results is not read either, and holds nothing once 
   for (let n = 0; n < 5; n++) call.send(Array(1_000).fill({ xml: "x".repeat(200) }));
   openFeed(session, Feed.REPORTS, "", asSender);
   await until(() => received.mock.calls.length > 0);
-  for (let before = 0; before !== received.mock.calls.length; ) {
+  for (let before = 0; before !== received.mock.calls.length;) {
     before = received.mock.calls.length;
     for (let n = 0; n < 5; n++) await it.get("/healthz");
   }

@@ -93,7 +93,7 @@ async function sendGone(call: Call, { detail, from, restoredHeight, shard }: Ret
 }
 
 async function sendEntries(call: Call, write: WriteCursor, entries: readonly FeedEntry[]): Promise<void> {
-  for (let next = 0; next < entries.length; ) {
+  for (let next = 0; next < entries.length;) {
     const out = new ResponseWriter(entries.length - next);
     next = await runCooperatively(fillResponse(out, write, entries, next));
     await call.send(out);

@@ -1,5 +1,5 @@
 /** Mutated files never crash the reader, and every refusal has a code. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { anyCodePoint } from "../../lib/testing/code-points.ts";
 import { sized } from "../../testkit/size.ts";
@@ -32,9 +32,9 @@ const mutation = fc.oneof(
   }),
 );
 
-test(`${frames} mutated files are parsed or refused`, () => {
+test(`${frames} mutated files are parsed or refused`, async () => {
   let refusedFiles = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(seeds.length - 1), fc.array(mutation, { minLength: 1, maxLength: 6 }), (seed, mutations) => {
       let bytes: Uint8Array = Uint8Array.from(seeds[seed]!);
       for (const one of mutations) {

@@ -1,6 +1,6 @@
 /** Each message type, from its document to its record and its delivery. */
 import { create } from "@bufbuild/protobuf";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { SaxesParser } from "saxes";
 import { expect, test } from "vitest";
 import { AccountSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
@@ -255,7 +255,7 @@ test.each<Partial<PrivateFields>>([
   expect(deliver(forged)).toMatchObject({ version: "pacs.008.001.08", amount: 1n, fields: undefined });
 });
 
-test("whatever the fields, a delivery is well-formed and has one transaction", () => {
+test("whatever the fields, a delivery is well-formed and has one transaction", async () => {
   const deliver = forger("first-payment");
   const tokens =
     '<Dbtr>|</Dbtr>|<Dbtr|</Dbtr|<Dbtr></Dbtr>|</CdtTrfTxInf>|<CdtTrfTxInf>|<|>|/>|&|&amp|]|]]|<!--|<a b="|x'.split(
@@ -269,7 +269,7 @@ test("whatever the fields, a delivery is well-formed and has one transaction", (
     new SaxesParser({ xmlns: true }).write(xml).close();
     expect(xml.split("<CdtTrfTxInf>")).toHaveLength(2);
   });
-  fc.assert(property, {
+  await fc.assert(property, {
     numRuns: 2_000,
     examples: [
       ["]]", ">"],

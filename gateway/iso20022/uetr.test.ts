@@ -1,13 +1,13 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parse, v5 } from "uuid";
 import { expect, test } from "vitest";
 import { anyCodePoint } from "../../lib/testing/code-points.ts";
 import { deriveUetr, uuidFromBytes, uuidToBytes } from "./uetr.ts";
 
-test("a derived id is the UUIDv5 of its parts, however long they are", () => {
+test("a derived id is the UUIDv5 of its parts, however long they are", async () => {
   const namespace = "b6d2b7a4-6d0e-5c5b-9a53-0f6d2f3f7a11";
   const bic = "QSWADEFFXXX";
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: anyCodePoint, maxLength: 600, size: "max" }), (reference) => {
       expect(deriveUetr(bic, reference, "QSWADEFF")).toBe(v5(JSON.stringify([bic, reference]), namespace));
       expect(deriveUetr(bic, reference, "/1")).toBe(v5(JSON.stringify([bic, reference, "/1"]), namespace));
@@ -15,8 +15,8 @@ test("a derived id is the UUIDv5 of its parts, however long they are", () => {
   );
 });
 
-test("a UUID in either case becomes its bytes, and those its text", () => {
-  fc.assert(
+test("a UUID in either case becomes its bytes, and those its text", async () => {
+  await fc.assert(
     fc.property(fc.uuid(), (uuid) => {
       expect([...uuidToBytes(uuid)]).toEqual([...parse(uuid)]);
       expect([...uuidToBytes(uuid.toUpperCase())]).toEqual([...parse(uuid)]);

@@ -50,7 +50,7 @@ async function* readNettingFeed(
       Array.from(lanes, ([sender, at]) => [sender, later(at)]),
     );
   }
-  for (let cursor = oldestOf(after); !signal.aborted; ) {
+  for (let cursor = oldestOf(after); !signal.aborted;) {
     const writer = netting.ofMember(institution);
     const page = writer ? await orUnknown(writer.readFeed({ after: `${cursor}` })) : { entries: [], prunedUntil: "0" };
     if (page && cursor > 0n && cursor < BigInt(page.prunedUntil)) {

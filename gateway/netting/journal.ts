@@ -305,7 +305,7 @@ export class Journal {
     if (tables.keys.lockedAt === 0 && !this.needsRenewal) return [];
     const sql = `SELECT * FROM payments WHERE ${OPEN} AND id > ? ORDER BY id LIMIT 1000`;
     const ids: number[] = [];
-    for (let after = 0; ; ) {
+    for (let after = 0; ;) {
       const rows = await tables.all<StoredPayment>(sql, this.name, after);
       if (rows.length === 0) return ids;
       ids.push(...rows.filter((row) => !tables.decrypt(row)).map(({ id }) => id));

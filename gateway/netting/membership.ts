@@ -137,7 +137,7 @@ export class Membership {
   /** `step` returns true if more work is waiting. */
   private async repeat(task: string, step: () => Promise<unknown>): Promise<void> {
     const { log, signal } = this.bank;
-    for (let [quietUntil, failedAt] = [0, Number.NEGATIVE_INFINITY]; !signal.aborted; ) {
+    for (let [quietUntil, failedAt] = [0, Number.NEGATIVE_INFINITY]; !signal.aborted;) {
       // A single failure is usually a race with the agent.
       const isRetry = performance.now() < failedAt + 7 * RETRY_MS;
       try {
@@ -174,7 +174,7 @@ export class Membership {
   }
 
   private async *segmentsOf(cycle: number): AsyncGenerator<Segment> {
-    for (let offset = 0; offset < maxCycleEntries; ) {
+    for (let offset = 0; offset < maxCycleEntries;) {
       const { segments, more } = await this.agent.getCycle({ cycle: BigInt(cycle), offset });
       yield* segments;
       if (!more || segments.length === 0) return;
@@ -215,7 +215,7 @@ export class Membership {
   private async storeCycles(group: NettingGroup): Promise<number> {
     const { journal, bank } = this;
     if (lastCycle(group) === journal.cycle) return journal.cycle + 1;
-    for (let cycle = group.cycles.at(-1)!; ; ) {
+    for (let cycle = group.cycles.at(-1)!; ;) {
       await journal.storeCycle(cycle);
       const number = cycle.cycle - 1;
       const isOld = cycle.time <= bank.horizon();

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { defaultControls } from "../../protocol/ledger/state/institutions/controls.ts";
 import type { Policy } from "../../protocol/ledger/state/institutions/policy.ts";
@@ -26,7 +26,7 @@ const turn = fc.record({
   revoked: fc.array(person, { maxLength: 1 }),
 });
 
-test("whoever acts in whatever order, an entry is paid only with all the other people that it needs", () => {
+test("whoever acts in whatever order, an entry is paid only with all the other people that it needs", async () => {
   const paid = { plain: 0, held: 0 };
   const runs = fc.tuple(fc.boolean(), fc.boolean(), fc.boolean(), fc.array(turn, { minLength: 8, maxLength: 12 }));
   const property = fc.property(runs, ([isHeld, approveReleases, holdsInOutage, turns]) => {
@@ -50,6 +50,6 @@ test("whoever acts in whatever order, an entry is paid only with all the other p
       return;
     }
   });
-  fc.assert(property, { numRuns: 2_000 });
+  await fc.assert(property, { numRuns: 2_000 });
   expect(Math.min(paid.plain, paid.held)).toBeGreaterThan(50);
 });

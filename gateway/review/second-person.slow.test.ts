@@ -345,7 +345,7 @@ test("a file is approved page by page, by another person, and without the entrie
   expect([unseen.results, paid()]).toMatchObject([Array(5).fill({ status: 409 }), 0]);
   async function approveAs(name: string): Promise<readonly number[]> {
     const statuses: number[] = [];
-    for (let after: string | undefined = ""; after !== undefined; ) {
+    for (let after: string | undefined = ""; after !== undefined;) {
       const page = await call(name, "POST", `${path}?up-to-block=${height}&limit=2&after=${after}`);
       statuses.push(...page.results.map(({ status }: { status: number }) => status));
       after = page.next;

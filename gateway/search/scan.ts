@@ -55,7 +55,7 @@ export async function scanPayments(
   let next = last;
   const isSpent = () =>
     next < last && (read >= SCAN_BUDGET.payments || found.length >= SCAN_BUDGET.found || performance.now() > endsAt);
-  for (let size = WINDOW.blocks; next >= first && !isSpent(); ) {
+  for (let size = WINDOW.blocks; next >= first && !isSpent();) {
     const window = await readWindow(scope, Math.max(first, next - size + 1), next, signal);
     if (window === undefined) return undefined;
     if (window === "too-large") {
@@ -96,7 +96,7 @@ async function readWindow(scope: SearchScope, first: number, last: number, signa
   const blocks: SettledBlock[] = [];
   let gapUpTo = 0;
   let messages = 0;
-  for (let from = first; from <= last; ) {
+  for (let from = first; from <= last;) {
     const page = await readHistory(scope, scope.recent, from, signal, 0, last);
     if (page.last < from) return undefined;
     if (page.isGap) gapUpTo = page.last;
@@ -248,7 +248,7 @@ export async function withPayloads(
 export async function scanWaiting(scope: SearchScope, isWanted: ScanFilter["isWanted"]) {
   const { institution } = scope;
   const found: KnownPayment[] = [];
-  for (let pageToken: string | undefined = ""; pageToken !== undefined; ) {
+  for (let pageToken: string | undefined = ""; pageToken !== undefined;) {
     const page = await readPendingPage(scope, { institution, pageToken });
     if (page === undefined || page === "invalid") return undefined;
     const own = page.payments.filter(({ sender }) => sender === institution);

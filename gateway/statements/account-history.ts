@@ -53,7 +53,7 @@ export function openAccountHistory(scope: LookupScope, account: number, signal: 
   }));
   const calendar = calendarIn(directory, currencyOf(accounts[account]!.currency)?.numeric ?? 0);
   return async function* (from) {
-    for (let height = Math.max(1, from); ; ) {
+    for (let height = Math.max(1, from); ;) {
       // After a restore, the first balances are in the genesis of an earlier chain.
       const request = { fromHeight: BigInt(height), fromEpoch: BigInt(newestEpoch), withEarlierGeneses: height === 1 };
       const answer = await client.getBlockRange(request, { timeoutMs, signal }).catch(explainFailure(height));

@@ -89,7 +89,7 @@ export async function readWholeFeed(
   feed: string,
 ): Promise<readonly { uetrs: string[]; xml: string }[]> {
   const all: { uetrs: string[]; xml: string }[] = [];
-  for (let from = "0"; ; ) {
+  for (let from = "0"; ;) {
     const url = `${base}/institutions/${bic}/${feed}?from=${from}`;
     const { entries, next, detail } = await (await fetchChecked(url, { headers: { "x-institution": bic } })).json();
     if (detail) throw new Error(detail);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { createCooperativeScheduler } from "./cooperative-scheduler.ts";
 
@@ -39,7 +39,7 @@ const steps = fc.array(fc.double({ min: 0.01, max: longestStep, noNaN: true }), 
 test("no event loop iteration is long, and all work completes", async () => {
   const works = fc.array(fc.record({ sender: fc.constantFrom("a", "b", "c"), steps }), { maxLength: 30 });
   await fc.assert(
-    fc.asyncProperty(works, async (all) => {
+    fc.property(works, async (all) => {
       const { turns, clock, work, run } = createFixture();
       const runCooperatively = createCooperativeScheduler(clock);
       const done = all.map(({ sender, steps }) => runCooperatively({ sender }, work(steps)));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { FairQueue } from "./fair-queue.ts";
 
@@ -19,8 +19,8 @@ const event = fc.oneof(
   fc.record({ served: fc.integer({ min: 1, max: 30 }) }),
 );
 
-test("two backlogged parties get equal service, to within one item each", () => {
-  fc.assert(
+test("two backlogged parties get equal service, to within one item each", async () => {
+  await fc.assert(
     fc.property(fc.array(event, { maxLength: 60 }), (events) => {
       const queue = new FairQueue<string, { readonly party: string; readonly work: number }>();
       const waiting = new Map(parties.map((party) => [party, 0]));

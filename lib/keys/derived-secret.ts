@@ -3,8 +3,7 @@ import type { KeyReference } from "./key-reference-parser.ts";
 import type { Signer } from "./signer.ts";
 
 export type DerivedSecret =
-  | { readonly kind: "ok"; readonly secret: Uint8Array }
-  | { readonly kind: "failed"; readonly reason: string };
+  { readonly kind: "ok"; readonly secret: Uint8Array } | { readonly kind: "failed"; readonly reason: string };
 
 /**
  * Returns a seed itself, and for a device its signature of `label`, 64 bytes. Nothing else may have the label signed.

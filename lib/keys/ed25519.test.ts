@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { checkMessage, messageSignedBytes, recordLength } from "../../protocol/codec/payment-message.ts";
 import { messageWith } from "../../protocol/codec/testing/builders.ts";
@@ -50,14 +50,14 @@ test("a signed payment message: no byte of it can change", () => {
   }
 });
 
-test("malformed keys and signatures are rejected without throwing", () => {
+test("malformed keys and signatures are rejected without throwing", async () => {
   const message = new Uint8Array(32);
   const signature = signer.sign(message);
   const property = fc.property(fc.uint8Array({ minLength: 32, maxLength: 32 }), (key) => {
     expect(verifyEd25519(key, message, signature)).toBe(false);
     expect(verifyEd25519(signer.publicKey, message, Buffer.concat([key, key]))).toBe(false);
   });
-  fc.assert(property, { numRuns: 300 });
+  await fc.assert(property, { numRuns: 300 });
   for (const fill of [0, 1, 0xff]) expect(verifyEd25519(new Uint8Array(32).fill(fill), message, signature)).toBe(false);
   expect(verifyEd25519(signer.publicKey.subarray(1), message, signature)).toBe(false);
   expect(verifyEd25519(signer.publicKey, message, signature.subarray(1))).toBe(false);

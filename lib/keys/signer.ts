@@ -5,8 +5,7 @@ import { pairKeys } from "./hybrid.ts";
 
 /** A signature, or why the key cannot be used now. The reason contains no secret. */
 export type SignResult =
-  | { readonly kind: "signed"; readonly signature: Uint8Array }
-  | { readonly kind: "failed"; readonly reason: string };
+  { readonly kind: "signed"; readonly signature: Uint8Array } | { readonly kind: "failed"; readonly reason: string };
 
 export interface Signer {
   /** ed25519 or hybrid public key, 32 bytes. */

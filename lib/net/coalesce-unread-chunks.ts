@@ -21,7 +21,7 @@ export function coalesceUnreadChunks(stream: Readable): void {
   stream.push = (chunk: Buffer | null) => {
     if (chunk === null) flush();
     if (chunk === null || stream.readableLength === 0) return push(chunk);
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       page ??= Buffer.allocUnsafeSlow(PAGE_BYTES);
       const copied = chunk.copy(page, filled, at);
       at += copied;

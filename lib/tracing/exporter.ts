@@ -1,7 +1,7 @@
 /** Sends spans to an OpenTelemetry collector. Without `OTEL_EXPORTER_OTLP_ENDPOINT`, the SDK is not even loaded. */
 import { setTimeout as wait } from "node:timers/promises";
 import type { Span, SpanContext, SpanOptions } from "@opentelemetry/api";
-import type { SpanExporter } from "@opentelemetry/sdk-trace-node";
+import type { SpanExporter } from "@opentelemetry/sdk-trace";
 import { createOutgoingAgent } from "../net/outgoing/agent.ts";
 
 export interface Spans {
@@ -40,21 +40,21 @@ export async function startExport(environment: TracingEnvironment, service: Trac
   if (!environment.OTEL_EXPORTER_OTLP_ENDPOINT) return undefined;
   const [{ ROOT_CONTEXT, trace }, sdk, { OTLPTraceExporter }, { resourceFromAttributes }, names] = await Promise.all([
     import("@opentelemetry/api"),
-    import("@opentelemetry/sdk-trace-node"),
+    import("@opentelemetry/sdk-trace"),
     import("@opentelemetry/exporter-trace-otlp-http"),
     import("@opentelemetry/resources"),
     import("@opentelemetry/semantic-conventions"),
   ]);
   const httpAgentOptions = (protocol: string) => createOutgoingAgent(protocol);
   const exporter = reportingFailures(new OTLPTraceExporter({ httpAgentOptions }), service.onFailure);
-  const provider = new sdk.NodeTracerProvider({
+  const provider = new sdk.TracerProvider({
     resource: resourceFromAttributes({
       [names.ATTR_SERVICE_NAME]: service.name,
       [names.ATTR_SERVICE_VERSION]: service.version,
       "service.instance.id": service.instance,
     }),
     sampler: new sdk.AlwaysOnSampler(),
-    spanProcessors: [new sdk.BatchSpanProcessor(exporter, { maxQueueSize })],
+    spanProcessors: [new sdk.BatchSpanProcessor({ exporter, maxQueueSize })],
   });
   const tracer = provider.getTracer("validator-swarm", service.version);
   const given = Number(environment.OTEL_TRACES_SAMPLER_ARG);

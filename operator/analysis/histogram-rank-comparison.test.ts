@@ -1,5 +1,5 @@
 /** Rank comparison of histograms. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { mergeHistograms, probabilityAbove, quantile, sizeOf } from "./histogram-rank-comparison.ts";
 import type { Histogram } from "./measurement-window-types.ts";
@@ -10,8 +10,8 @@ const histogram = fc
   .filter((counts) => counts.some((count) => count > 0))
   .map((counts): Histogram => ({ bounds, counts }));
 
-test("the comparison is symmetric", () => {
-  fc.assert(
+test("the comparison is symmetric", async () => {
+  await fc.assert(
     fc.property(histogram, histogram, (a, b) => {
       expect((probabilityAbove(a, b, 1) ?? 0) + (probabilityAbove(b, a, 1) ?? 0)).toBeCloseTo(1, 9);
       expect(probabilityAbove(a, a, 1)).toBeCloseTo(0.5, 9);
@@ -20,12 +20,12 @@ test("the comparison is symmetric", () => {
   );
 });
 
-test("it is the share of pairs when every value has a bucket of its own", () => {
+test("it is the share of pairs when every value has a bucket of its own", async () => {
   const fine = (values: readonly number[]): Histogram => ({
     bounds: [1, 2, 3, 4, 5, 6],
     counts: [1, 2, 3, 4, 5, 6, 7].map((top) => values.filter((value) => value === top).length),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.integer({ min: 1, max: 7 }), { minLength: 1, maxLength: 12 }),
       fc.array(fc.integer({ min: 1, max: 7 }), { minLength: 1, maxLength: 12 }),

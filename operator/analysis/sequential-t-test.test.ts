@@ -1,5 +1,5 @@
 /** The test statistic matches its definition and published values. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { noMoments, runSequentialTTest, withValue } from "./sequential-t-test.ts";
 
@@ -38,9 +38,9 @@ test("t is Student's", () => {
   expect(runSequentialTTest(momentsOf(sleep), seen).t).toBeCloseTo(4.0621, 4);
 });
 
-test("is scale-invariant and changes sign with the data", () => {
+test("is scale-invariant and changes sign with the data", async () => {
   const numbers = fc.array(fc.integer({ min: -1_000, max: 1_000 }), { minLength: 5, maxLength: 40 });
-  fc.assert(
+  await fc.assert(
     fc.property(numbers, fc.integer({ min: 1, max: 1_000 }), (values, scale) => {
       fc.pre(new Set(values).size > 1);
       const one = runSequentialTTest(momentsOf(values), seen);

@@ -54,8 +54,7 @@ export const swarmIsImmutable: ChangeRule = {
 };
 
 export type ExtensionResult<Spec> =
-  | { readonly kind: "ok"; readonly spec: Spec }
-  | { readonly kind: "invalid"; readonly problems: readonly Problem[] };
+  { readonly kind: "ok"; readonly spec: Spec } | { readonly kind: "invalid"; readonly problems: readonly Problem[] };
 
 /**
  * Validates an object from any source, and returns its spec with the defaults. `isStored`: the object comes from an API

@@ -20,8 +20,7 @@ export interface Finding {
 
 /** Result of a write, with the object as it stands after it. */
 export type StatusWrite =
-  | { readonly kind: "done"; readonly object: StoredObject }
-  | { readonly kind: "failed"; readonly retryAfterMs: number };
+  { readonly kind: "done"; readonly object: StoredObject } | { readonly kind: "failed"; readonly retryAfterMs: number };
 
 export interface StatusWriter {
   /** Writes the whole status if it differs, before anything is done that depends on it. */

@@ -62,7 +62,7 @@ export function testListAndWatch(session: () => Session): void {
     bodyOf(await merge(configMaps, names[2]!, { data: { at: "later" } }));
     await create(configMaps, `${set}-f`, { metadata: { labels } });
     const pages = [first];
-    for (let token = textAt(first["metadata"], "continue"); token !== ""; ) {
+    for (let token = textAt(first["metadata"], "continue"); token !== "";) {
       const next = await page(token);
       pages.push(next);
       token = textAt(next["metadata"], "continue");

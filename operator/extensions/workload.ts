@@ -22,8 +22,7 @@ export interface WorkloadContext {
 
 /** `unknown`: the API server did not answer, which says nothing about the workload. */
 export type Applied =
-  | { readonly kind: "unknown" }
-  | { readonly kind: "known"; readonly obstacle?: Progress | undefined };
+  { readonly kind: "unknown" } | { readonly kind: "known"; readonly obstacle?: Progress | undefined };
 
 /**
  * `obstacle` says why the objects are not as wanted yet. While the swarm has a `hold`, nothing is written. A refused

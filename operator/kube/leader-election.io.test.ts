@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { defaultTimes, validateTimes } from "./leader-election.ts";
 import { createFixture, type Fixture } from "./testing/fixture.ts";
@@ -142,7 +142,7 @@ const skewed = fc.record({
 
 test("two never act at a time, and one does soon after the last disturbance", async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.tuple(skewed, skewed, skewed),
       fc.array(fc.tuple(disturbance, fc.oneof(fc.nat(3_000), fc.nat(25_000))), { maxLength: 12 }),
       async (skews, schedule) => {

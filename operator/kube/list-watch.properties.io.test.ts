@@ -3,7 +3,7 @@
  * requests.
  */
 import { setImmediate } from "node:timers/promises";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { Fault, Verb } from "../../testkit/api-server/faults.ts";
 import { systemClock } from "./clock.ts";
@@ -57,7 +57,7 @@ const idleMs = 60;
 
 test("the store ends equal to the server, changes lead from state to state, requests are bounded", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.boolean(), fc.array(paced, { minLength: 1, maxLength: 25 }), async (warm, steps) => {
+    fc.property(fc.boolean(), fc.array(paced, { minLength: 1, maxLength: 25 }), async (warm, steps) => {
       await using fixture = await createFixture({ maxLineBytes: 10_000 });
       const startedAt = performance.now();
       const replica = new Map<string, StoredObject>();

@@ -2,8 +2,7 @@
 import type { Kind } from "./object-types-and-accessors.ts";
 
 export type Scope =
-  | { readonly kind: "cluster" }
-  | { readonly kind: "namespaces"; readonly namespaces: readonly string[] };
+  { readonly kind: "cluster" } | { readonly kind: "namespaces"; readonly namespaces: readonly string[] };
 
 /**
  * Parses a comma-separated list of namespaces from an environment variable; an empty one means the whole cluster.

@@ -29,8 +29,8 @@ const aStep = fc.oneof(
   }),
 );
 
-test("after any sequence of changes, the index equals a scan of the collection", () => {
-  fc.assert(
+test("after any sequence of changes, the index equals a scan of the collection", async () => {
+  await fc.assert(
     fc.property(fc.array(aStep, { maxLength: 30 }), (steps) => {
       const store = createStore();
       const index = createParentIndex({ part });
@@ -46,10 +46,10 @@ test("after any sequence of changes, the index equals a scan of the collection",
   );
 });
 
-test("a kind without an index function has no children", () => {
+test("a kind without an index function has no children", async () => {
   const store = createStore();
   const index = createParentIndex({});
-  const [object] = fc.sample(anObject, 1);
+  const [object] = await fc.sample(anObject, { numRuns: 1 });
   if (!object) throw new Error("no sample");
   for (const change of store.put(object)) index.update(change);
   expect(index.of("x")).toEqual([]);

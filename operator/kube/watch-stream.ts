@@ -28,8 +28,7 @@ export interface WatchOptions {
  * list is needed.
  */
 export type WatchEnd =
-  | { readonly kind: "ended" }
-  | { readonly kind: "expired" | "failed"; readonly failure: ApiFailure };
+  { readonly kind: "ended" } | { readonly kind: "expired" | "failed"; readonly failure: ApiFailure };
 
 /** Runs a watch and returns how it ended. It throws only what `onEvent` throws. */
 export async function watchOnce(options: WatchOptions): Promise<WatchEnd> {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { createManualTime } from "./testing/manual-clock.ts";
 import { until } from "./testing/until.ts";
@@ -240,7 +240,7 @@ const command = fc.oneof(
 
 test("whatever is added is worked on afterwards, never twice at a time, never above the concurrency", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.integer({ min: 1, max: 3 }), fc.array(command, { maxLength: 60 }), async (limit, commands) => {
+    fc.property(fc.integer({ min: 1, max: 3 }), fc.array(command, { maxLength: 60 }), async (limit, commands) => {
       const { queue, runs, time, end } = startQueue(limit, { initialMs: 10, maxMs: 40 });
       /** Ids that must still get a run, with the number of runs started before the id was added. */
       const owed = new Map<string, number>();

@@ -1,6 +1,6 @@
 /** The list of needs against the objects that it is made from, and against the samples. */
 import { readFileSync } from "node:fs";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { isSampleKey } from "../api/sample-keys.ts";
 import { fullSpec } from "../api/testing/full-swarm.ts";
@@ -82,16 +82,20 @@ function renameReferences(spec: ValidatorSwarmSpec, isChosen: () => boolean): Va
   });
 }
 
-test("whatever a spec names and a pod or claim refers to is in the list, wherever the reference is", () => {
+test("whatever a spec names and a pod or claim refers to is in the list, wherever the reference is", async () => {
   const env = [{ name: "A", valueFrom: { configMapKeyRef: { name: "variables", key: "a" } } }];
   const sidecars = fullSpec.podTemplate.sidecars?.map((sidecar) => ({ ...sidecar, env }));
   const specs = [production, fullSpec, { ...fullSpec, podTemplate: { ...fullSpec.podTemplate, sidecars } }];
-  const property = fc.property(fc.constantFrom(...specs), fc.infiniteStream(fc.boolean()), (given, choices) => {
-    const spec = renameReferences(given, () => choices.next().value);
-    const referred = JSON.stringify(plannedObjects({ ...base, spec })).match(/given-\d+/g) ?? [];
-    expect(needsOf(spec).map(({ name }) => name)).toEqual(expect.arrayContaining(referred));
-  });
-  fc.assert(property, { numRuns: 60 });
+  const property = fc.property(
+    fc.constantFrom(...specs),
+    fc.iterator(fc.boolean(), { minLength: Number.POSITIVE_INFINITY }),
+    (given, choices) => {
+      const spec = renameReferences(given, () => choices.next().value!);
+      const referred = JSON.stringify(plannedObjects({ ...base, spec })).match(/given-\d+/g) ?? [];
+      expect(needsOf(spec).map(({ name }) => name)).toEqual(expect.arrayContaining(referred));
+    },
+  );
+  await fc.assert(property, { numRuns: 60 });
 });
 
 test("every public key of the samples for production is known as a placeholder", () => {

@@ -1,5 +1,5 @@
 /** Reports with arbitrary content never make the planner throw, and without proof they change nothing. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { explanationData, readExplanation } from "../api/plan-explanation-config-map.ts";
 import { readChain } from "./chain-state.ts";
@@ -147,8 +147,8 @@ const report: fc.Arbitrary<Report> = fc.record({
   outcomes: claim,
 });
 
-test("arbitrary reports and clocks yield a plan, a status and an explanation; unauthenticated claims touch no pod, volume or lock", () => {
-  fc.assert(
+test("arbitrary reports and clocks yield a plan, a status and an explanation; unauthenticated claims touch no pod, volume or lock", async () => {
+  await fc.assert(
     fc.property(fc.array(report, { maxLength: 8 }), fc.oneof(fc.constant(now), number), (reports, at) => {
       const answer = plan(four, { ...honest, reports }, at);
       expect(explainPlan(answer)).toContain("Next:");

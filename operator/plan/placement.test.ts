@@ -1,5 +1,5 @@
 /** Placement of seats, and requests that are impossible. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { type Desired, splitPower } from "./desired-state.ts";
 import { specOf } from "./model-checker/scenarios.ts";
@@ -35,8 +35,8 @@ describe("a region's power is its weight", () => {
     ]);
   });
 
-  test("whatever the number of seats", () => {
-    fc.assert(
+  test("whatever the number of seats", async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.integer({ min: 9, max: 99 }), { minLength: 1, maxLength: 6 }),
         fc.nat(20),
@@ -96,8 +96,8 @@ describe("an impossible layout is refused with numbers and the nearest feasible 
     expect(solveLayout(specOf([23, 12, 12, 12, 12], 5), undefined).kind).toBe("placed");
   });
 
-  test("the offered weight is right, and one more is not", () => {
-    fc.assert(
+  test("the offered weight is right, and one more is not", async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.integer({ min: 1, max: 50 }), { minLength: 4, maxLength: 7 }),
         fc.boolean(),

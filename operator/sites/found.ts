@@ -23,8 +23,7 @@ import { buildCard, type CardInput, cardLifetimeMs, type UnsignedCard } from "./
 import { type Terms, termsOf } from "./terms.ts";
 
 export type GenesisResult =
-  | { readonly kind: "ok"; readonly genesis: Genesis; readonly bytes: Uint8Array; readonly chainId: string }
-  | Invalid;
+  { readonly kind: "ok"; readonly genesis: Genesis; readonly bytes: Uint8Array; readonly chainId: string } | Invalid;
 
 /** How far a signer's clock may be ahead, ms. The chain starts that much earlier, so its first block need not wait. */
 const maxClockLeadMs = 300_000;

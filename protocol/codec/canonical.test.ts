@@ -1,6 +1,6 @@
 /** Everything that is signed or hashed has one encoding: it survives a round trip, and no other bytes decode to it. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { type Batch, checkBatch, parseBatch } from "./batch.ts";
 import { concat } from "./binary-reader-writer.ts";
@@ -48,15 +48,15 @@ function everyByteCounts<T>(bytes: Uint8Array, decode: (bytes: Uint8Array) => De
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
 const few = { numRuns: 15 };
 
-function roundTrips<T, Bytes>(
+async function roundTrips<T, Bytes>(
   values: fc.Arbitrary<T>,
   encode: (value: T) => Bytes,
   decode: (bytes: Bytes) => Decoded<T>,
-): void {
+): Promise<void> {
   const property = fc.property(values, (value) => {
     expect(decode(encode(value))).toEqual({ kind: "ok", value });
   });
-  fc.assert(property);
+  await fc.assert(property);
 }
 
 describe("round trips", () => {
@@ -73,18 +73,18 @@ describe("round trips", () => {
         messages: batch.messages.map(({ entryHashes: _, ...message }) => message),
       }),
     );
-    roundTrips(unchecked, ({ bytes }) => bytes, parseBatch);
+    return roundTrips(unchecked, ({ bytes }) => bytes, parseBatch);
   });
   test("gossip", () => roundTrips(gossip, encodeGossip, decodeGossip));
 });
 
 describe("every byte counts", () => {
-  test("of a header: its hash covers all of it", () => {
+  test("of a header: its hash covers all of it", async () => {
     const property = fc.property(headers, (header) => everyByteCounts(encodeHeader(header), decodeHeader, blockHash));
-    fc.assert(property, few);
+    await fc.assert(property, few);
   });
 
-  test("of a block: a body that its header does not commit to is refused", () => {
+  test("of a block: a body that its header does not commit to is refused", async () => {
     const property = fc.property(blocks, (block) => {
       const { header, body } = encodeBlock(block);
       for (const [what, damaged] of damages(body))
@@ -92,32 +92,32 @@ describe("every byte counts", () => {
       const decode = (bytes: Uint8Array) => decodeBlock({ header: bytes, body });
       everyByteCounts(header, decode, ({ hash }) => hash);
     });
-    fc.assert(property, few);
+    await fc.assert(property, few);
   });
 
-  test("of a certificate: what decodes re-encodes to the same bytes", () => {
+  test("of a certificate: what decodes re-encodes to the same bytes", async () => {
     const property = fc.property(certificates, (certificate) =>
       everyByteCounts(encodeCertificate(certificate), decodeCertificate, (value) => value),
     );
-    fc.assert(property, few);
+    await fc.assert(property, few);
   });
 
-  test("of a message: its records are refused under another root, and its hash covers the rest", () => {
+  test("of a message: its records are refused under another root, and its hash covers the rest", async () => {
     const property = fc.property(messages, ({ bytes }) =>
       everyByteCounts(bytes, checkMessage, (value) => hex(messageHash(value.bytes))),
     );
-    fc.assert(property, few);
+    await fc.assert(property, few);
   });
 
-  test("of a batch: its digest covers all of it", () => {
+  test("of a batch: its digest covers all of it", async () => {
     const property = fc.property(batches, ({ bytes }) => everyByteCounts(bytes, checkBatch, (value) => value.digest));
-    fc.assert(property, few);
+    await fc.assert(property, few);
   });
 
-  test("of a private payload: what decodes re-encodes to the same bytes", () => {
+  test("of a private payload: what decodes re-encodes to the same bytes", async () => {
     const property = fc.property(privatePayloads, (items) =>
       everyByteCounts(encodePrivatePayload(items), decodePrivatePayload, (value) => hex(encodePrivatePayload(value))),
     );
-    fc.assert(property, few);
+    await fc.assert(property, few);
   });
 });

@@ -11,8 +11,7 @@ export interface DecodeError {
 }
 
 export type Decoded<T> =
-  | { readonly kind: "ok"; readonly value: T }
-  | { readonly kind: "refused"; readonly error: DecodeError };
+  { readonly kind: "ok"; readonly value: T } | { readonly kind: "refused"; readonly error: DecodeError };
 
 export const decoded = <T>(value: T): Decoded<T> => ({ kind: "ok", value });
 

@@ -1,7 +1,7 @@
 /**
  * Decodes hostile frames: mutated valid ones and noise. Nothing may crash, and whatever decodes must be canonical.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { sized } from "../../testkit/size.ts";
 import { height, view } from "../consensus/types.ts";
@@ -126,8 +126,8 @@ const codecs: readonly { readonly name: string; readonly run: () => void }[] = [
   }),
 ];
 
-function fuzz<T>({ name, samples, decode, encode }: Codec<T>): void {
-  const genuine = fc.sample(samples, { seed, numRuns: 40 });
+async function fuzz<T>({ name, samples, decode, encode }: Codec<T>): Promise<void> {
+  const genuine = await fc.sample(samples, { seed, numRuns: 40 });
   for (const bytes of genuine) expect(decode(bytes).kind, name).toBe("ok");
   const random = generator(seed);
   let refusals = 0;

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { concat } from "./binary-reader-writer.ts";
 import {
@@ -36,11 +36,11 @@ const someLeaf = fc
   .chain((leaves) => fc.record({ leaves: fc.constant(leaves), index: fc.nat(leaves.length - 1) }));
 
 describe("roots", () => {
-  test("are those of the definition", () => {
+  test("are those of the definition", async () => {
     const property = fc.property(leafLists, (leaves) => {
       expect(merkleRoot(concat(...leaves))).toEqual(slowRoot(leaves));
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 
   test.each([8_000, 8_193])("of large trees too: %d leaves", (length) => {
@@ -48,20 +48,20 @@ describe("roots", () => {
     expect(merkleRoot(concat(...leaves))).toEqual(slowRoot(leaves));
   });
 
-  test("an extra zero leaf changes the root", () => {
+  test("an extra zero leaf changes the root", async () => {
     const property = fc.property(leafLists, (leaves) => {
       expect(merkleRoot(concat(...leaves, zero))).not.toEqual(merkleRoot(concat(...leaves)));
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 
-  test("leaves of records are their plain hashes", () => {
+  test("leaves of records are their plain hashes", async () => {
     const property = fc.property(fc.array(bytesOf(64), { maxLength: 20 }), (chunks) => {
       const leaves = chunks.map((chunk) => sha256(chunk));
       expect(hashChunks(concat(...chunks))).toEqual(concat(...leaves));
       expect(chunksRoot(concat(...chunks))).toEqual(slowRoot(leaves));
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 });
 
@@ -71,7 +71,7 @@ describe("proofs", () => {
     return { path: merklePath(tree, index), root: mixedRoot(treeRoot(tree), leaves.length) };
   };
 
-  test("prove each leaf at its index, and no other leaf or index", () => {
+  test("prove each leaf at its index, and no other leaf or index", async () => {
     const property = fc.property(someLeaf, bytesOf(32), fc.nat(63), ({ leaves, index }, other, elsewhere) => {
       const { path, root } = proofOf(leaves, index);
       const leaf = leaves[index] ?? zero;
@@ -81,7 +81,7 @@ describe("proofs", () => {
       if (elsewhere !== index && !same(elsewhere))
         expect(verifyMerklePath(root, leaves.length, leaf, elsewhere, path)).toBe(false);
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 
   test("every byte of path, leaf and root counts, and so does the count", () => {

@@ -1,10 +1,10 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { readRecord, recordLength, writeRecord } from "./payment-message.ts";
 import { recordTimeRange } from "./record-types.ts";
 
-test("any record with a safe amount is written as it was read", () => {
-  fc.assert(
+test("any record with a safe amount is written as it was read", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ minLength: recordLength, maxLength: recordLength }), (bytes) => {
       bytes[30]! &= 0x1f;
       const again = new Uint8Array(recordLength).fill(0xff);

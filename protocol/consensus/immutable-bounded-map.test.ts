@@ -1,10 +1,10 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ImmutableBoundedMap } from "./immutable-bounded-map.ts";
 
-test("has the newest entries, whatever the number that came at a time, and forgets old ones", () => {
+test("has the newest entries, whatever the number that came at a time, and forgets old ones", async () => {
   const capacity = 400;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.integer({ min: 0, max: 300 }), { minLength: 1, maxLength: 20 }), (sizes) => {
       let map = new ImmutableBoundedMap<number, string>(capacity);
       let next = 0;

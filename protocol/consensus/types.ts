@@ -412,12 +412,7 @@ export type Route = readonly SeatIndex[] | "gossip";
 
 /** Reasons for a nullify vote. */
 export type NullifyReason =
-  | "timeout"
-  | "invalid-proposal"
-  | "leader-equivocated"
-  | "leader-silent"
-  | "leader-gone"
-  | "turn-failed";
+  "timeout" | "invalid-proposal" | "leader-equivocated" | "leader-silent" | "leader-gone" | "turn-failed";
 
 /** Every effect that the core can ask for. The driver performs them in order and decides nothing itself. */
 export type Effect =

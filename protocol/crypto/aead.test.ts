@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { counterLength, createSealer, keyLength, open, sealOverheadBytes } from "./aead.ts";
 
@@ -6,14 +6,14 @@ const key = new Uint8Array(keyLength).fill(7);
 const context = new TextEncoder().encode("a sender");
 const plaintexts = fc.uint8Array({ maxLength: 200 });
 
-test("what was sealed opens under its key and context", () => {
+test("what was sealed opens under its key and context", async () => {
   const sealer = createSealer(key);
   const property = fc.property(plaintexts, (plaintext) => {
     const sealed = sealer.seal(plaintext, context);
     expect(sealed.length).toBe(plaintext.length + sealOverheadBytes);
     expect(Buffer.compare(open(key, sealed, context) ?? Buffer.from("none"), plaintext)).toBe(0);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test("any byte changed, added or removed, another key or context: it does not open", () => {
@@ -37,7 +37,7 @@ test("counters come from zero, each once", () => {
   expect(counterLength).toBe(8);
 });
 
-test("noise does not open", () => {
+test("noise does not open", async () => {
   const property = fc.property(fc.uint8Array({ maxLength: 100 }), (noise) => open(key, noise, context) === undefined);
-  fc.assert(property, { numRuns: 2_000 });
+  await fc.assert(property, { numRuns: 2_000 });
 });

@@ -85,8 +85,8 @@ function createModel() {
   };
 }
 
-test("random messages end as the plain model says, money is conserved, and a second ledger agrees", () => {
-  fc.assert(
+test("random messages end as the plain model says, money is conserved, and a second ledger agrees", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.array(submitted, { maxLength: 5 }), { minLength: 1, maxLength: 6 }), (blocks) => {
       const [chain, twin] = [testChain(), testChain()];
       const model = createModel();

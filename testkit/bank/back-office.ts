@@ -45,7 +45,7 @@ export class BackOffice {
   /** Reads what is new in the feeds, and returns the books. One call at a time. */
   async read(gateway: number): Promise<Entry[]> {
     for (const feed of this.#feeds) {
-      for (let isEnd = false; !isEnd; ) {
+      for (let isEnd = false; !isEnd;) {
         const path = `/institutions/${this.bic}/${feed.name}?wait=0&from=${feed.cursor}`;
         const { status, body } = await this.#bank().at(gateway).send(path);
         const page = JSON.parse(body);

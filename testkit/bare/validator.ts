@@ -85,7 +85,7 @@ export function createValidator(
 
   /** Returns the first status that meets the condition. Restarts the process if it asks for that. */
   async function until(holds: (status: GetStatusResponse) => boolean): Promise<GetStatusResponse> {
-    for (const end = performance.now() + maxWaitMs; performance.now() < end; ) {
+    for (const end = performance.now() + maxWaitMs; performance.now() < end;) {
       if (child?.exitCode === exitCodes.moved.code) start();
       if (!isRunning()) break;
       const status = await admin.getStatus({}, { timeoutMs: 5_000 }).catch(() => undefined);

@@ -55,9 +55,9 @@ export function cached(name: string, inputs: unknown, fill: (folder: string) => 
 
 const remedies: Readonly<Record<string, string>> = {
   micromamba: "install it as https://mamba.readthedocs.io describes",
-  go: "install Go 1.26 or newer",
-  mvn: "install Maven and a JDK",
-  python3: "install Python 3 with pip and venv",
+  go: "install Go 1.27 or newer",
+  mvn: "install Maven 3.10 and Java 25",
+  python3: "install Python 3.14 with pip and venv",
   sudo: "run this as root",
 };
 

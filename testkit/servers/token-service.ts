@@ -2,14 +2,14 @@
  * AssumeRoleWithWebIdentity of AWS STS. It verifies a token's signature, expiry, audience and subject. versitygw has such
  * a service too, but fetches an issuer's keys only from public addresses.
  */
-import { createPublicKey, type JsonWebKey, verify } from "node:crypto";
+import { createPublicKey, verify, type webcrypto } from "node:crypto";
 import { createServer } from "node:http";
 import { text } from "node:stream/consumers";
 import { listenLocally } from "../../lib/testing/free-port.ts";
 
 /** An issuer's public keys of RS256 or ES256, as an API server serves them at /openid/v1/jwks. */
 export interface Jwks {
-  readonly keys: readonly JsonWebKey[];
+  readonly keys: readonly webcrypto.JsonWebKey[];
 }
 
 export interface Role {
@@ -39,7 +39,7 @@ class Refusal extends Error {
 /** Returns the subject of a valid token. */
 function verifyToken(token: string, { keys }: Jwks): string {
   const [header = "", payload = "", signature = ""] = token.split(".");
-  const isSignedBy = (key: JsonWebKey) =>
+  const isSignedBy = (key: webcrypto.JsonWebKey) =>
     verify(
       "sha256",
       Buffer.from(`${header}.${payload}`),

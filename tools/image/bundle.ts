@@ -96,7 +96,7 @@ export async function bundlePrograms(
     bundle: true,
     platform: "node",
     format: "esm",
-    target: "node24",
+    target: "node26",
     write: false,
     metafile: true,
     sourcemap: sourceMapsFor !== undefined,

@@ -29,7 +29,7 @@ const licenceOverrides: Readonly<Record<string, readonly string[]>> = {
 export function collectLicences({ node, packages, libraries = [], goModules = [] }: Contents): string {
   const parts = [
     { name: `${packageJson.name} ${packageJson.version}`, terms: read(ownLicence) },
-    { name: `node ${process.versions.node}`, terms: read(node.licence) },
+    { name: `node ${packageJson.dependencies.node}`, terms: read(node.licence) },
     ...packages.map(packagePart),
     ...librariesParts(libraries),
     ...goModules,

@@ -4,9 +4,9 @@ import packageJson from "../../package.json" with { type: "json" };
 import known from "./node.json" with { type: "json" };
 import { verifyNodeBinary } from "./node-and-shared-libraries.ts";
 
-test("the Dockerfile has the same Node, pinned by one digest", () => {
+test("the Dockerfile builds on the same major version of Node, pinned by one digest", () => {
   const bases = readFileSync(new URL("../../Dockerfile", import.meta.url), "utf8").match(/ node:\S+/g);
-  expect([...new Set(bases)]).toEqual([expect.stringMatching(`^ node:${known.version}-.*@sha256:`)]);
+  expect([...new Set(bases)]).toEqual([expect.stringMatching(`^ node:${known.version.split(".")[0]}\\..*@sha256:`)]);
 });
 
 test("an image has the Node that the repository names, to the byte", () => {

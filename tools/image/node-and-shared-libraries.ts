@@ -1,6 +1,7 @@
 /** The runtime: Node from its npm package, and the shared libraries of this machine that Node and the programs load. */
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
 // The programs' native modules are loaded here, so that this process has their libraries too.
 import "@chainsafe/blst";
 import "@chainsafe/hashtree";
@@ -11,7 +12,7 @@ import type { ShippedNode } from "./sbom.ts";
 
 export interface Runtime {
   readonly files: readonly ImageFile[];
-  /** Paths of the libraries, the same on this machine and in the image. */
+  /** Paths of the libraries on this machine. */
   readonly libraries: readonly string[];
 }
 
@@ -58,10 +59,13 @@ export function collectRuntime(): Runtime {
     .sharedObjects.filter((path) => /^\/.*\.so\b/.test(path))
     .sort();
   const executable = (path: string, from: string) => ({ path, contents: readFileSync(from), executable: true });
+  // An image has no cache of libraries, so its loader would miss one from elsewhere, such as a newer compiler's.
+  const searched = dirname(libraries.find((path) => basename(path).startsWith("libc.so"))!);
+  const placeOf = (path: string) => (/^(\/usr)?\/lib(64)?\//.test(path) ? path : join(searched, basename(path)));
   return {
     files: [
       { path: "usr/local/bin/node", contents: verifyNodeBinary(), executable: true },
-      ...libraries.map((path) => executable(path.slice(1), path)),
+      ...libraries.map((path) => executable(placeOf(path).slice(1), path)),
       // Makes the hosts file that a kubelet writes take precedence over DNS.
       { path: "etc/nsswitch.conf", contents: Buffer.from("hosts: files dns\n"), executable: false },
     ],

@@ -70,7 +70,7 @@ export function buildSbom(subject: Component, { node, packages, libraries = [], 
 }
 
 function nodeComponent({ sha256 }: ShippedNode): Component & { readonly purl: string; readonly cpe: string } {
-  const { node: version } = process.versions;
+  const { node: version } = packageJson.dependencies;
   const cpe = `cpe:2.3:a:nodejs:node.js:${version}:*:*:*:*:*:*:*`;
   const hashes = sha256 === undefined ? [] : [{ alg: "SHA-256", content: sha256 }];
   return { type: "application", name: "node", version, purl: `pkg:generic/node@${version}`, cpe, hashes };

@@ -1,15 +1,14 @@
 /**
  * Builds the kubectl plugin as one executable: Node with cli/ and its native modules. It needs neither Node nor
- * packages on the target machine. Node 24 can embed only a single CommonJS file.
+ * packages on the target machine.
  */
 
 import { execFileSync } from "node:child_process";
-import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { build, type Plugin } from "esbuild";
-import { inject } from "postject";
 import { stringify } from "yaml";
 import { readShippedExperiments } from "../../cli/chaos/experiment/shipped-experiments.ts";
 import { type Asset, buildAssets, pagePackages } from "../../cli/console/assets.ts";
@@ -24,10 +23,6 @@ import { architecture } from "../image/oci-archive.ts";
 import { buildSbom } from "../image/sbom.ts";
 
 export const pluginName = "kubectl-swarm";
-
-/** Name under which Node finds the embedded resource. */
-const resourceName = "NODE_SEA_BLOB";
-const sentinelFuse = "NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2";
 
 /** Native modules load from files only. Each run writes its own into a private folder, and removes it at once. */
 const loader = (name: string) => `
@@ -86,7 +81,7 @@ export async function buildKubectlPlugin(): Promise<PluginFiles> {
     bundle: true,
     platform: "node",
     format: "cjs",
-    target: "node24",
+    target: "node26",
     write: false,
     metafile: true,
     logLevel: "silent",
@@ -112,7 +107,7 @@ async function buildExecutable(script: Uint8Array, assets: ReadonlyMap<string, s
     const config = {
       // The path is embedded in the program, so it must be the same on every machine.
       main: "main.cjs",
-      output: "blob",
+      output: pluginName,
       // Sorted, because they are found in no fixed order.
       assets: Object.fromEntries([...assets].sort()),
       disableExperimentalSEAWarning: true,
@@ -120,10 +115,9 @@ async function buildExecutable(script: Uint8Array, assets: ReadonlyMap<string, s
       execArgvExtension: "none",
     };
     writeFileSync(file("sea.json"), JSON.stringify(config));
-    execFileSync(process.execPath, ["--experimental-sea-config", "sea.json"], { cwd: folder, stdio: "pipe" });
-    writeFileSync(file(pluginName), verifyNodeBinary());
-    chmodSync(file(pluginName), 0o755);
-    await inject(file(pluginName), resourceName, readFileSync(file("blob")), { sentinelFuse });
+    // Node embeds the script in a copy of itself.
+    verifyNodeBinary();
+    execFileSync(process.execPath, ["--build-sea", "sea.json"], { cwd: folder, stdio: "pipe" });
     return readFileSync(file(pluginName));
   } finally {
     rmSync(folder, { recursive: true });

@@ -60,7 +60,7 @@ describe("a swarm", () => {
       swarm.crash(3);
       swarm.nodes[2]!.clock.stepWall(-back);
       const height = () => swarm.status(0).finalizedHeight;
-      for (const end = swarm.world.now() + 30_000; swarm.world.now() < end; ) {
+      for (const end = swarm.world.now() + 30_000; swarm.world.now() < end;) {
         const before = height();
         swarm.submit(0, swarm.message({ id: `after ${before}` }));
         await swarm.until(() => height() > before, maxWaitMs);

@@ -45,8 +45,7 @@ export type RequestFailure = {
   readonly message: string;
 };
 export type Reply =
-  | { readonly kind: "ok"; readonly bytes: Uint8Array }
-  | { readonly kind: "failed"; readonly failure: RequestFailure };
+  { readonly kind: "ok"; readonly bytes: Uint8Array } | { readonly kind: "failed"; readonly failure: RequestFailure };
 
 /**
  * One of the last two follows `disconnected`. `gone`: no peer of this process is connected to the peer either.

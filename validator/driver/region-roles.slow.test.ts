@@ -63,7 +63,7 @@ async function pay(swarm: Swarm, at: number, count: number) {
 /** Pays until this seat leads most blocks, and returns the longest time to settlement, ms. */
 async function payUntilLedBy(swarm: Swarm, at: number, seat: number, limitMs: number): Promise<number> {
   const waits: number[] = [];
-  for (const deadline = swarm.world.now() + limitMs; swarm.world.now() < deadline; ) {
+  for (const deadline = swarm.world.now() + limitMs; swarm.world.now() < deadline;) {
     const { longestMs, shares } = await pay(swarm, at, 20);
     waits.push(longestMs);
     if (shares[seat]! >= 0.8) return Math.max(...waits);

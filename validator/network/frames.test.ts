@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { createFrameReader, encodeFrameHeader, type Frame, frameHeaderLength } from "./frames.ts";
 
@@ -30,9 +30,9 @@ function cut(bytes: Uint8Array, shares: readonly number[]): Uint8Array[] {
   return at.slice(1).map((end, i) => bytes.subarray(at[i], end));
 }
 
-test("frames come out as they went in, however the stream was cut", () => {
+test("frames come out as they went in, however the stream was cut", async () => {
   const shares = fc.array(fc.double({ min: 0, max: 1, noNaN: true }), { maxLength: 20 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(frame, { maxLength: 10 }), shares, (frames, at) => {
       const read: Frame[] = [];
       const reader = createFrameReader(300, (one) => read.push({ ...one, payload: Uint8Array.from(one.payload) }));
@@ -69,8 +69,8 @@ test("what a later release may add is skipped, or comes as an unknown request", 
   expect(read).toEqual(["request unknown", "request batch"]);
 });
 
-test("random bytes never make the reader throw or hold more than a frame", () => {
-  fc.assert(
+test("random bytes never make the reader throw or hold more than a frame", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 64 })), (chunks) => {
       let most = 0;
       const reader = createFrameReader(128, ({ payload }) => {

@@ -131,7 +131,7 @@ test("invalid and aborted handshakes do no harm", async () => {
     await once(socket, "connect");
     // The last connections complete the negotiation and then speak no TLS.
     if (i >= 10) socket.write(Buffer.from("\x13/multistream/1.0.0\n\x0b/tls/1.0.0\n"));
-    for (let answer = ""; i >= 20 && !answer.includes("/tls/1.0.0"); ) answer += await once(socket, "data");
+    for (let answer = ""; i >= 20 && !answer.includes("/tls/1.0.0");) answer += await once(socket, "data");
     socket.write(randomBytes(1 + i * 40));
     if (i % 3 === 0) socket.resetAndDestroy();
     else socket.end().resume();

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { epoch, view, zeroDigest } from "../../protocol/consensus/types.ts";
 import {
@@ -32,14 +32,14 @@ describe("whatever is asked for, and however often the process dies, nothing sig
     expect(explore(twoEpochs)).toBeGreaterThan(500);
   });
 
-  test("long event sequences", () => {
+  test("long event sequences", async () => {
     const some = fc.record({ of: fc.nat(2), at: fc.integer({ min: 1, max: 5 }), which: fc.nat(6) });
     const event = fc.oneof(
       { weight: 8, arbitrary: some.map(({ of, at, which }) => statementsOf(at, of)[which] as Event) },
       { weight: 1, arbitrary: some.map(({ of, at }) => final(at, of)) },
       { weight: 1, arbitrary: fc.constantFrom(...crashEvents) },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(event, { maxLength: 60 }), (events) => void events.reduce(applyEvent, initialKeyState)),
       { numRuns: 500 },
     );
@@ -98,7 +98,7 @@ test("views without a final block are remembered up to a bound, and nothing is s
   expect(evaluateStatement(record, makeStatement("notarize", maxRecordedViews + 2)).kind).toBe("allowed");
 });
 
-test("a restored record is the one that signing made", () => {
+test("a restored record is the one that signing made", async () => {
   const statement = fc.record({
     kind: fc.constantFrom("proposal", "notarize", "nullify", "finalize"),
     epoch: fc.nat(2).map(epoch),
@@ -106,7 +106,7 @@ test("a restored record is the one that signing made", () => {
     block: fc.constantFrom(a, b),
   });
   const floor = fc.option(fc.record({ epoch: fc.nat(2).map(epoch), view: fc.nat(5).map(view) }), { nil: undefined });
-  fc.assert(
+  await fc.assert(
     fc.property(floor, fc.array(statement), (from, statements) => {
       expect(restoreSigningRecord(from, statements)).toEqual(
         statements.reduce(withSigned, restoreSigningRecord(from, [])),

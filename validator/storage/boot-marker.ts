@@ -21,9 +21,7 @@ const magic = Buffer.from("VSBOOTM1");
 const markerBytes = 48;
 
 export type MarkerRead =
-  | { readonly kind: "ok"; readonly marker: BootMarker }
-  | { readonly kind: "absent" }
-  | { readonly kind: "corrupt" };
+  { readonly kind: "ok"; readonly marker: BootMarker } | { readonly kind: "absent" } | { readonly kind: "corrupt" };
 
 export async function readBootMarker(disk: Disk, path: string): Promise<MarkerRead> {
   if (!(await disk.exists(path))) return { kind: "absent" };

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { height } from "../../protocol/consensus/types.ts";
 import { bestStart, replayedPayments, startsToKeep } from "./replay-start-store.ts";
@@ -15,9 +15,9 @@ function keptAfter(intervals: readonly number[]) {
   return { kept, payments };
 }
 
-test("however long a chain has been quiet, a state from before its last payment is kept", () => {
+test("however long a chain has been quiet, a state from before its last payment is kept", async () => {
   const intervals = fc.array(fc.oneof(fc.constant(0), fc.nat(30), fc.nat(30_000)), { maxLength: 40 });
-  fc.assert(
+  await fc.assert(
     fc.property(intervals, fc.integer({ min: 1, max: 30_000 }), fc.nat(100), (before, last, quiet) => {
       const { kept, payments } = keptAfter([0, ...before, last, ...Array<number>(quiet).fill(0)]);
       expect(kept.length).toBeLessThanOrEqual(2);

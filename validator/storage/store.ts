@@ -75,8 +75,7 @@ export interface StoreOptions extends Omit<RememberedIdsOptions, "random"> {
 const defaultSegmentBytes = 64 << 20;
 
 export type StoreOpening =
-  | { readonly kind: "ok"; readonly store: Store }
-  | { readonly kind: "fault"; readonly fault: StorageFault };
+  { readonly kind: "ok"; readonly store: Store } | { readonly kind: "fault"; readonly fault: StorageFault };
 
 /**
  * Reads the whole volume and verifies its checksums, of old remembered ids only those of their index. A fault other than

@@ -38,7 +38,7 @@ export async function assertAllSettled(
   let missing: readonly Uint8Array[] = open.map(([, idHash]) => idHash);
   let failures = 0;
   const began = scaledNow();
-  for (const until = began + settleTimeoutMs; missing.length > 0; ) {
+  for (const until = began + settleTimeoutMs; missing.length > 0;) {
     const { links } = devnet.view;
     const link = links[(failures + Math.floor((scaledNow() - began) / turnMs)) % links.length];
     if (!link) throw new Error("there is no validator");

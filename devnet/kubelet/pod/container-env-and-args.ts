@@ -10,8 +10,7 @@ export interface Command {
 }
 
 export type CommandResult =
-  | { readonly kind: "command"; readonly command: Command }
-  | { readonly kind: "missing"; readonly message: string };
+  { readonly kind: "command"; readonly command: Command } | { readonly kind: "missing"; readonly message: string };
 
 /**
  * Returns the command as in a container: `$(NAME)` in arguments and values stands for a variable, `$$(NAME)` for

@@ -1,6 +1,6 @@
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beforeEach, describe, expect, test } from "vitest";
 import { temporaryFolder } from "../../../lib/testing/temporary-folder.ts";
 import type { StoredObject } from "../../../operator/kube/object-types-and-accessors.ts";
@@ -126,8 +126,8 @@ describe("the files of a pod", () => {
     });
   });
 
-  test("an arbitrary spec is parsed or rejected with a message", () => {
-    fc.assert(
+  test("an arbitrary spec is parsed or rejected with a message", async () => {
+    await fc.assert(
       fc.property(fc.object({ key: fc.constantFrom("containers", "volumes", "name", "args", "env", "x") }), (spec) => {
         const reading = readPod({ ...podOf({}), spec });
         expect(reading.kind === "pod" || reading.message !== "").toBe(true);

@@ -78,8 +78,7 @@ export function mountVolumes(plan: PodPlan, layout: PodLayout, sources: VolumeSo
 }
 
 type PopulateResult =
-  | { readonly kind: "filled"; readonly directory: string }
-  | Extract<MountResult, { kind: "missing" }>;
+  { readonly kind: "filled"; readonly directory: string } | Extract<MountResult, { kind: "missing" }>;
 
 function populateVolume(volume: VolumeSpec, layout: PodLayout, sources: VolumeSources): PopulateResult {
   const directory = join(layout.volumes, volume.name);

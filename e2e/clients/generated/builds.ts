@@ -33,7 +33,7 @@ function generate(cwd: string, ...options: readonly string[]): void {
   runTool("java", [...generator, "generate", "-i", "openapi.json", ...options], { cwd });
 }
 
-function buildJava(library: "okhttp-gson" | "native", ...jvmOptions: readonly string[]): Command {
+function buildJava(library: "okhttp-gson" | "native"): Command {
   const pem = join(repository, "examples/bank-java/src/main/java/bank/Pem.java");
   const sources = [here("java/Driver.java"), here(`java/${library}/Library.java`), pem];
   const libraries = "target/dependency/*";
@@ -47,7 +47,7 @@ function buildJava(library: "okhttp-gson" | "native", ...jvmOptions: readonly st
     const options = [`-J${quickJvm}`, "-parameters", "-encoding", "UTF-8", "-cp", libraries, "-d", "classes"];
     runTool("javac", [...options, ...globSync("src/main/**/*.java", { cwd }), ...sources], { cwd });
   });
-  return ["java", quickJvm, ...jvmOptions, "-cp", `${folder}/classes:${folder}/${libraries}`, "Driver"];
+  return ["java", quickJvm, "-cp", `${folder}/classes:${folder}/${libraries}`, "Driver"];
 }
 
 function buildPython(): Command {
@@ -71,8 +71,7 @@ function buildGo(): Command {
 /** Each returns the command of a client's driver. A build blocks, so call it before starting a swarm. */
 export const builds = {
   "Java okhttp-gson": () => buildJava("okhttp-gson"),
-  // This library decodes JSON in the platform's charset, which is UTF-8 by default only since Java 18.
-  "Java native": () => buildJava("native", "-Dfile.encoding=UTF-8"),
+  "Java native": () => buildJava("native"),
   Python: buildPython,
   Go: buildGo,
 } satisfies Record<string, () => Command>;

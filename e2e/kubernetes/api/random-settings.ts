@@ -1,5 +1,5 @@
 /** Random values of the settings that a running swarm may change. Any field may be left out. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 type Fields = Readonly<Record<string, fc.Arbitrary<unknown>>>;
 

@@ -1,5 +1,5 @@
 /** On a real API server, a swarm's objects depend on its present spec, and not on the specs that it had before. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beforeAll, expect } from "vitest";
 import { seed } from "../../../lib/testing/property-seed.ts";
 import { readSample } from "../../../operator/api/testing/extensions.ts";
@@ -185,7 +185,7 @@ async function expectNoTraceOf(first: Settings, drawn: Settings): Promise<void> 
 const defaults: Settings = { swarm: {}, exporter: {}, agent: {} };
 
 scenario("a swarm that loses every setting ends as one that never had any", async () => {
-  const full = fc.sample(randomSettings(true), 1)[0]!;
+  const full = (await fc.sample(randomSettings(true), { numRuns: 1 }))[0]!;
   await expectNoTraceOf({ ...full, swarm: { ...full.swarm, tls: { issuerRef: { name: "bank" } } } }, defaults);
 });
 
@@ -196,7 +196,7 @@ scenario("a running swarm that is exposed ends as one that always was", () =>
 scenario("the objects after random specs A and then B equal those after B alone, and are then left alone", async () => {
   const numRuns = sized({ usual: 6, long: 100 });
   const settings = fc.noBias(randomSettings(false));
-  await fc.assert(fc.asyncProperty(settings, settings, expectNoTraceOf), { seed, numRuns, endOnFailure: true });
+  await fc.assert(fc.property(settings, settings, expectNoTraceOf), { seed, numRuns, endOnFailure: true });
   return `${numRuns} pairs of specs`;
 });
 

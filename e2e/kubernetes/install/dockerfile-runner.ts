@@ -4,7 +4,7 @@
  * this file does not know, it refuses.
  */
 import assert from "node:assert/strict";
-import { cpSync, mkdirSync, mkdtempSync, readFileSync } from "node:fs";
+import { cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, realpathSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import { runProcess } from "../../../lib/testing/run-process.ts";
 import { architecture as buildArchitecture } from "../../../tools/image/oci-archive.ts";
@@ -89,7 +89,14 @@ function copy(
   const sources = words.slice(from === undefined ? 0 : 1, -1);
   const target = join(root, resolve(config.WorkingDir, words.at(-1)!));
   if (from !== undefined) {
-    for (const source of sources) cpSync(join(stages.get(from)!.root, source), target, { recursive: true });
+    const isFolder = words.at(-1)!.endsWith("/");
+    for (const source of sources) {
+      const found: string[] = globSync(join(stages.get(from)!.root, source));
+      assert(found.length > 0, `the stage ${from} has no ${source}`);
+      // An engine follows a link that is itself a source.
+      for (const file of found)
+        cpSync(realpathSync(file), isFolder ? join(target, basename(file)) : target, { recursive: true });
+    }
     return;
   }
   const files = filterContext(readFileSync(join(build.context, ".dockerignore"), "utf8"), build.files);

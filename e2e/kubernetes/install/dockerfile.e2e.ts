@@ -1,11 +1,11 @@
 /**
  * Builds the Dockerfile's images without a container engine, and starts their programs; those of the other architecture
- * in QEMU. The base images are NOT pulled: Node of the same version from npm, and Debian's packages of the libraries
+ * in QEMU. The base images are NOT pulled: the pinned Node from npm, and Debian's packages of the libraries
  * that its slim image has, stand in for them. The hosted workflows use the real ones. Needs root and util-linux.
  */
 import assert from "node:assert/strict";
 import { hash } from "node:crypto";
-import { cpSync, globSync, mkdirSync, readFileSync } from "node:fs";
+import { cpSync, globSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect } from "vitest";
 import { sharedFolder } from "../../../lib/testing/temporary-folder.ts";
@@ -33,7 +33,10 @@ function pull(reference: string, architecture: string, into: string): void {
   const known = architecture as Architecture;
   assert.match(reference, /^(node|debian):[\w.-]*bookworm[\w-]*-slim@sha256:[0-9a-f]{64}$/);
   cpSync(install(`libraries-${known}`), into, { recursive: true, verbatimSymlinks: true });
-  if (!reference.startsWith("node:")) return;
+  if (!reference.startsWith("node:")) {
+    for (const file of globSync("usr/lib/*/libatomic.*", { cwd: into })) rmSync(join(into, file));
+    return;
+  }
   const folder = install(`node-${known}`);
   expect(hash("sha256", readFileSync(join(folder, "bin/node")))).toBe(platforms[known].sha256);
   for (const file of ["bin/node", "LICENSE"]) cpSync(join(folder, file), join(into, "usr/local", file));
@@ -45,7 +48,7 @@ scenario("no keys or packages of a working copy reach the builder", () => {
 });
 
 describe.each(["amd64", "arm64"] as const)("%s", (architecture) => {
-  const { machine, emulator } = platforms[architecture];
+  const { machine, emulator, sha256 } = platforms[architecture];
   let stages: ReadonlyMap<string, UnpackedImage>;
   beforeAll(async () => {
     stages = await runDockerfile({ context: root, files: listSources(), architecture, directory, pull });
@@ -65,6 +68,7 @@ describe.each(["amd64", "arm64"] as const)("%s", (architecture) => {
       expect(built.config).toEqual(wanted);
       const binaries = globSync(["app/*.node", "usr/local/bin/node"], { cwd: built.root });
       expect(binaries.join()).toMatch(/(?=.*blst)(?=.*hashtree)(?=.*koffi)(?=.*bin\/node)/);
+      expect(hash("sha256", readFileSync(join(built.root, "usr/local/bin/node")))).toBe(sha256);
       for (const file of binaries) expect(readFileSync(join(built.root, file)).readUInt16LE(18), file).toBe(machine);
       return `${binaries.join(", ")}; ${testLicences(image, built)}`;
     });

@@ -124,7 +124,7 @@ test("own books equal the camt.054", () =>
   expectBooks(async (bic, account) => {
     const bank = (await shared()).swarm.bank(bic);
     const entries = [];
-    for (let cursor = "0"; ; ) {
+    for (let cursor = "0"; ;) {
       const { status, headers, body } = await bank.send(pathOf("notifications", account, `from=${cursor}`));
       if (status !== 200) return entries;
       entries.push(...entriesIn(body, account));

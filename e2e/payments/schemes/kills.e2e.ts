@@ -127,7 +127,7 @@ underLoad("while the chain is stopped, a hold stays pending beyond its deadline"
 
 async function readBlocks(last: number): Promise<readonly RangeBlock[]> {
   const blocks: RangeBlock[] = [];
-  for (let next = 1; next <= last; ) {
+  for (let next = 1; next <= last;) {
     const range = await eventually(async () => {
       return unwrap(
         decodeRange((await swarm.validator(3).settlement.getBlockRange({ fromHeight: BigInt(next) })).range),

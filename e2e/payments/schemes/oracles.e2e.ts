@@ -1,11 +1,11 @@
 /** Gridlock resolution and holidays against independent implementations. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { calendars } from "../../../cli/governance/holidays.ts";
 import { resolveGridlock } from "../../../protocol/ledger/payments/pending/gridlock.ts";
 import { runPython } from "./python.ts";
 
-test("gridlock resolution equals OR-Tools CP-SAT on 1,000 sets of queues", () => {
+test("gridlock resolution equals OR-Tools CP-SAT on 1,000 sets of queues", async () => {
   const sizes = fc.tuple(fc.integer({ min: 2, max: 8 }), fc.constantFrom(10, 10_000, 50_000_000));
   const queued = sizes.chain(([banks, max]) => {
     const each = { minLength: banks, maxLength: banks };
@@ -15,7 +15,7 @@ test("gridlock resolution equals OR-Tools CP-SAT on 1,000 sets of queues", () =>
       queues: fc.array(fc.array(payment, { minLength: 1, maxLength: 10 }), each),
     });
   });
-  const cases = fc.sample(queued, { seed: 1, numRuns: 1_000, unbiased: true });
+  const cases = await fc.sample(fc.noBias(queued), { seed: 1, numRuns: 1_000 });
   const ours = cases.map(({ available, queues }) => [
     ...resolveGridlock(new Map(queues.entries()), (account) => available[account]!).values(),
   ]);

@@ -104,7 +104,7 @@ const nextDay = step("the next day has a valid camt.052, and camt.054 pages thro
   expect(await pay(frankfurt, [{ amount: "0.07" }])).toContain("ACSC");
   await expect.poll(async () => (await call(stockholm, "/accounts/EUR/report")).body, patience).toContain("<Ntry>");
   await cli(`bank statement EUR --as ${stockholm} --intraday --no-details -o report.xml`);
-  for (let cursor = "0"; ; ) {
+  for (let cursor = "0"; ;) {
     const next = JSON.parse(
       (await cli(`bank statement EUR --as ${stockholm} --after ${cursor} -o ${cursor}.xml --json`)).stdout,
     );

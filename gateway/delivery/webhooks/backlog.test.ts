@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { cursorOf, MAX_LANES, type Resume } from "../feed-cursor.ts";
 import type { FeedEntry } from "../feed-entry-builder.ts";
@@ -13,10 +13,10 @@ type Step = "read" | "restart" | "gap" | number;
 const after = (feed: readonly FeedEntry[], { cursor, behind }: Resume) =>
   feed.filter((entry) => cursorOf(entry) > (new Map(behind).get(entry.sender) ?? cursor));
 
-test("in any order of reading, acknowledging and restarting, the cursor leads to just the unacknowledged entries", () => {
+test("in any order of reading, acknowledging and restarting, the cursor leads to just the unacknowledged entries", async () => {
   const anyStep = fc.constantFrom<Step>("read", "read", "read", "read", "restart", "restart", "gap", 0, 1, 2, 0, 1, 2);
   const [anySenders, anySteps] = [fc.array(fc.nat(2), { minLength: 20 }), fc.array(anyStep, { minLength: 80 })];
-  fc.assert(
+  await fc.assert(
     fc.property(anySenders, anySteps, fc.integer({ min: 1, max: 5_000 }), (senders, steps, maxBytes) => {
       const feed = feedOf(senders);
       const queues = new Map<number, SenderQueue>();

@@ -183,7 +183,7 @@ class Pusher {
 
   /** Returns false if the sender still has entries. */
   private async drain(queue: SenderQueue): Promise<boolean> {
-    for (let hasMore = true; hasMore; ) {
+    for (let hasMore = true; hasMore;) {
       if (queue.entries.length === 0 && !(await this.refill(queue))) return false;
       const [entry] = queue.entries;
       if (entry && !(await this.deliver(entry))) return false;

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { SaxesParser } from "saxes";
 import { expect, test } from "vitest";
 import { currencyOf } from "../../../protocol/ledger/state/accounts/currencies.ts";
@@ -6,7 +6,7 @@ import type { PrivateFields } from "../private-fields.ts";
 import { amountXml } from "./delivery.ts";
 import { writeStatementEntry, writeStatementFrame } from "./statement.ts";
 
-test("nothing in a sender's payload adds an element to the receiver's statement, or breaks it", () => {
+test("nothing in a sender's payload adds an element to the receiver's statement, or breaks it", async () => {
   const pieces = fc.constantFrom(
     "<Own/>",
     "</Ntry>",
@@ -18,7 +18,7 @@ test("nothing in a sender's payload adds an element to the receiver's statement,
     "]]>",
     "a",
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: pieces }), (text) => {
       const parties = `<Dbtr><Nm>${text}</Nm></Dbtr><DbtrAcct><IBAN>${text}</IBAN></DbtrAcct><RmtInf><Ustrd>${text}</Ustrd></RmtInf><RtrRsnInf><Rsn><Prtry>${text}</Prtry></Rsn><AddtlInf>${text}</AddtlInf></RtrRsnInf>`;
       const fields = { messageId: text, endToEndId: text, statedUetr: text, parties } as PrivateFields;

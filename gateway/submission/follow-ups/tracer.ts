@@ -114,7 +114,7 @@ export async function awaitLostNumber(
   const { recent, submitTimeoutMs } = options;
   const numbered = file.payments.filter(({ number }) => number).map(({ reference }) => ({ reference }));
   const signal = AbortSignal.timeout(submitTimeoutMs);
-  for (let seen = recent.height; !signal.aborted; ) {
+  for (let seen = recent.height; !signal.aborted;) {
     const taken = await readExecutedHeights(history.view, numbered, (_, height) => Number(height !== 0));
     if (isOver() || (taken?.includes(1) && (await awaitNewestBlock(history.view)) !== undefined)) return;
     await recent.waitFor(seen + 1, signal);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { isSeatName, seatPrefix } from "./seat-name-format.ts";
 
@@ -8,8 +8,8 @@ const seat = fc.record({ swarm: name, region: name, n: fc.nat(3) });
 const nameOf = ({ swarm, region, n }: { swarm: string; region: string; n: number }) =>
   `${seatPrefix(swarm)}${region}-${n}`;
 
-test("seat names of different swarms never collide", () => {
-  fc.assert(
+test("seat names of different swarms never collide", async () => {
+  await fc.assert(
     fc.property(seat, seat, (a, b) => {
       if (nameOf(a) === nameOf(b)) expect(a).toEqual(b);
       expect(isSeatName(a.swarm, [{ name: a.region }], nameOf(a))).toBe(true);

@@ -11,8 +11,7 @@ import { blocksOf, evaluateChains, type Holder, type Verdict } from "./bisect.ts
  * A member's answer as JSON, or why there is none; the reason completes a sentence that begins with the member's name.
  */
 type BlockResponse =
-  | { readonly kind: "shown"; readonly document: unknown }
-  | { readonly kind: "failed"; readonly reason: string };
+  { readonly kind: "shown"; readonly document: unknown } | { readonly kind: "failed"; readonly reason: string };
 
 export interface Member {
   readonly name: string;

@@ -130,7 +130,7 @@ export function connect(target: ReportTarget, handlers: ConnectionHandlers, opti
 
   async function run(): Promise<void> {
     const { signal } = closing;
-    for (let failures = 0; !signal.aborted; ) {
+    for (let failures = 0; !signal.aborted;) {
       let reason: string;
       try {
         reason = await attempt(signal, () => {

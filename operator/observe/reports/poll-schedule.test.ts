@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { ClaimedStatus } from "./parse-unverified-status.ts";
 import { afterReport, backoffUntil, dueAt, initialPollState, type PollState } from "./poll-schedule.ts";
@@ -96,7 +96,7 @@ describe("a pod is asked for a chain report", () => {
   });
 });
 
-test("any pod costs at most one report every three seconds, and a Byzantine one few per hour", () => {
+test("any pod costs at most one report every three seconds, and a Byzantine one few per hour", async () => {
   const answer = fc.constantFrom<ReportVerification | undefined>(
     undefined,
     refused,
@@ -107,20 +107,25 @@ test("any pod costs at most one report every three seconds, and a Byzantine one 
   const claimed = fc.record({ height: fc.nat(1_000_000), epoch: fc.nat(5) });
   const hour = 3_600_000;
   const roundMs = 3_000;
-  fc.assert(
-    fc.property(fc.infiniteStream(answer), fc.infiniteStream(claimed), fc.boolean(), (answers, claims, byzantine) => {
-      let state = initialPollState;
-      let count = 0;
-      for (let now = 0; now < hour; now += roundMs) {
-        const { height, epoch } = claims.next().value;
-        const due = dueAt(state, statusAt(height, epoch), { learning: true, awaited: true, followings: count });
-        if (due === undefined || due > now) continue;
-        const examined = byzantine ? refused : answers.next().value;
-        state = afterReport({ ...state, polledAt: now }, statusAt(height, epoch), examined, count);
-        count += 1;
-      }
-      expect(count).toBeLessThanOrEqual(byzantine ? 18 : hour / roundMs);
-    }),
+  await fc.assert(
+    fc.property(
+      fc.iterator(answer, { minLength: Number.POSITIVE_INFINITY }),
+      fc.iterator(claimed, { minLength: Number.POSITIVE_INFINITY }),
+      fc.boolean(),
+      (answers, claims, byzantine) => {
+        let state = initialPollState;
+        let count = 0;
+        for (let now = 0; now < hour; now += roundMs) {
+          const { height, epoch } = claims.next().value!;
+          const due = dueAt(state, statusAt(height, epoch), { learning: true, awaited: true, followings: count });
+          if (due === undefined || due > now) continue;
+          const examined = byzantine ? refused : answers.next().value;
+          state = afterReport({ ...state, polledAt: now }, statusAt(height, epoch), examined, count);
+          count += 1;
+        }
+        expect(count).toBeLessThanOrEqual(byzantine ? 18 : hour / roundMs);
+      },
+    ),
     { numRuns: 30 },
   );
 });

@@ -2,7 +2,7 @@
  * No metrics that a validator serves can break a verdict or a status, and its statements about its own views are
  * ignored.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { Analysis, Metric } from "../../analysis/measurement-window-types.ts";
 import { evaluateAnalysis, type Tally, withWindow } from "../../analysis/promote-or-abort-verdict.ts";
@@ -37,8 +37,8 @@ const round = fc.array(
   { minLength: 3, maxLength: 3 },
 );
 
-test("tallies stay numbers that a status can hold", () => {
-  fc.assert(
+test("tallies stay numbers that a status can hold", async () => {
+  await fc.assert(
     fc.property(fc.array(round, { minLength: 2, maxLength: 8 }), (rounds) => {
       let tallies: readonly Tally[] = [];
       const read = rounds.map((served, at) => ({

@@ -26,8 +26,7 @@ export interface ScrapeResult {
 export type SampleSource = (targets: readonly SampleTarget[], signal: AbortSignal) => Promise<ScrapeResult>;
 
 export type FetchResult =
-  | { readonly kind: "body"; readonly text: string }
-  | { readonly kind: "failed"; readonly reason: string };
+  { readonly kind: "body"; readonly text: string } | { readonly kind: "failed"; readonly reason: string };
 
 /** Size limit of one answer, bytes. */
 const maxBytes = 8 * 1_024 * 1_024;

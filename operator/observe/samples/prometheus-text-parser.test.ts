@@ -1,5 +1,5 @@
 /** Parses valid and malformed metrics texts. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Counter, Histogram, Registry } from "prom-client";
 import { expect, test } from "vitest";
 import { anyCodePoint } from "../../../lib/testing/code-points.ts";
@@ -9,7 +9,7 @@ const wanted = new Set(["a_total", "b_seconds_bucket"]);
 
 test("what prom-client writes is read, whatever is in its labels", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.string({ unit: anyCodePoint }), fc.nat({ max: 1_000_000 }), async (peer, by) => {
+    fc.property(fc.string({ unit: anyCodePoint }), fc.nat({ max: 1_000_000 }), async (peer, by) => {
       const registers = [new Registry()];
       const counter = new Counter({ name: "a_total", help: "a", labelNames: ["peer"], registers });
       const histogram = new Histogram({ name: "b_seconds", help: "b", buckets: [0.001, 1], registers });
@@ -55,9 +55,9 @@ test("lines of unrequested metrics are not validated", () => {
   });
 });
 
-test("the parser is bounded and never throws", () => {
+test("the parser is bounded and never throws", async () => {
   expect(parseExposition("\n".repeat(20_000), wanted).kind).toBe("refused");
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string(), (text) => {
       expect(["samples", "refused"]).toContain(parseExposition(`a_total${text}`, wanted).kind);
     }),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { failed, progressConditions, progressIn } from "../../api/progress.ts";
 import { checkpoints as checkpointsSpec } from "../../api/spec/storage.ts";
@@ -226,7 +226,7 @@ describe("by the clock and by count", () => {
     expect(actions).toMatchObject([{ kind: "create", name: "demo-20261123t120000z" }]);
   });
 
-  test("every admitted schedule can be planned", () => {
+  test("every admitted schedule can be planned", async () => {
     const number = fc.nat(62);
     const range = fc.tuple(number, number).map((ends) => ends.join("-"));
     const start = fc.oneof(fc.constant("*"), number.map(String), range);
@@ -239,7 +239,7 @@ describe("by the clock and by count", () => {
       .tuple(field, field, fc.constantFrom("*", "30", "*/31"), fc.constantFrom("*", "2", "*/12"), field)
       .map((fields) => fields.join(" "))
       .filter((schedule) => checkpointsSpec.shape.schedule.safeParse(schedule).success);
-    fc.assert(
+    await fc.assert(
       fc.property(schedules, (schedule) => void planCheckpoints({ ...base, policy: { ...policy, schedule } }, noon)),
     );
     const sixHourly = { ...base, createdAt: noon - 720 * minute, policy: { ...policy, schedule: "0 0/6 * * *" } };
@@ -295,8 +295,8 @@ describe("retention and freshness", () => {
     expect(planCheckpoints({ ...start, height: 850 }, noon).actions).toEqual([]);
   });
 
-  test("the last verified one is never deleted, whatever comes after it", () => {
-    fc.assert(
+  test("the last verified one is never deleted, whatever comes after it", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.boolean(), { maxLength: 12 }), fc.integer({ min: 1, max: 5 }), (verified, retention) => {
         const checkpoints = verified.map((each, i) => complete(`c${i}`, 8 * (i + 1), noon + i * minute, each));
         const { actions } = planCheckpoints(

@@ -51,7 +51,7 @@ function findUncovered(ranges: readonly Range[]): Ranges {
   ))
     ran.fill(count > 0 ? 1 : 0, startOffset, endOffset);
   const found: [number, number][] = [];
-  for (let at = ran.indexOf(0); at >= 0; ) {
+  for (let at = ran.indexOf(0); at >= 0;) {
     const next = ran.indexOf(1, at);
     found.push([at, next]);
     at = ran.indexOf(0, next);

@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { buildTrail, type Files, origin, sampleRecord, signer, verifyFiles } from "../testing/trails.ts";
 import { decodeEntryBundle, encodeEntryBundle, leafHashes } from "./entry-bundle.ts";
@@ -32,10 +32,10 @@ test("paths are those of tlog-tiles", () => {
   expect(tilePath(0, 1_000, 7)).toBe("tile/0/x001/000.p/7");
 });
 
-test("appended records are read back, whatever their batching and length", () => {
+test("appended records are read back, whatever their batching and length", async () => {
   const length = fc.oneof({ weight: 40, arbitrary: fc.nat(400) }, { weight: 1, arbitrary: fc.nat(200_000) });
   const lengths = fc.array(length, { maxLength: 900 });
-  fc.assert(
+  await fc.assert(
     fc.property(lengths, fc.array(fc.integer({ min: 1, max: 300 }), { maxLength: 5 }), (sizes, cuts) => {
       const records = sizes.map((size, i) => sampleRecord(i, size));
       const { files } = buildTrail(records, cuts);
@@ -57,11 +57,11 @@ describe("tampering is detected", () => {
     return verifyFiles(files);
   };
 
-  test("any byte of any file", () => {
+  test("any byte of any file", async () => {
     const flipIn = (path: string) =>
       fc.tuple(fc.constant(path), fc.nat(whole.get(path)!.length - 1), fc.integer({ min: 1, max: 255 }));
     const flips = fc.constantFrom(...whole.keys()).chain(flipIn);
-    fc.assert(
+    await fc.assert(
       fc.property(flips, ([path, at, mask]) => {
         const bytes = Uint8Array.from(whole.get(path)!);
         bytes[at]! ^= mask;
@@ -150,8 +150,8 @@ describe("an archive may hold any of a trail's dropped bundles", () => {
   };
   const gone = fc.subarray([0, 1, 2, 3, 4], { minLength: 1 });
 
-  test("what is there is verified, and each gap is named with its time", () => {
-    fc.assert(
+  test("what is there is verified, and each gap is named with its time", async () => {
+    await fc.assert(
       fc.property(gone, (bundles) => {
         const isGone = (entry: number) => bundles.includes(Math.floor(entry / 256));
         const expected = all.filter(({ entry }) => !isGone(entry) && !(entry === 253 && isGone(256)));
@@ -173,8 +173,8 @@ describe("an archive may hold any of a trail's dropped bundles", () => {
     );
   });
 
-  test("the records between two times are found beside gaps, with few earlier ones and none that is later", () => {
-    fc.assert(
+  test("the records between two times are found beside gaps, with few earlier ones and none that is later", async () => {
+    await fc.assert(
       fc.property(gone, fc.nat(1_699), fc.nat(1_699), (bundles, one, other) => {
         const files = without(bundles);
         const [since, until] = [sampleRecord(Math.min(one, other)).time, sampleRecord(Math.max(one, other)).time];

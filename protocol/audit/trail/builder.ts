@@ -34,7 +34,7 @@ export const sizeOf = ({ bundles, width }: Trail) => bundles * tileWidth + width
 export function appendEntries(trail: Trail, bundle: Uint8Array): { trail: Trail; files: readonly TrailFile[] } {
   const files: TrailFile[] = [];
   let next = trail;
-  for (let rest = bundle; ; ) {
+  for (let rest = bundle; ;) {
     const { count, end } = countEntries(rest, tileWidth - 1 - next.width);
     next = { ...next, open: [...next.open, rest.subarray(0, end)], width: next.width + count };
     if (next.width < tileWidth - 1) return { trail: next, files };

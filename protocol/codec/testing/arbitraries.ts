@@ -1,6 +1,6 @@
 /** Generates arbitrary values of every structure that the codecs know, for properties and fuzzing. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type {
   BatchReference,
   Block,

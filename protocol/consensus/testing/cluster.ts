@@ -379,7 +379,7 @@ function fakeVerify({ members, faultModel }: EpochConfig, effect: VerifierEffect
 
 function blocksTo(all: ReadonlyMap<Digest, Block>, anchor: Digest, tip: Digest, above: Height): readonly Block[] {
   const blocks: Block[] = [];
-  for (let hash = tip; hash !== anchor; ) {
+  for (let hash = tip; hash !== anchor;) {
     const block = all.get(hash);
     if (!block || block.header.height <= above - 2) break;
     blocks.push(block);

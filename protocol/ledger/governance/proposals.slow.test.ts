@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { unwrap } from "../../codec/testing/unwrap.ts";
 import { restoreLedger } from "../block-execution.ts";
@@ -59,7 +59,7 @@ function setUp() {
   };
 }
 
-test("proposals do not end each other: approved in any order, each executes once", () => {
+test("proposals do not end each other: approved in any order, each executes once", async () => {
   const approvals = [fund(1), fund(10), slower].flatMap((action) =>
     [..."abcd"].map((owner) => [owner, action] as const),
   );
@@ -76,7 +76,7 @@ test("proposals do not end each other: approved in any order, each executes once
       [],
     ]);
   });
-  fc.assert(property, { numRuns: 15 });
+  await fc.assert(property, { numRuns: 15 });
 });
 
 test("fewer keys than the threshold execute nothing and end no epoch", () => {
@@ -160,7 +160,7 @@ test.each([
   expect(funded()).toBe(1_000_000_00);
 });
 
-test("in any order and with any replays, a proposal executes exactly when three approvals stand", () => {
+test("in any order and with any replays, a proposal executes exactly when three approvals stand", async () => {
   const owners = fc.subarray([..."abcd"], { minLength: 1 });
   const kinds = fc.constantFrom("approve", "approve", "withdraw", "withdraw", "decide", "due", "due", "cancel");
   const property = fc.property(fc.array(fc.tuple(kinds, owners), { minLength: 6 }), (steps) => {
@@ -186,7 +186,7 @@ test("in any order and with any replays, a proposal executes exactly when three 
       expect(funded()).toBe(Number(fate === "executed"));
     }
   });
-  fc.assert(property, { numRuns: 40 });
+  await fc.assert(property, { numRuns: 40 });
 });
 
 test("a proposal is cancelled before it reaches the chain, even one dated ahead, but not after it was executed", () => {

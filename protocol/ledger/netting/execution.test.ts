@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { SettleCycle } from "../../netting/actions.ts";
 import { settledCycleDigest } from "../../netting/digests.ts";
@@ -277,7 +277,7 @@ test("a restore keeps heads and holds, and advances every generation", () => {
   expect(pending.totals(0).held).toBe(1_999);
 });
 
-test("in any history, holds equal the prefunding, bookings give the balances, and all money returns", () => {
+test("in any history, holds equal the prefunding, bookings give the balances, and all money returns", async () => {
   const step = fc.tuple(
     fc.constantFrom("prefund", "notice", "cycle", "cycle", "pay", "wait", "reopen"),
     fc.nat(2),
@@ -307,5 +307,5 @@ test("in any history, holds equal the prefunding, bookings give the balances, an
       book(debit, credit, amount);
     expect([on.balances(), on.held()]).toEqual([books, [0, 0, 0]]);
   });
-  fc.assert(property, { numRuns: 10 });
+  await fc.assert(property, { numRuns: 10 });
 });

@@ -158,7 +158,7 @@ describe("an entry has the same outcome as the message that it stands for", () =
     expect(chain.ledger.executed.root).not.toBe(root);
   });
 
-  test("for any input, in any order", () => {
+  test("for any input, in any order", async () => {
     const payment = fc.record({
       message: fc.nat(12).map((n) => `m${n}`),
       id: fc.nat(14),
@@ -169,7 +169,7 @@ describe("an entry has the same outcome as the message that it stands for", () =
       currency: fc.constantFrom(978, 840),
       expiry: fc.constantFrom(0, 1, 2, 30, 5_000).map((hours) => 1_767_225_600_000 + hours * 3_600_000),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.array(payment, { minLength: 1, maxLength: 8 }), { minLength: 1, maxLength: 5 }),
         (blocks) => {

@@ -75,10 +75,10 @@ describe.each(routes)("in a %s", (route) => {
   });
 });
 
-test("no copy of a rejected message is admitted on any later day, by any route", () => {
+test("no copy of a rejected message is admitted on any later day, by any route", async () => {
   const route = fc.constantFrom(...routes);
   const fault = fc.constantFrom({ refused: true }, { amount: 0 }, { refused: true, keep: true, valueDate: day(0) });
-  fc.assert(
+  await fc.assert(
     fc.property(route, route, fault, fc.nat(10), fc.nat(17), (first, second, changes, date, later) => {
       const { send, wait } = createBank();
       const payment = { id: 1, valueDate: day(date) };
@@ -111,8 +111,8 @@ test.each(routes)("in a %s, a record dated the open business day is due on the e
   expect(send(route, "later", { id: 9, valueDate: day(5) })).toBe("scheduled");
 });
 
-test("a payment that settles days before its date, as at Easter, is never paid again with that date", () => {
-  fc.assert(
+test("a payment that settles days before its date, as at Easter, is never paid again with that date", async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 8 }), fc.array(fc.nat(4), { maxLength: 6 }), (holidays, pauses) => {
       const { send, wait } = beforeHolidays(holidays);
       const payment = { id: 1, valueDate: day(1 + holidays) };

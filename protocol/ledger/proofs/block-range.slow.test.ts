@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { concat, toHex } from "../../codec/binary-reader-writer.ts";
 import type { SettlementLedger } from "../block-execution.ts";
@@ -75,7 +75,7 @@ test("a range without a block, a message or its genesis document is refused, and
   );
 });
 
-test("any range of a closed or the current era verifies", () => {
+test("any range of a closed or the current era verifies", async () => {
   const chain = sampleChain();
   chain.skip(2 * eraBlocks + 500);
   const top = chain.ledger().executed.height;
@@ -84,7 +84,7 @@ test("any range of a closed or the current era verifies", () => {
       "proven",
     );
   });
-  fc.assert(property, { numRuns: 15 });
+  await fc.assert(property, { numRuns: 15 });
 });
 
 function book(balances: number[], ...input: Parameters<typeof bookRange>): Books {
@@ -99,7 +99,7 @@ function book(balances: number[], ...input: Parameters<typeof bookRange>): Books
 
 const balancesOf = ({ accounts }: SettlementLedger) => [...accounts.columns.balance.subarray(0, accounts.count)];
 
-test("bookings add up to the ledger's balances", () => {
+test("bookings add up to the ledger's balances", async () => {
   const amount = fc.integer({ min: 1, max: 150_000_000 });
   const account = {
     institution: fc.constantFrom("QSWADEFFXXX", "QSWBUS33XXX"),
@@ -130,7 +130,7 @@ test("bookings add up to the ledger's balances", () => {
       expect(balances).toEqual(balancesOf(chain.ledger()));
     },
   );
-  fc.assert(property, { numRuns: 15 });
+  await fc.assert(property, { numRuns: 15 });
 });
 
 test("a restored chain continues the books from the restored height only", () => {

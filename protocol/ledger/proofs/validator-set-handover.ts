@@ -171,7 +171,7 @@ function findFarthestHandover(
   };
   let found = probe(all.length - 1);
   if (found) return found;
-  for (let [low, high] = [from, all.length - 2]; low <= high; ) {
+  for (let [low, high] = [from, all.length - 2]; low <= high;) {
     const middle = Math.ceil((low + high) / 2);
     const here = probe(middle);
     if (here) [found, low] = [here, middle + 1];

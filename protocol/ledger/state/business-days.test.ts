@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { businessDayAt, type Calendar, closeDay, maxClosedDays, opensAt, planDays } from "./business-days.ts";
 import { dateAt, dayMs } from "./remembered-ids/duplicate-window.ts";
@@ -34,10 +34,10 @@ test("keeps the newest closed days", () => {
   expect([calendar.length, calendar[0]?.height]).toEqual([maxClosedDays, 6]);
 });
 
-test("whatever is planned later, a block keeps its date, and dates rise exactly at closings", () => {
+test("whatever is planned later, a block keeps its date, and dates rise exactly at closings", async () => {
   const plan = fc.record({ hour: fc.integer({ min: -13, max: 36 }), after: fc.subarray([-1, 0, 1, 2, 3]) });
   const blocks = fc.array(fc.record({ hours: fc.nat(60), plan: fc.option(plan, { freq: 2 }) }), { maxLength: 30 });
-  fc.assert(
+  await fc.assert(
     fc.property(blocks, (steps) => {
       let calendar: Calendar = [];
       const seen = [{ time: start, date: dateAt(start) }];

@@ -32,10 +32,10 @@ const account: fc.Arbitrary<AccountFields> = fc.record({
 });
 
 describe("the accounts' tree", () => {
-  test("incremental hashing gives the same root as hashing the whole tree", () => {
+  test("incremental hashing gives the same root as hashing the whole tree", async () => {
     const change = fc.record({ index: fc.nat(200), balance: fc.nat() });
     const steps = fc.array(fc.oneof(account, fc.array(change, { maxLength: 8 })), { maxLength: 40 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(account, { minLength: 1, maxLength: 20 }), steps, (initial, then) => {
         const accounts = createAccounts(initial);
         for (const step of then) {
@@ -62,8 +62,8 @@ describe("the accounts' tree", () => {
     );
   });
 
-  test("what has changed since the newest root is not under it", () => {
-    fc.assert(
+  test("what has changed since the newest root is not under it", async () => {
+    await fc.assert(
       fc.property(account, fc.nat(), (fields, balance) => {
         const accounts = createAccounts([fields]);
         accounts.root();
@@ -76,8 +76,8 @@ describe("the accounts' tree", () => {
     );
   });
 
-  test("an account has one encoding: other bytes are invalid, or another account", () => {
-    fc.assert(
+  test("an account has one encoding: other bytes are invalid, or another account", async () => {
+    await fc.assert(
       fc.property(account, fc.nat(63), fc.integer({ min: 1, max: 255 }), (fields, at, flip) => {
         const bytes = new Uint8Array(64);
         writeAccount(bytes, fields);
@@ -138,14 +138,14 @@ describe("the history", () => {
   });
 });
 
-test("remembered ids in memory behave like a map", () => {
+test("remembered ids in memory behave like a map", async () => {
   const id = fc.record({ kind: fc.constantFrom(1, 129), institution: fc.nat(2), uetr: fc.nat(40) });
   const step = fc.oneof(
     { weight: 8, arbitrary: fc.record({ do: fc.constant("add" as const), id, height: fc.nat(20) }) },
     { weight: 4, arbitrary: fc.record({ do: fc.constant("find" as const), id, height: fc.constant(0) }) },
     { weight: 1, arbitrary: fc.record({ do: fc.constant("forget" as const), id, height: fc.nat(15) }) },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
       const ids = createMemoryIds(4);
       const model = new Map<string, { height: number; position: number; detail: number }>();
@@ -187,7 +187,7 @@ test("a block may have more messages than a call may have arguments", () => {
   expect(idsDigest(sources)).not.toEqual(idsDigest(sources.slice(1)));
 });
 
-test("the ids that a bundle consumed have the same digest as those of its entries' own messages", () => {
+test("the ids that a bundle consumed have the same digest as those of its entries' own messages", async () => {
   const entry = fc.record({
     bytes: bytesOf(entryLength),
     code: fc.constantFrom(...receiptTable.map(({ code }) => code)),
@@ -215,7 +215,7 @@ test("the ids that a bundle consumed have the same digest as those of its entrie
     }));
     expect(idsDigest([bundle])).toEqual(idsDigest(messages));
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test("a history of a hundred thousand eras opens, proves and goes on", () => {

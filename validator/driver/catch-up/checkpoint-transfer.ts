@@ -43,8 +43,7 @@ export interface FetchedCheckpoint extends VerifiedCheckpoint {
 }
 
 export type CheckpointFetch =
-  | ({ readonly kind: "fetched" } & FetchedCheckpoint)
-  | Exclude<CheckpointCheck, { kind: "verified" }>;
+  ({ readonly kind: "fetched" } & FetchedCheckpoint) | Exclude<CheckpointCheck, { kind: "verified" }>;
 
 export interface TransferOptions
   extends Pick<DriverContext, "clock" | "keys" | "chain" | "store" | "joinAnchor" | "ledger" | "observe">,

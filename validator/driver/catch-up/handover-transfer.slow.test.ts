@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { memberKeys } from "../../../protocol/crypto/bls.ts";
 import { createProofs, type ProofsOptions } from "../queries/settlement-proofs.ts";
@@ -53,7 +53,7 @@ test("stops when a peer has no more handovers, or sends an invalid one", async (
   const unrelatedKeys = memberKeys({ ...keys.config, members: members.slice(4) });
   expect(await followHandovers(3, unrelatedKeys, async () => whole)).toEqual({ kind: "none" });
   await fc.assert(
-    fc.asyncProperty(fc.nat(whole.length - 1), fc.integer({ min: 1, max: 255 }), async (at, change) => {
+    fc.property(fc.nat(whole.length - 1), fc.integer({ min: 1, max: 255 }), async (at, change) => {
       const broken = whole.slice();
       broken[at]! ^= change;
       const path = await from(broken);

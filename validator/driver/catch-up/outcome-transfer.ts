@@ -21,7 +21,7 @@ export async function serveOutcome(store: Pick<Store, "outcome">, request: Uint8
 /** Returns the peer's claim, unverified; undefined if the peer fails, or sends more than an outcome can have. */
 export async function fetchOutcome(transfer: Transfer, height: number): Promise<Uint8Array | undefined> {
   const parts: Uint8Array[] = [];
-  for (let offset = 0; offset <= maxOutcomeBytes && parts.length < maxParts; ) {
+  for (let offset = 0; offset <= maxOutcomeBytes && parts.length < maxParts;) {
     const out = createWriter(12);
     out.u64(height);
     out.u32(offset);

@@ -81,7 +81,7 @@ test.each([1, 2, 3])("a join ends with exactly the chain's ids, wherever the dis
   const disk = createSimDisk(draw);
   let ids = await open(disk);
   let faults = 0;
-  for (let isDone = false; !isDone; ) {
+  for (let isDone = false; !isDone;) {
     const failsAt = disk.operations + draw() * 40 * (faults + 1);
     disk.beforeWrite = () => {
       if (disk.operations > failsAt) disk.failing = "input-output";

@@ -53,7 +53,7 @@ export function createTimeSlicer(clock: Pick<DriverContext["clock"], "now" | "yi
   let began = clock.now().monotonic;
   const isSliceOver = () => clock.now().monotonic - began >= Math.min(sliceMs * (1 + backlog()), maxSliceMs);
   return async (steps: Iterator<void>): Promise<void> => {
-    for (let isDone = false; !isDone; ) {
+    for (let isDone = false; !isDone;) {
       if (isSliceOver()) {
         await clock.yield();
         began = clock.now().monotonic;

@@ -55,7 +55,7 @@ export function createRangeQueries(
     if (end < first) return undefined;
     const blocks: RangeBlock[] = [];
     let last = first - 1;
-    for (let bytes = 0; last < end && bytes < targetRangeBytes; ) {
+    for (let bytes = 0; last < end && bytes < targetRangeBytes;) {
       const block = await readSettled(++last);
       if (hasReceipts(block)) blocks.push(block);
       bytes += encodedLength(block);

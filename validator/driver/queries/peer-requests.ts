@@ -209,7 +209,7 @@ export function createPeerRequestHandler(
    */
   async function loadCarriers(closing: Block, finalization: Certificate, maxCount: number) {
     const found: BlockBytes[] = [];
-    for (let at = finalization.block; at !== closing.hash; ) {
+    for (let at = finalization.block; at !== closing.hash;) {
       const block = await blockOf(at);
       if (!block || found.length === maxCount) return undefined;
       found.push(encodeBlock(block));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   type Block,
@@ -64,7 +64,7 @@ describe("computed roots are compared with certified ones", () => {
     expect(shadow.evidence?.header.rootHeight).toBe(3);
   });
 
-  test("in any order, a fault at a height is found at the first root at or above it", () => {
+  test("in any order, a fault at a height is found at the first root at or above it", async () => {
     const events = fc.uniqueArray(fc.integer({ min: 1, max: 40 }), { minLength: 1 }).chain((named) =>
       fc.record({
         named: fc.constant(named.toSorted((a, b) => a - b)),
@@ -73,7 +73,7 @@ describe("computed roots are compared with certified ones", () => {
         ahead: fc.array(fc.nat(3), { minLength: 40, maxLength: 40 }),
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(events, ({ named, faultAt, ahead }) => {
         const reported: RootMismatch[] = [];
         const shadow = createDivergenceDetector((mismatch) => reported.push(mismatch));

@@ -1,7 +1,7 @@
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { Code } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { clientsOver } from "../../../client/connect.ts";
 import { viewOf } from "../../../protocol/codec/binary-reader-writer.ts";
@@ -54,7 +54,7 @@ const message = fc
   .tuple(fc.oneof(bundle, single), bytesOf(32), bytesOf(32))
   .map(([outcome, messageIdHash, messageHash]) => ({ ...outcome, messageIdHash, messageHash }));
 
-test("a bundle's entries are encoded like the messages that they stand for, in the same order", () => {
+test("a bundle's entries are encoded like the messages that they stand for, in the same order", async () => {
   const wanted = fc.option(fc.nat(3), { nil: undefined });
   const property = fc.property(fc.array(message, { maxLength: 6 }), someDigest, wanted, (messages, block, only) => {
     const head = { height: height(7), view: view(9), epoch: epoch(1), time: 1_767_225_600_000, block };
@@ -68,10 +68,10 @@ test("a bundle's entries are encoded like the messages that they stand for, in t
     expect(fromBinary(SettledBlockSchema, encoded!)).toEqual(fromBinary(SettledBlockSchema, objects!));
     expect(encoded).toEqual(objects);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
-test("resolutions are encoded as the library encodes them", () => {
+test("resolutions are encoded as the library encodes them", async () => {
   const payment = fc.tuple(bytesOf(resolutionLength), fc.maxSafeNat(), fc.maxSafeNat()).map(([bytes, time, at]) => {
     const read = readPending(bytes);
     return { ...read, time, deadline: at, origin: { ...read.origin, height: Math.floor(at / 2) } };
@@ -83,7 +83,7 @@ test("resolutions are encoded as the library encodes them", () => {
       toBinary(SettledBlockSchema, create(SettledBlockSchema, { resolutions })),
     );
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test("settlements are never served as JSON, which would block the validator", async () => {

@@ -60,9 +60,7 @@ export const initialKeyState: KeyState = {
 };
 
 export type Event =
-  | Statement
-  | { readonly kind: "final"; readonly floor: Floor }
-  | { readonly kind: "sync" | "restart" };
+  Statement | { readonly kind: "final"; readonly floor: Floor } | { readonly kind: "sync" | "restart" };
 
 /** Applies an event. Throws if record and rules disagree. */
 export function applyEvent(state: KeyState, event: Event): KeyState {

@@ -279,7 +279,7 @@ function tear(node: Node, draw: () => number): void {
   const after = new Uint8Array(size);
   after.set(node.durable.subarray(0, from));
   const losesSectors = draw() < 0.5;
-  for (let at = from; at < size; ) {
+  for (let at = from; at < size;) {
     const end = Math.min(size, (Math.floor(at / sector) + 1) * sector);
     if (!losesSectors || draw() < 0.5) after.set(node.content.subarray(at, end), at);
     at = end;

@@ -282,7 +282,7 @@ function countZeroSectors(payload: readonly Uint8Array[], start: number): number
 /** Counts the sectors of [start, end), clipped to it, that hold only zeros. */
 function countLostSectors(bytes: Uint8Array, start: number, end: number): number {
   let lost = 0;
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const next = Math.min(end, (Math.floor(at / sectorBytes) + 1) * sectorBytes);
     if (isZero(bytes, at, next)) lost++;
     at = next;

@@ -30,8 +30,7 @@ export interface ScannedLog {
 }
 
 export type LogScan =
-  | { readonly kind: "ok"; readonly scanned: ScannedLog }
-  | { readonly kind: "fault"; readonly fault: StorageFault };
+  { readonly kind: "ok"; readonly scanned: ScannedLog } | { readonly kind: "fault"; readonly fault: StorageFault };
 
 /** Reads the whole log, calling `visit` for each record in order. What it has read is durable. */
 export async function scanLog(

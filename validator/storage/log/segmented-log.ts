@@ -86,8 +86,7 @@ function nextGroup(queue: readonly Pending[], tookLarge: boolean): { group: Pend
 }
 
 export type LogOpening =
-  | { readonly kind: "ok"; readonly log: Log }
-  | { readonly kind: "fault"; readonly fault: StorageFault };
+  { readonly kind: "ok"; readonly log: Log } | { readonly kind: "fault"; readonly fault: StorageFault };
 
 /** Reads the whole log, calling `visit` for each record in order, and begins a new segment with the next boot number. */
 export async function openLog(

@@ -51,7 +51,7 @@ export function createSectionWriter(file: DiskFile, { firstPage, width, pageRows
   let at = 0;
   let written = 0;
   return async (rows: Uint32Array): Promise<void> => {
-    for (let from = 0; from < rows.length; ) {
+    for (let from = 0; from < rows.length;) {
       const used = written % pageRows;
       const some = rows.subarray(from, from + (pageRows - used) * width);
       pages.set(some, at + used * width);
@@ -102,7 +102,7 @@ export async function readRows(file: DiskFile, section: Section, from: number, t
 /** Yields the rows [from, to) in chunks. The next chunk is read while the caller handles one. */
 export async function* scanRows(file: DiskFile, section: Section, from = 0, to = section.count) {
   const read = (at: number) => (at < to ? readRows(file, section, at, Math.min(to, at + chunkRows)) : undefined);
-  for (let at = from, next = read(at); next !== undefined; ) {
+  for (let at = from, next = read(at); next !== undefined;) {
     const rows = await next;
     at += chunkRows;
     next = read(at);

@@ -1,7 +1,7 @@
 /** Both tokenizers give the same result for realistic documents in any spelling, whole or damaged. */
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../../../testkit/size.ts";
 import { writeFile, writeHeader } from "../../../testing/pacs008-fixtures.ts";
@@ -14,7 +14,7 @@ const documents = globSync(["gateway/cases/*.xml", "manifests/samples/*.xml"], {
   .map((path) => readFileSync(join(root, path), "utf8"));
 
 /** Calls `round` with generators whose seeds a failure shows. */
-function repeat(numRuns: number, round: (random: Random) => void): void {
+async function repeat(numRuns: number, round: (random: Random) => void): Promise<void> {
   const property = fc.property(fc.noBias(fc.integer()), (seed) => {
     let state = seed;
     round((below) => {
@@ -22,12 +22,12 @@ function repeat(numRuns: number, round: (random: Random) => void): void {
       return Math.floor((state / 2 ** 32) * below);
     });
   });
-  fc.assert(property, { numRuns, endOnFailure: true });
+  await fc.assert(property, { numRuns, endOnFailure: true });
 }
 
-test(`${3 * rounds} spellings give equal results`, () => {
+test(`${3 * rounds} spellings give equal results`, async () => {
   const outcomes: ReturnType<typeof compareSpellings>[] = [];
-  repeat(rounds, (random) => outcomes.push(compareSpellings(documents[random(documents.length)]!, random)));
+  await repeat(rounds, (random) => outcomes.push(compareSpellings(documents[random(documents.length)]!, random)));
   const share = (kind: "plain" | "odd" | "damaged", readBy: string) =>
     outcomes.filter((one) => one[kind] === readBy).length / rounds;
   // Otherwise the general tokenizer would only be compared with itself.
@@ -38,7 +38,7 @@ test(`${3 * rounds} spellings give equal results`, () => {
   expect(share("damaged", "both")).toBeGreaterThan(0.1);
 });
 
-test("no spelling of a signed document is read by the fast tokenizer", () => {
+test("no spelling of a signed document is read by the fast tokenizer", async () => {
   const signature = '<ds:Signature xmlns:ds="http://www.w3.org/2000/09/xmldsig#"><ds:SignedInfo/></ds:Signature>';
   const body = writeFile({ head: "" });
   const signed = [
@@ -46,7 +46,7 @@ test("no spelling of a signed document is read by the fast tokenizer", () => {
     `<E>${writeHeader(undefined, "<Sgntr></Sgntr>")}${body}</E>`,
     `<E>${writeHeader()}${body}${signature}</E>`,
   ];
-  repeat(rounds / 10, (random) => {
+  await repeat(rounds / 10, (random) => {
     const xml = respell(signed[random(signed.length)]!, random, false);
     expect(compareTokenizers(Buffer.from(xml), random)).toBe("general");
   });

@@ -1,6 +1,6 @@
 /** Who may change a bank's access and controls, and when a change takes effect. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { GovernanceTransaction } from "../../../consensus/types.ts";
 import type { ActionDocument } from "../../state/governance/action.ts";
@@ -267,7 +267,7 @@ describe("a control", () => {
     expect(new Set(days)).toEqual(new Set([4_000]));
   });
 
-  test("is never weaker than something that was asked for a whole delay ago, in any order of changes", () => {
+  test("is never weaker than something that was asked for a whole delay ago, in any order of changes", async () => {
     const step = fc.oneof(
       fc.record({ days: fc.integer({ min: 1, max: 9 }) }),
       fc.record({ delay: fc.integer({ min: 1, max: 9 }) }),
@@ -291,7 +291,7 @@ describe("a control", () => {
         else expect(days).toBeGreaterThanOrEqual(before.personalDataDays);
       }
     });
-    fc.assert(run, { numRuns: 40 });
+    await fc.assert(run, { numRuns: 40 });
   });
 });
 

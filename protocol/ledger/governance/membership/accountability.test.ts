@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { electLeader } from "../../../consensus/leader-election.ts";
 import { digest, epoch, seatIndex, view } from "../../../consensus/types.ts";
@@ -50,7 +50,7 @@ function move({ split }: Consortium, steps: readonly [readonly number[], number,
 }
 
 describe("one of several sites", () => {
-  test("answers for a key's whole power, however it moves its weight before the evidence lands", () => {
+  test("answers for a key's whole power, however it moves its weight before the evidence lands", async () => {
     const property = fc.property(moves, fc.constantFrom(4, 5), (steps, count) => {
       const sites = foundConsortium(Array(count).fill(12));
       move(sites, steps);
@@ -58,10 +58,10 @@ describe("one of several sites", () => {
       expect(sites.run(evidence(sites, "d-0"), 13 * 1_440)).toBe("");
       expect([..."abcd"].map((site) => freePower(sites, site))).toEqual([12, 12, 12, 0]);
     });
-    fc.assert(property, { numRuns: 30, seed: 1 });
+    await fc.assert(property, { numRuns: 30, seed: 1 });
   });
 
-  test("keeps its demotion on all of its power", () => {
+  test("keeps its demotion on all of its power", async () => {
     const property = fc.property(moves, (steps) => {
       const sites = foundConsortium();
       demote(sites, 3);
@@ -69,7 +69,7 @@ describe("one of several sites", () => {
       const own = seatsOfSite(sites.ledger.state.set, "d").map(({ id }) => id);
       expect(demoted(sites)).toEqual(own.sort());
     });
-    fc.assert(property, { numRuns: 15, seed: 1 });
+    await fc.assert(property, { numRuns: 15, seed: 1 });
   });
 
   test("does not escape within the block that carries the evidence", () => {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type GovernanceTransaction, seatIndex } from "../../../consensus/types.ts";
 import { computeThresholds } from "../../../consensus/voting-power.ts";
@@ -68,7 +68,7 @@ test("three sites revoke a validator's key, once they say that the next quorum n
   expect([govern(rotation("c-0")), govern(forced(rotation("c-0"))), powerOf("c")]).toEqual([noQuorum, "", 12]);
 });
 
-test("after any expulsions every key can be revoked, and readers follow unless it held most of the power", () => {
+test("after any expulsions every key can be revoked, and readers follow unless it held most of the power", async () => {
   const powers = fc.array(fc.integer({ min: 1, max: 20 }), { minLength: 4, maxLength: 5 });
   const property = fc.property(powers, fc.shuffledSubarray([..."abcde"]), (founded, expelled) => {
     const { govern, ledger } = foundConsortium(founded);
@@ -85,7 +85,7 @@ test("after any expulsions every key can be revoked, and readers follow unless i
       }
     }
   });
-  fc.assert(property, { numRuns: 25, examples: [[[12, 6, 6, 6], ["d"]]] });
+  await fc.assert(property, { numRuns: 25, examples: [[[12, 6, 6, 6], ["d"]]] });
 });
 
 test("a set with F = 0 can grow again", () => {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { restoreLedger } from "../../block-execution.ts";
 import type { ChainState } from "../../state/chain-state.ts";
@@ -95,7 +95,7 @@ function protectedPart({
   };
 }
 
-test("a hostile site with all its keys gains no power, touches nothing of the others, and is expelled", () => {
+test("a hostile site with all its keys gains no power, touches nothing of the others, and is expelled", async () => {
   const granted = new Set<string>();
   const requests = fc.array(fc.tuple(action, fc.constantFrom(...siteRoles)), { minLength: 8, maxLength: 16 });
   const property = fc.property(requests, (drawn) => {
@@ -119,6 +119,6 @@ test("a hostile site with all its keys gains no power, touches nothing of the ot
     expect(JSON.stringify([ledger.state.set, ledger.state.governance.sites])).not.toMatch(/[" ]d["-]/);
   });
   // The seed is fixed, because mutants have to be caught in every run.
-  fc.assert(property, { numRuns: 81, seed: 1, examples: [[[[dismissal, "operator"]]]] });
+  await fc.assert(property, { numRuns: 81, seed: 1, examples: [[[[dismissal, "operator"]]]] });
   expect(granted.size).toBe(5);
 });

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { buildMessage, checkMessage, type PaymentMessage, recordLength } from "../../../codec/payment-message.ts";
 import { idOf } from "../../../codec/pending-payment.ts";
@@ -296,7 +296,7 @@ test("a scheduled payment whose date has left the duplicate window ends as unpai
   expect(run([], [], 9 * dayMs).ended).toEqual(["reject-time"]);
 });
 
-test("records with any bytes execute alike on a running ledger and on one restored after each block", () => {
+test("records with any bytes execute alike on a running ledger and on one restored after each block", async () => {
   // The bytes from the debtor to the date.
   const edits = fc.array(fc.tuple(fc.nat(39), fc.integer({ min: 16, max: 39 }), fc.nat(255)), { minLength: 60 });
   const blocks = fc.array(fc.tuple(edits, fc.constantFrom(1, 7_000, dayMs)), { minLength: 6, maxLength: 6 });
@@ -324,7 +324,7 @@ test("records with any bytes execute alike on a running ledger and on one restor
       restored.chain.reopen();
     }
   });
-  fc.assert(property, { numRuns: 10 });
+  await fc.assert(property, { numRuns: 10 });
 });
 
 test("a delegate needs a right to decide, and gets its limit back for a payment that fails", () => {

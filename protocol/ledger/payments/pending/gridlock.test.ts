@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type QueuedPayment, resolveGridlock, selectAtMost, selectQueued } from "./gridlock.ts";
 
@@ -22,14 +22,14 @@ test("normal payments overtake each other, but never an urgent one", () => {
   expect(selectQueued(new Map([[0, [{ ...large, urgent: true }, small]]]), () => 5)).toEqual([]);
 });
 
-test("no paying account is overdrawn, also with sums above 2^53 and negative funds", () => {
+test("no paying account is overdrawn, also with sums above 2^53 and negative funds", async () => {
   const amount = fc.oneof(fc.integer({ min: 1, max: 9 }), fc.integer({ min: 2 ** 53 - 9, max: 2 ** 53 - 1 }));
   const queue = fc.array(fc.record({ creditor: fc.nat(3), amount, urgent: fc.boolean() }));
   const accounts = fc.array(fc.record({ funds: fc.integer({ min: -3, max: 9 }), queue }), {
     minLength: 4,
     maxLength: 4,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(accounts, (all) => {
       const queues = new Map(
         all.map((each, debtor) => [debtor, each.queue.map((payment) => ({ ...payment, debtor }))]),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { PaymentMessage } from "../../../codec/payment-message.ts";
 import type { GenesisDocument } from "../../state/genesis.ts";
@@ -233,7 +233,7 @@ const step = fc.record({
 });
 const blocks = fc.array(fc.array(step, { maxLength: 4 }), { minLength: 10, maxLength: 20 });
 
-test("whatever banks send, every id is charged and the shares bound all that the ledger keeps", () => {
+test("whatever banks send, every id is charged and the shares bound all that the ledger keeps", async () => {
   const property = fc.property(blocks, fc.integer({ min: 5, max: 80 }), (plan, ids) => {
     const { add, find, forget } = createMemoryIds();
     let stored = 0;
@@ -264,5 +264,5 @@ test("whatever banks send, every id is charged and the shares bound all that the
       }
     }
   });
-  fc.assert(property, { numRuns: 40 });
+  await fc.assert(property, { numRuns: 40 });
 });

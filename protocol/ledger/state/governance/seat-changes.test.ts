@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { checkSiteLimits } from "../../governance/sites/limits.ts";
 import { newestHandovers } from "../../proofs/settlement-proof-codec.ts";
@@ -126,12 +126,12 @@ test("sites that add seats leave room for admitted sites and for later ones", ()
   expect([ask(siteName(0), 12), ask("e", 1)]).toEqual(["", ""]);
 });
 
-test("the difference of two lists of seats leads from one to the other", () => {
+test("the difference of two lists of seats leads from one to the other", async () => {
   const seat = fc
     .tuple(fc.nat(6), fc.nat(1), fc.integer({ min: 1, max: 2 }), fc.subarray(["EU", "US"]))
     .map(([n, key, power, zones]) => memberSchema.parse({ ...seatOf("a", 2 * n + key, power), id: `a-${n}`, zones }));
   const seats = fc.uniqueArray(seat, { selector: ({ id }) => id });
-  fc.assert(
+  await fc.assert(
     fc.property(seats, seats, (from, to) => {
       const next = applySeatChanges(from, seatChangesSchema.parse(diffSeats(from, to)));
       expect(new Set<unknown>(next)).toEqual(new Set(to));

@@ -122,9 +122,9 @@ test("a dry run puts duplicates first too", () => {
   expect(namesOf(dryRun.execute(sent, (i) => i === 0))).toEqual(["duplicate-payment", "forgotten-date", "suspended"]);
 });
 
-test("under any windows, today is open in every time zone, and no date is open that a forgotten block accepted", () => {
+test("under any windows, today is open in every time zone, and no date is open that a forgotten block accepted", async () => {
   const step = fc.record({ hours: fc.nat(100), ms: fc.nat(1), days: fc.constantFrom(3, 5, 30) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 20 }), fc.integer({ min: 1, max: 7 }), (steps, expiryDays) => {
       let [marks, time] = [nothingForgotten, Date.UTC(2027, 11, 20)];
       const lastDates = [0];

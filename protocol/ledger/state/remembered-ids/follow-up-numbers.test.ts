@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { toHex } from "../../../codec/binary-reader-writer.ts";
 import { originalIdOf, referenceOfNumber } from "../../../codec/follow-up.ts";
@@ -64,9 +64,9 @@ test("a message with a taken number executes none of its payments", () => {
   expect(balance()).toBe(before);
 });
 
-test("a number's reference gives the original's id back, and is no UUID that a bank could state", () => {
+test("a number's reference gives the original's id back, and is no UUID that a bank could state", async () => {
   const id = fc.uint8Array({ minLength: 16, maxLength: 16 }).map((bytes) => bytes.with(6, bytes[6]! & 0x7f));
-  fc.assert(
+  await fc.assert(
     fc.property(id, fc.integer({ min: 1, max: maxFollowUps }), (original, number) => {
       const reference = referenceOfNumber({ ...sequence, original }, number);
       const rest = { amount: 1, currency: 978, valueDate: 0, uetr: original, commitment: new Uint8Array(24) };

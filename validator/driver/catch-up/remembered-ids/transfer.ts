@@ -76,7 +76,7 @@ async function transferEra(
   known: Uint8Array | undefined,
 ): Promise<Refusal | undefined> {
   const checker = createIdChecker({ count: upTo, hasEra }, above, known);
-  for (let isLast = false; !isLast; ) {
+  for (let isLast = false; !isLast;) {
     const part = await requestPart(transfer, checker.cursor, upTo);
     if (part.kind !== "part") return part;
     // The certified state does not include the number of an era's ids, so a peer could send far too many.

@@ -63,10 +63,6 @@ function bringSubstitute() {
   return npm("rebuild", "node", "--ignore-scripts");
 }
 
-if (Number.parseInt(process.versions.node, 10) < 26) {
-  console.error(`This project needs Node 26 or later, and this is ${process.version}.`);
-  process.exit(1);
-}
 if (platform === "darwin-x64") {
   console.error("@chainsafe/hashtree has no build for Intel Macs. On Apple silicon, use a Node for arm64.");
   process.exit(1);

@@ -11,6 +11,7 @@ KNOWN = json.loads(pathlib.Path("known.json").read_text())
 calls = collections.Counter()
 choose = random.Random(0).choice
 unsent = list(KNOWN["documents"])
+unread = list(KNOWN["from"])
 
 
 @schemathesis.hook
@@ -24,6 +25,10 @@ def before_call(context, case, kwargs):
     for parameters in (case.path_parameters or {}, query):
         for name in sorted(parameters.keys() & KNOWN.keys()):
             parameters[name] = choose(KNOWN[name])
+    # Which cursors a generated request meets would otherwise depend on the day's seed.
+    if unread and case.path.endswith("/feed") and case.method == "GET":
+        case.path_parameters = {"bic": KNOWN["bic"][0]}
+        case.query = {"from": unread.pop(), "wait": 1}
     if case.path.startswith("/iso20022") and case.media_type == "application/xml":
         case.body = choose(KNOWN["documents"]).encode()
         # Few generated requests are valid throughout, so each document goes once without options.

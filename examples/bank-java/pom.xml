@@ -39,7 +39,7 @@
       <plugin>
         <groupId>org.openapitools</groupId>
         <artifactId>openapi-generator-maven-plugin</artifactId>
-        <version>7.28.0</version>
+        <version>7.27.0</version>
         <executions><execution><goals><goal>generate</goal></goals></execution></executions>
         <configuration>
           <inputSpec>${project.basedir}/../openapi.json</inputSpec>

@@ -4,7 +4,7 @@ import { cached, runTool, type Source } from "./source.ts";
 
 type Coordinates = `${string}:${string}:${string}`;
 
-export const copyDependencies = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies";
+export const copyDependencies = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies";
 
 /** Downloads Java libraries, each `group:artifact:version`, with their dependencies. The result is a class path. */
 export function maven(library: Coordinates, ...others: readonly Coordinates[]): Source {

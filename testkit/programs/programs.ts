@@ -122,7 +122,7 @@ export const programs = {
   grpcurl: { origin: "github.com/fullstorydev/grpcurl", source: condaForge("grpcurl", "1.9.3", "bin/grpcurl") },
   "openapi-generator": {
     origin: "openapi-generator.tech",
-    source: maven("org.openapitools:openapi-generator-cli:7.28.0"),
+    source: maven("org.openapitools:openapi-generator-cli:7.27.0"),
   },
   "python-client-libraries": { origin: "pypi.org", source: pipRequirements("examples/bank-python/requirements.txt") },
   "oapi-codegen": {

@@ -43,8 +43,11 @@ export async function askGateway<Body>(
     const parsed = schema.safeParse(body);
     if (status < 300 && parsed.success) return parsed.data;
     const isRefusal = status >= 400 && status < 500 && status !== 429;
-    if (isRefusal || attempt === maxAttempts)
-      throw new GatewayError(`The gateway answers: ${problemOf(body) ?? `HTTP ${status}`}.`, isRefusal);
+    if (isRefusal || attempt === maxAttempts) {
+      const problem = problemOf(body) ?? `HTTP ${status}`;
+      const advice = bic === undefined && problem.includes("x-institution") ? " Name the bank with --as BIC." : "";
+      throw new GatewayError(`The gateway answers: ${problem}.${advice}`, isRefusal);
+    }
     await delay(250 * attempt);
   }
 }

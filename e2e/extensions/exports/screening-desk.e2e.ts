@@ -32,7 +32,8 @@ test("the console releases one held payment and rejects another", async () => {
   const submitted = await swarm("submit", at("payments.xml"));
   expect(submitted.out).toContain("waits for review");
   expect(submitted.code).not.toBe(0);
-  expect((await swarm("bank", "holds", "list")).out).toMatch(/(hold +CASE-.*){2}all clear/s);
+  expect((await swarm("bank", "holds", "list")).err).toContain("Name the bank with --as BIC.");
+  expect((await swarm("bank", "holds", "list", "--as", frankfurt)).out).toMatch(/(hold +CASE-.*){2}all clear/s);
 
   const browser = await openBrowser();
   defer(() => browser.close());

@@ -8,7 +8,7 @@ import { saveCredentials } from "../../../devnet/sites/site.ts";
 import { writeRecall } from "../../../gateway/testing/follow-up-documents.ts";
 import { outcomesIn, writeInstant } from "../../../gateway/testing/instant-fixtures.ts";
 import { writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
-import { issueCertificate, makeAuthority } from "../../../lib/testing/certificates.ts";
+import { createAuthority } from "../../../operator/certificates/authority.ts";
 import { type Bank, openBank } from "../../../testkit/bank/bank.ts";
 import { scenario, step, useCleanup, useLogDirectory, useSwarm } from "../../../testkit/scenario.ts";
 import { frankfurt, newYork, stockholm } from "../../../testkit/swarm/manifests.ts";
@@ -30,9 +30,11 @@ const setList = (entries: readonly object[]) => writeFileSync(at("list.json"), J
 const { base: port } = await reservePorts();
 const startService = () => startScreeningService(directory, port, "--tls", at("service"), "--list", at("list.json"));
 
-const authority = await makeAuthority();
-const hook = await issueCertificate(authority, "CN=hook");
-const hookSecret = { "tls.crt": hook.cert, "tls.key": hook.key, "ca.crt": authority.cert };
+// From 3.13 on, Python demands the key identifiers of RFC 5280, which the operator's certificates have.
+const validMs = 86_400_000;
+const authority = await createAuthority({ subject: "CN=authority", validMs, now: Date.now });
+const hook = await authority.issue({ subject: "CN=hook", validMs });
+const hookSecret = { "tls.crt": hook.certificate, "tls.key": hook.key, "ca.crt": authority.certificate };
 const institutions = banks.map((bic) => ({
   bic,
   screening: { url: `https://127.0.0.1:${port}/`, secretName: "hook", onOutage: "Hold" },
@@ -67,7 +69,8 @@ async function openDesk(bic: string, subject: string): Promise<Bank> {
 }
 
 beforeAll(async () => {
-  saveCredentials(at("service"), { ...(await issueCertificate(authority, "CN=service")), ca: authority.cert });
+  const { certificate, key } = await authority.issue({ subject: "CN=service", addresses: ["127.0.0.1"], validMs });
+  saveCredentials(at("service"), { cert: certificate, key, ca: authority.certificate });
   setList([...invented, { schema: "Company", name: ["Harrowmere Bank"], codes: [newYork] }]);
   killService = await startService();
   defer(() => killService());

@@ -223,17 +223,26 @@ const retried = step("after the list has changed, a retry neither reads as refus
   expect(await payer.balance()).toBe(600_00);
 });
 
-scenario("no name, score, case or officer is in a block, a log or a metric", async () => {
-  await retried();
-  const metrics = (await Promise.all(swarm.pods().map((pod) => pod.metrics()))).join();
-  const logs = [...swarm.logs().values()].join();
-  const blocks = Buffer.from((await swarm.validator(0).settlement.getBlockRange({ fromHeight: 1n })).range);
-  const isInBlock = (uetr: string) => blocks.includes(uetr.replaceAll("-", ""), 0, "hex");
-  // The refused payment has a record too, which makes its refusal final.
-  expect([...file.uetrs, ...inOutage.uetrs].map(isInBlock)).toEqual([true, true, true, true, true]);
-  expect(blocks.includes("decision")).toBe(true);
-  expect(logs).toContain("the screening service gives no verdicts");
-  expect(metrics).toContain(`gateway_screening_directory_hits{bic="${frankfurt}"} 1`);
-  for (const text of [metrics, logs, blocks.toString("latin1")])
-    expect(text.match(/Zorvat|Quill?onek|Tundrakova|Mustermann|CASE-|officer-|"score"|0\.878571/gi)).toBeNull();
-});
+scenario(
+  "no name, score or case is in a block, log or metric, and only the security log says who decided",
+  async () => {
+    await retried();
+    const metrics = (await Promise.all(swarm.pods().map((pod) => pod.metrics()))).join();
+    const logs = [...swarm.logs().values()].join();
+    const blocks = Buffer.from((await swarm.validator(0).settlement.getBlockRange({ fromHeight: 1n })).range);
+    const isInBlock = (uetr: string) => blocks.includes(uetr.replaceAll("-", ""), 0, "hex");
+    // The refused payment has a record too, which makes its refusal final.
+    expect([...file.uetrs, ...inOutage.uetrs].map(isInBlock)).toEqual([true, true, true, true, true]);
+    expect(blocks.includes("decision")).toBe(true);
+    expect(logs).toContain("the screening service gives no verdicts");
+    expect(metrics).toContain(`gateway_screening_directory_hits{bic="${frankfurt}"} 1`);
+    for (const text of [metrics, logs, blocks.toString("latin1")])
+      expect(text.match(/Zorvat|Quill?onek|Tundrakova|Mustermann|CASE-|"score"|0\.878571/gi)).toBeNull();
+    expect(logs).toContain('"principal":"officer-7"');
+    const otherLogs = logs.replace(/^.*"event":"security".*$/gm, "");
+    for (const text of [metrics, otherLogs]) expect(text).not.toContain("officer-");
+    // Access is public, but who decided is not: the chain names the officer who did as often as the one who did not.
+    const mentions = (name: string) => blocks.toString("latin1").split(name).length - 1;
+    expect(mentions("officer-7")).toBe(mentions("officer-9"));
+  },
+);

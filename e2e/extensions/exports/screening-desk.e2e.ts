@@ -33,7 +33,9 @@ test("the console releases one held payment and rejects another", async () => {
   expect(submitted.out).toContain("waits for review");
   expect(submitted.code).not.toBe(0);
   expect((await swarm("bank", "holds", "list")).err).toContain("Name the bank with --as BIC.");
-  expect((await swarm("bank", "holds", "list", "--as", frankfurt)).out).toMatch(/(hold +CASE-.*){2}all clear/s);
+  const holds = async (...args: string[]) => (await swarm("bank", "holds", ...args, "--as", frankfurt)).out;
+  const listed = await holds("list");
+  expect(listed).toMatch(/(hold +CASE-.*){2}all clear/s);
 
   const browser = await openBrowser();
   defer(() => browser.close());
@@ -49,4 +51,7 @@ test("the console releases one held payment and rejects another", async () => {
   await page.getByLabel(`Reject ${payments[1]!.uetr}`).click();
   await page.locator("#desk-result").getByText("review-rejected").waitFor();
   await page.locator("#holds tr").first().waitFor({ state: "detached" });
+
+  const [, id = ""] = new RegExp(`^(\\w+) +${payments[0]!.uetr}`, "m").exec(listed) ?? [];
+  for (const action of ["decision", "release"]) expect(await holds(action, id)).toMatch(/^Released by .* settled/);
 });

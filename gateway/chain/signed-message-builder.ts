@@ -298,7 +298,7 @@ const recordOf = (payment: Payment, keep: boolean, commitment: Uint8Array): Paym
   reference: payment.reference === undefined ? undefined : uuidToBytes(payment.reference),
   type: payment.type,
   instant: payment.instant,
-  urgent: payment.urgent,
+  priority: payment.priority,
   review: payment.review,
   keep,
   notBefore: payment.notBefore,

@@ -58,7 +58,7 @@ export function describePending({ institutions }: Directory, payment: PendingPay
     amount,
     currency,
     valueDate,
-    urgent = false,
+    priority = "NORM",
     type = "customer-transfer",
   } = readRecord(payment.record, 0);
   const { code = "XXX", digits = 0 } = currencyByNumber(currency) ?? {};
@@ -72,7 +72,7 @@ export function describePending({ institutions }: Directory, payment: PendingPay
     to: institutions.get(payment.receiver)?.bic ?? "",
     amount: formatMinorUnits(BigInt(amount), digits),
     currency: code,
-    urgent,
+    priority,
     since: formatTime(Number(payment.time)),
     requestId: payment.reason === HELD ? requestIdOf(payment.id, valueDate) : undefined,
   };

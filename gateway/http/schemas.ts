@@ -75,7 +75,7 @@ export const pendingPayment = waiting
     to: text("BIC"),
     amount,
     currency: text("ISO 4217"),
-    urgent: z.boolean(),
+    priority: z.enum(["URGT", "HIGH", "NORM"]),
     since: time,
     requestId: text("For a held payment: the OrgnlMsgId with which the creditor's bank decides it").optional(),
   })

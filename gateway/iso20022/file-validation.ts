@@ -6,7 +6,7 @@
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { mapSliced, type Work } from "../../lib/async/slices.ts";
 import type { FollowUpSequence } from "../../protocol/codec/follow-up.ts";
-import type { RecordTerms } from "../../protocol/codec/record-types.ts";
+import { priorities, type RecordTerms } from "../../protocol/codec/record-types.ts";
 import { type Currency, currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { checkHeaderSender, type Participants } from "./agent-routing.ts";
 import type { GroupHeader, Transaction } from "./document.ts";
@@ -217,7 +217,7 @@ function checkTransaction(context: Context, transaction: Transaction, index: num
     type: type.recordType,
     scheme: market?.name,
     instant: market?.timeLimit !== undefined,
-    urgent: transaction.priority === "URGT" || transaction.priority === "HIGH",
+    priority: priorities.find((each) => each === transaction.priority),
     notBefore: times.notBefore,
     rejectAt: times.rejectAt,
     expiry: times.expiry,

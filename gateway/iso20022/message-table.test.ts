@@ -60,11 +60,11 @@ test.each<[string, Changes, object]>([
   [
     "first-payment",
     {},
-    { type: "customer-transfer", debtorAccount: 0, instant: false, urgent: false, rejectAt: undefined },
+    { type: "customer-transfer", debtorAccount: 0, instant: false, priority: undefined, rejectAt: undefined },
   ],
   ["first-payment", instant, { instant: true, expiry: noon + 10_000 }],
-  ["first-payment", terms("<SttlmPrty>HIGH</SttlmPrty>"), { urgent: true }],
-  ["first-payment", terms("<SttlmPrty>NORM</SttlmPrty>"), { urgent: false }],
+  ["first-payment", terms("<SttlmPrty>HIGH</SttlmPrty>"), { priority: "HIGH" }],
+  ["first-payment", terms("<SttlmPrty>NORM</SttlmPrty>"), { priority: "NORM" }],
   [
     "first-payment",
     between("14:00:00.2+01:00", "14:00:00.9Z"),
@@ -80,7 +80,7 @@ test.each<[string, Changes, object]>([
   [
     "pacs.009",
     terms("<SttlmPrty>URGT</SttlmPrty>"),
-    { type: "institution-transfer", creditorAccount: 3, urgent: true },
+    { type: "institution-transfer", creditorAccount: 3, priority: "URGT" },
   ],
   ["pacs.009", { [newYork]: "CLRGDEFFXXX", FARBMXMMXXX: stockholm }, { creditorAccount: 7 }],
   ["pacs.004", {}, { type: "return", debtorAccount: 6, creditorAccount: 0, amount: 25_000_000n }],

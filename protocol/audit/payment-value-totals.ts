@@ -18,7 +18,7 @@ import {
   strideOf,
 } from "../codec/payment-message.ts";
 import { pendingId } from "../codec/pending-payment.ts";
-import { isVerdict, recordFlag, recordTypes } from "../codec/record-types.ts";
+import { currencyMask, isVerdict, recordFlag, recordTypes } from "../codec/record-types.ts";
 
 /** Payments in one currency. */
 export interface CurrencyTotal {
@@ -59,12 +59,12 @@ export function createValuation(payments: ReadonlyMap<string, readonly string[]>
       if (!uetrs.delete(uetr)) continue;
       // It has neither amount nor currency.
       if (view.getUint8(at + recordOffset.flags) & recordFlag.refused) continue;
-      const currency = view.getUint16(at + recordOffset.currency, true);
+      const currency = view.getUint16(at + recordOffset.currency, true) & currencyMask;
       const type = recordTypes[view.getUint8(at + recordOffset.flags) & recordFlag.type];
       const id = header.kind === creditBundle ? pendingId(hashes.subarray(32 * i), 0) : pendingId(hashes, i);
       const key = `${isVerdict(type) ? uetr : toHex(id)} ${currency}`;
       // An accept has a value, because it moves the money of a hold from an earlier block.
-      const value = type === "notice" || type === "reject" || type === "cancel" ? 0 : amountOf(view, at);
+      const value = type === "notice" || (isVerdict(type) && type !== "accept") ? 0 : amountOf(view, at);
       const before = counted.get(key) ?? 0;
       const { payments: count, amount } = totals.get(currency) ?? { payments: 0, amount: 0n };
       const added = BigInt(Math.max(0, value - before));

@@ -20,7 +20,7 @@ import { domain } from "./certificate.ts";
 import { type Decoded, decoded, refused } from "./decode-result.ts";
 import { flatHash } from "./flat-hash.ts";
 import { chunksRoot, hashChunks, hashEntries, merkleRoot } from "./merkle.ts";
-import { accountMask, type RecordTerms, readTerms, termsOffset, writeTerms } from "./record-types.ts";
+import { accountMask, currencyMask, type RecordTerms, readTerms, termsOffset, writeTerms } from "./record-types.ts";
 import { secondPartLength } from "./signature.ts";
 
 export const messageHeaderLength = 224;
@@ -197,7 +197,7 @@ export function writeRecord(target: Uint8Array, index: number, record: PaymentRe
   view.setUint32(start + recordOffset.debtor, Math.min(record.debtor, accountMask), true);
   view.setUint32(start + recordOffset.creditor, Math.min(record.creditor, accountMask), true);
   writeU64(view, start + recordOffset.amount, record.amount);
-  view.setUint16(start + recordOffset.currency, record.currency, true);
+  view.setUint16(start + recordOffset.currency, Math.min(record.currency, currencyMask), true);
   writeTerms(view, start, record.valueDate, record);
   view.setUint32(start + recordOffset.valueDate, record.valueDate, true);
   target.set(record.commitment.subarray(0, commitmentLength), start + recordOffset.commitment);
@@ -213,7 +213,7 @@ export function readRecord(records: Uint8Array, index: number): PaymentRecord {
     debtor: view.getUint32(start + recordOffset.debtor, true) & accountMask,
     creditor: creditorOf(view, start),
     amount: amountOf(view, start),
-    currency: view.getUint16(start + recordOffset.currency, true),
+    currency: view.getUint16(start + recordOffset.currency, true) & currencyMask,
     valueDate,
     commitment: records.slice(start + recordOffset.commitment, start + recordOffset.commitment + commitmentLength),
     ...readTerms(view, start, valueDate),

@@ -1,12 +1,14 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { readRecord, recordLength, writeRecord } from "./payment-message.ts";
-import { recordTimeRange } from "./record-types.ts";
+import { priorities, recordFlag, recordTimeRange, recordTypes, unusedBits } from "./record-types.ts";
 
-test("any record with a safe amount is written as it was read", async () => {
+test("any record with a safe amount, a known type and a known priority is written as it was read", async () => {
   await fc.assert(
     fc.property(fc.uint8Array({ minLength: recordLength, maxLength: recordLength }), (bytes) => {
       bytes[30]! &= 0x1f;
+      bytes[33]! &= ~(unusedBits >> 8);
+      fc.pre(((bytes[33]! >> 2) & 3) < priorities.length && (bytes[34]! & recordFlag.type) < recordTypes.length);
       const again = new Uint8Array(recordLength).fill(0xff);
       writeRecord(again, 0, readRecord(bytes, 0));
       expect(again).toEqual(bytes);

@@ -10,14 +10,19 @@ export const recordTypes = [
   "accept",
   "reject",
   "cancel",
+  "reorder",
 ] as const;
 export type RecordType = (typeof recordTypes)[number];
 
-/** The types that end a pending payment. */
-export type Verdict = "accept" | "reject" | "cancel";
+/** The types that decide about a pending payment. `reorder` changes its priority or place, and the others end it. */
+export type Verdict = "accept" | "reject" | "cancel" | "reorder";
 
 export const isVerdict = (type: RecordType | undefined): type is Verdict =>
-  type === "accept" || type === "reject" || type === "cancel";
+  type === "accept" || type === "reject" || type === "cancel" || type === "reorder";
+
+/** The settlement priorities of ISO 20022, by their number in a record. A higher number goes first. */
+export const priorities = ["NORM", "HIGH", "URGT"] as const;
+export type Priority = (typeof priorities)[number];
 
 /** How a record is executed. Decoding leaves out the fields that have their default. */
 export interface RecordTerms {
@@ -25,8 +30,8 @@ export interface RecordTerms {
   readonly type?: RecordType | undefined;
   /** Is never queued or scheduled, and is held if the credited account has `confirmInstant`. */
   readonly instant?: boolean | undefined;
-  /** Goes before the normal payments of its account's queue. */
-  readonly urgent?: boolean | undefined;
+  /** It goes before the payments of lower priority in its account's queue. Absent: `NORM`. */
+  readonly priority?: Priority | undefined;
   /** Waits until the debtor's bank releases or rejects it. */
   readonly review?: boolean | undefined;
   /** The sender asks for its rejection, which then holds for every copy of the message. */
@@ -52,10 +57,27 @@ export interface RecordTerms {
  * Offsets in a record. A time has 20 bits: its low 8 in a byte, and its high 12 above an account's index. That keeps a
  * bundle entry at two chunks of the hash function.
  */
-export const termsOffset = { flags: 34, notBefore: { low: 31, high: 16 }, rejectAt: { low: 35, high: 20 } } as const;
+export const termsOffset = {
+  priority: 33,
+  flags: 34,
+  notBefore: { low: 31, high: 16 },
+  rejectAt: { low: 35, high: 20 },
+} as const;
 /** The bits of an account's index. No account has all of them. */
 export const accountMask = 0xf_ffff;
-export const recordFlag = { type: 0x07, refused: 0x08, instant: 0x10, urgent: 0x20, review: 0x40, keep: 0x80 } as const;
+export const recordFlag = { type: 0x0f, refused: 0x10, instant: 0x20, review: 0x40, keep: 0x80 } as const;
+/** The bits of a currency's number, which has three digits. */
+export const currencyMask = 0x3ff;
+/** The bits of the currency's 16 that mean nothing. The ledger rejects a payment with any of them. */
+export const unusedBits = 0xf000;
+/** The priority has the two bits above the currency. This is their position in the byte at `termsOffset.priority`. */
+const priorityShift = 2;
+
+/** Sets the priority of the record at byte `start`, as a position in `priorities`. */
+export function writePriority(view: DataView, start: number, priority: number): void {
+  const others = view.getUint8(start + termsOffset.priority) & ~(3 << priorityShift);
+  view.setUint8(start + termsOffset.priority, others | (priority << priorityShift));
+}
 
 /** A number and a code index have ten bits each. */
 const numberBits = 10;
@@ -110,9 +132,10 @@ export const isNumberedAt = (view: DataView, start: number): boolean =>
 /** Completes the record at byte `start`, after its other fields. Throws `RangeError` for terms that it cannot hold. */
 export function writeTerms(view: DataView, start: number, date: number, terms: RecordTerms): void {
   const type = terms.type ? recordTypes.indexOf(terms.type) : 0;
-  const flags = (terms.instant ? recordFlag.instant : 0) | (terms.urgent ? recordFlag.urgent : 0);
+  const flags = (terms.instant ? recordFlag.instant : 0) | (terms.review ? recordFlag.review : 0);
   const finality = (terms.refused ? recordFlag.refused : 0) | (terms.keep ? recordFlag.keep : 0);
-  view.setUint8(start + termsOffset.flags, type | flags | finality | (terms.review ? recordFlag.review : 0));
+  view.setUint8(start + termsOffset.flags, type | flags | finality);
+  if (terms.priority) writePriority(view, start, priorities.indexOf(terms.priority));
   const first = isFollowUpType(type) ? encodeFollowUp(terms) : encodeTime(date, terms.notBefore);
   const second = isFollowUpType(type) ? (terms.occurrence ?? 0) : encodeTime(date, terms.rejectAt);
   writeTime(view, start, termsOffset.notBefore, first);
@@ -124,11 +147,12 @@ export function readTerms(view: DataView, start: number, date: number): RecordTe
   const flags = view.getUint8(start + termsOffset.flags);
   const notBefore = readTime(view, start, termsOffset.notBefore);
   const rejectAt = readTime(view, start, termsOffset.rejectAt);
-  if ((flags | notBefore | rejectAt) === 0) return undefined;
+  const priority = (view.getUint8(start + termsOffset.priority) >> priorityShift) & 3;
+  if ((flags | priority | notBefore | rejectAt) === 0) return undefined;
   const terms: { -readonly [Field in keyof RecordTerms]: RecordTerms[Field] } = {};
   if (flags & recordFlag.type) terms.type = recordTypes[flags & recordFlag.type];
   if (flags & recordFlag.instant) terms.instant = true;
-  if (flags & recordFlag.urgent) terms.urgent = true;
+  if (priority) terms.priority = priorities[priority];
   if (flags & recordFlag.review) terms.review = true;
   if (flags & recordFlag.refused) terms.refused = true;
   if (flags & recordFlag.keep) terms.keep = true;

@@ -8,8 +8,8 @@ import { acceptingCrypto as crypto, rulesOfTwo } from "./testing/chain.ts";
 test("the reference day and its result stay as they are", () => {
   expect(runToCompletion(runReference(1, { crypto }))).toMatchInlineSnapshot(`
     {
-      "input": "6f39562cd7ce678765546ff53bb368386853aede7eb1fa926e58c16842624cef",
-      "root": "ec9e0ab99c0838fb144b3fd0f0659b16b6506fdb24ec4dd66cc314c8e9cbd542",
+      "input": "f598fa4edd63fa312c5cfe0d573e59006136e37fd1708204d5fa7d5c869c0351",
+      "root": "54095a4e6d108af4b0496a3d1d0c6cbf0ca6b03e4201482bb3d28e852de16600",
     }
   `);
 });
@@ -34,7 +34,7 @@ test("most payments settle, and the others take the ledger's other paths", () =>
       "held": 17,
       "insufficient-funds": 155,
       "not-allowed": 6,
-      "queued": 4,
+      "queued": 10,
       "repeated-in-message": 4,
       "settled": 1603,
       "timed-out": 16,

@@ -21,6 +21,7 @@ import {
   recordLength,
   writeRecord,
 } from "../codec/payment-message.ts";
+import { priorities } from "../codec/record-types.ts";
 import { type Block, type Digest, digest, epoch, height, seatIndex, view } from "../consensus/types.ts";
 import { createLedger, type LedgerOptions, openLedger } from "./block-execution.ts";
 import { decodeSnapshot } from "./snapshot-codec.ts";
@@ -83,7 +84,7 @@ function paymentOf(bank: number, n: number, time: number): PaymentRecord {
     valueDate: Number(new Date(time).toISOString().slice(0, 10).replaceAll("-", "")),
     commitment: random.subarray(0, commitmentLength),
     instant: pick(6, 10) === 0,
-    urgent: pick(7, 10) === 0,
+    priority: priorities[pick(7, 20)] ?? "NORM",
   };
 }
 

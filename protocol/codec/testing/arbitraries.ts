@@ -29,7 +29,7 @@ import {
   type PaymentRecord,
 } from "../payment-message.ts";
 import type { PrivateItem } from "../private-payload.ts";
-import { accountMask, recordTypes } from "../record-types.ts";
+import { accountMask, currencyMask, priorities, recordTypes } from "../record-types.ts";
 import { packRecords } from "./builders.ts";
 import { unwrap } from "./unwrap.ts";
 
@@ -129,7 +129,8 @@ const records: fc.Arbitrary<PaymentRecord> = fc.record({
   debtor: fc.nat(accountMask),
   creditor: fc.nat(accountMask),
   amount: fc.maxSafeNat(),
-  currency: fc.nat(0xffff),
+  currency: fc.nat(currencyMask),
+  priority: fc.constantFrom(...priorities.slice(1)),
   type: fc.constantFrom(...recordTypes.slice(1)),
   valueDate: u32,
   commitment: bytesOf(24),

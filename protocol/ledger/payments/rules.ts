@@ -5,7 +5,14 @@
 
 import { assert } from "../../../lib/assert.ts";
 import { type PaymentRecord, readRecord, recordLength } from "../../codec/payment-message.ts";
-import { accountMask, recordFlag, recordTypes } from "../../codec/record-types.ts";
+import {
+  accountMask,
+  currencyMask,
+  priorities,
+  recordFlag,
+  recordTypes,
+  unusedBits,
+} from "../../codec/record-types.ts";
 import { type AccountColumns, maxBalance } from "../state/accounts/accounts.ts";
 import type { Lane, PendingTable } from "../state/pending/table.ts";
 import { receiptCode } from "../state/receipt-codes.ts";
@@ -35,11 +42,13 @@ const notAllowed = receiptCode("not-allowed");
 
 const liquidityTransfer = recordTypes.indexOf("liquidity-transfer");
 const notice = recordTypes.indexOf("notice");
+const firstDecision = recordTypes.indexOf("accept");
+const lastDecision = recordTypes.indexOf("reorder");
 
 /** How long a payment may be under review, ms. It covers the four closing days of Easter. */
 export const maxReviewMs = 7 * dayMs;
 
-/** The 32-bit words of a record: debtor, creditor, amount low and high, currency with the flags above it. */
+/** The 32-bit words of a record: debtor, creditor, amount low and high, currency with priority and flags above it. */
 const debtorWord = 4;
 const creditorWord = 5;
 const amountLowWord = 6;
@@ -56,12 +65,18 @@ const hasTimesAt = (record: Uint32Array, at: number): boolean =>
 /** Returns the amount, in minor units, of the payment whose record begins at word `at`. */
 export const amountAt = (record: Uint32Array, at: number): number =>
   (record[at + amountHighWord]! & 0xff_ffff) * 0x1_0000_0000 + (record[at + amountLowWord] as number);
-export const currencyAt = (record: Uint32Array, at: number): number => (record[at + currencyWord] as number) & 0xffff;
+export const currencyAt = (record: Uint32Array, at: number): number =>
+  (record[at + currencyWord] as number) & currencyMask;
+/** Returns the position in `priorities`: 0 for a normal payment. */
+export const priorityAt = (record: Uint32Array, at: number): number => (record[at + currencyWord]! >>> 10) & 3;
 export const flagsAt = (record: Uint32Array, at: number): number => (record[at + currencyWord] as number) >>> 16;
 export const isRefusedAt = (record: Uint32Array, at: number): boolean =>
   (flagsAt(record, at) & recordFlag.refused) !== 0;
-export const isDecisionAt = (record: Uint32Array, at: number): boolean =>
-  (flagsAt(record, at) & recordFlag.type) > notice && !isRefusedAt(record, at);
+
+export function isDecisionAt(record: Uint32Array, at: number): boolean {
+  const type = flagsAt(record, at) & recordFlag.type;
+  return type >= firstDecision && type <= lastDecision && !isRefusedAt(record, at);
+}
 
 export const isCustomerTransferAt = (record: Uint32Array, at: number): boolean =>
   (flagsAt(record, at) & recordFlag.type) === 0;
@@ -106,7 +121,8 @@ export function validatePayment(
   const type = flags & recordFlag.type;
   // A notice moves no money, and a suspension is when recalls matter most.
   if (stopped[institution] === 1 && type !== notice) return suspended;
-  if (type > notice) return notAllowed;
+  const priority = priorityAt(record, at);
+  if (type > notice || priority >= priorities.length || record[at + currencyWord]! & unusedBits) return notAllowed;
   const mayBeReviewed = !atomic && type < notice && !(flags & recordFlag.instant);
   if (flags & recordFlag.review && !mayBeReviewed) return notAllowed;
   // A liquidity transfer may wait for a person, but never for funds or for its date.
@@ -137,7 +153,7 @@ export function validatePayment(
   if (timing === scheduled) return scheduled;
   if (spent + amount > maxBalance) return amountTooLarge;
   // Two banks behind one account need no funds to pay each other.
-  const funds = debtor === creditor ? settled : validateFunds(rules, debtor, creditor, amount, mayWait);
+  const funds = debtor === creditor ? settled : validateFunds(rules, debtor, creditor, amount, priority, mayWait);
   const isAsked = (flags & (recordFlag.type | recordFlag.instant)) === recordFlag.instant;
   if (funds !== settled || !isAsked || columns.confirmInstant[creditor] === 0) return funds;
   if ((columns.held[debtor] as number) + amount > maxBalance) return amountTooLarge;
@@ -160,7 +176,8 @@ export function possibleLane(
   if ((flags & recordFlag.type) >= liquidityTransfer) return undefined;
   if (flags & recordFlag.instant) return rules.columns.confirmInstant[creditor] === 1 ? "holds" : undefined;
   if (flags & recordFlag.review || validateTiming(rules, record, at, true) === scheduled) return "waiting";
-  return validateFunds(rules, debtorAt(record, at), creditor, debited, true) === queued ? "waiting" : undefined;
+  const funds = validateFunds(rules, debtorAt(record, at), creditor, debited, priorityAt(record, at), true);
+  return funds === queued ? "waiting" : undefined;
 }
 
 /** Returns `settled` if the record's date and times let it execute now. */
@@ -175,16 +192,23 @@ function validateTiming({ time, days, dates }: ValidationInputs, record: Uint32A
   return mayWait && opening <= time + maxScheduleMs ? scheduled : futureDate;
 }
 
+/** A queued payment above normal priority holds up all later ones of its priority, and all of lower priority. */
+function isBehindAnother(table: PendingTable, debtor: number, priority: number): boolean {
+  const head = table.queueOf(debtor)?.first?.priority ?? 0;
+  return head > 0 && head >= priority;
+}
+
 function validateFunds(
   { columns, table }: ValidationInputs,
   debtor: number,
   creditor: number,
   amount: number,
+  priority: number,
   mayWait: boolean,
 ): number {
   const free = (columns.balance[debtor] as number) - (columns.held[debtor] as number);
   const isShort = free - amount < -(columns.debitCap[debtor] as number);
-  if (mayWait && columns.queue[debtor] === 1 && (isShort || table.queueOf(debtor)?.first?.urgent)) return queued;
+  if (mayWait && columns.queue[debtor] === 1 && (isShort || isBehindAnother(table, debtor, priority))) return queued;
   if (isShort) return insufficientFunds;
   return (columns.balance[creditor] as number) + amount > maxBalance ? amountTooLarge : settled;
 }

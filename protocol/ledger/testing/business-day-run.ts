@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { createReader, createWriter, toHex } from "../../codec/binary-reader-writer.ts";
 import { entryHashesOf, messageHash, type PaymentMessage } from "../../codec/payment-message.ts";
 import { idOf, pendingId } from "../../codec/pending-payment.ts";
-import { recordTypes } from "../../codec/record-types.ts";
+import { priorities, recordTypes } from "../../codec/record-types.ts";
 import { bookBlock } from "../bookings.ts";
 import type { ActionDocument } from "../state/governance/action.ts";
 import { receiptOf } from "../state/receipt-codes.ts";
@@ -101,7 +101,12 @@ class BusinessDayRun {
       id: (this.draw(8) === 0 && this.pick(this.recent.filter((each) => each.sender === sender))?.id) || ++this.serial,
       ...{ debtor: 3 * sender + kind, creditor: 3 * this.draw(4) + (kind === 2 ? 2 : this.draw(2)), currency, type },
       ...{ amount: 1 + this.draw(this.pick([200, 1_800])), valueDate: dateAt(this.time + ahead) },
-      ...{ instant: this.draw(3) === 0, urgent: this.draw(6) === 0, notBefore: drawTime(), rejectAt: drawTime() },
+      ...{
+        instant: this.draw(3) === 0,
+        priority: priorities[this.draw(12)],
+        notBefore: drawTime(),
+        rejectAt: drawTime(),
+      },
       review: this.draw(8) === 0,
     };
   }

@@ -8,6 +8,7 @@ import type { ReceiptName } from "../state/receipt-codes.ts";
 const day = 86_400_000;
 const startOf = (date: number) => Date.parse(String(date).replace(/(....)(..)(..)/, "$1-$2-$3"));
 const sum = (payments: readonly ModelPayment[]) => payments.reduce((total, { amount }) => total + amount, 0);
+const rank = ({ priority = "NORM" }: ModelPayment) => ({ NORM: 0, HIGH: 1, URGT: 2 })[priority];
 
 export interface ModelAccount {
   readonly bank: number;
@@ -124,7 +125,7 @@ export class PendingModel {
     const [from, to, opening] = [this.accounts[debtor]!, this.accounts[creditor]!, this.opening(payment)];
     const mayWait = !instant && type !== "notice" && type !== "liquidity-transfer";
     const isShort = debtor !== creditor && this.available(debtor) < amount;
-    const isBehindUrgent = debtor !== creditor && this.queueOf(debtor).some(({ urgent }) => urgent);
+    const isBehind = debtor !== creditor && this.queueOf(debtor).some((each) => rank(each) >= (rank(payment) || 1));
     const spent = sum(this.counted.filter((each) => each.debtor === debtor && each.type !== "liquidity-transfer"));
     const checks: readonly (readonly [boolean | undefined, ReceiptName])[] = [
       [this.suspended.has(sender) && type !== "notice", "suspended"],
@@ -137,7 +138,7 @@ export class PendingModel {
       [payment.review, "under-review"],
       [opening > this.time, "scheduled"],
       [type !== "liquidity-transfer" && spent + amount > from.perDayLimit, "day-limit"],
-      [mayWait && from.queue && (isShort || isBehindUrgent), "queued"],
+      [mayWait && from.queue && (isShort || isBehind), "queued"],
       [isShort, "insufficient-funds"],
       [instant && type === "customer-transfer" && to.confirmInstant, "held"],
     ];
@@ -191,7 +192,7 @@ export class PendingModel {
 
   private queueOf(account: number): Waiting[] {
     const own = this.pending.filter(({ reason, debtor }) => reason === "queued" && debtor === account);
-    return [...own.filter(({ urgent }) => urgent), ...own.filter(({ urgent }) => !urgent)];
+    return own.sort((a, b) => rank(b) - rank(a));
   }
 
   /** Runs after the block's messages. */
@@ -208,7 +209,7 @@ export class PendingModel {
     for (const i of indexes)
       for (const each of this.queueOf(i)) {
         if (this.available(i) >= each.amount) this.finish(each, "settled");
-        else if (each.urgent) break;
+        else if (rank(each) > 0) break;
       }
   }
 }

@@ -51,7 +51,7 @@ export function drawWaitingPayment({ swarm, dice }: HostileWorld, id: string, in
     ...dice.pick([
       instant,
       instant,
-      { terms: { urgent: true } },
+      { terms: { priority: dice.pick(["HIGH", "URGT"] as const) } },
       { terms: { notBefore: soon } },
       { terms: { rejectAt: soon } },
       { valueDate: dateAt(now + (1 + dice.below(9)) * dayMs) },

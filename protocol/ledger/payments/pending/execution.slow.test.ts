@@ -2,6 +2,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { buildMessage, checkMessage, type PaymentMessage, recordLength } from "../../../codec/payment-message.ts";
 import { idOf } from "../../../codec/pending-payment.ts";
+import type { Priority } from "../../../codec/record-types.ts";
 import { unwrap } from "../../../codec/testing/unwrap.ts";
 import { restoreLedger } from "../../block-execution.ts";
 import { decodeOutcome, encodeOutcome } from "../../block-outcome.ts";
@@ -300,7 +301,12 @@ test("records with any bytes execute alike on a running ledger and on one restor
   // The bytes from the debtor to the date.
   const edits = fc.array(fc.tuple(fc.nat(39), fc.integer({ min: 16, max: 39 }), fc.nat(255)), { minLength: 60 });
   const blocks = fc.array(fc.tuple(edits, fc.constantFrom(1, 7_000, dayMs)), { minLength: 6, maxLength: 6 });
-  const kinds = [{ instant: true, amount: 7 }, { amount: 900 }, { valueDate: 20_260_104 }, { amount: 1, urgent: true }];
+  const kinds = [
+    { instant: true, amount: 7 },
+    { amount: 900 },
+    { valueDate: 20_260_104 },
+    { amount: 1, priority: "HIGH" as const },
+  ];
   const property = fc.property(blocks, (all) => {
     const [running, restored] = [start(), start()];
     for (const [n, [changes, afterMs]] of all.entries()) {
@@ -459,9 +465,9 @@ test("a small payment deep in a queue that cannot be paid gets its turn", () => 
 });
 
 /** Returns a table with queues of these lengths. */
-function tableOf(lengths: readonly number[], urgent = false) {
+function tableOf(lengths: readonly number[], priority: Priority = "NORM") {
   const { chain, run, sign } = start();
-  run([sign([{ id: 1, amount: 5_000, urgent }])]);
+  run([sign([{ id: 1, amount: 5_000, priority }])]);
   const { payment } = run([], [], dayMs).resolutions[0]!;
   const table = new PendingTable(createAccounts(lengths.map(() => chain.ledger.accounts.fields(0))));
   let position = 0;
@@ -487,7 +493,7 @@ test.each([
 );
 
 test("no round passes over an urgent payment", () => {
-  const positions = queueWindow(tableOf([4_200], true).table, [{ gridlock: 100 }], 1)
+  const positions = queueWindow(tableOf([4_200], "URGT").table, [{ gridlock: 100 }], 1)
     .get(0)!
     .map(({ position }) => position);
   expect(positions).toEqual([...positions.keys()]);

@@ -157,6 +157,7 @@ export function findDecided(
 ): PendingEntry | number {
   // A suspended bank may still stop a payment.
   if (suspended[institution] === 1 && decision.type === "accept") return receiptCode("suspended");
+  if (decision.type === "reorder") return receiptCode("not-allowed");
   const entry = table.index.byId(decision.uetr);
   if (!entry || !table.has(entry)) return receiptCode("not-pending");
   const isCancel = decision.type === "cancel";

@@ -16,15 +16,15 @@ test("settles what OR-Tools CP-SAT 9.15 found for the recorded queues, in either
   }
 });
 
-test("normal payments overtake each other, but never an urgent one", () => {
+test("normal payments overtake each other, but never one of higher priority", () => {
   const [large, small] = [9, 1].map((amount) => ({ creditor: 1, amount })) as [QueuedPayment, QueuedPayment];
   expect(selectQueued(new Map([[0, [large, small]]]), () => 5)).toEqual([small]);
-  expect(selectQueued(new Map([[0, [{ ...large, urgent: true }, small]]]), () => 5)).toEqual([]);
+  expect(selectQueued(new Map([[0, [{ ...large, priority: 1 }, small]]]), () => 5)).toEqual([]);
 });
 
 test("no paying account is overdrawn, also with sums above 2^53 and negative funds", async () => {
   const amount = fc.oneof(fc.integer({ min: 1, max: 9 }), fc.integer({ min: 2 ** 53 - 9, max: 2 ** 53 - 1 }));
-  const queue = fc.array(fc.record({ creditor: fc.nat(3), amount, urgent: fc.boolean() }));
+  const queue = fc.array(fc.record({ creditor: fc.nat(3), amount, priority: fc.nat(2) }));
   const accounts = fc.array(fc.record({ funds: fc.integer({ min: -3, max: 9 }), queue }), {
     minLength: 4,
     maxLength: 4,

@@ -11,10 +11,11 @@ export interface QueuedPayment {
   readonly creditor: number;
   /** Minor units, a positive safe integer. */
   readonly amount: number;
-  readonly urgent?: boolean | undefined;
+  /** Position in `priorities`. Absent or 0: normal. */
+  readonly priority?: number | undefined;
 }
 
-/** Payments by the index of their debited account: urgent ones first, then by arrival. */
+/** Payments by the index of their debited account, in the order of its queue: higher priorities first. */
 export type Queues<Payment extends QueuedPayment = QueuedPayment> = ReadonlyMap<number, readonly Payment[]>;
 
 /** Returns what an account may spend, in minor units. Negative after its debit cap was lowered. */
@@ -63,7 +64,7 @@ export function resolveGridlock(queues: Queues, available: Available): ReadonlyM
 
 /**
  * Returns the payments that settle at once: those of `resolveGridlock`, then, in one pass, later ones that the
- * remaining funds cover. No payment overtakes an urgent one. Only the sum is covered: an account may be short between
+ * remaining funds cover. Only normal payments are overtaken. Only the sum is covered: an account may be short between
  * two of them. If any payment is returned, another call may find more.
  */
 export function selectQueued<Payment extends QueuedPayment>(queues: Queues<Payment>, available: Available): Payment[] {
@@ -76,7 +77,7 @@ export function selectQueued<Payment extends QueuedPayment>(queues: Queues<Payme
       if (positions.of(debtor) >= payment.amount) {
         positions.move(debtor, payment.creditor, payment.amount);
         selected.push(payment);
-      } else if (payment.urgent) break;
+      } else if (payment.priority) break;
     }
   return selected;
 }

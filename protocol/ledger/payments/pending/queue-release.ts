@@ -50,7 +50,7 @@ export function isRoundDue(table: PendingTable, shares: Shares, time: number, pr
 function windowOf(queue: SortedList<PendingEntry>, depth: number, round: number): readonly PendingEntry[] {
   const head = queue.take(0, depth);
   const half = Math.floor(depth / 2);
-  if (queue.size === depth || round % 2 === 0 || head[half]!.urgent) return head;
+  if (queue.size === depth || round % 2 === 0 || head[half]!.priority > 0) return head;
   const turn = Math.floor(round / 2) % Math.ceil((queue.size - depth) / half);
   return [...head.slice(0, half), ...queue.take(depth + half * turn, half)];
 }

@@ -217,7 +217,8 @@ test("governance divides the capacity, and cannot promise more than it", () => {
 const kinds: readonly Fields[] = [
   {},
   { amount: 600 },
-  { amount: 600, urgent: true },
+  { amount: 600, priority: "HIGH" as const },
+  { amount: 300, priority: "URGT" as const },
   { amount: 0 },
   { refused: true, keep: true },
   { type: "notice" },

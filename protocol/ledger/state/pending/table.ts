@@ -8,6 +8,7 @@ import { viewOf, writeU64 } from "../../../codec/binary-reader-writer.ts";
 import { flatHash } from "../../../codec/flat-hash.ts";
 import { entryOffset } from "../../../codec/payment-bundle.ts";
 import { encodePending, idOf, type PendingPayment, readPending } from "../../../codec/pending-payment.ts";
+import { priorities } from "../../../codec/record-types.ts";
 import type { Accounts } from "../accounts/accounts.ts";
 import { receiptCode } from "../receipt-codes.ts";
 import { createPendingIndex } from "./pending-index.ts";
@@ -43,7 +44,8 @@ export interface PendingEntry
     Arrival,
     Pick<PendingPayment, "sender" | "receiver" | "reason" | "deadline">,
     Pick<PendingPayment["record"], "debtor" | "creditor" | "amount"> {
-  readonly urgent: boolean;
+  /** Position in `priorities`: 0 for a normal payment. */
+  readonly priority: number;
 }
 
 export interface AccountTotals {
@@ -57,7 +59,7 @@ type Due = Arrival & Pick<PendingEntry, "deadline">;
 
 const byArrival = (a: Arrival, b: Arrival) => a.height - b.height || a.position - b.position;
 const byDeadline = (a: Due, b: Due) => a.deadline - b.deadline || byArrival(a, b);
-const byPriority = (a: PendingEntry, b: PendingEntry) => Number(b.urgent) - Number(a.urgent) || byArrival(a, b);
+const byPriority = (a: PendingEntry, b: PendingEntry) => b.priority - a.priority || byArrival(a, b);
 const ascending = (a: number, b: number) => a - b;
 
 /** `bySender`: the entries of each sender that has any, by deadline. */
@@ -133,7 +135,8 @@ export class PendingTable {
   /** Puts the payment into the lowest free slot. */
   add(payment: PendingPayment, slot = this.free.first ?? this.slots.length): void {
     const { sender, receiver, reason, deadline, position } = payment;
-    const { debtor, creditor, amount, urgent = false } = payment.record;
+    const { debtor, creditor, amount } = payment.record;
+    const priority = priorities.indexOf(payment.record.priority ?? "NORM");
     const { height } = payment.origin;
     const bytes = encodePending(payment);
     const entry = {
@@ -148,7 +151,7 @@ export class PendingTable {
       debtor,
       creditor,
       amount,
-      urgent,
+      priority,
     };
     this.free.delete(slot);
     this.slots[slot] = entry;
@@ -235,7 +238,7 @@ export class PendingTable {
     return taken.sort(byDeadline);
   }
 
-  /** Returns the account's queued payments: urgent ones first, then by arrival. */
+  /** Returns the account's queued payments: by priority, then by arrival. */
   queueOf(account: number): SortedList<PendingEntry> | undefined {
     return this.queues.get(account)?.entries;
   }

@@ -89,7 +89,11 @@ export const pendingMutants: readonly Mutant[] = [
     name: "urgent payment overtaken",
     breaks: "nothing that can wait passes an urgent payment",
     edits: [
-      { file: "protocol/ledger/payments/rules.ts", search: " || table.queueOf(debtor)?.first?.urgent", replace: "" },
+      {
+        file: "protocol/ledger/payments/rules.ts",
+        search: " || isBehindAnother(table, debtor, priority)",
+        replace: "",
+      },
     ],
     test: { file, title: "twenty business days" },
   },

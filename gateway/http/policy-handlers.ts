@@ -1,6 +1,5 @@
 /** A bank's policy: it reads its access and controls here, and has the gateway relay its signed orders on them. */
 
-import { on } from "node:events";
 import type { IncomingMessage } from "node:http";
 import { submitOrder } from "../../client/submit-order.ts";
 import { sleep } from "../../lib/async/sleep.ts";
@@ -10,6 +9,7 @@ import { parseTransaction } from "../../protocol/ledger/state/governance/transac
 import { controlOf } from "../../protocol/ledger/state/institutions/controls.ts";
 import type { Exchange } from "../api/exchange.ts";
 import { type HttpResponse, jsonResponse, problem, retryLater } from "../runtime/http-responses.ts";
+import { readBody } from "./request-body.ts";
 import { withConnectionClose } from "./upload.ts";
 
 /** The largest transaction with a hybrid signature fits, in base64. */
@@ -38,11 +38,9 @@ export async function relayOrder(exchange: Exchange, request: IncomingMessage): 
   const { gateway, caller } = exchange;
   if (!exchange.takeStream()) return withConnectionClose(retryLater(429, 1000, "too many of your requests wait"));
   const { submitTimeoutMs } = gateway.config;
-  const late = AbortSignal.timeout(submitTimeoutMs);
-  const text = await readOrder(request, late);
-  if (late.aborted) return withConnectionClose(problem(408, "the order did not arrive in time: send it again"));
-  if (text === undefined) return withConnectionClose(problem(413, `an order has at most ${MAX_ORDER_BYTES} bytes`));
-  const transaction = Buffer.from(text, "base64");
+  const body = await readBody(request, MAX_ORDER_BYTES, submitTimeoutMs);
+  if (!Buffer.isBuffer(body)) return body;
+  const transaction = Buffer.from(body.toString("latin1"), "base64");
   const parsed = parseTransaction(transaction);
   if (parsed.kind === "refused") return problem(400, "the body is no signed order in base64");
   const { authority, action } = parsed.value;
@@ -63,18 +61,4 @@ export async function relayOrder(exchange: Exchange, request: IncomingMessage): 
     return jsonResponse({ outcome: "granted" });
   }
   return retryLater(503, 1000, "no block has executed the order so far: send it again");
-}
-
-/** Returns undefined for a body that is too large or too late, or that its client breaks off. */
-async function readOrder(request: IncomingMessage, signal: AbortSignal): Promise<string | undefined> {
-  let text = "";
-  try {
-    for await (const [chunk] of on(request, "data", { signal, close: ["end", "close"] })) {
-      text += chunk.toString("latin1");
-      if (text.length > MAX_ORDER_BYTES) return undefined;
-    }
-    return text;
-  } catch {
-    return undefined;
-  }
 }

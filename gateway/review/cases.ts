@@ -15,7 +15,8 @@ import { homesOf, ownerOf, type SearchScope } from "../search/known-payment.ts";
 import { findOnAnyChain } from "../search/originals.ts";
 import { withFields, withPayloads } from "../search/scan.ts";
 import type { ClientInstitution } from "../submission/attempt.ts";
-import type { Steps, Writer } from "./records.ts";
+import type { Writer } from "../submission/own-records.ts";
+import type { Steps } from "./records.ts";
 import type { Review } from "./rules.ts";
 import type { ReviewDecision } from "./schema.ts";
 

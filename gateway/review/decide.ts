@@ -2,8 +2,9 @@
 
 import type { Policy } from "../../protocol/ledger/state/institutions/policy.ts";
 import type { Duty } from "../iso20022/private-fields.ts";
+import type { Writer } from "../submission/own-records.ts";
 import { type Case, entryOf, reviewOf } from "./cases.ts";
-import { MAX_STEPS, readSteps, type Writer, writeDecision, writeStep } from "./records.ts";
+import { MAX_STEPS, readSteps, writeDecision, writeStep } from "./records.ts";
 import { type Consent, judgeConsent } from "./rules.ts";
 import type { ReviewDecision, ReviewStep } from "./schema.ts";
 

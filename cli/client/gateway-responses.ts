@@ -41,7 +41,7 @@ const followUp = fieldsOf(followUps.unwrap().element, {
   code: true,
   amount: true,
   currency: true,
-  status: "`ACSC` settled or delivered, `PDNG` pending, `RJCT` rejected.",
+  status: "`ACSC` settled, `RCVD` delivered, `PDNG` pending, `RJCT` rejected.",
   reason: "Why it was rejected.",
   date: true,
 });
@@ -60,7 +60,8 @@ const payment = z.object({
     to: "BIC of the receiver.",
     amount: true,
     currency: true,
-    status: "`ACSC` settled or delivered, `ACSP` or `PDNG` open, `RJCT` rejected.",
+    status:
+      "`ACSC` settled, `RCVD` a delivered notice, `CNCL` a recall that cancelled its payment, `ACSP` or `PDNG` open, `RJCT` rejected.",
     reason: "Why it was rejected.",
     pendingId: "Id for `swarm bank approvals`, if the payment is or was pending.",
     pending: "What it waits for, and until when.",

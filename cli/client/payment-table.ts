@@ -5,13 +5,17 @@ import type { FilePayment, FileStatus } from "./gateway-client.ts";
 /** Colours of the ISO status codes. */
 const statusColours: Readonly<Record<string, (text: string) => string>> = {
   ACSC: green,
+  CNCL: green,
   RJCT: red,
+  RCVD: cyan,
   ACSP: cyan,
   PDNG: yellow,
 };
 const statusNames: Readonly<Record<string, string>> = {
   ACSC: "settled",
   RJCT: "rejected",
+  RCVD: "delivered",
+  CNCL: "cancelled",
   ACSP: "netted",
   PDNG: "pending",
 };

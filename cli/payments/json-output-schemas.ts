@@ -6,7 +6,7 @@ const reason = z.object({ code: text("ISO 20022 reason, e.g. `AM04`."), message:
 export const submitResultSchema = z.object({
   messageId: text("MsgId of the file."),
   status: text(
-    "Status of the whole file: `ACSC` settled, `ACSP` waits for its netting cycle, `PDNG` pending, `PART` payments differ, `RJCT` rejected.",
+    "Status of the whole file: `ACSC` settled, `ACSP` waits for its netting cycle, `PDNG` pending, `PART` payments differ, `RCVD` a delivered notice, `CNCL` a recall that cancelled its payment, `RJCT` rejected.",
   ),
   reasons: z.array(reason).meta({ description: "Why the whole file was rejected." }),
   payments: z

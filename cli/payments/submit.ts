@@ -94,7 +94,7 @@ async function sendFile(
       show(status, kind === "final" && !submission.repeated ? performance.now() - started : undefined);
       if (submission.repeated && !output.json)
         output.line("This file was sent before, and sending it again changed nothing.");
-      if (kind === "final") return status.status === "ACSC" ? exitCodes.ok : exitCodes.failed;
+      if (kind === "final") return succeeded.includes(status.status) ? exitCodes.ok : exitCodes.failed;
       const open = status.payments.filter((one) => one.status === "PDNG" || one.status === "ACSP");
       if (open.length > 0 && open.every(isUnderReview)) {
         if (options.wait) return output.fail(exitCodes.timeout, waitsForPerson);
@@ -107,6 +107,7 @@ async function sendFile(
   }
 }
 
+const succeeded = ["ACSC", "RCVD", "CNCL"];
 const isUnderReview = ({ pending }: FileStatus["payments"][number]) => pending?.waitsFor === "review";
 const waitsForPerson = "What is pending waits for another person at your bank. There is nothing to resend.";
 
@@ -163,6 +164,6 @@ function printStatus(
   if (isResolved)
     for (const [i, { resolution = "rejected", reason }] of status.payments.entries())
       output.line(`${i + 1}. ${resolution}${reason ? `: ${reason.message}` : ""}`);
-  else if (file?.type.recordType === "notice" && status.status === "ACSC") output.line("Delivered; no money moved.");
+  else if (status.status === "RCVD") output.line("Delivered; no money moved.");
   else if (payments.length > 0) for (const line of paymentTable(payments, status, milliseconds)) output.line(line);
 }

@@ -11,7 +11,6 @@ import { recipientOf } from "../chain/participant-directory.ts";
 import { pendingIdIn } from "../chain/pending-lookup.ts";
 import type { Reported } from "../history/answers.ts";
 import type { ParseResult } from "../iso20022/reader/message-from-xml-events.ts";
-import { hasCancellation } from "../iso20022/writers/recall-resolution.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type HttpResponse, problem, refusalResponse, rejectResponse, retryLater } from "../runtime/http-responses.ts";
 import { StorageError } from "../runtime/storage-error.ts";
@@ -188,7 +187,7 @@ function respond(
   switch (result.kind) {
     case "reported": {
       const { report, repeated } = result;
-      const status = report.status === "RJCT" && !hasCancellation(report) ? 422 : 200;
+      const status = report.status === "RJCT" ? 422 : 200;
       const submitted = isDryRun || report.status === "RJCT" ? undefined : messageId;
       const complete = ({ type, body }: HttpResponse) => ({ status, type, body, messageId: submitted, repeated });
       return andThen(reportResponse(exchange, status, result, xml), complete);

@@ -15,9 +15,9 @@ export const amount = z
 const heights = z.array(z.int()).describe("Heights of the blocks that executed the payments");
 const reason = z.object({ code: text("ExternalStatusReason1Code"), message: z.string() }).meta({ id: "Reason" });
 const status = z
-  .enum(["ACTC", "ACSP", "PDNG", "ACSC", "PART", "RJCT", "CNCL"])
+  .enum(["ACTC", "ACSP", "PDNG", "ACSC", "PART", "RJCT", "RCVD", "CNCL"])
   .describe(
-    "ACSC settled, RJCT rejected, PART partly rejected, PDNG held, queued or scheduled, CNCL a recall that has ended its attempt, ACSP netted and waiting for its cycle, ACTC a dry run that has passed",
+    "ACSC settled, RJCT rejected, PART partly rejected, PDNG held, queued or scheduled, RCVD a notice that was delivered and moves no money, CNCL a recall that has ended its attempt, ACSP netted and waiting for its cycle, ACTC a dry run that has passed",
   );
 
 const type = text("The message reported on, such as pacs.004; absent for pacs.008").optional();
@@ -90,7 +90,7 @@ export const followUps = z
         code: text("The reason of a recall or return; the status in an answer").optional(),
         amount: amount.optional(),
         currency: text("ISO 4217").optional(),
-        status: status.extract(["PDNG", "ACSC", "RJCT"]),
+        status: status.extract(["PDNG", "ACSC", "RJCT", "RCVD"]),
         reason: reason.optional(),
         date: date.optional().describe("Business date"),
         height: z.int(),
@@ -318,7 +318,7 @@ export const submitFile = {
   response: {
     ...lookupErrors,
     200: describeResponse(
-      "The file's outcome: ACSC, PDNG or PART. Also the pacs.002 for a pacs.028, a decision or a dry run, and the camt.029 of a cancellation",
+      "The file's outcome: ACSC, PDNG or PART, and RCVD for a notice. Also the pacs.002 for a pacs.028, a decision or a dry run, and the camt.029 of a cancellation",
       report,
       { ...repeated, ...submitted },
     ),

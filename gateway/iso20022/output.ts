@@ -91,7 +91,7 @@ function reportMessage(report: StatusReport, to: Recipient | undefined): Outgoin
   }
   if (type.answer === "camt.025") {
     const version = to?.profile.receiptVersion ?? USUAL_RECEIPT_VERSION;
-    return outgoing(report, version, [receiptXml(report, isNotice, to?.profile)]);
+    return outgoing(report, version, [receiptXml(report, to?.profile)]);
   }
   if (to?.profile.header) return outgoing(report, "pacs.002.001.10", [transactionReportXml(report, to)]);
   const isNewer = to === undefined && type === pacs008 && (report.version ?? "") >= "pacs.008.001.10";

@@ -123,15 +123,20 @@ export const PENDING_COPY = {
   reason: { code: "DUPL", message: "this attempt pays nothing, but another with its UETR or reference is pending" },
 } as const;
 
-export const outcomeOfRefusal = (reason: StatusReason): Outcome =>
-  reason.code === PENDING_COPY.reason.code ? PENDING_COPY : { status: "RJCT", reason };
+/** The ledger records a recall that has ended its payment as refused, because it is not delivered. Its bank has won. */
+export function outcomeOfRefusal(reason: StatusReason): Outcome {
+  if (reason.code === PENDING_COPY.reason.code) return PENDING_COPY;
+  return { status: reason.code === "CNCL" ? "CNCL" : "RJCT", reason };
+}
 
+const DELIVERED = receiptCode("delivered");
 const DUPLICATE_PENDING = receiptCode("duplicate-pending");
 const WAITS_FOR = { [HELD]: "decision", [receiptCode("queued")]: "funds", [UNDER_REVIEW]: "review" } as const;
 const waitsFor = (code: number) => WAITS_FOR[code] ?? "date";
 
 export function outcomeOfReceipt(code: number, reasonCode?: string): Outcome {
   if (code === DUPLICATE_PENDING) return PENDING_COPY;
+  if (code === DELIVERED) return { status: "RCVD", reason: undefined };
   if (isPending(code)) return { status: "PDNG", reason: undefined, pending: { waitsFor: waitsFor(code) } };
   return isRejection(code)
     ? { status: "RJCT", reason: reasonOf(code, reasonCode) }
@@ -165,7 +170,7 @@ export function resolveRow(row: Row, end: Omit<Resolved, "kind">, directory: Dir
 export function groupStatus(transactions: readonly Pick<TransactionStatus, "status">[]): Status {
   if (transactions.length === 1) return transactions[0]!.status;
   const has = (wanted: Status) => transactions.some(({ status }) => status === wanted);
-  const earliest = (["ACTC", "ACSP", "PDNG", "ACSC"] as const).find(has);
+  const earliest = (["ACTC", "ACSP", "PDNG", "ACSC", "RCVD", "CNCL"] as const).find(has);
   if (earliest === undefined) return "RJCT";
   return has("RJCT") ? "PART" : earliest;
 }

@@ -12,7 +12,12 @@ import { formatMinorUnits } from "../iso20022/money.ts";
 import { refusalIn } from "../iso20022/private-fields.ts";
 import { usualVersionOf } from "../iso20022/received-fields.ts";
 import { isUetr, uuidFromBytes } from "../iso20022/uetr.ts";
-import { type Outcome, outcomeOfPending, outcomeOfResolution } from "../outcomes/status-report-builder.ts";
+import {
+  type Outcome,
+  outcomeOfPending,
+  outcomeOfRefusal,
+  outcomeOfResolution,
+} from "../outcomes/status-report-builder.ts";
 import { readFollowUps } from "./follow-ups.ts";
 import { chainOf, isTransfer, type KnownPayment, movedBy, ownerOf, type SearchScope } from "./known-payment.ts";
 
@@ -21,7 +26,7 @@ function outcomeOf({ directory }: SearchScope, payment: KnownPayment): Outcome {
   if (outcome) return outcome;
   if (isPending(code) && pending) return outcomeOfPending(pending);
   const reason = code === REFUSED ? refusalIn(fields) : undefined;
-  if (reason) return { status: "RJCT", reason };
+  if (reason) return outcomeOfRefusal(reason);
   return outcomeOfResolution(directory, { height, time, code, reasonCode }, record.currency);
 }
 

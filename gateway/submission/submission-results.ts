@@ -62,7 +62,8 @@ export function countFile(metrics: Metrics, answer: FileResult, startedAt: numbe
   let byCode: Map<string, number> | undefined;
   for (const { status, reason } of report.transactions) {
     if (status === "RJCT") rejected += 1;
-    if (reason) byCode = (byCode ?? new Map()).set(reason.code, (byCode?.get(reason.code) ?? 0) + 1);
+    if (reason && status !== "CNCL")
+      byCode = (byCode ?? new Map()).set(reason.code, (byCode?.get(reason.code) ?? 0) + 1);
   }
   metrics.gateway_payments_total.inc({ result: "accepted" }, report.transactions.length - rejected);
   if (rejected > 0) metrics.gateway_payments_total.inc({ result: "rejected" }, rejected);

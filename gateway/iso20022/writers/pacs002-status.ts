@@ -12,8 +12,9 @@ import { isUetr } from "../uetr.ts";
 /**
  * The ISO external status codes that this gateway reports: ACSC settled, PDNG waiting in the ledger, PART some payments
  * rejected, RJCT rejected. ACSP is for a netted payment that waits for its cycle, and ACTC for a dry run that passes.
+ * A notice moves no money, so it is never ACSC: RCVD is one that was delivered, and CNCL a recall that has ended its payment.
  */
-export type Status = "ACTC" | "ACSP" | "PDNG" | "ACSC" | "PART" | "RJCT";
+export type Status = "ACTC" | "ACSP" | "PDNG" | "ACSC" | "PART" | "RJCT" | "RCVD" | "CNCL";
 
 /** A code of `ExternalStatusReason1Code` and a sentence, which is cut to the length that the schema allows. */
 export interface StatusReason {

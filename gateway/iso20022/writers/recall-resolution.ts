@@ -15,31 +15,20 @@ export const RECALL_RESOLUTIONS = [...Object.values(RESOLUTIONS), "forwarded"] a
 
 /** Undefined for a transaction that is rejected for a fault of its own. */
 function resolutionOf({ status, reason }: TransactionStatus) {
-  if (status !== "RJCT") return "forwarded";
+  if (status !== "RJCT" && status !== "CNCL") return "forwarded";
   return Object.hasOwn(RESOLUTIONS, reason?.code ?? "") ? RESOLUTIONS[reason!.code as ResolutionCode] : undefined;
 }
 
-const isCancelled = (one: TransactionStatus) => resolutionOf(one) === "cancelled";
+const isCancelled = (one: TransactionStatus) => one.status === "CNCL";
 export const isRecall = ({ version }: StatusReport): boolean => version?.startsWith("camt.056") ?? false;
 
 export const hasResolution = (report: StatusReport): boolean =>
-  isRecall(report) && report.transactions.some((one) => one.status === "RJCT" && resolutionOf(one) !== undefined);
+  isRecall(report) && report.transactions.some((one) => (resolutionOf(one) ?? "forwarded") !== "forwarded");
 
-export const hasCancellation = (report: StatusReport): boolean =>
-  isRecall(report) && report.transactions.some(isCancelled);
-
-/** Returns the statuses for JSON. A cancellation is a refused record in the ledger, and a success for the bank. */
-export function describeRecall({ status, transactions }: StatusReport) {
-  const others = transactions.filter((one) => !isCancelled(one));
-  const payments = transactions.map((one) => ({
-    ...one,
-    ...(isCancelled(one) && { status: "CNCL" }),
-    resolution: resolutionOf(one),
-    recalled: undefined,
-  }));
-  if (others.length === transactions.length) return { status, payments };
-  return { status: others.some((one) => one.status === "RJCT") ? "PART" : (others[0]?.status ?? "CNCL"), payments };
-}
+/** Returns the transactions for JSON. */
+export const describeRecall = ({ transactions }: StatusReport) => ({
+  payments: transactions.map((one) => ({ ...one, resolution: resolutionOf(one), recalled: undefined })),
+});
 
 const statusOf = (one: TransactionStatus) => (isCancelled(one) ? "ACCR" : one.status === "RJCT" ? "RJCR" : "PDCR");
 

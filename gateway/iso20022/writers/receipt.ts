@@ -7,11 +7,11 @@ import { formatTime } from "../field-validation.ts";
 import type { StatusReport, TransactionStatus } from "./pacs002-status.ts";
 
 /** Writes camt.025, with details for each transaction: the first `ReqHdlg` has the status, and further ones the reasons. */
-export function receiptXml(report: StatusReport, isNotice: boolean, profile: BankProfile | undefined): string {
+export function receiptXml(report: StatusReport, profile: BankProfile | undefined): string {
   const { messageId, time, original, version, transactions } = report;
   function detailsXml(transaction: TransactionStatus | undefined): string {
     const status = transactions.length > 1 ? transaction!.status : report.status;
-    const isDelivered = isNotice && status === "ACSC";
+    const isDelivered = status === "RCVD";
     const first = { code: status, message: isDelivered ? "delivered to the assignee; no money moved" : report.note };
     const handling = [first, ...report.reasons, ...(transaction?.reason ? [transaction.reason] : [])].map(
       ({ code, message }) =>

@@ -177,6 +177,7 @@ export function institutionMask(blocks: readonly RangeBlock[], { owners }: Prove
       if (isPending(code) || isReceived(code)) involved.add(owners[creditor] ?? 0);
     }
     for (const { payment } of block.resolutions) involved.add(payment.sender).add(owners[payment.record.creditor] ?? 0);
+    for (const { institution } of block.notifications) involved.add(institution);
   }
   return involved
     .values()

@@ -273,6 +273,7 @@ export async function* archivedSettlements(
       receiptsRoot: root,
       messages: blockOutcomes(block, directory),
       resolutions: block.resolutions,
+      notifications: block.notifications,
     };
   };
   const isWanted = (span: HeightSpan) => span.last >= from && mayInvolve(span, institution);

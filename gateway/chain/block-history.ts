@@ -9,7 +9,7 @@ import { archiveScope, type LookupScope } from "./message-lookup.ts";
 import type { RecentBlocks } from "./recent-blocks.ts";
 
 export interface HistoryPage {
-  /** Blocks with the messages and resolutions that concern the institution, and no others. */
+  /** Blocks with the messages, resolutions and notifications that concern the institution, and no others. */
   readonly blocks: SettledBlock[];
   /** The last height covered; below the requested one if no source answered. */
   last: number;
@@ -48,8 +48,9 @@ export async function readHistory(
     const resolutions = block.resolutions.filter(
       ({ payment }) => payment?.sender === institution || payment?.receiver === institution,
     );
-    const size = messages.length + resolutions.length;
-    if (size > 0 && block.height <= end) page.blocks.push({ ...block, messages, resolutions });
+    const notifications = block.notifications.filter((one) => one.institution === institution);
+    const size = messages.length + resolutions.length + notifications.length;
+    if (size > 0 && block.height <= end) page.blocks.push({ ...block, messages, resolutions, notifications });
     count += size;
     return count < PAGE.messages && page.last < end;
   };

@@ -14,8 +14,8 @@ const MAX_IDS = 250_000;
 const fingerprintOf = (institution: number, idHash: Uint8Array): number =>
   ((idHash[0]! | (idHash[1]! << 8) | (idHash[2]! << 16) | (idHash[3]! << 24)) ^ institution) & 0x3fff_ffff;
 
-const weightOf = ({ messages, resolutions }: SettledBlock): number =>
-  messages.reduce((sum, { reasons }) => sum + 1 + (reasons.length >> 9), 2 + resolutions.length);
+const weightOf = ({ messages, resolutions, notifications }: SettledBlock): number =>
+  messages.reduce((sum, { reasons }) => sum + 1 + (reasons.length >> 9), 2 + resolutions.length + notifications.length);
 
 /** The end of a pending payment in a settled block. `time` and `payment` are known while the block is recent. */
 export interface Resolved {
@@ -84,7 +84,7 @@ export class RecentBlocks {
       this.first = Number(oldest.height) + 1;
       for (const { payment } of oldest.resolutions) this.resolved.delete(toHex(payment!.id));
     }
-    if (block.messages.length + block.resolutions.length > 0) {
+    if (block.messages.length + block.resolutions.length + block.notifications.length > 0) {
       this.blocks.push(block);
       this.weight += weightOf(block);
     }

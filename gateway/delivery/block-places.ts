@@ -1,6 +1,13 @@
 /** Selects what a block contributes to a feed, and numbers its payments. The block has only the institution's part. */
+import { create } from "@bufbuild/protobuf";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import type { MessageOutcome, Resolution, SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
+import {
+  type MessageOutcome,
+  MessageOutcomeSchema,
+  type Notification,
+  type Resolution,
+  type SettledBlock,
+} from "../../protocol/proto/validator/v1/validator_pb.js";
 import { isDecisionId } from "../chain/decision-ids.ts";
 import { HELD, NO_RECEIPT, receiptAt, recordCount } from "../chain/message-outcome.ts";
 
@@ -14,7 +21,7 @@ export interface ChainPosition {
 
 /**
  * `feed`: payments and notices to the institution. `requests`: held payments that it decides. `reports`: reports on
- * what it sent or decided. `netting`: deliveries and reports of netted payments.
+ * what it sent or decided, and notifications. `netting`: deliveries and reports of netted payments.
  */
 export type FeedName = (typeof FEED_NAMES)[number];
 
@@ -22,7 +29,7 @@ export const FEED_NAMES = ["feed", "reports", "requests", "netting"] as const;
 
 /** The payments of one message that a block has booked. The position is that of the first. */
 export interface Placed extends ChainPosition {
-  readonly role: "delivery" | "report" | "requests" | "outcomes";
+  readonly role: "delivery" | "report" | "requests" | "outcomes" | "notification";
   /** Their number. Each has a position, also one that is in no entry. */
   readonly span: number;
   /** The message's hash, hexadecimal. */
@@ -33,6 +40,8 @@ export interface Placed extends ChainPosition {
   readonly origin: number;
   /** Those of the message's pending payments that this block ended. */
   readonly resolutions?: readonly Resolution[];
+  /** For that role. The message is that of its payment. Without a payment it has no name, and is the reader's own. */
+  readonly notification?: Notification;
 }
 
 /** What a block did with one payment. Deliveries, reports, requests and outcomes are all written from these. */
@@ -62,13 +71,28 @@ export function bookingsOf(place: Placed): readonly Booking[] {
   return bookings;
 }
 
-/** `isListed` selects the messages that get a report. */
+/** Yields all that a feed has of a block: its payments and, in `reports`, its notifications after them. */
+export function* placeFeed(block: SettledBlock, institution: number, name: FeedName): Generator<Placed, void> {
+  let position = yield* placeBlock(block, institution, name);
+  if (name !== "reports") return;
+  const at = { height: Number(block.height), time: Number(block.time), role: "notification", span: 1 } as const;
+  for (const notification of block.notifications) {
+    const { payment } = notification;
+    const outcome = payment
+      ? outcomeOf([{ payment, code: payment.reason }])
+      : create(MessageOutcomeSchema, { institution });
+    const origin = Number(payment?.height ?? block.height);
+    yield { ...at, position: position++, name: toHex(outcome.message), outcome, origin, notification };
+  }
+}
+
+/** `isListed` selects the messages that get a report. Returns the position after the last payment. */
 export function* placeBlock(
   block: SettledBlock,
   institution: number,
   name: FeedName,
   isListed = isReported,
-): Generator<Placed> {
+): Generator<Placed, number> {
   const height = Number(block.height);
   const time = Number(block.time);
   const role = name === "feed" ? "delivery" : name === "requests" ? name : "report";
@@ -80,7 +104,7 @@ export function* placeBlock(
       yield { height, time, position, role, span, name: toHex(outcome.message), outcome, origin: height };
     position += span;
   }
-  if (role === "requests") return;
+  if (role === "requests") return position;
   for (const each of role === "report" ? ([role, "outcomes"] as const) : ([role] as const)) {
     const wanted = block.resolutions.filter(({ payment, code }) =>
       each === "report"
@@ -96,6 +120,7 @@ export function* placeBlock(
       position += span;
     }
   }
+  return position;
 }
 
 /** A hold ends within seconds, so its sender gets only the final report. */
@@ -103,7 +128,7 @@ const isReported = ({ institution, messageIdHash, reasons }: MessageOutcome, rea
   institution === reader &&
   (reasons.length === 0 || !(isDecisionId(messageIdHash) || reasons.every((code) => code === HELD)));
 
-function outcomeOf(resolutions: readonly Resolution[]): MessageOutcome {
+function outcomeOf(resolutions: readonly Pick<Resolution, "payment" | "code">[]): MessageOutcome {
   const { sender: institution, messageIdHash, message } = resolutions[0]!.payment!;
   const reasons = new Uint8Array(Math.max(...resolutions.map(({ payment }) => payment!.index)) + 1).fill(NO_RECEIPT);
   for (const { payment, code } of resolutions) reasons[payment!.index] = code;

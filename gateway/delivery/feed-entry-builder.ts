@@ -30,7 +30,7 @@ import type { Resume } from "./feed-cursor.ts";
 
 /** The fields are described in `http/schemas.ts`. The position is that of its last payment. */
 export interface FeedEntry extends Omit<ChainPosition, "time"> {
-  readonly kind: Output["kind"] | "request" | "outcome" | "erased";
+  readonly kind: Output["kind"] | "request" | "outcome" | "notification" | "funding-request" | "erased";
   readonly shard?: string | undefined;
   readonly name: string;
   readonly messageId: string;

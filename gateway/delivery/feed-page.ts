@@ -22,11 +22,12 @@ import type { SentMessages } from "../outcomes/sent-messages.ts";
 import { runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import type { Tracing } from "../tracing/tracing.ts";
-import { bookingsOf, type ChainPosition, countRead, type FeedName, type Placed, placeBlock } from "./block-places.ts";
+import { bookingsOf, type ChainPosition, countRead, type FeedName, type Placed, placeFeed } from "./block-places.ts";
 import { type EntryTerms, entryRoomOf } from "./entry-size.ts";
 import { cursorOf, heightAfter, placeOf } from "./feed-cursor.ts";
 import { type Bank, buildDeliveries, buildFinalReports, buildNotice, type FeedEntry } from "./feed-entry-builder.ts";
 import type { PageEvent, PageRequest, ReadPage } from "./lanes.ts";
+import { buildNotification } from "./notifications.ts";
 import { buildOutcomes, buildRequests, mayBeHeld } from "./pending-entries.ts";
 
 export interface FeedSources {
@@ -132,7 +133,7 @@ export function createPageReader(feed: Feed): ReadPage {
     const isUnread = (one: ChainPosition, span: number) => one.height > height || one.position + span - 1 > position;
     const items: Placed[] = [];
     for (const block of page.blocks)
-      for (const one of placeBlock(block, institution, name))
+      for (const one of placeFeed(block, institution, name))
         if (
           isWanted(one.outcome.institution) &&
           isUnread(one, one.span) &&
@@ -271,6 +272,8 @@ type EntrySource = FetchedMessage | undefined;
 
 /** Finds what this gateway has of a message in memory. The hash that validators agreed on commits to it. */
 function findOwn({ institution, sent, payloads }: Reader, { name, role, resolutions }: Placed): EntrySource {
+  // A notification without a payment has no message to fetch.
+  if (name === "") return "erased";
   const own = sent.get(name)?.opened;
   if (role === "report") return own;
   const requested = (resolutions || role === "requests") && payloads.get(`${institution}/${name}`);
@@ -285,7 +288,10 @@ async function fetchGroup(reader: Reader, all: readonly Placed[], maxBytes: numb
   const { role, time } = all.at(-1)!;
   // A chain that speaks for a bank of another one delays only its own entries.
   const isCredible = ({ outcome }: Placed) => reader.chains.mayHavePaid(reader.chainName, outcome.institution);
-  while (!all.every(isCredible)) {
+  // The directory is polled, so it may lack an account that was opened and funded at once.
+  const isKnown = ({ notification }: Placed) =>
+    !notification || scopeOf(institution).directory.accounts.get(notification.account)?.institution === institution;
+  while (!all.every((one) => isCredible(one) && isKnown(one))) {
     await sleep(RETRY_MS, signal);
     if (signal.aborted) return [];
   }
@@ -344,7 +350,8 @@ function* writeEntries(
     const bookings = bookingsOf(place);
     const skipped = countRead(place, after);
     const opened = typeof source === "object" ? source : undefined;
-    if (role === "outcomes") entries.push(...(yield* buildOutcomes(bank, bookings.slice(skipped), opened)));
+    if (role === "notification") entries.push(...buildNotification(bank, place, opened));
+    else if (role === "outcomes") entries.push(...(yield* buildOutcomes(bank, bookings.slice(skipped), opened)));
     else if (role === "requests") {
       // A bank cannot decide without the payload, so the hold times out.
       if (opened === undefined) continue;

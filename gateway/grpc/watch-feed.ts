@@ -26,6 +26,8 @@ const KINDS: Readonly<Record<string, EntryKind>> = {
   erased: EntryKind.ERASED,
   request: EntryKind.REQUEST,
   outcome: EntryKind.OUTCOME,
+  notification: EntryKind.NOTIFICATION,
+  "funding-request": EntryKind.FUNDING_REQUEST,
 };
 
 /** Always ends with an error. After `stopWaiting` that is UNAVAILABLE, once the feed is up to date. */

@@ -176,7 +176,7 @@ export const feedEntry = z
     kind: z
       .enum(ENTRY_KINDS)
       .describe(
-        "`request`: the pacs.008 of a held payment. `outcome`: its final pacs.002. `batch`: several messages under the root `Batch`. `erased`: the content is no longer kept",
+        "`request`: the pacs.008 of a held payment. `outcome`: its final pacs.002. `notification`: the camt.054 of a funding or defunding. `funding-request`: a camt.050 that waits for you as a funder. `batch`: several messages under the root `Batch`. `erased`: the content is no longer kept",
       ),
     shard,
     height: z.int(),
@@ -506,7 +506,11 @@ const feed = {
 
 export const feeds = {
   feed: { ...feed, operationId: "readFeed", summary: "Settled payments to the institution, as pacs.008" },
-  reports: { ...feed, operationId: "readReports", summary: "Reports on what the institution sent or decided" },
+  reports: {
+    ...feed,
+    operationId: "readReports",
+    summary: "Reports on what the institution sent or decided, and notifications",
+  },
   netting: { ...feed, operationId: "readNetting", summary: "Deliveries and final reports of netted payments" },
   requests: { ...feed, operationId: "readRequests", summary: "Held payments that wait for the institution's pacs.002" },
 };

@@ -31,6 +31,8 @@ export const ENTRY_KINDS = [
   "batch",
   "request",
   "outcome",
+  "notification",
+  "funding-request",
   "erased",
 ];
 

@@ -1,11 +1,12 @@
 /** The second pass over an account's history: writes a period's document piece by piece, however long it is. */
+
 import { hash } from "node:crypto";
 import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
-import { hubName } from "../../protocol/ledger/state/links/peer.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import { chainPrefix } from "../delivery/feed-cursor.ts";
 import { readPrivateFields } from "../iso20022/private-fields.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
+import { entryReference, governedMovement } from "../iso20022/writers/booking-references.ts";
 import { writeStatementEntry, writeStatementFrame } from "../iso20022/writers/statement.ts";
 import { StatementError } from "./account-history.ts";
 import { type Detailed, withDetails } from "./payment-details.ts";
@@ -21,8 +22,8 @@ export interface Part {
   readonly period: Period;
 }
 
-/** `prefix`: sets the references of its chain apart. */
-type Entry = { readonly prefix: string; readonly detailed: Detailed[number] };
+/** `chain`: its name. */
+type Entry = { readonly chain: string; readonly detailed: Detailed[number] };
 
 /**
  * Yields lazy pieces of XML. Throws before the closing tags if a booking is missing, so a partial document is no XML.
@@ -37,10 +38,10 @@ export async function* writePeriod(parts: readonly Part[], hasDetails: boolean):
   const owner = ownerOf(account)!;
 
   function* entriesOf(entries: readonly Entry[]): Generator<string> {
-    for (const { prefix, detailed } of entries) {
+    for (const { chain, detailed } of entries) {
       const [booking, content] = detailed;
-      const { height, index, date, debit, credit, amount, uetr, record, kind, cycle, returnReason } = booking;
-      const cause = cycle ? `Netting cycle ${cycle}` : `Governance: ${kind}`;
+      const { date, debit, credit, amount, uetr, record, kind, cycle, returnReason } = booking;
+      const cause = cycle ? { note: `Netting cycle ${cycle}` } : governedMovement(kind, booking.reference);
       const [from, to] = [debit, credit].map((each) => ownerOf(Number(each)));
       const common = {
         date,
@@ -49,11 +50,11 @@ export async function* writePeriod(parts: readonly Part[], hasDetails: boolean):
         returnReason,
         agents: from && to ? ([from, to] as const) : undefined,
         fields: content instanceof Uint8Array ? readPrivateFields(content) : undefined,
-        note: content === "missing" ? NO_DETAILS : record ? undefined : cause,
+        ...(record ? { note: content === "missing" ? NO_DETAILS : undefined } : cause),
       };
       // A payment between two banks behind one account is both.
       for (const isCredit of [false, true].filter((side) => (side ? credit : debit) === account)) {
-        const reference = `${prefix}${height}-${index}${isCredit ? "C" : "D"}`;
+        const reference = entryReference(chain, booking, isCredit);
         const code = transactionCodeOf(record, common, isCredit);
         const side = { reference, amount: BigInt(isCredit ? amount : -amount), code };
         yield writeStatementEntry({ ...common, ...side }, currency);
@@ -78,14 +79,12 @@ export async function* writePeriod(parts: readonly Part[], hasDetails: boolean):
 
 /** Yields runs of one chain's entries, oldest first. No run is empty. */
 async function* readEntries({ scope, books, period }: Part, hasDetails: boolean): AsyncGenerator<Entry[], undefined> {
-  const { name } = scope.directory;
-  // A reference has 35 characters, too few for a name. The chain's id would change with a restore.
-  const prefix = name === hubName ? "" : `${hash("sha256", name).slice(0, 12)}-`;
+  const { name: chain } = scope.directory;
   let left = period.bookings;
   for await (const { blocks } of left > 0 ? books.read(period.first) : []) {
     const bookings = blocks.flatMap((block) => (block.height <= period.last ? block.bookings : []));
     const groups = hasDetails ? withDetails(scope, bookings) : [bookings.map((booking) => [booking] as const)];
-    for await (const group of groups) if (group.length > 0) yield group.map((detailed) => ({ prefix, detailed }));
+    for await (const group of groups) if (group.length > 0) yield group.map((detailed) => ({ chain, detailed }));
     left -= bookings.length;
     if (left <= 0) break;
   }

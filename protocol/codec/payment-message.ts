@@ -38,6 +38,7 @@ export const creditBundle = 2;
 export const resolutionsKind = 3;
 export const closingsKind = 4;
 export const sweepsKind = 5;
+export const notificationsKind = 7;
 /** Carries a linked chain's packet after one empty record (`link-packet.ts`). */
 export const linkPacket = 6;
 /** Length of a pending payment or its resolution in bytes (`pending-payment.ts`). */

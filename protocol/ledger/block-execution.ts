@@ -12,6 +12,7 @@ import {
   height as toHeight,
   zeroDigest,
 } from "../consensus/types.ts";
+import { notifyGoverned } from "./booking-notifications.ts";
 import { extensionRules } from "./extension-rules.ts";
 import { buildAccountFields } from "./governance/banks/accounts.ts";
 import { applyDueChanges } from "./governance/banks/policy-changes.ts";
@@ -205,6 +206,7 @@ export function openLedger(
     const { block, rules, payments, closings } = requireCurrent();
     const { header, body, hash } = block;
     const { resolutions, counters } = finishPayments(requireCurrent(), state, time);
+    const paid = counters.settledPayments - state.settledPayments;
     const context = { chainId, chainName, accounts, rules, crypto, header, before: state.set };
     const reputation = scoreTurn(state.reputation, config, header);
     const attendance = recordAttendance(state.attendance, config, header);
@@ -214,7 +216,9 @@ export function openLedger(
     const isGoverned = governance.length > 0 || next.institutions !== scored.institutions;
     const { state: swept, sweeps } = links.finish(next, header, { isBusy, isGoverned });
     state = swept;
-    const made = { resolutions, closings, sweeps };
+    const governed = { state, accounts, transactions: body.governance, receipts: governance };
+    const notifications = notifyGoverned(governed, paid);
+    const made = { resolutions, closings, sweeps, notifications };
     const sources = [...payments.sources, ...chainSources(made)];
     const receipts = receiptsRoot(receiptLeaves(sources, governance, header));
     history.append(historyLeaf(receipts, idsDigest(sources)));

@@ -64,6 +64,8 @@ export interface Booking extends ReceiptBlock {
   readonly origin?: Origin;
   /** Present for nets: `GROUP/NUMBER`. */
   readonly cycle?: string;
+  /** Present for `fund` and `withdraw`: what governance has called the movement outside the chain. */
+  readonly reference?: string;
 }
 
 export interface Booked {
@@ -196,7 +198,8 @@ export function* settledPayments({
   for (const { payment, code } of resolutions) if (code === 0) yield payment;
 }
 
-function* executedActions({ governance }: RangeBlock): Generator<Action> {
+/** Yields the actions that a block has executed, in order. Throws for one that this release cannot read. */
+export function* executedActions({ governance }: Pick<RangeBlock, "governance">): Generator<Action> {
   for (const { transaction, granted } of governance) {
     if (!granted || isEvidence(transaction)) continue;
     const parsed = parseTransaction(transaction);
@@ -218,6 +221,9 @@ function openAccount(accounts: BookAccount[], account: Genesis["accounts"][numbe
   return { kind: "opening", debit: "outside", credit, amount: account.openingBalance };
 }
 
+/** Returns how many bookings an executed action has. */
+export const countBookings = (action: Action): number => bookAction([], action).length;
+
 function bookAction(accounts: BookAccount[], action: Action): readonly Movement[] {
   const open = (account: Genesis["accounts"][number]) => openAccount(accounts, account, indexOf(accounts, account));
   switch (action.kind) {
@@ -226,9 +232,25 @@ function bookAction(accounts: BookAccount[], action: Action): readonly Movement[
     case "admit-site":
       return action.accounts?.map(open) ?? [];
     case "fund":
-      return [{ kind: "fund", debit: "outside", credit: indexOf(accounts, action), amount: action.amount }];
+      return [
+        {
+          kind: "fund",
+          debit: "outside",
+          credit: indexOf(accounts, action),
+          amount: action.amount,
+          reference: action.reference,
+        },
+      ];
     case "withdraw":
-      return [{ kind: "withdraw", debit: indexOf(accounts, action), credit: "outside", amount: action.amount }];
+      return [
+        {
+          kind: "withdraw",
+          debit: indexOf(accounts, action),
+          credit: "outside",
+          amount: action.amount,
+          reference: action.reference,
+        },
+      ];
     case "settle-cycle":
       return action.positions.flatMap(({ bic, net }): Movement[] => {
         const account = indexOf(accounts, { institution: bic, currency: action.currency });

@@ -34,6 +34,7 @@ import type { Standing } from "../../protocol/ledger/state/membership/leader-rep
 import type { Site } from "../../protocol/ledger/state/membership/site.ts";
 import type { Arrival, PendingFilter, PendingTable } from "../../protocol/ledger/state/pending/table.ts";
 import type { PaymentIds } from "../../protocol/ledger/state/remembered-ids/payment-ids.ts";
+import type { Notification } from "../../protocol/ledger/trees/notifications.ts";
 import type { SealedBlock, SealedRoot } from "../../protocol/seals/sealed-proof.ts";
 import type { SigningConflict, Statement } from "../signing/signing-record.ts";
 import type { ArchiveProgress, ArchiveReport } from "../storage/history/archive-progress.ts";
@@ -52,6 +53,7 @@ export interface SettledBlock {
   readonly messages: readonly MessageOutcome[];
   /** Absent: none. */
   readonly resolutions?: readonly Resolution[];
+  readonly notifications?: readonly Notification[];
 }
 
 export type GovernanceResult =

@@ -43,6 +43,7 @@ export function testOutcome(at: number, messages: readonly Digest[]): Uint8Array
     resolutions: [],
     closings: [],
     sweeps: [],
+    notifications: [],
     messages: messages.map((hash) => ({
       institution: 0,
       messageIdHash: new Uint8Array(32),

@@ -51,6 +51,8 @@ export interface StatementEntry {
   readonly cycle?: string | undefined;
   readonly returnReason?: string | undefined;
   readonly note?: string | undefined;
+  /** The reference of a booking that has no private fields. */
+  readonly endToEndId?: string | undefined;
 }
 
 const element = (name: string, content: string | undefined) => (content ? `<${name}>${content}</${name}>` : "");
@@ -93,7 +95,7 @@ export function writeStatementEntry(entry: StatementEntry, currency: Currency): 
     `${dateXml("BookgDt", date)}${dateXml("ValDt", date)}<AcctSvcrRef>${reference}</AcctSvcrRef>`,
     `<BkTxCd><Domn><Cd>PMNT</Cd><Fmly><Cd>${code[0]}</Cd><SubFmlyCd>${code[1]}</SubFmlyCd></Fmly></Domn></BkTxCd>`,
     `<NtryDtls><TxDtls><Refs>${id("MsgId", fields?.messageId)}<AcctSvcrRef>${reference}</AcctSvcrRef>`,
-    `${id("InstrId", fields?.instructionId)}${id("EndToEndId", fields?.endToEndId)}`,
+    `${id("InstrId", fields?.instructionId)}${id("EndToEndId", fields?.endToEndId ?? entry.endToEndId)}`,
     `${element("UETR", uetr)}${id("TxId", fields?.transactionId)}${id("ClrSysRef", entry.cycle)}</Refs>`,
     `${signedXml(amount, currency)}<AmtDtls><TxAmt>${amountXml(amount, currency)}</TxAmt></AmtDtls>`,
     element("RltdPties", partyXml(parties, "Dbtr") + partyXml(parties, "Cdtr")),

@@ -50,7 +50,17 @@ test("payments of many institutions settle under one signature, and outcomes nam
     );
   }
   const { height, root, receiptsRoot, messages } = executed;
-  const kept = { height, root, receiptsRoot, messages, granted: [], resolutions: [], closings: [], sweeps: [] };
+  const kept = {
+    height,
+    root,
+    receiptsRoot,
+    messages,
+    granted: [],
+    resolutions: [],
+    closings: [],
+    sweeps: [],
+    notifications: [],
+  };
   expect(decodeOutcome(encodeOutcome(kept))).toEqual({ kind: "ok", value: kept });
 });
 

@@ -36,8 +36,15 @@ export interface RangeBlock extends ReceiptBlock, ChainReceipts {
   readonly governance: readonly { readonly transaction: Uint8Array; readonly granted: boolean }[];
 }
 
-export const hasReceipts = ({ messages, resolutions, closings, sweeps, governance }: RangeBlock): boolean =>
-  messages.length + resolutions.length + closings.length + sweeps.length + governance.length > 0;
+export const hasReceipts = ({
+  messages,
+  resolutions,
+  closings,
+  sweeps,
+  notifications,
+  governance,
+}: RangeBlock): boolean =>
+  messages.length + resolutions.length + closings.length + sweeps.length + notifications.length + governance.length > 0;
 
 /** The path from a block's history leaf to a state root, with the final header that names this root. */
 export interface RangeProof extends StateProof, Handover {}

@@ -142,8 +142,8 @@ export function createSignedChain(
       transaction: bytes,
       granted: done.governance[i]!.granted,
     }));
-    const { resolutions, closings, sweeps } = done;
-    const made = { resolutions, closings, sweeps };
+    const { resolutions, closings, sweeps, notifications } = done;
+    const made = { resolutions, closings, sweeps, notifications };
     const block = { height: done.height, time, messages: executed, ...made, governance: transactions };
     if (hasReceipts(block)) blocks.push(block);
     return done.height;

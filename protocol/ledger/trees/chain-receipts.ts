@@ -1,10 +1,12 @@
 /** The receipts that the ledger makes itself, after those of a block's messages (docs/reference/formats.md, Receipts). */
+
 import { bytesEqual, createWriter, type Reader, viewOf, type Writer } from "../../codec/binary-reader-writer.ts";
 import { flatHash } from "../../codec/flat-hash.ts";
 import { merkleRoot } from "../../codec/merkle.ts";
 import {
   closingsKind,
   multipleInstitutions,
+  notificationsKind,
   recordLeaves,
   resolutionLength,
   resolutionsKind,
@@ -12,6 +14,7 @@ import {
 } from "../../codec/payment-message.ts";
 import { encodePending, isPartyTo, type Resolution, readResolution } from "../../codec/pending-payment.ts";
 import { currencyByNumber, currencyOf } from "../state/accounts/currencies.ts";
+import { type Notification, notificationsLength, readNotifications, writeNotifications } from "./notifications.ts";
 import type { ReceiptSource } from "./receipt-tree.ts";
 
 /** The close of a business day, before the payments of its block. */
@@ -35,9 +38,10 @@ export interface ChainReceipts {
   readonly closings: readonly Closing[];
   /** Ascending by account. */
   readonly sweeps: readonly Sweep[];
+  readonly notifications: readonly Notification[];
 }
 
-export const noChainReceipts: ChainReceipts = { resolutions: [], closings: [], sweeps: [] };
+export const noChainReceipts: ChainReceipts = { resolutions: [], closings: [], sweeps: [], notifications: [] };
 
 const encoded = new WeakMap<readonly Resolution[], Pick<ReceiptSource, "records" | "codes">>();
 
@@ -89,8 +93,8 @@ function readAmounts(input: Reader): Sweep[] | undefined {
 const zeros = new Uint8Array(32);
 const unsigned = { institution: multipleInstitutions, zone: 0, messageIdHash: zeros, messageHash: zeros };
 
-/** Returns the resolutions, the closings and the sweeps as one message each, if there are any. */
-export function chainSources({ resolutions, closings, sweeps }: ChainReceipts): ReceiptSource[] {
+/** Returns the resolutions, the closings, the sweeps and the notifications as one message each, if there are any. */
+export function chainSources({ resolutions, closings, sweeps, notifications }: ChainReceipts): ReceiptSource[] {
   const sources: ReceiptSource[] = [];
   if (resolutions.length > 0) {
     const { records, codes } = encodeResolutions(resolutions);
@@ -99,6 +103,8 @@ export function chainSources({ resolutions, closings, sweeps }: ChainReceipts): 
   }
   if (closings.length > 0) sources.push(hashedSource(closingsKind, (out) => writeClosings(out, closings)));
   if (sweeps.length > 0) sources.push(hashedSource(sweepsKind, (out) => writeAmounts(out, sweeps)));
+  if (notifications.length > 0)
+    sources.push(hashedSource(notificationsKind, (out) => writeNotifications(out, notifications)));
   return sources;
 }
 
@@ -109,19 +115,21 @@ function hashedSource(kind: number, write: (out: Writer) => void): ReceiptSource
   return { ...unsigned, kind, records: none, codes: none, recordsRoot: flatHash(out.finish()) };
 }
 
-export function writeChainReceipts(out: Writer, { resolutions, closings, sweeps }: ChainReceipts): void {
+export function writeChainReceipts(out: Writer, { resolutions, closings, sweeps, notifications }: ChainReceipts): void {
   const { records, codes } = encodeResolutions(resolutions);
   out.u32(codes.length);
   out.bytes(records);
   out.bytes(codes);
   writeClosings(out, closings);
   writeAmounts(out, sweeps);
+  writeNotifications(out, notifications);
 }
 
 /** Returns the bytes that `writeChainReceipts` writes. */
-export const chainReceiptsLength = ({ resolutions, closings, sweeps }: ChainReceipts): number =>
+export const chainReceiptsLength = ({ resolutions, closings, sweeps, notifications }: ChainReceipts): number =>
   closings.reduce((sum, { balances, swept }) => sum + 15 + (swept ? 21 : 13) * balances.length, 10) +
   13 * sweeps.length +
+  notificationsLength(notifications) +
   (resolutionLength + 1) * resolutions.length;
 
 /** The resolutions to decode: a number stands for those of one institution. A flood fills blocks with another's. */
@@ -151,7 +159,8 @@ export function readChainReceipts(input: Reader, wanted: WantedResolutions = "al
     closings.push(closing);
   }
   const sweeps = readAmounts(input);
-  return input.failed || !sweeps ? undefined : { resolutions, closings, sweeps };
+  const notifications = readNotifications(input);
+  return input.failed || !sweeps || !notifications ? undefined : { resolutions, closings, sweeps, notifications };
 }
 
 function readClosing(input: Reader): Closing | undefined {

@@ -46,7 +46,7 @@ export function verifyOutcome(
 ): { readonly bytes: Uint8Array } | string {
   const claimed = decodeOutcome(bytes);
   if (claimed.kind === "refused") return claimed.error.reason;
-  const { granted, resolutions, closings, sweeps } = claimed.value;
+  const { granted, resolutions, closings, sweeps, notifications } = claimed.value;
   if (claimed.value.height !== header.height || granted.length !== body.governance.length)
     return "an outcome of another block";
   const sources: ReceiptSource[] = [];
@@ -81,6 +81,7 @@ export function verifyOutcome(
     resolutions,
     closings,
     sweeps,
+    notifications,
     granted,
   };
   return { bytes: encodeOutcome(rebuilt) };

@@ -157,8 +157,8 @@ export function createSettlement(options: SettlementOptions): Settlement {
     const result = await outcome(height, wanted);
     if (!block || !result) return undefined;
     const { view, epoch, time } = block.header;
-    const { receiptsRoot, messages, resolutions } = result;
-    return { height, view, epoch, time, block: block.hash, receiptsRoot, messages, resolutions };
+    const { receiptsRoot, messages, resolutions, notifications } = result;
+    return { height, view, epoch, time, block: block.hash, receiptsRoot, messages, resolutions, notifications };
   }
 
   async function* stream(
@@ -287,7 +287,7 @@ export function lowestQueryableHeight(store: Pick<Store, "history" | "lowestHeig
 
 /** Writes the outcomes of the block's messages to the log. They are durable with the next commit. */
 export function storeOutcome(store: Pick<Store, "keep">, executed: ExecutedBlock): BlockOutcome {
-  const { height, root, receiptsRoot, messages, resolutions, closings, sweeps, governance } = executed;
+  const { height, root, receiptsRoot, messages, resolutions, closings, sweeps, notifications, governance } = executed;
   const outcome = {
     height,
     root,
@@ -296,6 +296,7 @@ export function storeOutcome(store: Pick<Store, "keep">, executed: ExecutedBlock
     resolutions,
     closings,
     sweeps,
+    notifications,
     granted: governance.map(({ granted }) => granted),
   };
   store.keep({ kind: "outcome", height, bytes: encodeOutcome(outcome) });

@@ -46,8 +46,17 @@ export function createRangeQueries(
       transaction: bytes,
       granted: executed.governance[i]?.granted === true,
     }));
-    const { signed, resolutions, closings, sweeps } = executed;
-    return { height: at, time: header.time, messages: signed, resolutions, closings, sweeps, governance };
+    const { signed, resolutions, closings, sweeps, notifications } = executed;
+    return {
+      height: at,
+      time: header.time,
+      messages: signed,
+      resolutions,
+      closings,
+      sweeps,
+      notifications,
+      governance,
+    };
   }
 
   async function blockRange({ first, fromEpoch, knownDirectory }: RangeQuery): Promise<RangeResult | undefined> {

@@ -5,7 +5,16 @@ import { createProofs, type ProofsOptions } from "./settlement-proofs.ts";
 test("however many proofs are asked for, one block at a time is read for them", async () => {
   let [reading, maxReading] = [0, 0];
   const options: unknown = {
-    settlement: { outcome: async () => ({ messages: [], granted: [], resolutions: [], closings: [], sweeps: [] }) },
+    settlement: {
+      outcome: async () => ({
+        messages: [],
+        granted: [],
+        resolutions: [],
+        closings: [],
+        sweeps: [],
+        notifications: [],
+      }),
+    },
     batches: {
       async load() {
         maxReading = Math.max(maxReading, ++reading);

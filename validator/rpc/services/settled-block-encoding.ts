@@ -19,7 +19,7 @@ import { consumesNoId, isRejection, receiptCode } from "../../../protocol/ledger
 import { MessageOutcomeSchema, SettledBlockSchema } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import type { SettledBlock } from "../../driver/service-interfaces.ts";
 import { encodeResolutionFields } from "./resolution-encoding.ts";
-import { bytesOf, outcomeMessage } from "./to-proto.ts";
+import { bytesOf, notificationMessage, outcomeMessage } from "./to-proto.ts";
 
 /**
  * Returns the block with the messages that these institutions sent or receive; all if undefined. Bundle entries
@@ -36,6 +36,9 @@ export function settledBlockMessage(
     time: BigInt(block.time),
     block: bytesOf(block.block),
     receiptsRoot: block.receiptsRoot,
+    notifications: (block.notifications ?? [])
+      .filter(({ institution }) => !wanted || wanted.has(institution))
+      .map(notificationMessage),
   };
   const resolutions = (block.resolutions ?? []).filter((each) => !wanted || concerns(each, wanted));
   const isWanted = ({ institution, creditors, asked = [] }: MessageOutcome) =>

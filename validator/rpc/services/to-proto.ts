@@ -9,6 +9,7 @@ import type { LeaderSchedule } from "../../../protocol/consensus/leader-election
 import type { Digest } from "../../../protocol/consensus/types.ts";
 import type { MessageOutcome } from "../../../protocol/ledger/payments/message-outcome.ts";
 import { resources } from "../../../protocol/ledger/state/shares/allocation.ts";
+import { type Notification, notificationKinds } from "../../../protocol/ledger/trees/notifications.ts";
 import { countRejected } from "../../../protocol/ledger/trees/receipt-tree.ts";
 import {
   type GetAccountsResponseSchema,
@@ -18,6 +19,7 @@ import {
   type GetPaymentResponseSchema,
   type GetStatusResponseSchema,
   type MessageOutcomeSchema,
+  type NotificationSchema,
   type PendingPaymentSchema,
   GetMessageResponse_State as State,
 } from "../../../protocol/proto/validator/v1/validator_pb.js";
@@ -63,6 +65,19 @@ export function pendingMessage(payment: PendingPayment): MessageInitShape<typeof
     reason,
     ...origin,
     ...numbers,
+  };
+}
+
+export function notificationMessage(notification: Notification): MessageInitShape<typeof NotificationSchema> {
+  const { kind, institution, account, amount, reference, bookingIndex, payment } = notification;
+  return {
+    kind: notificationKinds.indexOf(kind),
+    institution,
+    account,
+    amount: BigInt(amount),
+    reference,
+    ...(bookingIndex !== undefined && { bookingIndex }),
+    ...(payment && { payment: pendingMessage(payment) }),
   };
 }
 

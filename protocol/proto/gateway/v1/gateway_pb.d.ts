@@ -263,7 +263,7 @@ export declare type FeedEntry = Message<"gateway.v1.FeedEntry"> & {
   settled: string;
 
   /**
-   * For REQUEST: the block time at which the payment times out, RFC 3339.
+   * For REQUEST and FUNDING_REQUEST: the block time at which the payment times out, RFC 3339.
    *
    * @generated from field: string deadline = 10;
    */
@@ -490,6 +490,20 @@ export enum EntryKind {
    * @generated from enum value: ENTRY_KIND_OUTCOME = 4;
    */
   OUTCOME = 4,
+
+  /**
+   * The camt.054 of a funding or defunding of the institution's account.
+   *
+   * @generated from enum value: ENTRY_KIND_NOTIFICATION = 5;
+   */
+  NOTIFICATION = 5,
+
+  /**
+   * The camt.050 with which a bank asks the institution, a funder, for its confirmation. No money has moved.
+   *
+   * @generated from enum value: ENTRY_KIND_FUNDING_REQUEST = 6;
+   */
+  FUNDING_REQUEST = 6,
 }
 
 /**

@@ -419,6 +419,11 @@ export declare type SettledBlock = Message<"validator.v1.SettledBlock"> & {
    * @generated from field: repeated validator.v1.Resolution resolutions = 8;
    */
   resolutions: Resolution[];
+
+  /**
+   * @generated from field: repeated validator.v1.Notification notifications = 9;
+   */
+  notifications: Notification[];
 };
 
 /**
@@ -426,6 +431,62 @@ export declare type SettledBlock = Message<"validator.v1.SettledBlock"> & {
  * Use `create(SettledBlockSchema)` to create a new message.
  */
 export declare const SettledBlockSchema: GenMessage<SettledBlock>;
+
+/**
+ * What the ledger tells one institution about its account (docs/reference/formats.md, Receipts).
+ *
+ * @generated from message validator.v1.Notification
+ */
+export declare type Notification = Message<"validator.v1.Notification"> & {
+  /**
+   * Its number in a receipt: 0 for a booking, 1 for a funding request.
+   *
+   * @generated from field: uint32 kind = 1;
+   */
+  kind: number;
+
+  /**
+   * @generated from field: uint32 institution = 2;
+   */
+  institution: number;
+
+  /**
+   * @generated from field: uint32 account = 3;
+   */
+  account: number;
+
+  /**
+   * Minor units. That of a booking or request is negative if it debits the account.
+   *
+   * @generated from field: sint64 amount = 4;
+   */
+  amount: bigint;
+
+  /**
+   * @generated from field: string reference = 5;
+   */
+  reference: string;
+
+  /**
+   * The index of a booking among those of its block.
+   *
+   * @generated from field: optional uint32 booking_index = 6;
+   */
+  bookingIndex?: number | undefined;
+
+  /**
+   * The funding request that it is about.
+   *
+   * @generated from field: validator.v1.PendingPayment payment = 7;
+   */
+  payment?: PendingPayment | undefined;
+};
+
+/**
+ * Describes the message validator.v1.Notification.
+ * Use `create(NotificationSchema)` to create a new message.
+ */
+export declare const NotificationSchema: GenMessage<Notification>;
 
 /**
  * A payment that is held, queued or scheduled (docs/reference/pending-payments.md).

@@ -1,7 +1,9 @@
 /** `swarm audit residency`: which validators and clients held the payments of residency zones, and where they are. */
+
 import { createResidencyAnalyzer, type ZonedBatch } from "../../protocol/audit/data-residency-analyzer.ts";
 import type { TrailVerdict } from "../../protocol/audit/trail/verification.ts";
 import { createZoneHolders, type ZoneHolder } from "../../protocol/audit/zone-holders.ts";
+import { auditNameOf } from "../../protocol/codec/stated-uetr.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import { bold, dim, green, red } from "../output/terminal-formatting.ts";
@@ -22,7 +24,7 @@ export async function showResidency(
 ): Promise<ExitCode> {
   const uetr = options.payment?.replaceAll("-", "").toLowerCase();
   const isWanted = ({ zone, payments }: Pick<ZonedBatch, "zone" | "payments">) =>
-    (options.zone ?? zone) === zone && (uetr === undefined || payments?.includes(uetr) === true);
+    (options.zone ?? zone) === zone && (uetr === undefined || payments?.map(auditNameOf).includes(uetr) === true);
   const residency = createResidencyAnalyzer(isWanted);
   const holders = createZoneHolders();
   /** By zone: since when validators have had the payments shown, ms. */
@@ -70,7 +72,11 @@ function describeBatch({ zone, height, time, payments, count, members }: ZonedBa
     gaps.push("the payments' UETRs are only in the trail of the validator that received them, which is missing");
   if (!members.some(({ signed }) => signed))
     gaps.push(`no certificate in their block proves that more than two thirds of ${zone} hold them`);
-  return { zone, batch: { height, time: iso(time), payments: payments ?? null, count, members }, gaps };
+  return {
+    zone,
+    batch: { height, time: iso(time), payments: payments?.map(auditNameOf) ?? null, count, members },
+    gaps,
+  };
 }
 
 /** A validator's clients are known only from its own trail, which must be complete from the time `from` on. */

@@ -11,6 +11,7 @@ import type { AuditRecord } from "../../protocol/audit/trail/record.ts";
 import { type Gap, mergeTrails, type RecordWithOrigin, readAll } from "../../protocol/audit/trail/record-reader.ts";
 import { type TrailFiles, type TrailVerdict, verifyRecords } from "../../protocol/audit/trail/verification.ts";
 import { unwrapFirstKey } from "../../protocol/audit/trail/wrapped-first-key.ts";
+import { auditNameOf } from "../../protocol/codec/stated-uetr.ts";
 import { developmentAuditorDirectory, swarmDirectory } from "../client/devnet-directory-layout.ts";
 import { tryReadFile } from "../client/read-file.ts";
 import type { TrustOptions } from "../cluster/trusted-chain.ts";
@@ -156,7 +157,15 @@ export async function showRecords(
     const facts = extractSearchFields(record);
     if (!isWanted(record, facts, trail)) return;
     const { time, direction, party } = record;
-    const shown: RecordOutput = { trail, entry, time: new Date(time).toISOString(), direction, party, ...facts };
+    const shown: RecordOutput = {
+      trail,
+      entry,
+      time: new Date(time).toISOString(),
+      direction,
+      party,
+      ...facts,
+      ...(facts.payments && { payments: facts.payments.map(auditNameOf) }),
+    };
     if (output.json) writeJson(output, shown);
     else output.line(formatRecord(shown));
     count += 1;
@@ -230,7 +239,7 @@ function createPaymentTracer(payment: string): {
   return {
     ingest({ record }) {
       const facts = extractSearchFields(record);
-      if (facts.what === "batch" && facts.payments?.includes(uetr))
+      if (facts.what === "batch" && facts.payments?.map(auditNameOf).includes(uetr))
         for (const each of facts.batches ?? []) {
           batches.add(each);
           for (const block of blocksOf.peek(each) ?? []) blocks.add(block);

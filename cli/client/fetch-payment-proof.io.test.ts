@@ -24,7 +24,7 @@ async function serve(changed: Partial<ValidatorServices> = {}) {
   onTestFinished(() => server.rpc.close());
   return async (subject: string, from?: string) => {
     const issued = await issueCertificate(authority, subject);
-    return fetchProof([createClients(server.url, { ca: authority.cert, ...issued }).settlement], uetrAt(1), from);
+    return fetchProof([createClients(server.url, { ca: authority.cert, ...issued }).settlement], uetrAt(1), { from });
   };
 }
 

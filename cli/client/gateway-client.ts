@@ -3,8 +3,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { z } from "zod";
 import { firstNamedReceiver } from "../../gateway/iso20022/agent-routing.ts";
-import { agentName } from "../../gateway/iso20022/field-validation.ts";
-import { idsAt, type OrderType } from "../../gateway/iso20022/message-type.ts";
+import type { OrderType } from "../../gateway/iso20022/message-type.ts";
 import { UNROUTABLE } from "../../gateway/iso20022/private-fields.ts";
 import { parseCreditTransfer } from "../../gateway/iso20022/reader/parser.ts";
 import { utcDayOf } from "../../lib/utc-day.ts";
@@ -12,7 +11,9 @@ import { type GatewayAddress, type GatewayResponse, requestGateway } from "./gat
 
 /** One payment of a file, as written by its sender. */
 export interface FilePayment {
-  readonly uetr: string;
+  readonly uetr?: string | undefined;
+  /** Only a gateway knows it. */
+  readonly paymentId?: string | undefined;
   readonly from: string;
   readonly to: string;
   readonly amount: string;
@@ -59,8 +60,8 @@ export function readCreditTransfer(content: Uint8Array): ParsedFile {
     institution,
     messageId,
     type,
-    payments: transactions.map((each, at) => ({
-      uetr: idsAt({ bic: agentName(institution), secondReference: "TxId" }, parsed.transfer, at).uetr ?? "",
+    payments: transactions.map((each) => ({
+      uetr: each.uetr ?? each.originalUetr,
       from: each.instructingAgent ?? institution,
       to: firstNamedReceiver(each) ?? "",
       amount: each.amount ?? "",
@@ -91,6 +92,7 @@ const statusSchema = z.object({
     .array(
       z.object({
         uetr: z.string().optional(),
+        paymentId: z.string().optional(),
         note: z.string().optional(),
         resolution: z.string().optional(),
         status: z.string(),

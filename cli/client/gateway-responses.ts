@@ -49,8 +49,8 @@ const payment = z.object({
   ...fieldsOf(bodies.foundPayment, {
     direction: true,
     type: true,
-    uetr: "Its id in the ledger, which `swarm proof fetch` takes.",
-    statedUetr: true,
+    uetr: true,
+    paymentId: true,
     messageId: true,
     enteredBy: true,
     instructionId: "`InstrId`.",
@@ -69,7 +69,7 @@ const payment = z.object({
     date: true,
     settlementDate: true,
     cycle: true,
-    original: true,
+    originalId: true,
     returnReason: true,
   }),
   followUps: z.array(z.object(followUp)).optional().describe("Its history; absent if that is not known."),
@@ -89,7 +89,8 @@ const screening = fieldsOf(bodies.screeningResult, {
 const hold = z.object({
   ...fieldsOf(bodies.hold, {
     pendingId: "Names it in `approve`, `release` and `reject`.",
-    uetr: "The payment's UETR.",
+    uetr: true,
+    paymentId: true,
     type: "Kind of payment.",
     messageId: "MsgId of its file.",
     height: "The block that has put it under review.",

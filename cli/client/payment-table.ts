@@ -1,4 +1,5 @@
 /** Shows the outcome of a file on a terminal. */
+import type { ShownIds } from "../../gateway/iso20022/shown-ids.ts";
 import { type Column, cyan, green, groupThousands, red, table, yellow } from "../output/terminal-formatting.ts";
 import type { FilePayment, FileStatus } from "./gateway-client.ts";
 
@@ -29,6 +30,9 @@ function statusText({ status, reason, pending, pendingId }: FileStatus["payments
   return (statusColours[status] ?? ((text: string) => text))(words + why);
 }
 
+/** Returns a payment's cell in a column of UETRs. One that has none shows the id that commands take in its place. */
+export const uetrCell = ({ uetr, paymentId }: ShownIds): string => uetr ?? (paymentId ? `none, id ${paymentId}` : "–");
+
 /** Returns the table of a file's payments: UETR, from, to, amount, status, and how long it took. */
 export function paymentTable(
   payments: readonly FilePayment[],
@@ -43,11 +47,11 @@ export function paymentTable(
     { title: "settled after", right: true },
     { title: "status" },
   ];
-  const rows = payments.map(({ uetr, from, to, amount, currency }, i) => {
+  const rows = payments.map(({ from, to, amount, currency, ...ids }, i) => {
     const outcome = status.payments[i];
     const settled = outcome?.status === "ACSC" && milliseconds !== undefined;
     return [
-      uetr,
+      uetrCell(ids),
       from,
       to,
       `${groupThousands(amount)} ${currency}`,

@@ -20,7 +20,7 @@ test("the proof of a payment that validators have forgotten comes from the archi
   async function ask() {
     const { sync, client } = await runArchiver(settingsFor(chain.genesis, [url], folder));
     await sync();
-    return fetchProofWithArchives([createClients(forgetful.url).settlement], uetr, undefined, [client]);
+    return fetchProofWithArchives([createClients(forgetful.url).settlement], uetr, {}, [client]);
   }
   expect((await ask()).kind).toBe("proof");
   rmSync(join(folder, archiveFolder(chain.chainId), "index"), { recursive: true });

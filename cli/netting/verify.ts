@@ -1,4 +1,5 @@
 /** `swarm netting verify FILE`: works offline, with only a trust anchor. */
+import { handleOf, shownIds } from "../../gateway/iso20022/shown-ids.ts";
 import { verifyNettedProof } from "../../protocol/ledger/proofs/netting-proof.ts";
 import { verifySealedNettedProof } from "../../protocol/seals/sealed-cycle.ts";
 import { readInput } from "../client/read-file.ts";
@@ -29,14 +30,15 @@ export async function verifyNettedFile(
     else output.line(`${red("NOT VALID")} for ${chainName}: ${reason}.`);
     return undecided ? exitCodes.refused : exitCodes.failed;
   }
-  const { debtorBic: from, creditorBic: to, entry, uetr } = verdict;
+  const { debtorBic: from, creditorBic: to, entry } = verdict;
+  const ids = shownIds(verdict.uetr);
   const { group, cycle, currency, height, proven } = verdict.cycle;
   const commitment = entry.commitment.toString(16).padStart(48, "0");
-  const facts = { uetr, from, to, minorUnits: entry.amount, currency, commitment, group, cycle, proven, height };
+  const facts = { ...ids, from, to, minorUnits: entry.amount, currency, commitment, group, cycle, proven, height };
   if (output.json) writeJson(output, { valid: true, ...facts, chainId });
   else {
     output.line(
-      `${green("VALID")} for ${chainName}: the payment ${uetr ?? `with commitment ${commitment}`} is settled.`,
+      `${green("VALID")} for ${chainName}: the payment ${handleOf(ids) ?? `with commitment ${commitment}`} is settled.`,
     );
     output.line(
       `${money(entry.amount, currency)} from ${from} to ${to}, in cycle ${cycle} of ${group}, block ${height}`,

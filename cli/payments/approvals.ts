@@ -1,7 +1,9 @@
 /** `swarm bank approvals` */
+
 import { unescapeXml } from "../../gateway/iso20022/escape.ts";
 import { GatewayError } from "../client/ask-gateway.ts";
 import { decideFile, describeAwaited, describeDecision, readHolds, requestDecision } from "../client/desk-client.ts";
+import { uetrCell } from "../client/payment-table.ts";
 import type { OpenAccess } from "../cluster/find-swarm-endpoints.ts";
 import { exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
@@ -48,12 +50,26 @@ export const listApprovals = (open: OpenAccess, options: ApprovalOptions, output
     if (entries.length === 0) return output.line("No entry waits for approval.");
     const titles = ["id", "entered by", "MsgId", "block", "UETR", "type", "to", "amount", "waits for", "deadline"];
     const rows = entries.map(
-      ({ pendingId, entry, messageId, height, uetr, type, to, toAccount, amount, currency, awaits, deadline }) => [
+      ({
+        pendingId,
+        entry,
+        messageId,
+        height,
+        uetr,
+        paymentId,
+        type,
+        to,
+        toAccount,
+        amount,
+        currency,
+        awaits,
+        deadline,
+      }) => [
         pendingId,
         entry?.by ?? "unknown",
         messageId?.replaceAll(/\s+/g, " ") ?? "unknown",
         String(height),
-        uetr,
+        uetrCell({ uetr, paymentId }),
         type,
         toAccount === undefined ? to : `own account ${toAccount || "(main)"}`,
         `${groupThousands(amount)} ${currency}`,

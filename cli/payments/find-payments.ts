@@ -1,8 +1,10 @@
 /** `swarm bank payments [REFERENCE]` */
+
 import { problemOf } from "../client/gateway-client.ts";
 import { type GatewayAddress, requestGateway } from "../client/gateway-http.ts";
 import type { PaymentsResult } from "../client/gateway-responses.ts";
 import { paymentsResultSchema } from "../client/gateway-responses.ts";
+import { uetrCell } from "../client/payment-table.ts";
 import { type GatewayOptions, type OpenAccess, withGateway } from "../cluster/find-swarm-endpoints.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
@@ -64,7 +66,7 @@ async function readPages(
     if (
       !after &&
       !date &&
-      page.payments.some(({ uetr, statedUetr }) => [uetr, statedUetr].includes(reference?.toLowerCase() ?? ""))
+      page.payments.some(({ uetr, paymentId }) => [uetr, paymentId].includes(reference?.toLowerCase() ?? ""))
     )
       return found;
     if (!output.json) output.error(`${found.payments.length} found; searching on with --after ${page.next} …`);
@@ -83,7 +85,6 @@ function rowsOf(payment: Found): string[][] {
   const detail = reason?.code ?? payment.creditorStatus ?? payment.returnReason ?? payment.cycle;
   // With a line end, the other bank could write rows of its own.
   const reference = (payment.transactionId ?? payment.endToEndId ?? payment.messageId ?? "–").replace(/\s/g, " ");
-  const uetr = payment.statedUetr ?? payment.uetr;
   const later = followUps?.map((one) => [
     one.date ?? "–",
     `  ${words(one.kind, one.code)}`,
@@ -95,7 +96,7 @@ function rowsOf(payment: Found): string[][] {
   ]);
   const id = payment.pending?.waitsFor === "review" && payment.pendingId ? `id ${payment.pendingId}` : undefined;
   return [
-    [date, type, party, money(payment), words(status, detail, id), reference, uetr],
+    [date, type, party, money(payment), words(status, detail, id), reference, uetrCell(payment)],
     ...(later ?? [["", "  history unknown", "", "", "", "", ""]]),
   ];
 }

@@ -1,4 +1,5 @@
 /** `swarm bank holds` */
+
 import {
   describeAwaited,
   describeDecision,
@@ -6,6 +7,7 @@ import {
   readDesk,
   requestDecision,
 } from "../client/desk-client.ts";
+import { uetrCell } from "../client/payment-table.ts";
 import type { GatewayOptions, OpenAccess } from "../cluster/find-swarm-endpoints.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import { groupThousands, table } from "../output/terminal-formatting.ts";
@@ -21,9 +23,9 @@ export const listHolds = (open: OpenAccess, options: DeskOptions, output: Output
       title,
       right: title === "amount",
     }));
-    const rows = desk.holds.map(({ pendingId, uetr, to, amount, currency, screening, awaits, deadline }) => [
+    const rows = desk.holds.map(({ pendingId, uetr, paymentId, to, amount, currency, screening, awaits, deadline }) => [
       pendingId,
-      uetr,
+      uetrCell({ uetr, paymentId }),
       to,
       `${groupThousands(amount)} ${currency}`,
       screening?.verdict ?? "unknown",

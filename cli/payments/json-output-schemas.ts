@@ -12,7 +12,8 @@ export const submitResultSchema = z.object({
   payments: z
     .array(
       z.object({
-        uetr: text("UETR of the payment."),
+        uetr: text("The UETR that the document states.").optional(),
+        paymentId: text("Stands in for the UETR of a payment that has none of its own.").optional(),
         from: text("BIC of the instructing agent."),
         to: text("BIC of the instructed agent."),
         amount: text("Decimal."),

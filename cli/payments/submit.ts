@@ -1,7 +1,9 @@
 /** `swarm submit FILE` and `swarm bank withdraw FILE` */
+
 import { readFileSync } from "node:fs";
 import {
   awaitSettlement,
+  type FilePayment,
   type FileStatus,
   type ParsedFile,
   readCreditTransfer,
@@ -88,7 +90,8 @@ async function sendFile(
       printStatus(undefined, submission.status, undefined, output);
       return exitCodes.ok;
     case "accepted": {
-      for (const { uetr, note } of submission.status.payments) if (note) output.error(`${uetr}: ${note}`);
+      for (const { uetr, paymentId, note } of submission.status.payments)
+        if (note) output.error(`${uetr ?? paymentId}: ${note}`);
       const leftMs = options.wait ? started + timeoutMs - performance.now() : 0;
       const { kind, status } = await awaitSettlement(gateway, institution, submission, leftMs);
       show(status, kind === "final" && !submission.repeated ? performance.now() - started : undefined);
@@ -136,10 +139,11 @@ function printStatus(
   output: Output,
 ): void {
   const file = read?.kind === "file" ? read : undefined;
-  const written =
-    file?.payments ?? status.payments.map(() => ({ uetr: "", from: "", to: "", amount: "", currency: "" }));
-  // Only the gateway knows the sender's BIC, from which missing UETRs are derived.
-  const payments = written.map((payment, i) => ({ ...payment, uetr: status.payments[i]?.uetr ?? payment.uetr }));
+  const written = file?.payments ?? status.payments.map(() => ({ from: "", to: "", amount: "", currency: "" }));
+  const payments = written.map((payment: FilePayment, i) => {
+    const { uetr = payment.uetr, paymentId } = status.payments[i] ?? {};
+    return { ...payment, uetr, paymentId };
+  });
   if (output.json) {
     writeJson(output, {
       messageId: status.messageId ?? "",

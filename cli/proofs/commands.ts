@@ -46,13 +46,19 @@ export function addAnchorCommands({ command, onSwarm, withLazyCluster, run }: Co
 /** Adds `fetch`, `verify` and `refresh` of `swarm proof fetch`. */
 export function addProofCommands({ command, onSwarm, withLazyCluster }: CommandBuilder): void {
   onValidators(onSwarm(command("fetch", "Fetch the proof that a payment settled.")))
-    .argument("<uetr>", "UETR of the payment")
+    .argument("<uetr>", "UETR of the payment or, if it has none of its own, its paymentId")
     .option(
       "--archive <url>",
       "URL of the archive, for payments that validators no longer keep; default: the devnet's",
       parseUrl,
     )
     .option("--from <bic>", "the sender, if several banks paid with this UETR")
+    .addOption(
+      new Option(
+        "--type <message>",
+        "tells a cover from its pacs.008; default: the first of these that has settled",
+      ).choices(["pacs.008", "pacs.009", "camt.050"]),
+    )
     .option("-o, --out <file>", "file for the proof, - for standard output; default: UETR.proof")
     .action((uetr: string, options: ClusterCommandOptions<ProofOptions>) =>
       withLazyCluster(options, async (open, output) =>

@@ -2,7 +2,7 @@
 
 import { writeFileSync } from "node:fs";
 import { agentName } from "../../gateway/iso20022/field-validation.ts";
-import { normalizeUuid } from "../../gateway/iso20022/uetr.ts";
+import { handleOf, ledgerIdsOf, shownIds, type UetrKind } from "../../gateway/iso20022/shown-ids.ts";
 import { fetchProofWithArchives } from "../client/fetch-payment-proof.ts";
 import type { OpenAccess, ValidatorOptions } from "../cluster/find-swarm-endpoints.ts";
 import { connectValidators } from "../cluster/validator-client.ts";
@@ -15,6 +15,7 @@ export interface ProofOptions extends ValidatorOptions {
   readonly archive?: string;
   /** BIC of the sender. */
   readonly from?: string;
+  readonly type?: UetrKind;
 }
 
 /** Fetches the proof from any validator and writes it to a file, or to standard output for `-`. */
@@ -24,8 +25,8 @@ export async function showProof(
   options: ProofOptions,
   output: Output,
 ): Promise<ExitCode> {
-  const uetr = normalizeUuid(text);
-  if (uetr === undefined) {
+  const [id] = ledgerIdsOf(text);
+  if (id === undefined) {
     output.error(`${text} is not a UETR, which has 36 characters, such as 8a562c67-ca16-48ba-b074-65581be6f001.`);
     return exitCodes.usage;
   }
@@ -33,8 +34,8 @@ export async function showProof(
   if (found.kind === "failed") return output.fail(found.code, found.reason);
   const proof = await fetchProofWithArchives(
     found.validators.map(({ settlement }) => settlement),
-    uetr,
-    options.from && agentName(options.from),
+    text,
+    { from: options.from && agentName(options.from), type: options.type },
     found.archives.map(({ settlement }) => settlement),
   );
   switch (proof.kind) {
@@ -45,7 +46,8 @@ export async function showProof(
     case "none":
       return output.fail(exitCodes.notFound, `There is no proof: ${proof.reason}`);
     case "proof": {
-      const file = options.out ?? `${uetr}.proof`;
+      const ids = shownIds(id.uetr);
+      const file = options.out ?? `${handleOf(ids)}.proof`;
       if (file === "-") {
         process.stdout.write(proof.bytes);
         return exitCodes.ok;
@@ -58,7 +60,7 @@ export async function showProof(
       }
       const { length } = proof.bytes;
       const swarm = options.swarm ? ` --swarm ${options.swarm}` : "";
-      if (output.json) writeJson(output, { uetr, file, bytes: length } satisfies ProofResult);
+      if (output.json) writeJson(output, { ...ids, file, bytes: length } satisfies ProofResult);
       else output.line(`${file}: ${length} bytes. Verify it with: swarm proof verify ${file}${swarm}`);
       return exitCodes.ok;
     }

@@ -2,8 +2,11 @@
 import { z } from "zod";
 import { count, flag, text } from "../output/schema-fields.ts";
 
+const paymentId = text("Stands in for the UETR of a payment that has none of its own.").optional();
+
 export const proofResultSchema = z.object({
-  uetr: text("The payment's UETR; absent if a netted payment's proof was refreshed.").optional(),
+  uetr: text("The payment's UETR; absent if it has none, or a netted payment's proof was refreshed.").optional(),
+  paymentId,
   file: text("File with the proof."),
   bytes: count("Size of the proof."),
 });
@@ -18,7 +21,11 @@ export const verifyResultSchema = z.object({
     .optional()
     .meta({ description: "Present if the proof may be genuine, but cannot be verified with this anchor and clock." }),
   chainId: text("ID of the trust anchor's chain, hexadecimal."),
-  uetr: text("UETR of the payment; like all fields below, absent if the proof is not valid.").optional(),
+  uetr: text(
+    "UETR of the payment, or of a return's original; like all below, absent if the proof is not valid.",
+  ).optional(),
+  paymentId,
+  type: text("The message, such as `pacs.009`.").optional(),
   from: text("BIC of the institution that sent the payment and was debited.").optional(),
   to: text("BIC of the institution that was credited.").optional(),
   amount: text("Decimal.").optional(),

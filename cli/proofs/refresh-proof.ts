@@ -3,7 +3,7 @@
 import { Code, ConnectError } from "@connectrpc/connect";
 import type { Connection } from "../../client/connect.ts";
 import { type TrustedChain, verifyOffline } from "../../client/trusted-chain.ts";
-import { uuidFromBytes } from "../../gateway/iso20022/uetr.ts";
+import { handleOf, type ShownIds, shownIdsOf } from "../../gateway/iso20022/shown-ids.ts";
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
 import { parseNettedProof, verifyNettedProof } from "../../protocol/ledger/proofs/netting-proof.ts";
@@ -27,7 +27,7 @@ export interface RefreshOptions extends ValidatorOptions, TrustOptions {
 }
 
 interface SavedProof {
-  readonly uetr?: string;
+  readonly ids?: ShownIds;
   readonly isSealed: boolean;
   readonly request: { readonly proof: Uint8Array; readonly height?: bigint };
   /** Returns the verified content of the new file, or what is wrong with it. */
@@ -68,11 +68,11 @@ export async function refreshProofFile(
     const file = options.out ?? input;
     const problem = tryReplaceFile(file, fresh);
     if (problem !== "") return output.fail(exitCodes.usage, problem);
-    const { uetr } = saved;
-    if (output.json) writeJson(output, { uetr, file, bytes: fresh.length } satisfies ProofResult);
+    const { ids } = saved;
+    if (output.json) writeJson(output, { ...ids, file, bytes: fresh.length } satisfies ProofResult);
     else
       output.line(
-        `${file}: the proof of ${uetr ? `payment ${uetr}` : "the netted payment"} is refreshed and verified.`,
+        `${file}: the proof of ${ids ? `payment ${handleOf(ids)}` : "the netted payment"} is refreshed and verified.`,
       );
     return exitCodes.ok;
   }
@@ -105,7 +105,7 @@ function readOrdinary(bytes: Uint8Array): SavedProof | undefined {
   if (saved.kind === "refused" || checkPaths(saved.value) !== undefined) return undefined;
   const { height, record } = saved.value;
   return {
-    uetr: uuidFromBytes(readRecord(record, 0).uetr),
+    ids: shownIdsOf(readRecord(record, 0)),
     isSealed: isSealedProof(bytes),
     request: { proof: encodeProof({ ...saved.value, handovers: [] }) },
     accept({ proof }, chain, { trustingPeriod, sealed }) {

@@ -2,7 +2,8 @@
 
 import { type TrustedChain, verifyOffline } from "../../client/trusted-chain.ts";
 import { formatMinorUnits } from "../../gateway/iso20022/money.ts";
-import { uuidFromBytes } from "../../gateway/iso20022/uetr.ts";
+import { usualVersionOf } from "../../gateway/iso20022/received-fields.ts";
+import { shownIdsOf } from "../../gateway/iso20022/shown-ids.ts";
 import type { ProofVerdict } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { currencyByNumber } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { readInput } from "../client/read-file.ts";
@@ -41,7 +42,8 @@ function printVerdict(verdict: ProofVerdict, { chainName, chainId }: TrustedChai
   const { payment, debtorBic, creditorBic, height, time, steps } = verdict;
   const currency = currencyByNumber(payment.currency);
   const facts = {
-    uetr: uuidFromBytes(payment.uetr),
+    ...shownIdsOf(payment),
+    type: usualVersionOf(payment.type ?? "customer-transfer").slice(0, 8),
     from: debtorBic,
     to: creditorBic,
     amount: formatMinorUnits(BigInt(payment.amount), currency?.digits ?? 0),
@@ -53,7 +55,11 @@ function printVerdict(verdict: ProofVerdict, { chainName, chainId }: TrustedChai
     writeJson(output, { valid: true, ...facts, chainId, steps } satisfies VerifyResult);
     return exitCodes.ok;
   }
-  output.line(`${green("VALID")} for ${chainName}: payment ${bold(facts.uetr)} is settled.`);
+  // A cover has the UETR of its customer transfer, and a return that of its original.
+  const what = payment.type
+    ? `the ${facts.type} ${facts.paymentId && facts.uetr ? `${facts.paymentId} of payment` : "payment"}`
+    : "payment";
+  output.line(`${green("VALID")} for ${chainName}: ${what} ${bold(facts.uetr ?? facts.paymentId!)} is settled.`);
   output.line(
     `${groupThousands(facts.amount)} ${facts.currency} from ${facts.from} to ${facts.to}, in block ${height}`,
   );

@@ -9,15 +9,16 @@ export interface Delivery {
   readonly delivered: number;
 }
 
-const pageSchema = z.object({ entries: z.array(z.object({ uetrs: z.array(z.string()) })), next: z.string() });
+const entrySchema = z.object({ uetrs: z.array(z.string()), ids: z.array(z.string()).optional() });
+const pageSchema = z.object({ entries: z.array(entrySchema), next: z.string() });
 
-/** Returns the UETRs of settled payments by receiving institution. */
+/** Returns the UETRs, or else the ids, of settled payments by receiving institution. */
 export function expectedDeliveries(results: readonly SampleResult[]): ReadonlyMap<string, ReadonlySet<string>> {
   const expected = new Map<string, Set<string>>();
   for (const { payments, status } of results)
-    payments.forEach(({ to, uetr }, i) => {
-      if (status.payments[i]?.status !== "ACSC") return;
-      expected.set(to, (expected.get(to) ?? new Set()).add(uetr));
+    payments.forEach(({ to }, i) => {
+      const { status: outcome, uetr = "", paymentId = uetr } = status.payments[i] ?? {};
+      if (outcome === "ACSC") expected.set(to, (expected.get(to) ?? new Set()).add(paymentId));
     });
   return expected;
 }
@@ -50,7 +51,7 @@ async function countDelivered(
       const response = await fetch(url, { headers: { "x-institution": institution }, signal });
       if (!response.ok) break;
       const { entries, next } = pageSchema.parse(await response.json());
-      for (const uetr of entries.flatMap((entry) => entry.uetrs)) if (uetrs.has(uetr)) seen.add(uetr);
+      for (const uetr of entries.flatMap((entry) => entry.ids ?? entry.uetrs)) if (uetrs.has(uetr)) seen.add(uetr);
       from = next;
     }
   } catch {

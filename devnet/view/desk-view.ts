@@ -7,7 +7,7 @@ export function createDeskView(view: SwarmView): ConsoleDesks {
   const deskOf = (bic: string) => ({ gateway: view.endpoints.gateway, bic });
   async function describe(bic: string): Promise<ConsoleDesk> {
     const { holds, participants } = await readDesk(deskOf(bic), 1);
-    const rows = holds.map(({ pendingId: id, uetr, to, amount, currency, deadline, screening }) => {
+    const rows = holds.map(({ pendingId: id, uetr = "–", to, amount, currency, deadline, screening }) => {
       const verdict = `${screening?.verdict ?? "unknown"} ${screening?.caseReference ?? ""}`.trim();
       return { id, uetr, to, amount, currency, deadline, verdict };
     });

@@ -55,7 +55,7 @@ async function pay(bic: string, cents = 100, bank = swarm.bank(bic)): Promise<"d
   const validators = swarm.view.links.map(({ settlement }) => settlement);
   // A proof needs the next block.
   return eventually(async () => {
-    const proof = await fetchProof(validators, uetr, bic);
+    const proof = await fetchProof(validators, uetr, { from: bic });
     if (proof.kind !== "proof") throw new Error(JSON.stringify(proof));
     return unwrap(decodeProof(proof.bytes)).kind === creditBundle ? "delegate" : "bank";
   });

@@ -24,7 +24,7 @@ def read_payments(entry):
     """Yields the payments of a feed's entry; none for a notice, such as a recall."""
     for index, payment in enumerate(transactions(ElementTree.fromstring(entry.xml, forbid_dtd=True))):
         amount = payment.find("{*}RtrdIntrBkSttlmAmt" if payment.tag.endswith("}TxInf") else "{*}IntrBkSttlmAmt")
-        uetr = payment.findtext("{*}OrgnlUETR") or entry.uetrs[index]
+        uetr = payment.findtext("{*}OrgnlUETR") or (entry.ids or entry.uetrs)[index]
         iban = payment.findtext("{*}CdtrAcct/{*}Id/{*}IBAN", "")
         yield Incoming(uetr, entry.var_from, amount.text, amount.get("Ccy"), iban, entry.name, entry.message_id)
 
@@ -51,8 +51,8 @@ def decision(payment: Incoming, verdict: str) -> str:
 def payment_return(bic: str, payment: Incoming, reason: str) -> str:
     """Returns the whole amount. The RtrId is derived from the payment, so a second return is a duplicate."""
     return_id = sha256((payment.sender + payment.uetr).encode()).hexdigest()[:32]
-    # The schema admits only version 4, which excludes the UETR that a gateway derives for a payment without one.
-    reference = f"<OrgnlUETR>{payment.uetr}</OrgnlUETR>" if payment.uetr[14] == "4" else ""
+    # A payment without a UETR is known by its paymentId, which has no dashes.
+    reference = f"<OrgnlUETR>{payment.uetr}</OrgnlUETR>" if "-" in payment.uetr else ""
     return document("pacs.004.001.09", "PmtRtr", SETTLEMENT, f"""<TxInf>
       <RtrId>{return_id}</RtrId>{original(payment)}{reference}
       <RtrdIntrBkSttlmAmt Ccy="{payment.currency}">{payment.amount}</RtrdIntrBkSttlmAmt>

@@ -4,11 +4,11 @@ import { SaxesParser } from "saxes";
 import type { Schemas } from "./gateway.ts";
 
 export type Party = Record<"bic" | "name" | "iban", string>;
-/** A payment or a return to this bank. `sender` is a BIC, and `amount` decimal text. */
+/** A payment or a return to this bank. Without a UETR, `uetr` has its `paymentId`. `amount` is decimal text. */
 export type Incoming = Record<"uetr" | "sender" | "amount" | "currency" | "iban" | "message" | "messageId", string>;
 
 /** Returns the entry's payments; none for a notice, such as a recall. Its documents may be in envelopes or a batch. */
-export function readPayments({ xml, name, messageId, from, uetrs }: Schemas["FeedEntry"]): Incoming[] {
+export function readPayments({ xml, name, messageId, from, uetrs, ids = uetrs }: Schemas["FeedEntry"]): Incoming[] {
   const parser = new SaxesParser();
   const path = [] as string[];
   const payments = [] as Incoming[];
@@ -18,7 +18,7 @@ export function readPayments({ xml, name, messageId, from, uetrs }: Schemas["Fee
   const isAmount = () => isAt("CdtTrfTxInf/IntrBkSttlmAmt", "TxInf/RtrdIntrBkSttlmAmt");
   parser.on("opentag", ({ name, attributes }) => {
     path.push(name);
-    if (isAt("CdtTrfTxInf", "TxInf")) payments.push({ uetr: uetrs[payments.length]!, ...common });
+    if (isAt("CdtTrfTxInf", "TxInf")) payments.push({ uetr: ids[payments.length]!, ...common });
     if (isAmount()) payments.at(-1)!.currency = attributes["Ccy"]!;
   });
   parser.on("text", (text) => {
@@ -65,8 +65,8 @@ export function decision(payment: Incoming, verdict: string) {
 /** Returns the whole amount. The RtrId is derived from the payment, so a second return is a duplicate. */
 export function paymentReturn(bic: string, payment: Incoming, reason: string) {
   const { sender, uetr, amount, currency } = payment;
-  // The schema admits only version 4, which excludes the UETR that a gateway derives for a payment without one.
-  const reference = uetr[14] === "4" ? `<OrgnlUETR>${uetr}</OrgnlUETR>` : "";
+  // A payment without a UETR is known by its paymentId, which has no dashes.
+  const reference = uetr.includes("-") ? `<OrgnlUETR>${uetr}</OrgnlUETR>` : "";
   const body = `<TxInf><RtrId>${hash("sha256", sender + uetr).slice(0, 32)}</RtrId>${original(payment)}${reference}
     <RtrdIntrBkSttlmAmt Ccy="${currency}">${amount}</RtrdIntrBkSttlmAmt>${today()}
     ${agent("InstgAgt", bic)}${agent("InstdAgt", sender)}<RtrRsnInf><Rsn><Cd>${text(reason)}</Cd></Rsn></RtrRsnInf></TxInf>`;

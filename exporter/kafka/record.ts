@@ -44,8 +44,8 @@ const recordSchema = z
     uetr: z
       .guid()
       .optional()
-      .describe("Payments only: its UETR, or that of a return's original; without one, derived. Not unique."),
-    paymentId: z.guid().optional().describe("Payments only: its id in the ledger, which feeds list and proofs take."),
+      .describe("Payments only: its UETR, or that of a return's original; absent without one. Not unique."),
+    paymentId: z.guid().optional().describe("Payments only: a key for joins, which is no UETR. Proofs take it too."),
     originalId: z.guid().optional().describe("Returns only: the `paymentId` of the payment that is returned."),
     returnReason: z.string().optional().describe("Returns only: ExternalReturnReason1Code."),
     cycle: z.string().optional().describe("Nets only: GROUP/NUMBER."),

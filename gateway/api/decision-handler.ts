@@ -13,6 +13,7 @@ import { checkHeaderSender } from "../iso20022/agent-routing.ts";
 import { type Decision, type Decisions, NO_DECISION } from "../iso20022/messages/pacs002.ts";
 import type { OriginalPayment } from "../iso20022/original-payment.ts";
 import { reportOutput } from "../iso20022/output.ts";
+import { shownIdsOf } from "../iso20022/shown-ids.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
 import type { TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
 import { buildRequestReport, outcomeOfResolution, statusOf } from "../outcomes/status-report-builder.ts";
@@ -179,7 +180,7 @@ async function findHoldOn(
   if (kind === "unknown" || (payment && (payment.receiver !== caller.index || payment.reason !== HELD)))
     return NO_REQUEST;
   const record = payment && readRecord(payment.record, 0);
-  if (record && original.uetr && original.uetr !== uuidFromBytes(record.uetr))
+  if (record && original.uetr && original.uetr !== shownIdsOf(record).uetr)
     return problem(404, "nothing was decided: OrgnlUETR is not that of the request with this OrgnlMsgId");
   return { chain: gateway, id, original, record, resolved: kind === "resolved" ? state : undefined };
 }
@@ -191,7 +192,7 @@ function decide(creditor: Creditor, hold: Hold, decision: Partial<Decision>, tra
   // Without its record, the hold is not known to be this bank's.
   if (tracing && verdict && hold.record) {
     const { bic } = creditor.caller.institution;
-    const uetr = uuidFromBytes(hold.record.uetr);
+    const { uetr } = shownIdsOf(hold.record);
     tracing.decisions.follow({ bic, id: hold.id, uetr, verdict, traceContext }, ending);
   }
   return ending;

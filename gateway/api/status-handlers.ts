@@ -7,6 +7,7 @@ import { isUnknown } from "../history/answers.ts";
 import { checkHeaderSender } from "../iso20022/agent-routing.ts";
 import type { StatusRequest } from "../iso20022/messages/pacs028.ts";
 import { reportOutput } from "../iso20022/output.ts";
+import { ledgerIdsOf, NO_UETR, shownIds, type UetrKind } from "../iso20022/shown-ids.ts";
 import { normalizeUuid } from "../iso20022/uetr.ts";
 import type { SentMessage } from "../outcomes/sent-messages.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
@@ -27,10 +28,15 @@ const UNKNOWN = {
 export const answerFileQuery = async (exchange: Exchange, xml: boolean, messageId: string) =>
   respond(exchange, xml, await historyOf(exchange).fileStatus(messageId, exchange.reserveCapacity));
 
-export async function answerPaymentQuery(exchange: Exchange, xml: boolean, text: string): Promise<HttpResponse> {
-  const uetr = normalizeUuid(text);
-  if (!uetr) return problem(400, "this is not a UETR");
-  return respond(exchange, xml, await historyOf(exchange).paymentStatus(uetr, exchange.reserveCapacity));
+export async function answerPaymentQuery(
+  exchange: Exchange,
+  xml: boolean,
+  text: string,
+  type?: UetrKind,
+): Promise<HttpResponse> {
+  const ids = ledgerIdsOf(text, type);
+  if (ids.length === 0) return problem(400, NO_UETR);
+  return respond(exchange, xml, await historyOf(exchange).paymentStatus(ids, exchange.reserveCapacity));
 }
 
 export async function answerStatusRequest(
@@ -84,7 +90,15 @@ export function reportResponse(
   { report, heights, shard, about, sent }: Omit<Reported, "kind"> & { readonly sent?: SentMessage | undefined },
   xml: boolean,
 ): Work<HttpResponse> {
-  if (!xml) return jsonReport(status, report, { ...about, heights, shard });
+  if (!xml) {
+    const { id, ...more } = about ?? {};
+    return jsonReport(status, report, {
+      ...(id && shownIds(id, report.transactions[0]?.uetr)),
+      ...more,
+      heights,
+      shard,
+    });
+  }
   const to = recipientFor(exchange);
   return xmlResponse(status, sent ? sent.write(report, to) : reportOutput(report, to));
 }

@@ -3,7 +3,6 @@
 import { andThen, finished, flatMapWork, mapSliced, type Work } from "../../lib/async/slices.ts";
 import { type PaymentRecord, readRecord } from "../../protocol/codec/payment-message.ts";
 import type { PrivateItem } from "../../protocol/codec/private-payload.ts";
-import { identityOf } from "../../protocol/ledger/bookings.ts";
 import { currencyByNumber } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { isReceived } from "../../protocol/ledger/state/receipt-codes.ts";
 import { type Directory, shardOf } from "../chain/participant-directory.ts";
@@ -12,9 +11,8 @@ import { businessDateAt } from "../chain/settlement-date.ts";
 import type { Recipient } from "../iso20022/bank-profiles.ts";
 import { agentName, formatTime } from "../iso20022/field-validation.ts";
 import { type Output, reportOutput, writeDelivery } from "../iso20022/output.ts";
-import type { PaymentIds } from "../iso20022/payment-ids.ts";
 import { readReceivedFields, usualVersionOf } from "../iso20022/received-fields.ts";
-import { isUetr, uuidFromBytes } from "../iso20022/uetr.ts";
+import { handleOf, type ShownIds, shownIdsOf } from "../iso20022/shown-ids.ts";
 import type { SettledPayment } from "../iso20022/writers/delivery.ts";
 import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
 import type { ExecutedMessage, MessageContent } from "../outcomes/message-content.ts";
@@ -46,6 +44,7 @@ export interface FeedEntry extends Omit<ChainPosition, "time"> {
   readonly cycle?: string | undefined;
   readonly trace?: EntryTrace;
   readonly uetrs: readonly string[];
+  readonly ids?: readonly string[] | undefined;
   /** Pieces of whole elements, which are generated as they are read, once. */
   readonly xml: Iterable<string>;
 }
@@ -53,7 +52,7 @@ export interface FeedEntry extends Omit<ChainPosition, "time"> {
 /** Lists every field, because each payment has two entries and merging objects by spread is slow. */
 export function buildEntry(
   { kind, name, messageId, xml }: Pick<FeedEntry, keyof Output>,
-  uetrs: readonly string[],
+  payments: readonly ShownIds[],
   sender: number,
   { height, position, time }: ChainPosition,
   directory: Directory,
@@ -61,7 +60,9 @@ export function buildEntry(
   const from = bicOf(directory, sender);
   const settled = formatTime(time);
   const shard = shardOf(directory);
-  return { kind, shard, height, position, span: 1, name, messageId, from, sender, settled, uetrs, xml };
+  const uetrs = uetrsOf(payments);
+  const ids = payments.some(hasPaymentId) ? payments.map((one) => handleOf(one) ?? "") : undefined;
+  return { kind, shard, height, position, span: 1, name, messageId, from, sender, settled, uetrs, ids, xml };
 }
 
 /** Builds an entry without content. */
@@ -80,7 +81,7 @@ export function buildReportEntry(
   at: ChainPosition,
   output = reportOutput(report, to),
 ): FeedEntry {
-  return buildEntry(output, uetrsOf(report.transactions), sender, at, directory);
+  return buildEntry(output, report.transactions, sender, at, directory);
 }
 
 /** The institution that reads a feed. */
@@ -128,7 +129,7 @@ export function buildDeliveries(
     const last = bookings[range[1] - 1]!;
     const messageId = deliveryId(last.place, bank.institution, sizes, range);
     const output = writeDelivery({ messageId, time: last.time, payments }, bank.to);
-    const entry = buildEntry(output, uetrsOf(payments), last.place.outcome.institution, last, bank.directory);
+    const entry = buildEntry(output, payments, last.place.outcome.institution, last, bank.directory);
     return finished(withTrace(entry, payments));
   });
 }
@@ -163,7 +164,9 @@ function* buildInSteps(room: number, payments: Payments, build: Parameters<typeo
 
 const isDefined = <Value>(value: Value | undefined): value is Value => value !== undefined;
 
-function uetrsOf(payments: readonly PaymentIds[]): readonly string[] {
+const hasPaymentId = ({ paymentId }: ShownIds): boolean => paymentId !== undefined;
+
+function uetrsOf(payments: readonly ShownIds[]): readonly string[] {
   const uetrs = payments.map(({ uetr }) => uetr);
   return uetrs.every(isDefined) ? uetrs : uetrs.filter(isDefined);
 }
@@ -224,13 +227,15 @@ export function toSettledPayment(
   const { type = "customer-transfer" } = record;
   const fields = item && readReceivedFields(item.content, type);
   const creditorAccount = directory.accounts.get(record.creditor);
+  const { uetr, paymentId } = shownIdsOf(record, fields);
   return {
     version: fields?.version ?? usualVersionOf(type),
-    uetr: uuidFromBytes(record.uetr),
+    uetr,
+    paymentId,
     amount: BigInt(record.amount),
     currency: currencyByNumber(record.currency) ?? { code: "XXX", digits: 0 },
     valueDate: businessDateAt(directory, record.currency, time) ?? record.valueDate,
-    originalUetr: record.number ? [uuidFromBytes(identityOf(record).uetr)].find(isUetr) : undefined,
+    originalUetr: record.number ? uetr : undefined,
     instructingAgent: verifiedAgent(directory, sender, fields?.instructingAgent),
     instructedAgent: verifiedAgent(directory, creditorAccount?.institution ?? -1, fields?.instructedAgent),
     debtorAccount: directory.accounts.get(record.debtor),

@@ -6,7 +6,7 @@ import type { WriteCursor } from "./linked-cursor.ts";
 
 /** Yields one line without its end, in pieces. It uses up the entry's XML. */
 export function* serializeEntry(write: WriteCursor, entry: FeedEntry): Generator<string> {
-  const { kind, height, position, name, messageId, from, settled, deadline, cycle, uetrs, xml } = entry;
+  const { kind, height, position, name, messageId, from, settled, deadline, cycle, uetrs, ids, xml } = entry;
   const cursor = write(resumeAfter(entry));
   const traceparent = entry.trace?.traceparent;
   const fields = {
@@ -23,6 +23,7 @@ export function* serializeEntry(write: WriteCursor, entry: FeedEntry): Generator
     cycle,
     traceparent,
     uetrs,
+    ids,
   };
   yield `${JSON.stringify(fields).slice(0, -1)},"xml":"`;
   for (const piece of xml) yield JSON.stringify(piece).slice(1, -1);

@@ -9,13 +9,13 @@ import type { MessageWithPayload } from "../chain/private-payload-fetcher.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import { formatTime } from "../iso20022/field-validation.ts";
 import { writeDelivery } from "../iso20022/output.ts";
-import { uuidFromBytes } from "../iso20022/uetr.ts";
+import { shownIdsOf } from "../iso20022/shown-ids.ts";
 import { buildRequestReport, outcomeOfResolution } from "../outcomes/status-report-builder.ts";
 import { withTrace } from "../tracing/deliveries.ts";
 import type { Booking, Placed } from "./block-places.ts";
 import {
   type Bank,
-  buildNotice,
+  buildEntry,
   buildReportEntry,
   type FeedEntry,
   paymentTo,
@@ -52,11 +52,10 @@ export function* buildRequests(
     // A view would retain the message's private data.
     const bytes = new Uint8Array(records.subarray(index * recordLength, (index + 1) * recordLength));
     recent.requested.set(toHex(id), { record: bytes, receiver: institution, reason: HELD });
+    const output = writeDelivery({ messageId: requestIdOf(id, record.valueDate), time, payments: [payment] }, to);
     entries.push({
-      ...withTrace(buildNotice("request", outcome.institution, booking, directory), [payment]),
-      ...writeDelivery({ messageId: requestIdOf(id, record.valueDate), time, payments: [payment] }, to),
+      ...withTrace(buildEntry(output, [payment], outcome.institution, booking, directory), [payment]),
       kind: "request",
-      uetrs: [payment.uetr],
       deadline: formatTime(deadline),
     });
   }
@@ -79,7 +78,7 @@ export function* buildOutcomes(
     const item = directory.accounts.has(record.creditor) ? opened?.items?.[index] : undefined;
     const { version, instructionId, endToEndId, transactionId } =
       toSettledPayment(record, item, sender, time, directory).fields ?? {};
-    const references = { instructionId, endToEndId, transactionId, uetr: uuidFromBytes(record.uetr) };
+    const references = { instructionId, endToEndId, transactionId, ...shownIdsOf(record) };
     const outcome = outcomeOfResolution(directory, { height, time, code, reasonCode }, record.currency);
     const report = buildRequestReport([requestIdOf(id, record.valueDate)], version, time, [
       { ...references, ...outcome },

@@ -117,6 +117,7 @@ function writeEntry(out: ResponseWriter, write: WriteCursor, entry: FeedEntry, x
   const start = out.open(WatchFeedResponseSchema.field.entries);
   out.text(field.cursor, write(resumeAfter(entry)));
   for (const uetr of entry.uetrs) out.text(field.uetrs, uetr);
+  for (const id of entry.ids ?? []) out.text(field.ids, id);
   out.text(field.xml, xml);
   out.number(field.kind, KINDS[entry.kind] ?? EntryKind.DOCUMENT);
   out.text(field.name, entry.name);

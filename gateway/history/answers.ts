@@ -19,7 +19,8 @@ export interface Reported {
   readonly messages?: readonly ExecutedMessage[] | undefined;
   /** For one payment. The fields are described in `http/schemas.ts`. */
   readonly about?: {
-    readonly uetr: string | undefined;
+    /** The ledger's. */
+    readonly id: string | undefined;
     readonly from?: string | undefined;
     readonly timeline?: readonly TimelineStep[] | undefined;
   };

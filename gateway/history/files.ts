@@ -134,7 +134,7 @@ export async function reportOnPayment(
   const current = await bringUpToDate(view, [rowAt(message, index, view.directory)]);
   if (typeof current !== "object") return current ? ENDS_GONE : UNDECIDED;
   const timeline = timelineInMessage(message, index, current.ends.get(index));
-  return { ...(await describe(view, [message], current)), about: { uetr: current.rows[0]!.payment.uetr, timeline } };
+  return { ...(await describe(view, [message], current)), about: { id: current.rows[0]!.payment.uetr, timeline } };
 }
 
 async function describe(

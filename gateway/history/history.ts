@@ -14,6 +14,7 @@ import { parseDateTime } from "../iso20022/field-validation.ts";
 import type { Payment } from "../iso20022/file-validation.ts";
 import type { CreditTransfer } from "../iso20022/message-type.ts";
 import type { OriginalPayment } from "../iso20022/original-payment.ts";
+import type { LedgerId } from "../iso20022/shown-ids.ts";
 import type { Question, Verdict } from "../outcomes/idempotency.ts";
 import { askOtherHomes, strongestVerdicts, wasSettled } from "../outcomes/idempotency.ts";
 import type { ExecutedMessage, ReportedPayment } from "../outcomes/message-content.ts";
@@ -35,7 +36,7 @@ import {
 } from "./hidden-duplicates.ts";
 import type { PaymentQuery } from "./payments.ts";
 import { PAID_ELSEWHERE } from "./payments.ts";
-import { findOwnFile, findQuoted, findTransferStatus } from "./status-request.ts";
+import { findFirstKnown, findOwnFile, findQuoted } from "./status-request.ts";
 import type { HistoryChain, HistoryOwner, NettedOutcomes, View } from "./views.ts";
 import { hasMoved, oldHomeOf, viewFrom, viewOf } from "./views.ts";
 
@@ -59,9 +60,9 @@ export class BankHistory {
     return this.askChains(reserve, (query) => findOwnFile(query, messageId), true);
   }
 
-  /** Returns the status of a payment that the bank sent, or else received. `uetr`: in lower case. */
-  paymentStatus(uetr: string, reserve: ReserveCapacity): Promise<Answer> {
-    return this.askChains(reserve, (query) => findTransferStatus(query, { uetr }));
+  /** Returns the status of a payment that the bank sent, or else received. `ids`: from `ledgerIdsOf`. */
+  paymentStatus(ids: readonly LedgerId[], reserve: ReserveCapacity): Promise<Answer> {
+    return this.askChains(reserve, (query) => findFirstKnown(query, ids));
   }
 
   /** Returns the status of what a pacs.028 quotes. */

@@ -68,7 +68,7 @@ export async function findPaymentStatus(scope: PaymentQuery, wanted: ReportedPay
 }
 
 const about = (answer: Answer, uetr: string | undefined): Answer =>
-  answer.kind === "reported" ? { ...answer, about: { uetr } } : answer;
+  answer.kind === "reported" ? { ...answer, about: { id: uetr } } : answer;
 
 async function findSent(
   query: PaymentQuery,
@@ -204,7 +204,7 @@ async function reportOnLedger(query: PaymentQuery, wanted: ReportedPayment, agre
     report: sender === institution ? report : { ...report, note },
     heights: [height],
     shard: shardOf(directory),
-    about: { uetr, from, timeline: timelineOnLedger(agreed, time) },
+    about: { id: uetr, from, timeline: timelineOnLedger(agreed, time) },
   };
 }
 
@@ -220,5 +220,5 @@ function reportOnIds({ recent }: View, payment: ReportedPayment, outcome: Outcom
     reasons: [],
     transactions: [statusOf(payment, outcome)],
   };
-  return { kind: "reported", report, heights: [], about: { uetr } };
+  return { kind: "reported", report, heights: [], about: { id: uetr } };
 }

@@ -7,7 +7,8 @@ import { orderTypeOf } from "../iso20022/message-table.ts";
 import type { OrderType } from "../iso20022/message-type.ts";
 import type { OriginalPayment } from "../iso20022/original-payment.ts";
 import type { PaymentReferences } from "../iso20022/payment-ids.ts";
-import { hasReferences, idOfStatedUetr, idsOf } from "../iso20022/payment-ids.ts";
+import { hasReferences, idsOf } from "../iso20022/payment-ids.ts";
+import { ledgerIdsOf, UETR_KINDS } from "../iso20022/shown-ids.ts";
 import { wasSettled } from "../outcomes/idempotency.ts";
 import type { ReportedPayment } from "../outcomes/message-content.ts";
 import { toReportedPayment } from "../outcomes/message-content.ts";
@@ -35,8 +36,8 @@ export async function findQuoted(asked: PaymentQuery, original: OriginalPayment)
   const type = orderTypeOf(version);
   if (type !== undefined && type.kind !== "pacs.008") return findOtherStatus(query, type, original);
   if (uetr) {
-    const ask = type ? findPaymentStatus : findTransferStatus;
-    return ask(query, { ...payment, ...idsOf(query.terms, payment) }, isOwnFile(messageId));
+    const others = type ? [] : ledgerIdsOf(uetr).slice(1);
+    return findFirstKnown(query, [{ ...payment, ...idsOf(query.terms, payment) }, ...others], isOwnFile(messageId));
   }
   if (transactionId || endToEndId || instructionId) return search(query, payment, messageId);
   // A request for several payments of one file gets the file's report.
@@ -47,34 +48,34 @@ export async function findQuoted(asked: PaymentQuery, original: OriginalPayment)
 export const findOwnFile = async (query: PaymentQuery, messageId: string): Promise<Answer> =>
   query.isAway ? absent(FILE, query.recent.height) : findFileStatus(query, messageId, query.reserve);
 
-/** Returns the status of the pacs.008 with a UETR or, if none is known, of the pacs.009. */
-export async function findTransferStatus(query: PaymentQuery, asked: ReportedPayment, isOwn = false): Promise<Answer> {
-  const isOpen = ({ kind }: Answer) => kind === "absent" || kind === "forgotten";
-  const answer = await findPaymentStatus(query, asked, isOwn);
-  if (!isOpen(answer)) return answer;
-  const kind = "pacs.009";
-  const statedUetr = asked.uetr ?? "";
-  const other = await findPaymentStatus(query, { kind, statedUetr, uetr: idOfStatedUetr(kind, statedUetr) }, isOwn);
-  return isOpen(other) ? answer : other;
+/** Returns the status of the first of these payments that is known: the types of message that may have one UETR. */
+export async function findFirstKnown(
+  query: PaymentQuery,
+  candidates: readonly ReportedPayment[],
+  isOwn = false,
+): Promise<Answer> {
+  let first: Answer | undefined;
+  for (const candidate of candidates) {
+    const answer = await findPaymentStatus(query, candidate, isOwn);
+    if (answer.kind !== "absent" && answer.kind !== "forgotten") return answer;
+    first ??= answer;
+  }
+  return first!;
 }
 
 /**
  * Finds a transaction of another type. Schemes differ in whether the references of such a request are those of a return
  * or of its original, so the file is asked first, and an id that finds nothing is no denial.
  */
-async function findOtherStatus(query: PaymentQuery, { kind, ids, recordType }: OrderType, original: OriginalPayment) {
-  const { messageId, uetr: statedUetr, transactionId, instructionId, endToEndId, debtorAgent } = original;
-  if (recordType === "institution-transfer" && statedUetr)
-    return findPaymentStatus(
-      query,
-      { kind, statedUetr, uetr: idOfStatedUetr("pacs.009", statedUetr) },
-      isOwnFile(messageId),
-    );
+async function findOtherStatus(query: PaymentQuery, { kind, ids }: OrderType, original: OriginalPayment) {
+  const { messageId, uetr, transactionId, instructionId, endToEndId, debtorAgent } = original;
+  const withUetr = UETR_KINDS.find((one) => one === kind);
+  if (withUetr && uetr) return findFirstKnown(query, ledgerIdsOf(uetr, withUetr), isOwnFile(messageId));
   if (isOwnFile(messageId)) return findOwnFile(query, messageId);
   for (const identifier of messageId === undefined ? [transactionId, instructionId].filter(Boolean) : []) {
     const transaction = { ...emptyTransaction(), transactionId: identifier, endToEndId, debtorAgent };
-    const { uetr } = ids(query.terms, transaction, () => "");
-    const answer = uetr && (await findPaymentStatus(query, { kind, uetr }, true));
+    const id = ids(query.terms, transaction, () => "").uetr;
+    const answer = id && (await findPaymentStatus(query, { kind, uetr: id }, true));
     if (answer && answer.kind !== "absent" && answer.kind !== "forgotten") return answer;
   }
   return forgotten(`no ${kind} of yours is known by these references: ask by the OrgnlMsgId that you gave it`);

@@ -5,6 +5,7 @@ import { historyOf } from "../api/handler-context.ts";
 import { TOO_MANY_UNREAD } from "../api/status-handlers.ts";
 import { isUnknown } from "../history/answers.ts";
 import { formatTime } from "../iso20022/field-validation.ts";
+import { shownIds } from "../iso20022/shown-ids.ts";
 import { type HttpResponse, jsonResponse, problem, retryLater } from "../runtime/http-responses.ts";
 import { DIRECTORY_OVERDUE_MS } from "../screening/watch.ts";
 
@@ -19,9 +20,11 @@ export async function listVerdicts(
   if (isUnknown(file)) return problem(file.kind === "absent" ? 404 : 410, file.detail);
   if (file.kind !== "reported") return file.kind === "too-large" ? TOO_MANY_UNREAD : UNKNOWN;
   const time = formatTime(file.messages?.[0]?.time ?? file.report.time);
-  const verdicts = (file.payments ?? []).flatMap(({ uetr, screening, refused }) =>
-    screening && refused && (query.uetr ?? uetr) === uetr ? { uetr, time, ...screening } : [],
-  );
+  const verdicts = (file.payments ?? []).flatMap(({ uetr, statedUetr, screening, refused }) => {
+    const ids = shownIds(uetr, statedUetr);
+    const isAsked = query.uetr === undefined || query.uetr === ids.uetr || query.uetr === ids.paymentId;
+    return screening && refused && isAsked ? { ...ids, time, ...screening } : [];
+  });
   return jsonResponse({ verdicts: verdicts.slice(0, MAX_VERDICTS) });
 }
 

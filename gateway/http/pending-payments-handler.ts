@@ -13,7 +13,7 @@ import type { Directory } from "../chain/participant-directory.ts";
 import { readPendingPage, requestIdOf } from "../chain/pending-lookup.ts";
 import { formatTime } from "../iso20022/field-validation.ts";
 import { formatMinorUnits } from "../iso20022/money.ts";
-import { uuidFromBytes } from "../iso20022/uetr.ts";
+import { shownIdsOf } from "../iso20022/shown-ids.ts";
 import { outcomeOfPending } from "../outcomes/status-report-builder.ts";
 import { type HttpResponse, jsonResponse, problem, refusalResponse, retryLater } from "../runtime/http-responses.ts";
 
@@ -53,21 +53,14 @@ export async function getPendingResponse(
 }
 
 export function describePending({ institutions }: Directory, payment: PendingPayment) {
-  const {
-    uetr,
-    amount,
-    currency,
-    valueDate,
-    priority = "NORM",
-    type = "customer-transfer",
-  } = readRecord(payment.record, 0);
+  const { amount, currency, valueDate, priority = "NORM", type = "customer-transfer" } = readRecord(payment.record, 0);
   const { code = "XXX", digits = 0 } = currencyByNumber(currency) ?? {};
   const { pendingId, pending } = outcomeOfPending(payment);
   return {
     pendingId,
     ...pending,
     type,
-    uetr: uuidFromBytes(uetr),
+    ...shownIdsOf(readRecord(payment.record, 0)),
     from: institutions.get(payment.sender)?.bic ?? "",
     to: institutions.get(payment.receiver)?.bic ?? "",
     amount: formatMinorUnits(BigInt(amount), digits),

@@ -12,8 +12,6 @@ export const foundPayment = paymentStatus
   .extend({
     direction: z.enum(["sent", "received"]),
     type: text("The message, such as pacs.008"),
-    uetr: text("The id in the ledger: the UETR of a pacs.008, else derived"),
-    statedUetr: text("The UETR that statements and exports show").optional(),
     messageId: text("MsgId of its sender's file").optional(),
     enteredBy: text("The person of your bank who entered it; absent if a system sent it").optional(),
     deliveryId: text("MsgId under which you received it").optional(),
@@ -24,7 +22,7 @@ export const foundPayment = paymentStatus
     date: date.optional().describe("Business date of its status"),
     height: z.int().optional(),
     shard,
-    original: text("For a return or notice: the id of the payment that it follows up").optional(),
+    originalId: text("For a return or notice whose original has no UETR: the `paymentId` of that").optional(),
     returnReason: text("ExternalReturnReason1Code").optional(),
     followUps,
   })
@@ -74,7 +72,7 @@ export const screeningResult = z
   .meta({ id: "ScreeningResult" });
 
 export const paymentVerdict = screeningResult
-  .extend({ uetr: z.string().optional(), time })
+  .extend({ ...paymentStatus.pick({ uetr: true, paymentId: true }).shape, time })
   .meta({ id: "PaymentVerdict" });
 export const participantHit = screeningResult
   .extend({ bic: z.string(), lei: z.string().optional() })

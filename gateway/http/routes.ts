@@ -206,16 +206,16 @@ function addInstitutionRoutes(
   app.get("/messages/:messageId", { schema: schemas.getFile }, ({ params, raw }, reply) =>
     serve(reply, (exchange) => answerFileQuery(exchange, wantsXml(raw), params.messageId)),
   );
-  app.get("/payments/:uetr", { schema: schemas.getPayment }, ({ params, raw }, reply) =>
+  app.get("/payments/:uetr", { schema: schemas.getPayment }, ({ params, query, raw }, reply) =>
     serve(reply, async (exchange) =>
-      withFollowUps(exchange, await answerPaymentQuery(exchange, wantsXml(raw), params.uetr)),
+      withFollowUps(exchange, await answerPaymentQuery(exchange, wantsXml(raw), params.uetr, query.type)),
     ),
   );
   app.get("/messages/:messageId/document", { schema: schemas.getFileDocument }, ({ params }, reply) =>
     serve(reply, (exchange) => answerFileQuery(exchange, true, params.messageId)),
   );
-  app.get("/payments/:uetr/document", { schema: schemas.getPaymentDocument }, ({ params }, reply) =>
-    serve(reply, (exchange) => answerPaymentQuery(exchange, true, params.uetr)),
+  app.get("/payments/:uetr/document", { schema: schemas.getPaymentDocument }, ({ params, query }, reply) =>
+    serve(reply, (exchange) => answerPaymentQuery(exchange, true, params.uetr, query.type)),
   );
   app.get("/payments", { schema: findPayments }, ({ query }, reply) =>
     serve(reply, (exchange) => getSearchResponse(exchange, query)),

@@ -4,6 +4,7 @@ import { z } from "zod";
 import { mapAmounts, mapLimits } from "../../protocol/ledger/state/accounts/settings.ts";
 import { resources } from "../../protocol/ledger/state/shares/allocation.ts";
 import { ENTRY_KINDS } from "../iso20022/message-table.ts";
+import { UETR_KINDS } from "../iso20022/shown-ids.ts";
 import { RECALL_RESOLUTIONS } from "../iso20022/writers/recall-resolution.ts";
 
 export const text = (description: string) => z.string().describe(description);
@@ -47,6 +48,12 @@ const waiting = z.object({
   deadline: time.optional().describe("Block time at which it is rejected or, if it is scheduled, executed"),
 });
 const pendingId = text("Names an attempt that is or was pending");
+const shownIds = {
+  uetr: text("The UETR that its document states; for a return or a notice, that of its original").optional(),
+  paymentId: text(
+    "Only if it has no UETR of its own: 32 hexadecimal digits, which every input takes in place of one",
+  ).optional(),
+};
 const progress = {
   settlementDate: date.optional().describe("Business date on which it was booked"),
   creditorStatus: z.literal("ACWP").optional().describe("Its receiver has accepted it without posting it"),
@@ -70,7 +77,7 @@ export const pendingPayment = waiting
   .extend({
     pendingId,
     type: text("customer-transfer, institution-transfer or return"),
-    uetr: text("Its id for /payments: the UETR of a pacs.008, else derived from its references"),
+    ...shownIds,
     from: text("BIC"),
     to: text("BIC"),
     amount,
@@ -86,7 +93,8 @@ export const followUps = z
     z
       .object({
         kind: z.enum(["recall", "answer", "return"]).describe("`answer`: a camt.029 or pacs.002 of its receiver"),
-        uetr: text("Its own id in the ledger"),
+        paymentId: text("Names it for a status or a proof"),
+        time: time.optional().describe("Of its block"),
         code: text("The reason of a recall or return; the status in an answer").optional(),
         amount: amount.optional(),
         currency: text("ISO 4217").optional(),
@@ -108,8 +116,7 @@ export const paymentStatus = z
     instructionId: z.string().optional(),
     endToEndId: z.string().optional(),
     transactionId: z.string().optional(),
-    uetr: text("The id in the ledger: the UETR of a pacs.008, else derived").optional(),
-    statedUetr: text("The UETR in a document other than pacs.008").optional(),
+    ...shownIds,
     note: text("What could not be checked").optional(),
     status: status.exclude(["PART"]),
     resolution: z.enum(RECALL_RESOLUTIONS).optional().describe("Of a valid recall"),
@@ -127,7 +134,8 @@ const statusReport = z
     reasons: z.array(reason).describe("Why the whole file was rejected"),
     note: text("What the status does not cover").optional(),
     payments: z.array(paymentStatus),
-    uetr: text("Present in a report on one payment").optional(),
+    uetr: text("In a report on one payment: its UETR, if it has one").optional(),
+    paymentId: shownIds.paymentId,
     from: text("BIC of the sender, in a report without its references, such as on a received payment").optional(),
     heights: heights.optional(),
     shard,
@@ -188,7 +196,13 @@ export const feedEntry = z
     deadline: time.optional().describe("When a request times out"),
     cycle: progress.cycle,
     traceparent: text("W3C Trace Context of a traced delivery or request, from which you can continue").optional(),
-    uetrs: z.array(z.string()),
+    uetrs: z.array(z.string()).describe("The UETRs that its payments state; for returns and notices, their originals'"),
+    ids: z
+      .array(z.string())
+      .optional()
+      .describe(
+        "Only if a payment has no UETR of its own: for each payment in order, its `paymentId` or else its UETR",
+      ),
     xml: z.string(),
   })
   .meta({ id: "FeedEntry" });
@@ -373,7 +387,13 @@ export const getPayment = {
   operationId: "getPaymentStatus",
   tags: ["Payments"],
   summary: "Status of a payment that the caller sent or received",
-  params: z.object({ uetr: text("UETR of the payment") }),
+  params: z.object({ uetr: text("UETR of the payment or, if it has none of its own, its `paymentId`") }),
+  querystring: z.object({
+    type: z
+      .enum(UETR_KINDS)
+      .optional()
+      .describe("Tells a cover from its pacs.008. Default: the first of these that is known"),
+  }),
   response: {
     ...getFile.response,
     422: describeProblem("The caller both received and sent this UETR, and its own attempt is not known"),

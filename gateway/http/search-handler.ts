@@ -7,6 +7,7 @@ import { TOO_MANY_UNREAD } from "../api/status-handlers.ts";
 import { isUnavailable } from "../chain/chains.ts";
 import { joinPlaces, splitPlaces } from "../delivery/linked-cursor.ts";
 import { parseDate } from "../iso20022/field-validation.ts";
+import { ledgerIdsOf } from "../iso20022/shown-ids.ts";
 import { lookUpAll } from "../runtime/concurrent-lookups.ts";
 import { type HttpResponse, jsonResponse, problem, refusalResponse, retryLater } from "../runtime/http-responses.ts";
 import { searchPayments } from "../search/desk-search.ts";
@@ -67,7 +68,7 @@ export async function withFollowUps({ gateway, caller }: Exchange, status: HttpR
   const chain = gateway.chains.named(body.shard ?? gateway.name);
   if (isUnavailable(chain)) return status;
   const scope = searchScopeFor(chain, caller);
-  const ids = { uetr: body.uetr };
+  const ids = ledgerIdsOf(body.paymentId ?? body.uetr, body.type ?? "pacs.008")[0]!;
   const sent = await findOnAnyRoute(scope, "sent", ids);
   const isSent = sent === undefined || (typeof sent === "object" && sent.code === 0);
   const payment = isSent ? sent : await findOnAnyRoute(scope, "received", ids, scope.directory.institution(body.from));

@@ -8,7 +8,7 @@ import { orderTypeOf } from "./message-table.ts";
 import { pacs008 } from "./messages/pacs008.ts";
 import { rejectMessage } from "./writers/admi002-reject.ts";
 import type { Delivery, SettledPayment } from "./writers/delivery.ts";
-import { groupReportXml, type StatusReport, transactionReportXml, uetrOf } from "./writers/pacs002-status.ts";
+import { groupReportXml, type StatusReport, transactionReportXml } from "./writers/pacs002-status.ts";
 import { hasResolution, resolutionXml } from "./writers/recall-resolution.ts";
 import { acknowledgementXml, receiptXml } from "./writers/receipt.ts";
 
@@ -77,7 +77,7 @@ function reportMessage(report: StatusReport, to: Recipient | undefined): Outgoin
   if (to?.profile.hasFedwireReports && (isNotice || type.answer === "pacs.002")) {
     // Fedwire's pacs.002 is about a payment with a UETR. It rejects anything else by admi.002.
     const reason = first?.reason ?? report.reasons[0];
-    if (status === "RJCT" && (isNotice || first === undefined || uetrOf(first) === undefined)) {
+    if (status === "RJCT" && (isNotice || first?.uetr === undefined)) {
       const cause = { reason: reason?.code ?? "NARR", description: reason?.message ?? "rejected" };
       return rejectMessage({ reference: report.original.messageId, time, ...cause }, messageId);
     }

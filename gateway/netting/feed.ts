@@ -102,6 +102,5 @@ function* toFeedEntry(entry: NettedEntry, scope: LookupScope, to: Recipient | un
     yield;
   }
   const messageId = deliveryIdOf(entry.sender, time, entry.credits[0]!.leaf, payments.length);
-  const uetrs = payments.map(({ uetr }) => uetr);
-  return { ...buildEntry(writeDelivery({ messageId, time, payments }, to), uetrs, sender, place, directory), cycle };
+  return { ...buildEntry(writeDelivery({ messageId, time, payments }, to), payments, sender, place, directory), cycle };
 }

@@ -48,7 +48,7 @@ export function* buildNettedReport(
     (at) => statusOf(rows[at]!.payment, rows[at]!.outcome),
     (all) => all,
   );
-  const statuses = transactions.map(({ uetr, status }) => uetr + status);
+  const statuses = rows.map(({ payment, outcome }) => payment.uetr + outcome.status);
   return {
     messageId: deriveMessageId("N", `${institution}/${file?.messageId}/${file?.content}/${statuses}`),
     time: rows.reduce((last, { time }) => Math.max(last, time), 0),

@@ -18,6 +18,7 @@ import type { Resolved } from "../chain/recent-blocks.ts";
 import { settlementDateOf } from "../chain/settlement-date.ts";
 import { deriveMessageId } from "../iso20022/envelope.ts";
 import { formatTime } from "../iso20022/field-validation.ts";
+import { shownIds } from "../iso20022/shown-ids.ts";
 import type { Status, StatusReason, StatusReport, TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
 import type { ExecutedMessage, ReportedPayment } from "./message-content.ts";
 
@@ -109,11 +110,12 @@ export const buildFirstReport = (messages: readonly ExecutedMessage[], directory
 
 /** Lists every field, because merging objects by spread is slow. */
 export function statusOf(
-  { instructionId, endToEndId, transactionId, uetr, statedUetr, note, recalled }: ReportedPayment,
+  { instructionId, endToEndId, transactionId, uetr: id, statedUetr, note, recalled }: ReportedPayment,
   { status, reason, settlementDate, creditorStatus, cycle, pendingId, pending }: Outcome,
 ): TransactionStatus {
+  const { uetr, paymentId } = shownIds(id, statedUetr);
   // biome-ignore format: references, then the outcome.
-  return { instructionId, endToEndId, transactionId, uetr, statedUetr, recalled,
+  return { instructionId, endToEndId, transactionId, uetr, paymentId, recalled,
     status, reason, settlementDate, creditorStatus, cycle, pendingId, pending, note };
 }
 

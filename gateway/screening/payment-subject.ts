@@ -2,19 +2,17 @@
  * Describes a payment or notice to the service. Its private fields are all that another bank ever gets of a document,
  * and the schemas decide what the reader keeps in them. So the description is made of those fields, and of all of them.
  */
+
 import { hash } from "node:crypto";
-import { statedUetrOf } from "../../protocol/codec/stated-uetr.ts";
 import { currencyByNumber } from "../../protocol/ledger/state/accounts/currencies.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { optionalXml } from "../iso20022/escape.ts";
 import type { Payment } from "../iso20022/file-validation.ts";
 import { formatMinorUnits } from "../iso20022/money.ts";
 import type { DocumentFields } from "../iso20022/private-fields.ts";
-import { isUetr, uuidFromBytes, uuidToBytes } from "../iso20022/uetr.ts";
+import { shownIds } from "../iso20022/shown-ids.ts";
+import { uuidFromBytes } from "../iso20022/uetr.ts";
 import type { PaymentSubject } from "./schema.ts";
-
-const uetrBehind = (id: Uint8Array) => uuidFromBytes(statedUetrOf(id));
-const ownUetr = (id: string) => (isUetr(id) ? id : uetrBehind(uuidToBytes(id)));
 
 /** Returns every text of the sender as XML. A new field does not compile until it has its place here. */
 function detailsOf(fields: DocumentFields): string {
@@ -50,7 +48,7 @@ export function paymentSubject(
   const ownerOf = (account: number) => institutions.get(accounts.get(account)?.institution ?? -1)?.bic ?? "";
   const { code: currency = "XXX", digits = 0 } = currencyByNumber(payment.currency) ?? {};
   const { tie, scheme } = payment;
-  const uetr = tie ? uetrBehind(tie.sequence.original) : (fields.statedUetr ?? ownUetr(payment.uetr));
+  const { uetr } = tie ? shownIds(uuidFromBytes(tie.sequence.original)) : shownIds(payment.uetr, fields.statedUetr);
   const { version: message, endToEndId, instructingAgent, instructedAgent } = fields;
   const amount = formatMinorUnits(payment.amount, digits);
   const from = ownerOf(payment.debtorAccount);

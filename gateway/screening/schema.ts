@@ -11,7 +11,7 @@ const text = (description: string) => z.string().describe(description);
 const payment = z.object({
   kind: z.enum(["payment", "notice"]).describe("A notice, such as a recall, moves no money and cannot be held"),
   id: text("Digest of its UETR, amount, banks and details: the same at every gateway, and for every resend"),
-  uetr: text("Its UETR; for a return or notice, that of its original. Derived from its references if there is none"),
+  uetr: text("Its UETR; for a return or notice, that of its original. Absent if there is none").optional(),
   message: text("Such as pacs.008.001.08; also pacs.009, pacs.004, camt.050, camt.056 and camt.029"),
   scheme: text("Such as SCT or FedNow, where the payment names one. Absent in a review").optional(),
   endToEndId: z.string().optional(),

@@ -1,7 +1,6 @@
 /** Finds a bank's own payments by a reference, or by day, counterparty and amount, a page at a time. */
 
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { identityOf } from "../../protocol/ledger/bookings.ts";
 import { currencyByNumber, currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { findOfEachSender } from "../chain/each-sender.ts";
 import { idHashOf } from "../chain/id-hash.ts";
@@ -10,8 +9,9 @@ import { isDeliveredAs } from "../delivery/delivery-id.ts";
 import { parseDate } from "../iso20022/field-validation.ts";
 import { institutionTransferIds } from "../iso20022/messages/pacs009.ts";
 import { parseDecimal, toMinorUnits } from "../iso20022/money.ts";
-import { idOfStatedUetr, idsOf, type PaymentIds } from "../iso20022/payment-ids.ts";
-import { isUetr, normalizeUuid, uuidFromBytes } from "../iso20022/uetr.ts";
+import { idsOf, type PaymentIds } from "../iso20022/payment-ids.ts";
+import { ledgerIdsOf, shownIdsOf } from "../iso20022/shown-ids.ts";
+import { normalizeUuid } from "../iso20022/uetr.ts";
 import { findById, type Lookup } from "./by-id.ts";
 import { dateOf } from "./history.ts";
 import { counterpartyOf, type KnownPayment, movedBy, type SearchScope, type Side } from "./known-payment.ts";
@@ -55,12 +55,10 @@ function amountsOf({ directory, institution }: SearchScope, { amount, currency }
 function hasReference(payment: KnownPayment, text: string): boolean {
   if (isDeliveredAs(payment, text)) return true;
   const { record, fields } = payment;
-  const { messageId, instructionId, endToEndId, transactionId, statedUetr } = fields ?? {};
+  const { messageId, instructionId, endToEndId, transactionId } = fields ?? {};
   if ([messageId, instructionId, endToEndId, transactionId].includes(text)) return true;
-  const uuid = normalizeUuid(text);
-  return (
-    uuid !== undefined && [statedUetr, ...[record.uetr, identityOf(record).uetr].map(uuidFromBytes)].includes(uuid)
-  );
+  const { uetr, paymentId } = shownIdsOf(record, fields);
+  return [uetr, paymentId].includes(text.toLowerCase());
 }
 
 function filterOf(scope: SearchScope, query: DeskQuery): (payment: KnownPayment) => boolean {
@@ -81,16 +79,14 @@ function filterOf(scope: SearchScope, query: DeskQuery): (payment: KnownPayment)
 
 /** A received payment's second reference is an id only with its sender. */
 function idsFor(scope: SearchScope, side: Side, { reference: text = "", counterparty }: DeskQuery): PaymentIds[] {
-  const uetr = normalizeUuid(text);
-  if (uetr && !isUetr(uetr)) return [{ uetr }];
-  if (uetr)
-    return [uetr, idOfStatedUetr("pacs.009", uetr), idOfStatedUetr("camt.050", uetr)].map((id) => ({ uetr: id }));
+  const named = ledgerIdsOf(text);
+  if (named.length > 0 && normalizeUuid(text)) return [...named];
   const sender = side === "sent" ? scope.institution : counterparty;
-  if (sender === undefined) return [];
+  if (sender === undefined) return [...named];
   const bank = idProfileOf(scope.directory, sender);
   const quoted = { transactionId: text, endToEndId: text };
   const ids = [idsOf(bank, quoted), institutionTransferIds(bank, quoted)];
-  return ids.flatMap(({ reference }) => (reference ? { reference } : []));
+  return [...named, ...ids.flatMap(({ reference }) => (reference ? { reference } : []))];
 }
 
 /** Returns the payment of each bank that has used the id, and what is known of further ones. */

@@ -1,5 +1,6 @@
 /** Describes a payment and all that has followed it, for a desk. The fields are described in `http/search-schemas.ts`. */
 
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { followUpCodeOf } from "../../protocol/codec/follow-up.ts";
 import { identityOf } from "../../protocol/ledger/bookings.ts";
 import { currencyByNumber } from "../../protocol/ledger/state/accounts/currencies.ts";
@@ -11,7 +12,8 @@ import type { FollowUpKind } from "../iso20022/message-type.ts";
 import { formatMinorUnits } from "../iso20022/money.ts";
 import { refusalIn } from "../iso20022/private-fields.ts";
 import { usualVersionOf } from "../iso20022/received-fields.ts";
-import { isUetr, uuidFromBytes } from "../iso20022/uetr.ts";
+import { shownIds, shownIdsOf } from "../iso20022/shown-ids.ts";
+import { uuidFromBytes } from "../iso20022/uetr.ts";
 import {
   type Outcome,
   outcomeOfPending,
@@ -58,9 +60,9 @@ export async function describeFollowUps(scope: SearchScope, payment: KnownPaymen
       const kind = kinds[at] === "recall" && ANSWER_CODES.test(code ?? "") ? "answer" : kinds[at]!;
       const chain = chainOf(scope, one)!;
       const { status, reason } = outcomeOf(chain, one);
-      const uetr = uuidFromBytes(one.record.uetr);
+      const paymentId = toHex(one.record.uetr);
       const { height, shard } = one;
-      return { kind, uetr, code, ...amountOf(one), status, reason, date: dateOf(chain, one), height, shard };
+      return { kind, paymentId, code, ...amountOf(one), status, reason, date: dateOf(chain, one), height, shard };
     }),
   );
   // The heights of different chains say nothing about order.
@@ -71,15 +73,13 @@ export async function describeFollowUps(scope: SearchScope, payment: KnownPaymen
 export async function describePayment(scope: SearchScope, payment: KnownPayment) {
   const { sender, record, fields, height, deliveryId, code, pending } = payment;
   const bicOf = (institution = -1) => scope.directory.institutions.get(institution)?.bic;
-  const { uetr, original, returnReason } = identityOf(record);
-  const stated = [uuidFromBytes(uetr), fields?.statedUetr ?? ""].find(isUetr);
+  const { original, returnReason } = identityOf(record);
   // The recall of a payment that is held, or open in netting, is forwarded too.
   const mayHaveFollowUps = isTransfer(record) && (code === 0 || code === HELD || pending?.reason === HELD);
   return {
     direction: sender === scope.institution ? "sent" : "received",
     type: (fields?.version ?? usualVersionOf(record.type ?? "customer-transfer")).slice(0, 8),
-    uetr: uuidFromBytes(record.uetr),
-    statedUetr: stated,
+    ...shownIdsOf(record, fields),
     messageId: fields?.messageId,
     enteredBy: sender === scope.institution ? fields?.enteredBy : undefined,
     deliveryId,
@@ -93,7 +93,7 @@ export async function describePayment(scope: SearchScope, payment: KnownPayment)
     date: dateOf(scope, payment),
     height: height || undefined,
     shard: shardOf(scope.directory),
-    original: original && uuidFromBytes(original),
+    originalId: original && shownIds(uuidFromBytes(original)).paymentId,
     returnReason,
     followUps: mayHaveFollowUps ? await describeFollowUps(scope, payment) : [],
   };

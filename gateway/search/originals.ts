@@ -78,7 +78,7 @@ const isCertain = (quote: Quote, payment: KnownPayment): boolean =>
   (quote.uetr !== undefined ||
     (!isRejection(payment.code) && (quote.messageId === undefined || hasMessageId(quote, payment))));
 
-const uetrOf = ({ record }: KnownPayment): string => uuidFromBytes(statedUetrOf(record.uetr));
+const uetrOf = ({ record }: KnownPayment): string => uuidFromBytes(statedUetrOf(record.uetr) ?? record.uetr);
 
 /** A MsgId decides only if nothing else is quoted: sender and receiver know a payment under different ones. */
 function matches(quote: Quote, payment: KnownPayment): boolean {

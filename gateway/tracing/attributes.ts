@@ -3,11 +3,6 @@ import type { Attributes } from "@opentelemetry/api";
 import { isRejection, receiptOf } from "../../protocol/ledger/state/receipt-codes.ts";
 import { REFUSED } from "../chain/message-outcome.ts";
 import { reasonOf } from "../chain/receipt-reason-codes.ts";
-import { normalizeUuid } from "../iso20022/uetr.ts";
-
-/** Returns the first that is a UUID. A refused document, or another site, may have any text in the place of one. */
-export const firstUuid = (...texts: readonly (string | undefined)[]): string | undefined =>
-  texts.map((text = "") => normalizeUuid(text)).find((uuid) => uuid !== undefined);
 
 /** What a block did with a payment. `code`: its receipt. `reasonCode`: the ISO code of the bank that ended it. */
 export interface Booked {

@@ -25,7 +25,7 @@ export interface TakenDecision {
   readonly bic: string;
   /** The pending id, hexadecimal. */
   readonly id: string;
-  readonly uetr: string;
+  readonly uetr: string | undefined;
   readonly verdict: string;
   /** What came with the bank's pacs.002. */
   readonly traceContext: SpanContext | undefined;

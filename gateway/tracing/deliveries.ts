@@ -7,7 +7,6 @@ import { pendingIdIn } from "../chain/pending-lookup.ts";
 import { MAX_TRACED_PAYMENTS } from "../iso20022/private-fields.ts";
 import type { SettledPayment } from "../iso20022/writers/delivery.ts";
 import type { Metrics } from "../runtime/metrics.ts";
-import { firstUuid } from "./attributes.ts";
 import type { DecisionSpans } from "./decisions.ts";
 import { createTraceLimit, type TraceLimit } from "./limits.ts";
 
@@ -30,7 +29,7 @@ interface Entry {
 }
 
 type Transport = "page" | "stream" | "grpc" | "webhook";
-type Received = Pick<SettledPayment, "uetr" | "originalUetr" | "fields">;
+type Received = Pick<SettledPayment, "uetr" | "fields">;
 
 const isMarked = ({ fields }: Received): boolean => fields?.traceparent !== undefined;
 
@@ -38,9 +37,9 @@ const isMarked = ({ fields }: Received): boolean => fields?.traceparent !== unde
 export function withTrace<Built extends Entry>(entry: Built, all: readonly Received[]): Built {
   if (!all.some(isMarked)) return entry;
   const marked = all.filter(isMarked).slice(0, MAX_TRACED_PAYMENTS);
-  const payments = marked.flatMap(({ uetr, originalUetr, fields }) => {
+  const payments = marked.flatMap(({ uetr, fields }) => {
     const parent = parseTraceparent(fields?.traceparent);
-    return isSampled(parent) ? { uetr: firstUuid(originalUetr, fields?.statedUetr, uetr), parent } : [];
+    return isSampled(parent) ? { uetr, parent } : [];
   });
   const [first] = payments;
   return first ? { ...entry, trace: { traceparent: formatTraceparent(first.parent), payments } } : entry;

@@ -6,11 +6,11 @@ import { formatTraceparent, isSampled } from "../../lib/tracing/traceparent.ts";
 import { type CreditTransfer, idsAt, referencesAt } from "../iso20022/message-type.ts";
 import type { IdProfile } from "../iso20022/payment-ids.ts";
 import { MAX_TRACED_PAYMENTS } from "../iso20022/private-fields.ts";
+import { shownIds } from "../iso20022/shown-ids.ts";
 import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
 import type { ExecutedMessage } from "../outcomes/message-content.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import type { Task } from "../runtime/tasks.ts";
-import { firstUuid } from "./attributes.ts";
 import type { BookingSpans } from "./bookings.ts";
 import { createTraceLimit, type TraceLimit } from "./limits.ts";
 
@@ -73,7 +73,7 @@ export class FileSpans {
 /** A return or a recall is found by the UETR that it quotes. */
 function uetrAt(bank: IdProfile, transfer: CreditTransfer, at: number): string | undefined {
   const { statedUetr, uetr } = referencesAt(transfer, at, idsAt(bank, transfer, at));
-  return structuredClone(firstUuid(statedUetr, uetr));
+  return structuredClone(shownIds(uetr, statedUetr).uetr);
 }
 
 /** One attempt to submit a file, from the end of its upload to the answer. */

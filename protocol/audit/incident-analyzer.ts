@@ -5,6 +5,7 @@
 
 import { createCache } from "../../lib/cache.ts";
 import { decodeGossip, type Gossip } from "../codec/gossip.ts";
+import { auditNameOf } from "../codec/stated-uetr.ts";
 import { maxAllToAllMembers } from "../consensus/parameters.ts";
 import type { Block } from "../consensus/types.ts";
 import { extractSearchFields } from "./search-fields.ts";
@@ -22,7 +23,7 @@ export interface Incident extends Span {
   readonly earlier: number;
   /** UETRs (hexadecimal) of late payments; `from` is when the first was accepted, `until` when the last was final. */
   readonly late: readonly string[];
-  /** The same UETRs by the digest of the batch that settled each; of an open payment, the first batch that has it. */
+  /** The same payments' ids in the ledger, by the digest of the batch that settled each; of an open payment, the first batch that has it. */
   readonly batches: ReadonlyMap<string, readonly string[]>;
   /** Longest wait of a payment, ms. */
   readonly longest: number;
@@ -123,10 +124,10 @@ export function createIncidentAnalyzer(options: IncidentOptions): IncidentAnalyz
       return {
         ...span,
         earlier,
-        late: slow.map(({ uetr }) => uetr),
+        late: slow.map(({ uetr }) => auditNameOf(uetr)),
         batches: groupByBatch(slow),
         longest: slow.reduce((longest, { time, end }) => Math.max(longest, end - time), 0),
-        open: waited.flatMap(({ uetr, end }) => (end === undefined ? [uetr] : [])),
+        open: waited.flatMap(({ uetr, end }) => (end === undefined ? [auditNameOf(uetr)] : [])),
         silent: silences.within(span),
         degraded: degraded.filter(({ from, until }) => from <= span.until && (until === 0 || until >= span.from)),
         acts: acts

@@ -19,7 +19,7 @@ export interface SearchFields {
   readonly signers?: readonly number[];
   /** Digests, hexadecimal, of the proposed batches, or of the batch that was made. */
   readonly batches?: readonly string[];
-  /** UETRs of payments, hexadecimal. */
+  /** The ledger's ids of payments, hexadecimal. A report shows `auditNameOf` them. */
   readonly payments?: readonly string[];
   readonly act?: AuditAction;
 }

@@ -56,7 +56,7 @@ export interface Booking extends ReceiptBlock {
   /** The currency's business day in this block, yyyymmdd. The record's own date may be earlier. */
   readonly date: number;
   /** See `PaymentIdentity`. */
-  readonly uetr?: Uint8Array;
+  readonly uetr?: Uint8Array | undefined;
   readonly original?: Uint8Array | undefined;
   readonly returnReason?: string | undefined;
   /** Present for payments. The origin of one that was pending may be an earlier block. */
@@ -80,8 +80,8 @@ type Movement = Omit<Booking, "height" | "time" | "index" | "currency" | "date">
 
 /** What a record says about its payment beside its own id. */
 export interface PaymentIdentity {
-  /** 16 bytes: the UETR that its document states, or that of a follow-up's original. Without one: the derived id. */
-  readonly uetr: Uint8Array;
+  /** 16 bytes: the UETR that its document states, or that of a follow-up's original; absent without one. */
+  readonly uetr: Uint8Array | undefined;
   /** The id of the payment that it follows up, 16 bytes; absent if it is tied to none. */
   readonly original: Uint8Array | undefined;
   /** ExternalReturnReason1Code; absent for other types, and for a proprietary reason. */

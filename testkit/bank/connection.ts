@@ -26,6 +26,7 @@ export interface FeedEntry {
   readonly height: number;
   readonly messageId: string;
   readonly uetrs: readonly string[];
+  readonly ids?: readonly string[];
   readonly xml: string;
   readonly deadline?: string;
   readonly cycle?: string;

@@ -61,7 +61,7 @@ async function pay(debtor: string, creditor: string, count: number): Promise<num
   await payments.expectSettledOnce();
   const validators = swarm.validators().map(({ settlement }) => settlement);
   return eventually(async () => {
-    const proof = await fetchProof(validators, payments.uetrs.at(-1)!, debtor);
+    const proof = await fetchProof(validators, payments.uetrs.at(-1)!, { from: debtor });
     if (proof.kind !== "proof") throw new Error(JSON.stringify(proof));
     return unwrap(decodeProof(proof.bytes)).kind;
   });

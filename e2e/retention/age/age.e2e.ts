@@ -119,7 +119,7 @@ async function connectAs(bic: string, urls: readonly string[]) {
 /** Does what `swarm proof fetch` does, without starting a process. */
 async function proofOf({ from, uetr }: Payment) {
   const validators = await connectAs(from, validatorUrls());
-  const proof = await fetchProofWithArchives(validators, uetr, from, await connectAs(from, [archiveUrl()]));
+  const proof = await fetchProofWithArchives(validators, uetr, { from: from }, await connectAs(from, [archiveUrl()]));
   assert(proof.kind === "proof", JSON.stringify(proof));
   return unwrap(decodeProof(proof.bytes));
 }
@@ -279,7 +279,10 @@ check("no validator has the first payment any more", async () => {
   for (const validator of validators) {
     // Ids are forgotten by eras.
     if (isLong)
-      expect(await fetchProof([validator], first.uetr, frankfurt)).toMatchObject({ kind: "none", isPruned: true });
+      expect(await fetchProof([validator], first.uetr, { from: frankfurt })).toMatchObject({
+        kind: "none",
+        isPruned: true,
+      });
     const stream = validator.watchSettlements({ fromHeight: BigInt(height), institution: 0 });
     await expect(stream[Symbol.asyncIterator]().next()).rejects.toMatchObject({ code: Code.OutOfRange });
   }

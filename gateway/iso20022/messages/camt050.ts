@@ -73,7 +73,7 @@ export const camt050: OrderType = {
   write: ({ messageId, time, payments }, profile) =>
     payments.flatMap((one) => [
       `<LqdtyCdtTrf><MsgHdr><MsgId>${messageIdXml(messageId, profile)}</MsgId><CreDtTm>${formatTime(time)}</CreDtTm></MsgHdr>`,
-      `<LqdtyCdtTrf><LqdtyTrfId>${referencesXml(one.fields, one.fields?.statedUetr)}</LqdtyTrfId>`,
+      `<LqdtyCdtTrf><LqdtyTrfId>${referencesXml(one.fields, one.uetr)}</LqdtyTrfId>`,
       `${accountXml("CdtrAcct", one.creditorAccount)}<TrfdAmt>${amountXml("AmtWthCcy", one)}</TrfdAmt>`,
       `${accountXml("DbtrAcct", one.debtorAccount)}<SttlmDt>${formatDate(one.valueDate)}</SttlmDt></LqdtyCdtTrf></LqdtyCdtTrf>`,
     ]),

@@ -22,7 +22,7 @@ const layout = {
   transaction: "CdtTrfTxInf",
   identifier: "PmtId",
   amount: "IntrBkSttlmAmt",
-  identify: ({ fields }: SettledPayment) => `<PmtId>${referencesXml(fields, fields?.statedUetr)}</PmtId>`,
+  identify: ({ fields, uetr }: SettledPayment) => `<PmtId>${referencesXml(fields, uetr)}</PmtId>`,
   placeholders: ({ instructingAgent, instructedAgent }: SettledPayment) => ({
     terms: "",
     parties: agentXml("Dbtr", instructingAgent) + agentXml("Cdtr", instructedAgent),

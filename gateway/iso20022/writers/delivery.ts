@@ -6,7 +6,7 @@ import { elementXml, optionalXml } from "../escape.ts";
 import { formatDate, formatTime } from "../field-validation.ts";
 import { formatMinorUnits } from "../money.ts";
 import type { PrivateFields } from "../private-fields.ts";
-import { isUetr } from "../uetr.ts";
+import type { ShownIds } from "../shown-ids.ts";
 
 /** Both are empty for a main account without an IBAN. */
 export interface AccountName {
@@ -15,11 +15,9 @@ export interface AccountName {
 }
 
 /** One record to deliver, with its private fields from the vault. */
-export interface SettledPayment {
+export interface SettledPayment extends ShownIds {
   /** A message that fits the record's type. */
   readonly version: Version;
-  /** The record's id. */
-  readonly uetr: string;
   /** Minor units. */
   readonly amount: bigint;
   readonly currency: { readonly code: string; readonly digits: number };
@@ -96,8 +94,8 @@ export const amountXml = (name: string, { amount, currency }: Pick<SettledPaymen
   `<${name} Ccy="${currency.code}">${formatMinorUnits(amount, currency.digits)}</${name}>`;
 
 /** Writes the children of `PmtId`. Schemas admit version 4 UUIDs only, so derived ids travel beside the XML. */
-export function referencesXml(fields: PrivateFields | undefined, uetr = ""): string {
-  return `${optionalXml("InstrId", fields?.instructionId)}${optionalXml("EndToEndId", fields?.endToEndId ?? "NOTPROVIDED")}${optionalXml("TxId", fields?.transactionId)}${isUetr(uetr) ? `<UETR>${uetr}</UETR>` : ""}${optionalXml("ClrSysRef", fields?.clearingSystemReference)}`;
+export function referencesXml(fields: PrivateFields | undefined, uetr: string | undefined): string {
+  return `${optionalXml("InstrId", fields?.instructionId)}${optionalXml("EndToEndId", fields?.endToEndId ?? "NOTPROVIDED")}${optionalXml("TxId", fields?.transactionId)}${uetr ? `<UETR>${uetr}</UETR>` : ""}${optionalXml("ClrSysRef", fields?.clearingSystemReference)}`;
 }
 
 /** Maximum digits that ISO 20022 allows in an amount. */

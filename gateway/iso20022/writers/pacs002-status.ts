@@ -7,7 +7,7 @@ import { agentXml, bodyOf, messageIdXml } from "../envelope.ts";
 import { escapeXml, optionalXml, xmlText } from "../escape.ts";
 import { formatTime } from "../field-validation.ts";
 import type { Recalled } from "../private-fields.ts";
-import { isUetr } from "../uetr.ts";
+import type { ShownIds } from "../shown-ids.ts";
 
 /**
  * The ISO external status codes that this gateway reports: ACSC settled, PDNG waiting in the ledger, PART some payments
@@ -23,7 +23,7 @@ export interface StatusReason {
 }
 
 /** One payment of the report. */
-export interface TransactionStatus {
+export interface TransactionStatus extends ShownIds {
   /** Names an attempt that is or was pending in the ledger, hexadecimal. Like `pending`, it is in JSON only. */
   readonly pendingId?: string | undefined;
   readonly pending?:
@@ -32,10 +32,6 @@ export interface TransactionStatus {
   readonly instructionId: string | undefined;
   readonly endToEndId: string | undefined;
   readonly transactionId: string | undefined;
-  /** Given or derived. XML carries only given ones, because the schema admits no others. */
-  readonly uetr: string | undefined;
-  /** The UETR in a document other than pacs.008, whose id is always derived. */
-  readonly statedUetr?: string | undefined;
   readonly status: Exclude<Status, "PART">;
   readonly reason: StatusReason | undefined;
   /** The business day that booked it, YYYY-MM-DD. */
@@ -110,7 +106,7 @@ export function transactionReportXml(report: StatusReport, to: Recipient): strin
   const original = isFedwire ? { ...report.original, messageId, creationTime } : report.original;
   return [
     `${headerXml(report, to)}<TxInfAndSts><OrgnlGrpInf>${originalXml(original, report.version)}</OrgnlGrpInf>`,
-    one && (isFedwire ? optionalXml("OrgnlUETR", uetrOf(one)) : referencesXml(one)),
+    one && (isFedwire ? optionalXml("OrgnlUETR", one.uetr) : referencesXml(one)),
     `<TxSts>${one?.creditorStatus ?? statusFor(one?.status ?? report.status, to)}</TxSts>`,
     ...reasons.map((reason) => reasonXml(reason, to.profile)),
     ...notes.map((message) => (isFedwire ? proprietaryReasonXml({ code: "NARR", message }) : noteXml(message))),
@@ -119,13 +115,8 @@ export function transactionReportXml(report: StatusReport, to: Recipient): strin
   ].join("");
 }
 
-/** Returns the UETR that the payment's document had, if any. */
-export function uetrOf({ uetr = "", statedUetr = uetr }: TransactionStatus): string | undefined {
-  return isUetr(statedUetr) ? statedUetr : undefined;
-}
-
 const referencesXml = (one: TransactionStatus): string =>
-  `${optionalXml("OrgnlInstrId", one.instructionId)}${optionalXml("OrgnlEndToEndId", one.endToEndId)}${optionalXml("OrgnlTxId", one.transactionId)}${optionalXml("OrgnlUETR", uetrOf(one))}`;
+  `${optionalXml("OrgnlInstrId", one.instructionId)}${optionalXml("OrgnlEndToEndId", one.endToEndId)}${optionalXml("OrgnlTxId", one.transactionId)}${optionalXml("OrgnlUETR", one.uetr)}`;
 
 const bookingXml = ({ settlementDate: date, cycle }: TransactionStatus): string =>
   (date === undefined ? "" : `<FctvIntrBkSttlmDt><Dt>${date}</Dt></FctvIntrBkSttlmDt>`) +

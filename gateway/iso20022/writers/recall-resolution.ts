@@ -3,7 +3,7 @@ import type { Recipient } from "../bank-profiles.ts";
 import { agentXml, assignmentXml } from "../envelope.ts";
 import { optionalXml, xmlText } from "../escape.ts";
 import type { ResolutionCode } from "../reason-codes.ts";
-import { type StatusReport, type TransactionStatus, uetrOf } from "./pacs002-status.ts";
+import type { StatusReport, TransactionStatus } from "./pacs002-status.ts";
 
 const RESOLUTIONS = {
   CNCL: "cancelled",
@@ -57,7 +57,7 @@ function transactionXml(one: TransactionStatus, isAlone: boolean): string {
     optionalXml("OrgnlInstrId", recalled?.instructionId),
     optionalXml("OrgnlEndToEndId", one.endToEndId),
     optionalXml("OrgnlTxId", recalled?.transactionId),
-    optionalXml("OrgnlUETR", uetrOf(one)),
+    optionalXml("OrgnlUETR", one.uetr),
     `${isAlone ? "" : optionalXml("TxCxlSts", statusOf(one))}${reasonXml(one)}</TxInfAndSts>`,
   ].join("");
 }

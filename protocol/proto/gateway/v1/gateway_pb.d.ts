@@ -211,9 +211,18 @@ export declare type FeedEntry = Message<"gateway.v1.FeedEntry"> & {
   cursor: string;
 
   /**
+   * The UETRs that its payments state. A return or a notice states that of its original.
+   *
    * @generated from field: repeated string uetrs = 2;
    */
   uetrs: string[];
+
+  /**
+   * Only if a payment has no UETR of its own: for each payment in order, its `paymentId` or else its UETR.
+   *
+   * @generated from field: repeated string ids = 14;
+   */
+  ids: string[];
 
   /**
    * UTF-8; empty if the kind is DELAYED or ERASED.

@@ -33,7 +33,8 @@ class Messages {
     var payments = new ArrayList<Incoming>();
     for (var payment : transactions(parse(entry.getXml().getBytes(UTF_8))).toList()) {
       var amount = (Element) select(payment, "IntrBkSttlmAmt|RtrdIntrBkSttlmAmt").findFirst().orElseThrow();
-      var uetr = textAt(payment, "OrgnlUETR").orElseGet(() -> entry.getUetrs().get(payments.size()));
+      var ids = entry.getIds() == null || entry.getIds().isEmpty() ? entry.getUetrs() : entry.getIds();
+      var uetr = textAt(payment, "OrgnlUETR").orElseGet(() -> ids.get(payments.size()));
       var iban = textAt(payment, "CdtrAcct/Id/IBAN").orElse("");
       payments.add(new Incoming(uetr, entry.getFrom(), amount.getTextContent(), amount.getAttribute("Ccy"), iban,
           entry.getName(), entry.getMessageId()));
@@ -81,8 +82,8 @@ class Messages {
   /** Returns the whole amount. The RtrId is derived from the payment, so a second return is a duplicate. */
   static String paymentReturn(String bic, Incoming payment, String reason) throws Exception {
     var digest = MessageDigest.getInstance("SHA-256").digest((payment.sender + payment.uetr).getBytes(UTF_8));
-    // The schema admits only version 4, which excludes the UETR that a gateway derives for a payment without one.
-    var uetr = payment.uetr.charAt(14) == '4' ? "<OrgnlUETR>" + payment.uetr + "</OrgnlUETR>" : "";
+    // A payment without a UETR is known by its paymentId, which has no dashes.
+    var uetr = payment.uetr.contains("-") ? "<OrgnlUETR>" + payment.uetr + "</OrgnlUETR>" : "";
     return document("pacs.004.001.09", "PmtRtr", SETTLEMENT, """
         <TxInf><RtrId>%s</RtrId>%s<RtrdIntrBkSttlmAmt Ccy="%s">%s</RtrdIntrBkSttlmAmt>
         <IntrBkSttlmDt>%s</IntrBkSttlmDt>%s<RtrRsnInf><Rsn><Cd>%s</Cd></Rsn></RtrRsnInf></TxInf>

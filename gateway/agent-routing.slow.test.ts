@@ -62,7 +62,7 @@ test.each<[string, Agents, unknown]>([
   ["that another participant instructs", [frankfurt, newYork, stockholm, stockholm], "AGNT InstgAgt"],
   ["that a stranger instructs", [frankfurt, tokyo, stockholm, stockholm], "AGNT InstgAgt"],
   ["of another participant", [newYork, "", "", stockholm], "AGNT DbtrAgt"],
-  ["to no participant", [frankfurt, frankfurt, tokyo, mexico], "AGNT CdtrAgt"],
+  ["to no participant", [frankfurt, frankfurt, tokyo, mexico], "CNOR CdtrAgt"],
   ["that a sponsor forwards unchanged", [small, small, frankfurt, stockholm], "AGNT InstdAgt"],
 ])("a payment %s", async (_, agents, expected) => {
   expect(await send(fileOf(agents))).toEqual(expected);

@@ -73,11 +73,11 @@ test("a refused payment is reported with its reason, after a restart too, until 
   await it.post(writeFile({ messageId: "NO-IDS", payments: [withoutIds] }));
   await it.restart();
   const first = [inFile("FILE-1") + by("TxId", "TX-1"), inFile("FILE-1"), by("TxId", "TX-1"), by("UETR", uetrAt(1))];
-  for (const references of [...first, by("UETR", uetrAt(2))]) expect(await ask(references), references).toBe("AGNT");
+  for (const references of [...first, by("UETR", uetrAt(2))]) expect(await ask(references), references).toBe("CNOR");
   expect([await ask(inFile("HEADER")), await ask(by("EndToEndId", "E-9"))]).toEqual(["AM18", "CH21"]);
   expect(await ask(by("UETR", uetrAt(1)), "QSWDSESSXXX")).toBe("NOTFOUND");
   await it.post(writeFile({ messageId: "CORRECTED" }));
-  expect(await Promise.all(first.map((references) => ask(references)))).toEqual(["ACSC", "AGNT", "ACSC", "ACSC"]);
+  expect(await Promise.all(first.map((references) => ask(references)))).toEqual(["ACSC", "CNOR", "ACSC", "ACSC"]);
 });
 
 test("a rejected copy of a payment does not hide the attempt that settled", async () => {
@@ -112,7 +112,7 @@ test("a received payment does not answer for the one that passes it on under the
   const unroutable = { creditorAgent: "FARBMXMMXXX" };
   const onward = { messageId: "ONWARD", instructingAgent: bank, payments: [unroutable, unroutable] };
   await it.post(writeFile(onward), { "x-institution": bank });
-  expect(await ask(uetr, bank)).toBe("AGNT");
+  expect(await ask(uetr, bank)).toBe("CNOR");
 });
 
 test("without the block, a report confirms only the reference that the ledger has", async () => {

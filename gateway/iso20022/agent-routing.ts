@@ -30,11 +30,12 @@ export interface Route {
   readonly currency: string;
 }
 
-const wrongAgent = (agent: string, message: string): Finding => ({
-  code: "AGNT",
-  element: `${agent}/FinInstnId`,
-  message,
-});
+const agentFault =
+  (code: Finding["code"]) =>
+  (agent: string, message: string): Finding => ({ code, element: `${agent}/FinInstnId`, message });
+const wrongAgent = agentFault("AGNT");
+const unknownSender = agentFault("DNOR");
+const unreachable = agentFault("CNOR");
 
 const INTERMEDIARIES = [
   { element: "IntrmyAgt1", field: "intermediary1" },
@@ -70,7 +71,7 @@ export function routePayment(
   const { instructingAgent, instructedAgent, debtorAgent } = transaction;
   const institutionOf = (agent: string | undefined) => (agent === undefined ? undefined : participants.agent(agent));
   const isOtherParticipant = (agent: string | undefined) => (institutionOf(agent) ?? sender) !== sender;
-  if (sender === undefined) return wrongAgent("InstgAgt", "the sender is not a participant");
+  if (sender === undefined) return unknownSender("InstgAgt", "the sender is not a participant");
   if (instructingAgent !== undefined && institutionOf(instructingAgent) !== sender)
     return wrongAgent("InstgAgt", "the instructing agent is not the institution that sent the file");
   // Most likely the other participant's file, sent with the wrong certificate.
@@ -81,7 +82,7 @@ export function routePayment(
   const next = transaction[intermediary?.field ?? "creditorAgent"];
   const payee = institutionOf(instructedAgent) ?? institutionOf(next);
   if (payee === undefined)
-    return wrongAgent(
+    return unreachable(
       intermediary?.element ?? "CdtrAgt",
       "neither this agent nor InstdAgt is a participant or paid through one",
     );
@@ -91,7 +92,7 @@ export function routePayment(
 
   const isShared = (code: string) => [sender, payee].every((one) => participants.account(one, code) !== undefined);
   const currency = wanted ?? participants.currencies(sender).find(isShared);
-  if (currency === undefined) return wrongAgent("InstdAgt", "sender and receiver have no currency in common");
+  if (currency === undefined) return unreachable("InstdAgt", "sender and receiver have no currency in common");
   const debtor = participants.account(sender, currency);
   const creditor = participants.account(payee, currency);
   if (debtor !== undefined && creditor !== undefined) return { debtor, creditor, currency };

@@ -33,7 +33,8 @@ export const BUILT_IN_RELEASES = {
       release: "2025",
       source: "EPC115-06, secondary",
       rules: {
-        currency: "EUR",
+        currencies: ["EUR"],
+        maxAmount: "999999999.99",
         chargeBearer: "SLEV",
         requiredElements: ["PmtId/TxId", "DbtrAcct/Id/IBAN", "CdtrAcct/Id/IBAN"],
         maxNameLength: 70,
@@ -53,7 +54,7 @@ export const BUILT_IN_RELEASES = {
       scheme: "FedNow",
       release: "2026",
       source: "FedNow Service Operating Procedures, secondary",
-      rules: { timeLimitMs: 20_000, maxNameLength: 140 },
+      rules: { currencies: ["USD"], timeLimitMs: 20_000, maxNameLength: 140 },
     },
     {
       scheme: "Instant",

@@ -45,7 +45,7 @@ export const noticeList = (shared: string, reasons: string, children: Mappings):
 });
 
 export const NO_ASSIGNEE: Finding = {
-  code: "AGNT",
+  code: "CNOR",
   element: "Assgnmt/Assgne",
   message: "neither the assignee nor the original's other agent can be reached",
 };

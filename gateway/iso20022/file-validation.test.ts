@@ -78,7 +78,7 @@ const payments: readonly [string, TestPayment, string][] = [
   ["debtor IBAN", { debtorIban: "DE00370400440532013000" }, "AC01 DbtrAcct/Id/IBAN"],
   ["BIC", { creditorAgent: "QSWDSES" }, "RC01 CdtrAgt/FinInstnId/BICFI"],
   ["BIC in lower case", { creditorAgent: "qswdsessxxx" }, "RC01 CdtrAgt/FinInstnId/BICFI"],
-  ["unknown bank", { creditorAgent: "DEUTDEFFXXX" }, "AGNT CdtrAgt/FinInstnId"],
+  ["unknown bank", { creditorAgent: "DEUTDEFFXXX" }, "CNOR CdtrAgt/FinInstnId"],
   ["unknown currency", { currency: "EUX" }, "AM03 IntrBkSttlmAmt/@Ccy"],
   ["a withdrawn currency", { currency: "BGN" }, "AM03 IntrBkSttlmAmt/@Ccy"],
   ["no account in the currency", { currency: "JPY", amount: "100" }, "AM03 IntrBkSttlmAmt/@Ccy"],
@@ -128,11 +128,11 @@ test.each([
   ["a member of a clearing system", member("USABA", "091000019"), 2],
   ["one whose number begins like an entry", member("INFSC", "QSWC0123456"), 4],
   ["a BIC beside another's number", bicfi("QSWDSESS") + member("USABA", "091000019"), 6],
-  ["an unassigned number", member("USABA", "091000018"), "AGNT"],
-  ["a number of another system", member("INFSC", "091000019"), "AGNT"],
-  ["a number of no system", "<ClrSysMmbId><MmbId>091000019</MmbId></ClrSysMmbId>", "AGNT"],
-  ["another bank of the same country", bicfi("QSWDSE22"), "AGNT"],
-  ["a bank without a sponsor, with digits in its BIC", bicfi("E097AEXX"), "AGNT"],
+  ["an unassigned number", member("USABA", "091000018"), "CNOR"],
+  ["a number of another system", member("INFSC", "091000019"), "CNOR"],
+  ["a number of no system", "<ClrSysMmbId><MmbId>091000019</MmbId></ClrSysMmbId>", "CNOR"],
+  ["another bank of the same country", bicfi("QSWDSE22"), "CNOR"],
+  ["a bank without a sponsor, with digits in its BIC", bicfi("E097AEXX"), "CNOR"],
   ["of a country that does not exist", bicfi("QSWDZZSS"), "RC01"],
 ] as const)("the creditor's agent is %s", (_, institution, expected) => {
   const file = writeFile({ payments: [{ creditorAgent: "CREDITOR" }] }).replace("<BICFI>CREDITOR</BICFI>", institution);
@@ -174,7 +174,7 @@ test("an EndToEndId may be given any number of times", () => {
 
 test("sums include refused payments, and are not checked if an amount is unreadable", () => {
   const file = writeFile({ sums: "<CtrlSum>300</CtrlSum>", payments: [{}, { creditorAgent: "DEUTDEFFXXX" }, {}] });
-  expect(summarizeFindings(file)).toEqual(["payment 2 AGNT CdtrAgt/FinInstnId"]);
+  expect(summarizeFindings(file)).toEqual(["payment 2 CNOR CdtrAgt/FinInstnId"]);
   expect(summarizeFindings(writeFile({ sums: "<CtrlSum>300</CtrlSum>", payments: [{}, { amount: "x" }, {}] }))).toEqual(
     ["payment 2 AM12 IntrBkSttlmAmt"],
   );
@@ -237,8 +237,8 @@ test.each([
   ["the creditor's agent after the sender", through(bic("QSWADEFFXXX")), singapore, singapore],
   ["the instructed agent first", instructed(singapore) + through(bic(newYork)), abroad, singapore],
   ["the intermediary, if a clearing house is instructed", instructed(abroad) + through(bic(newYork)), abroad, newYork],
-  ["nobody, if the intermediary is abroad", through(bic(abroad)), singapore, "AGNT IntrmyAgt1"],
-  ["nobody, if it has only a name", through("<Nm>Example Bank</Nm>"), singapore, "AGNT IntrmyAgt1"],
+  ["nobody, if the intermediary is abroad", through(bic(abroad)), singapore, "CNOR IntrmyAgt1"],
+  ["nobody, if it has only a name", through("<Nm>Example Bank</Nm>"), singapore, "CNOR IntrmyAgt1"],
 ])("a payment credits %s", (_, before, creditorAgent, expected) => {
   const checked = check(writeFile({ payments: [{ before, creditorAgent }] }));
   if (checked.kind === "refused") throw new Error(JSON.stringify(checked.findings));

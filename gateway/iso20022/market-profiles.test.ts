@@ -35,6 +35,8 @@ const town = "<TwnNm>Stockholm</TwnNm>";
 test.each([
   ["as the scheme wants it", {}, []],
   ["of dollars", { 'Ccy="EUR"': 'Ccy="USD"' }, ["AM03 IntrBkSttlmAmt/@Ccy"]],
+  ["of the largest amount", { ">100.00<": ">999999999.99<" }, []],
+  ["of a cent more", { ">100.00<": ">1000000000.00<" }, ["AM02 IntrBkSttlmAmt"]],
   ["with shared charges", { SLEV: "SHAR" }, ["CH16 ChrgBr"]],
   [
     "without the time of its acceptance",
@@ -62,7 +64,11 @@ const SCHEMES = {
   "SCT Inst": {},
   SCT: { "<LclInstrm><Cd>INST</Cd></LclInstrm>": "" },
   INST: { "<SvcLvl><Cd>SEPA</Cd></SvcLvl>": "" },
-  FedNow: { "<SvcLvl><Cd>SEPA</Cd></SvcLvl>": "", "</SttlmMtd>": "</SttlmMtd><ClrSys><Cd>FDN</Cd></ClrSys>" },
+  FedNow: {
+    "<SvcLvl><Cd>SEPA</Cd></SvcLvl>": "",
+    'Ccy="EUR"': 'Ccy="USD"',
+    "</SttlmMtd>": "</SttlmMtd><ClrSys><Cd>FDN</Cd></ClrSys>",
+  },
   "SCT Inst, named partly by the group": {
     "<LclInstrm><Cd>INST</Cd></LclInstrm>": "",
     "</SttlmInf>": "</SttlmInf><PmtTpInf><LclInstrm><Cd>INST</Cd></LclInstrm></PmtTpInf>",
@@ -175,4 +181,29 @@ test("SCT Inst demands the elements of a release for SCT, and still its own", ()
   };
   const without = (name: string) => refusals(instant({}).replace(new RegExp(`<${name}>.*</${name}>`), ""), own).join();
   expect(["UETR", "TxId", "AccptncDtTm"].map(without)).toEqual(["CH21 PmtId/UETR", "", "CH21 AccptncDtTm"]);
+});
+
+test("FedNow settles only dollars", () => {
+  expect(refusals(instant({ ...SCHEMES.FedNow, 'Ccy="USD"': 'Ccy="EUR"' }))).toEqual(["AM03 IntrBkSttlmAmt/@Ccy"]);
+});
+
+test("a release can state currencies and a maximum amount", () => {
+  const rules = { currencies: ["USD", "SEK"], maxAmount: "100" };
+  const own: SchemeReleases = { payments: [{ scheme: "Instant", ...identity, rules }] };
+  const paying = (amount: string) => refusals(instant({ ...SCHEMES.INST, '"EUR">100.00': amount }), own).join();
+  expect(['"USD">100.00', '"USD">100.01', '"EUR">1.00'].map(paying)).toEqual([
+    "",
+    "AM02 IntrBkSttlmAmt",
+    "AM03 IntrBkSttlmAmt/@Ccy",
+  ]);
+});
+
+const charges = '<ChrgsInf><Amt Ccy="ZZZ">1.00</Amt><Agt><FinInstnId/></Agt></ChrgsInf>';
+
+test.each([
+  ["<ChrgBr>", '<InstdAmt Ccy="ZZZ">1.00</InstdAmt><ChrgBr>', "InstdAmt/@Ccy"],
+  ["</ChrgBr>", `</ChrgBr>${charges}`, "ChrgsInf/Amt/@Ccy"],
+  ["</CdtrAcct>", "<Ccy>ZZZ</Ccy></CdtrAcct>", "CdtrAcct/Ccy"],
+])("every currency is one of ISO 4217: %s", (from, to, element) => {
+  expect(refusals(writeFile().replace(from, to))).toEqual([`AM03 ${element}`]);
 });

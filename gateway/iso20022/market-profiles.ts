@@ -10,6 +10,7 @@ import {
 } from "../../protocol/schemes/releases.ts";
 import type { GroupHeader, Transaction } from "./document.ts";
 import { unescapeXml } from "./escape.ts";
+import { parseDecimal, type Scaled } from "./money.ts";
 import { mergePaymentType } from "./payment-type.ts";
 import type { Finding } from "./reason-codes.ts";
 
@@ -18,6 +19,8 @@ export interface Market {
   readonly name: string;
   readonly timeLimit: TimeLimit | undefined;
   readonly rules: PaymentRules;
+  /** The value of the rule `maxAmount`. */
+  readonly largest: Scaled | undefined;
 }
 
 /** The time within which an instant payment settles, or never will. */
@@ -50,8 +53,9 @@ const SCHEMES: Readonly<Record<MarketName, Scheme>> = {
 
 export function createMarket(name: MarketName, rules: PaymentRules): Market {
   const { title, timedFrom } = SCHEMES[name];
+  const largest = rules.maxAmount === undefined ? undefined : parseDecimal(rules.maxAmount);
   // Each instant scheme has a built-in release with its limit.
-  return { name: title, timeLimit: timedFrom && { ms: rules.timeLimitMs!, from: timedFrom }, rules };
+  return { name: title, timeLimit: timedFrom && { ms: rules.timeLimitMs!, from: timedFrom }, rules, largest };
 }
 
 /** Returns the scheme that a payment or its group names. */
@@ -94,15 +98,22 @@ const FIELDS: Readonly<Record<DemandableElement, keyof Transaction>> = {
   "CdtrAcct/Id/IBAN": "creditorIban",
 };
 
-function checkFields({ name, rules }: Market, payment: Transaction, count: number): Finding | undefined {
-  const { maxPayments = count, currency = payment.currency, chargeBearer = payment.chargeBearer } = rules;
+/** The payment's amount has been read, so it is a decimal. */
+function checkFields({ name, rules, largest }: Market, payment: Transaction, count: number): Finding | undefined {
+  const { maxPayments = count, currencies, maxAmount, chargeBearer = payment.chargeBearer } = rules;
   const of = `of a payment in ${name}`;
   if (count > maxPayments)
     return { code: "AM18", element: "PmtTpInf/LclInstrm", message: `a file has ${maxPayments} ${name} at most` };
   const missing = rules.requiredElements?.find((element) => payment[FIELDS[element]] === undefined);
   if (missing) return { code: "CH21", element: missing, message: `the element ${of} is missing` };
-  if (payment.currency !== currency)
-    return { code: "AM03", element: "IntrBkSttlmAmt/@Ccy", message: `the currency ${of} is ${currency}` };
+  if (currencies?.includes(payment.currency!) === false)
+    return {
+      code: "AM03",
+      element: "IntrBkSttlmAmt/@Ccy",
+      message: `the currency ${of} is ${currencies.join(" or ")}`,
+    };
+  if (largest !== undefined && parseDecimal(payment.amount!)! > largest)
+    return { code: "AM02", element: "IntrBkSttlmAmt", message: `the amount ${of} is at most ${maxAmount}` };
   if (payment.chargeBearer !== chargeBearer)
     return { code: "CH16", element: "ChrgBr", message: `the code ${of} is ${chargeBearer}` };
   for (const [element, iban] of [

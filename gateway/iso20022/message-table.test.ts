@@ -104,7 +104,7 @@ test.each<[string, string, Changes]>([
   ["pacs.009", "CH17 CdtTrfTxInf[1]/ChrgBr", terms("<ChrgBr>SHAR</ChrgBr>")],
   [
     "pacs.009",
-    "AGNT CdtTrfTxInf[1]/CdtrAgt/FinInstnId",
+    "CNOR CdtTrfTxInf[1]/CdtrAgt/FinInstnId",
     {
       [newYork]: "CLRGDEFFXXX",
       FARBMXMMXXX: stockholm,
@@ -114,7 +114,7 @@ test.each<[string, string, Changes]>([
   ["pacs.009", "FF01 Document", { "001.08": "001.02" }],
   ["pacs.004", "AM01 TxInf[1]/RtrdIntrBkSttlmAmt", { "250000.00": "0" }],
   ["pacs.004", "AM03 TxInf[1]/RtrdIntrBkSttlmAmt/@Ccy", { EUR: "SEK" }],
-  ["pacs.004", "AGNT TxInf[1]/InstdAgt", { [frankfurt]: "FARBMXMMXXX" }],
+  ["pacs.004", "CNOR TxInf[1]/InstdAgt", { [frankfurt]: "FARBMXMMXXX" }],
   [
     "pacs.004",
     "AM09 GrpHdr/TtlRtrdIntrBkSttlmAmt",
@@ -183,10 +183,11 @@ test("a pacs.002 decides by its transaction's status or its group's, and a copy 
   expect(parse(`<E>${header}${sample("pacs.002")}</E>`)).toMatchObject({ kind: "declined", reason: "COPY" });
 });
 
-test("a header in a message's namespace adds no transaction", () => {
+test("a header in a message's namespace is refused, and so adds no transaction", () => {
   const disguised = sample("first-payment", { Document: "AppHdr" });
   expect(parse(`<E>${disguised}${sample("pacs.009")}</E>`)).toMatchObject({
-    transfer: { transactions: [{ currency: "USD" }] },
+    kind: "refused",
+    finding: { code: "FF01", element: "AppHdr" },
   });
 });
 

@@ -112,6 +112,7 @@ const CODES: Readonly<Record<string, ReasonCode>> = {
   CtryOfBirth: "BE09",
   CtryOfRes: "BE09",
   CtrlSum: "AM10",
+  Ccy: "AM03",
 };
 
 function elementOf({ name, maxOccurs, type }: Particle, order: number, mapping: FieldMapping | undefined): Element {

@@ -25,6 +25,6 @@ export function refusalOf(
   const { name, reason } = receiptOf(code)!;
   if (code !== 0) return { code: reason, message: MESSAGES[name]! };
   if (!creditor?.writer || creditor.retired || creditor === debtor)
-    return { code: "AGNT", message: "the creditor's bank is not another active member of the netting group" };
+    return { code: "CNOR", message: "the creditor's bank is not another active member of the netting group" };
   return undefined;
 }

@@ -155,8 +155,8 @@ test.for([
   ["nothing has changed", 0, {}, 100, "open,open"],
   ["the creditor is suspended", 1, { suspended: true }, 100, "AG10,AG10"],
   ["the debtor is suspended", 0, { suspended: true, renewableFrom: 1 }, 100, "AG10,AG10"],
-  ["the creditor is retired", 1, { retired: true }, 100, "AGNT,AGNT"],
-  ["the creditor's key is revoked", 1, { writer: undefined }, 100, "AGNT,AGNT"],
+  ["the creditor is retired", 1, { retired: true }, 100, "CNOR,CNOR"],
+  ["the creditor's key is revoked", 1, { writer: undefined }, 100, "CNOR,CNOR"],
   ["the account's limit is lower", 0, { accountLimit: 19 }, 100, "AM14,open"],
   ["the day limit is nearly used", 0, {}, 29, "open,AM21"],
 ] as const)("open and new payments get the same answer if %s", async ([, index, change, leftToday, expected]) => {

@@ -166,7 +166,7 @@ test("no refusal before the ledger hides that a payment has settled", async () =
   const both = (fault: TestPayment) => ({ payments: [fault, fault] });
   const files: Record<string, TestFile> = {
     DT05: both({ date: "2020-01-01" }),
-    AGNT: both({ creditorAgent: "DEUTDEFFXXX" }),
+    CNOR: both({ creditorAgent: "DEUTDEFFXXX" }),
     AM03: both({ currency: "SEK" }),
     AC01: both({ debtorIban: "DE00370400440532013000" }),
     AM18: { ...both({}), numberOfTransactions: "3" },

@@ -45,6 +45,7 @@ export async function* writePeriod(parts: readonly Part[], hasDetails: boolean):
       const [from, to] = [debit, credit].map((each) => ownerOf(Number(each)));
       const common = {
         date,
+        time: booking.time,
         uetr: uetr && uuidFromBytes(uetr),
         cycle,
         returnReason,

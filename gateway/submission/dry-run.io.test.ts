@@ -34,7 +34,7 @@ test("a dry run gives the same verdicts as a submission, and executes nothing", 
   const { settlementDate: _, ...references } = paid;
   expect([seen.status, seen.payments]).toEqual([status, [{ ...references, status: "ACTC" }, ...refused]]);
   expect(seen).toMatchObject({
-    payments: [{ status: "ACTC" }, { reason: { code: "AC01" } }, { reason: { code: "AGNT" } }],
+    payments: [{ status: "ACTC" }, { reason: { code: "AC01" } }, { reason: { code: "CNOR" } }],
   });
 });
 

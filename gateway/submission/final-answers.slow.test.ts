@@ -308,7 +308,7 @@ test("a file that was rejected during a suspension is not paid after it", async 
     await it.swarm.validator.govern({ kind, bic });
     await it.settle();
     await switchTo();
-    expect(await send(file)).toBe("422 RC01 RC01");
+    expect(await send(file)).toBe("422 AG10 AG10");
   }
 });
 

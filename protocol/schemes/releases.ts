@@ -33,7 +33,14 @@ const paymentRules = z
       .max(60_000)
       .describe("Time within which an instant payment settles. Not for `SCT`."),
     maxPayments: z.int().min(1).max(1_000_000).describe("Most payments in a file."),
-    currency: code(/^[A-Z]{3}$/, 3).describe("The only currency."),
+    currencies: z
+      .array(code(/^[A-Z]{3}$/, 3))
+      .min(1)
+      .max(32)
+      .describe("The currencies in which a payment may settle."),
+    maxAmount: code(/^[0-9]{1,18}([.][0-9]{1,5})?$/, 24).describe(
+      "Largest payment, in the major unit of its currency, such as `100000.00`.",
+    ),
     chargeBearer: z.enum(["DEBT", "CRED", "SHAR", "SLEV"]).describe("The only `ChrgBr`."),
     requiredElements: z.array(z.enum(demandableElements)).max(8).describe("Elements that each payment must have."),
     ibanCountries: z

@@ -125,6 +125,7 @@ export const programs = {
     source: maven("org.openapitools:openapi-generator-cli:7.27.0"),
   },
   "python-client-libraries": { origin: "pypi.org", source: pipRequirements("examples/bank-python/requirements.txt") },
+  "openapi-python-client": { origin: "github.com/openapi-generators", source: pip("openapi-python-client", "0.29.1") },
   "oapi-codegen": {
     origin: "github.com/oapi-codegen",
     source: goInstall("github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen", "v2.9.0"),

@@ -209,9 +209,9 @@ function inspectPendingPayments(): void {
     onTestFinished(() => finished.abort());
     const connectAs = (bic: string) => connect({ url, bic, log: () => {}, signal: finished.signal });
     const uetr = randomUUID();
-    // FedNow has the longest time limit.
-    const xml = withoutScheme(instantPayment(uetr, debtor, creditor, "4321.00"));
-    const outcome = connectAs(debtor.bic).send(xml.replace("</SttlmMtd>", "$&<ClrSys><Cd>FDN</Cd></ClrSys>"));
+    // Outside SEPA, an instant payment in euros has the longest time limit.
+    const xml = instantPayment(uetr, debtor, creditor, "4321.00").replace(/<SvcLvl>.*<\/SvcLvl>/, "");
+    const outcome = connectAs(debtor.bic).send(xml);
     await Promise.all([euros(debtor.bic).nth(2).getByText("4,321.00").waitFor(), stepsOf(uetr).waitFor()]);
     const cells = await euros(debtor.bic).allTextContents();
     const [, balance = 0, , , available = 0] = cells.map((cell) => Number(cell.replace(/[,.]/g, "")));

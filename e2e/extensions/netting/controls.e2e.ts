@@ -125,7 +125,7 @@ scenario("the others settle while a member is down, and governance retires it at
   await cycleUntil(A, behind, "ACSC");
   expect(await replica.status(waiting)).toBe("ACSP");
   await group.decide(`retire retail ${banks[C]}`);
-  await replica.reaches(waiting, "AGNT");
+  await replica.reaches(waiting, "CNOR");
   await swarm.gateway(C).release();
 });
 

@@ -12,7 +12,7 @@ import { expectNoFaults, scenario } from "../../../testkit/scenario.ts";
 import { sized } from "../../../testkit/size.ts";
 import { generateDocument } from "./document-generator.ts";
 import { collectGatewayOutputs } from "./gateway-outputs.ts";
-import { deliverGenerated } from "./generated-deliveries.ts";
+import { bookGenerated, deliverGenerated } from "./generated-deliveries.ts";
 import { findIsoSchema, hasSchema, isoSchemas, supportedMessages } from "./official-schemas.ts";
 import { createSeededRandom } from "./random.ts";
 import { renderTables, tablesFile } from "./table-generator.ts";
@@ -72,7 +72,7 @@ scenario("everything that a gateway writes is valid", async () =>
 );
 
 const OWN_RULES =
-  /more transactions than|not supported here|only one such|a decision is|the status is missing|the (IBAN|BIC|LEI|country) is wrong|the amount is finer/;
+  /more transactions than|not supported here|only one such|a decision is|the status is missing|the (IBAN|BIC|LEI|country) is wrong|there is no such currency|the amount is finer/;
 
 /** The gateway has to refuse whatever the schema refuses; it may refuse more only by rules that no schema contains. */
 function compareWithXmllint(message: string, count: number): string {
@@ -104,7 +104,17 @@ function faultOf(document: string): string | undefined {
   if (parsed.kind !== "parsed") return parsed.kind === "refused" ? parsed.finding.message : undefined;
   const { findings, transactions } = parsed.transfer;
   const all = [...findings, ...transactions.flatMap((transaction) => transaction.findings)];
-  const nonSchemaErrors = /^(the (IBAN|BIC|LEI|country) is wrong|the amount is finer|the payment's details are longer)/;
+  const nonSchemaErrors =
+    /^(the (IBAN|BIC|LEI|country) is wrong|there is no such currency|the amount is finer|the payment's details are longer)/;
   const found = all.find((finding) => !nonSchemaErrors.test(finding.message));
   return found && `${found.element}: ${found.message}`;
 }
+
+test.each(supportedMessages.filter((name) => /^pacs\.00[489]/.test(name)))(
+  "%s: a statement that repeats its parties and remittance is valid",
+  (message) => {
+    const statements = bookGenerated(message, createSeededRandom(4), 100);
+    expect(statements.filter((xml) => xml.includes("<RltdPties>"))).not.toEqual([]);
+    expect(validateWithXmllint("camt.053.001.08", statements).filter(Boolean)).toEqual([]);
+  },
+);

@@ -10,7 +10,7 @@ export function outcomeIn(xml: string): string {
   return reasons?.join(" ") ?? xml.match(/(?<=<(?:GrpSts|TxSts|StsCd|Conf)>)\w+/g)?.at(-1) ?? xml;
 }
 
-/** Returns the first payment as one of FedNow, which is held for up to 20 s from now. */
+/** Returns the first payment as one of FedNow, which is held for up to 20 s from now. `startBanks` admits it in euros. */
 export const instantSample = (changes: Record<string, string>): string =>
   sample("first-payment", {
     ...changes,
@@ -40,6 +40,9 @@ export async function startBanks(directory: string, banks: readonly Bank[]) {
   };
   const gateway = {
     replicas: 2,
+    schemeReleases: {
+      payments: [{ scheme: "FedNow", release: "in euros", source: "a test", rules: { currencies: ["USD", "EUR"] } }],
+    },
     institutions: banks.map(({ reachableParties: _, allowUnknownOriginals: __, ...settings }) => settings),
   };
   const swarm = await startSwarm("quickstart", { genesis, gateway }, { directory });

@@ -108,7 +108,7 @@ export const pacs004: OrderType = {
     const route = routePayment(...args);
     if (!("code" in route) || !route.element.startsWith("CdtrAgt")) return route;
     return {
-      code: "AGNT",
+      code: "CNOR",
       element: "InstdAgt",
       message: "neither this agent nor the original's DbtrAgt is a participant or paid through one",
     };

@@ -1,5 +1,7 @@
 /** Checks the events of a tokenizer against the official schemas and turns them into a message. */
+
 import { hash } from "node:crypto";
+import { currencyOf } from "../../../protocol/ledger/state/accounts/currencies.ts";
 import { hasLeiCheckDigits } from "../../../protocol/ledger/state/institutions/lei.ts";
 import { firstNamedReceiver } from "../agent-routing.ts";
 import { emptyGroup, emptyHeader, emptyTransaction, type Transaction, type Version } from "../document.ts";
@@ -29,6 +31,9 @@ const HASH_BATCH_LENGTH = 8 * 1024;
 const MAX_BINDINGS = 64;
 
 const NAMESPACE = /^urn:iso:std:iso:20022:tech:xsd:([a-z]{4}\.\d{3}\.\d{3}\.\d{2})$/;
+/** A header may be of a later version than the tables have, or be the one that Swift's interfaces used before ISO's. */
+const HEADER_NAMESPACE = /^(?:urn:iso:std:iso:20022:tech:xsd:head\.001\.001\.\d{2}|urn:swift:xsd:\$ahV10)$/;
+const NO_CURRENCY = "there is no such currency";
 /** Longest XML of the group that is kept, in UTF-16 units: each transaction's private payload repeats it. */
 const MAX_GROUP_DETAILS = 16 * 1024;
 
@@ -170,7 +175,7 @@ export class Reader {
 
   /** Handles an element of the envelope, the header's root, or the document's root. */
   private openEnvelopeElement(tag: Tag, depth: number): void {
-    if (tag.local === "AppHdr") return this.enterScope(tag, depth);
+    if (tag.local === "AppHdr") return this.openHeader(tag, depth);
     if (tag.local !== "Document") return;
     const namespace = isoNamespaceOf(tag.uri);
     const name = NAMESPACE.exec(namespace)?.[1];
@@ -187,14 +192,19 @@ export class Reader {
     this.enterScope(tag, depth);
   }
 
+  private openHeader(tag: Tag, depth: number): void {
+    const namespace = isoNamespaceOf(tag.uri);
+    if (!HEADER_NAMESPACE.test(namespace))
+      this.refuse("FF01", "AppHdr", "the namespace is not that of a business application header");
+    else if (treeOf(namespace) !== undefined) this.enterScope(tag, depth);
+  }
+
   private enterScope({ uri: namespace, local }: Tag, depth: number): void {
-    const found = treeOf(isoNamespaceOf(namespace));
-    // A header in a message's namespace must not add transactions to the document.
-    const tree = found?.name === local ? found : undefined;
-    if (tree === undefined && local === "AppHdr") return;
+    const tree = treeOf(isoNamespaceOf(namespace));
     this.scope = depth;
     this.namespace = namespace;
-    this.elements[depth] = tree ?? UNKNOWN;
+    // A document in a header's namespace must not be read as that header.
+    this.elements[depth] = tree?.name === local ? tree : UNKNOWN;
   }
 
   private openSchemaElement(tag: Tag, attributes: readonly Attribute[], depth: number): void {
@@ -251,10 +261,9 @@ export class Reader {
     return currency;
   }
 
-  private storeCurrency(currency: string | undefined, { name, content, use }: Element, depth: number): void {
+  private storeCurrency(currency: string | undefined, { name, use }: Element, depth: number): void {
     if (currency === undefined) this.addFinding("CH21", depth, "the currency is missing", "/@Ccy");
-    else if (!content.currency!.admits(currency))
-      this.addFinding("AM03", depth, "the currency is not three capital letters", "/@Ccy");
+    else if (currencyOf(currency) === undefined) this.addFinding("AM03", depth, NO_CURRENCY, "/@Ccy");
     else {
       this.currency = currency;
       if (use.groupCurrency !== undefined) this.group[use.groupCurrency] = currency;
@@ -303,6 +312,7 @@ export class Reader {
   private checkStandard(code: ReasonCode, text: string, depth: number): void {
     if (code === "AC01" && !isIban(text)) this.addFinding(code, depth, "the IBAN is wrong");
     if (code === "RC01" && normalizeBic(text) === undefined) this.addFinding(code, depth, "the BIC is wrong");
+    if (code === "AM03" && currencyOf(text) === undefined) this.addFinding(code, depth, NO_CURRENCY);
     if (code === "BE09" && !isCountry(text)) this.addFinding(code, depth, "the country is wrong");
     if (code === "BE15" && !hasLeiCheckDigits(text)) this.addFinding(code, depth, "the LEI is wrong");
   }
@@ -381,7 +391,10 @@ export class Reader {
     for (const attribute of attributes) {
       const prefix = declaredPrefix(attribute);
       if (prefix === undefined) continue;
-      this.bindings.push({ depth, prefix, uri: attribute.value.trim() });
+      // saxes trims a namespace, whereas XML compares it as it is written, and so would the bank's own parser.
+      if (attribute.value !== attribute.value.trim())
+        this.refuse("FF01", "", "a namespace begins or ends with white space");
+      this.bindings.push({ depth, prefix, uri: attribute.value });
       this.boundDepth = depth;
     }
     if (this.bindings.length > MAX_BINDINGS)

@@ -22,7 +22,7 @@ test("nothing in a sender's payload adds an element to the receiver's statement,
     fc.property(fc.string({ unit: pieces }), (text) => {
       const parties = `<Dbtr><Nm>${text}</Nm></Dbtr><DbtrAcct><IBAN>${text}</IBAN></DbtrAcct><RmtInf><Ustrd>${text}</Ustrd></RmtInf><RtrRsnInf><Rsn><Prtry>${text}</Prtry></Rsn><AddtlInf>${text}</AddtlInf></RtrRsnInf>`;
       const fields = { messageId: text, endToEndId: text, statedUetr: text, parties } as PrivateFields;
-      const entry = { reference: "1", amount: 1n, date: 2027_01_08, uetr: text, agents: undefined, fields };
+      const entry = { reference: "1", amount: 1n, date: 2027_01_08, time: 0, uetr: text, agents: undefined, fields };
       const xml = writeStatementEntry({ ...entry, code: ["ICDT", "RRTN"] }, currencyOf("EUR")!);
       const parser = new SaxesParser();
       parser.on("opentag", ({ name }) => expect(name).not.toBe("Own"));
@@ -32,15 +32,82 @@ test("nothing in a sender's payload adds an element to the receiver's statement,
   );
 });
 
-const entry = { reference: "1", amount: 1n, date: 2027_01_08, uetr: undefined, agents: undefined };
+const entry = { reference: "1", amount: 1n, date: 2027_01_08, time: 0, uetr: undefined, agents: undefined };
 const account = { iban: undefined, id: "1", owner: "QSWADEFFXXX" };
 
 test("a return's entry has its reason", () => {
   const parties = "<RtrRsnInf><Orgtr><Nm>Example Bank</Nm></Orgtr><Rsn><Cd>AC04</Cd></Rsn></RtrRsnInf>";
   const returned = { ...entry, code: ["ICDT", "RRTN"], fields: { parties } as PrivateFields } as const;
   expect(writeStatementEntry(returned, currencyOf("EUR")!)).toContain(
-    "<RtrInf><Rsn><Cd>AC04</Cd></Rsn></RtrInf></TxDtls>",
+    "<RtrInf><Orgtr><Nm>Example Bank</Nm></Orgtr><Rsn><Cd>AC04</Cd></Rsn></RtrInf></TxDtls>",
   );
+});
+
+const entryOf = (parties: string, terms = "") =>
+  writeStatementEntry(
+    {
+      ...entry,
+      time: Date.UTC(2027, 0, 7, 18, 30),
+      code: ["RCDT", "DMCT"],
+      fields: { terms, parties } as PrivateFields,
+    },
+    currencyOf("EUR")!,
+  );
+const bank = (bic: string, name = "BICFI") => `<FinInstnId><${name}>${bic}</${name}></FinInstnId>`;
+const number = "<Id><Othr><Id>4455667788</Id></Othr></Id>";
+
+test("an entry has the time of its settlement beside its business date", () => {
+  expect(entryOf("")).toMatch(/<BookgDt><Dt>2027-01-08<.*<TxDtTm>2027-01-07T18:30:00.000Z</);
+});
+
+test.each([
+  [
+    "an indirect participant, and an account that is no IBAN",
+    `<DbtrAcct>${number}</DbtrAcct><DbtrAgt>${bank("KLNBDE33XXX")}</DbtrAgt>`,
+    `<RltdPties><DbtrAcct>${number}</DbtrAcct></RltdPties><RltdAgts><DbtrAgt>${bank("KLNBDE33XXX")}</DbtrAgt>`,
+  ],
+  ["an agent of an early version", `<CdtrAgt>${bank("KLNBDE33XXX", "BIC")}</CdtrAgt>`, bank("KLNBDE33XXX")],
+  [
+    "an ultimate creditor with an address",
+    "<UltmtCdtr><Nm>A &amp; B</Nm><PstlAdr><TwnNm>Lund</TwnNm></PstlAdr></UltmtCdtr>",
+    "<UltmtCdtr><Pty><Nm>A &amp; B</Nm><PstlAdr><TwnNm>Lund</TwnNm></PstlAdr></Pty></UltmtCdtr>",
+  ],
+  [
+    "a street that is longer than statements admit",
+    `<Cdtr><PstlAdr><CareOf>X</CareOf><StrtNm>${"s".repeat(99)}</StrtNm></PstlAdr></Cdtr>`,
+    `<PstlAdr><StrtNm>${"s".repeat(70)}</StrtNm></PstlAdr>`,
+  ],
+  [
+    "every line of remittance",
+    '<RmtInf><Ustrd>1</Ustrd><Ustrd>2</Ustrd><Strd><RfrdDocAmt><RmtdAmt Ccy="EUR">3.00</RmtdAmt></RfrdDocAmt></Strd></RmtInf>',
+    '<RmtInf><Ustrd>1</Ustrd><Ustrd>2</Ustrd><Strd><RfrdDocAmt><RmtdAmt Ccy="EUR">3.00</RmtdAmt></RfrdDocAmt></Strd></RmtInf>',
+  ],
+  [
+    "the banks of a cover, and its customers",
+    `<Dbtr>${bank("QSWADEFFXXX")}</Dbtr><UndrlygCstmrCdtTrf><Dbtr><Nm>Erika</Nm></Dbtr></UndrlygCstmrCdtTrf>`,
+    `<Dbtr><Agt>${bank("QSWADEFFXXX")}</Agt></Dbtr><UltmtDbtr><Pty><Nm>Erika</Nm></Pty></UltmtDbtr>`,
+  ],
+  [
+    "the original's debtor as a return's creditor",
+    `<OrgnlTxRef><Dbtr><Pty><Nm>Erika</Nm></Pty></Dbtr><DbtrAcct>${number}</DbtrAcct></OrgnlTxRef>`,
+    `<RltdPties><Cdtr><Pty><Nm>Erika</Nm></Pty></Cdtr><CdtrAcct>${number}</CdtrAcct></RltdPties>`,
+  ],
+  [
+    "no party of supplementary data",
+    "<SplmtryData><Envlp></Envlp></SplmtryData><Dbtr><Nm>Forged</Nm></Dbtr>",
+    "</AmtDtls><RltdDts>",
+  ],
+])("an entry has %s", (_, parties, expected) => {
+  expect(entryOf(parties)).toContain(expected);
+});
+
+test("an entry has the instructed amount, the rate and the charges", () => {
+  const charge = `<Amt Ccy="EUR">5.00</Amt><Agt>${bank("KLNBDE33XXX")}</Agt>`;
+  const terms = `<InstdAmt Ccy="SEK">1100.00</InstdAmt><XchgRate>0.09</XchgRate><ChrgBr>CRED</ChrgBr><ChrgsInf>${charge}</ChrgsInf>`;
+  expect(entryOf("", terms)).toContain(
+    '<InstdAmt><Amt Ccy="SEK">1100.00</Amt><CcyXchg><SrcCcy>SEK</SrcCcy><TrgtCcy>EUR</TrgtCcy><XchgRate>0.09</XchgRate></CcyXchg></InstdAmt>',
+  );
+  expect(entryOf("", terms)).toContain(`<Chrgs><Rcrd>${charge.replace("<Agt>", "<Br>CRED</Br><Agt>")}</Rcrd></Chrgs>`);
 });
 
 // mx-message 3.1.4 refuses it otherwise.

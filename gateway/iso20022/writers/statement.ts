@@ -3,11 +3,12 @@
  * docs/integration/statements.md before changing this one.
  */
 import type { Currency } from "../../../protocol/ledger/state/accounts/currencies.ts";
-import { escapeXml, unescapeXml, xmlText } from "../escape.ts";
+import { escapeXml, xmlText } from "../escape.ts";
 import { formatDate, formatTime } from "../field-validation.ts";
 import { formatMinorUnits } from "../money.ts";
 import type { PrivateFields } from "../private-fields.ts";
 import { isUetr } from "../uetr.ts";
+import { element, entryDetailsOf } from "./entry-details.ts";
 
 const FORMS = {
   "camt.052": { root: "BkToCstmrAcctRpt", body: "Rpt", lastBalance: "ITBD" },
@@ -41,6 +42,8 @@ export interface StatementEntry {
   readonly amount: bigint;
   /** Business date, yyyymmdd. */
   readonly date: number;
+  /** Time of the block that moved the money, ms since the Unix epoch. */
+  readonly time: number;
   /** Family and subfamily of ISO's bank transaction codes, in the domain PMNT. */
   readonly code: readonly [string, string];
   readonly uetr: string | undefined;
@@ -55,7 +58,6 @@ export interface StatementEntry {
   readonly endToEndId?: string | undefined;
 }
 
-const element = (name: string, content: string | undefined) => (content ? `<${name}>${content}</${name}>` : "");
 const amountXml = (amount: bigint, { code, digits }: Currency) =>
   `<Amt Ccy="${code}">${formatMinorUnits(amount < 0n ? -amount : amount, digits)}</Amt>`;
 const signedXml = (amount: bigint, currency: Currency) =>
@@ -89,7 +91,10 @@ export function writeStatementEntry(entry: StatementEntry, currency: Currency): 
   const id = (name: string, value = "") => element(name, textXml(value, 35));
   const agent = (name: string, bic: string) => element(name, element("FinInstnId", element("BICFI", bic)));
   const uetr = [entry.uetr, fields?.statedUetr].find((each) => each !== undefined && isUetr(each));
-  const parties = fields?.parties ?? "";
+  const details = entryDetailsOf(fields, currency.code);
+  const { originator, reason, lines } = details.returned;
+  // The record has the reason's code also when the details are missing.
+  const returnReason = element("Rsn", element("Cd", entry.returnReason)) || reason;
   return [
     `<Ntry><NtryRef>${reference}</NtryRef>${signedXml(amount, currency)}<Sts><Cd>BOOK</Cd></Sts>`,
     `${dateXml("BookgDt", date)}${dateXml("ValDt", date)}<AcctSvcrRef>${reference}</AcctSvcrRef>`,
@@ -97,11 +102,15 @@ export function writeStatementEntry(entry: StatementEntry, currency: Currency): 
     `<NtryDtls><TxDtls><Refs>${id("MsgId", fields?.messageId)}<AcctSvcrRef>${reference}</AcctSvcrRef>`,
     `${id("InstrId", fields?.instructionId)}${id("EndToEndId", fields?.endToEndId ?? entry.endToEndId)}`,
     `${element("UETR", uetr)}${id("TxId", fields?.transactionId)}${id("ClrSysRef", entry.cycle)}</Refs>`,
-    `${signedXml(amount, currency)}<AmtDtls><TxAmt>${amountXml(amount, currency)}</TxAmt></AmtDtls>`,
-    element("RltdPties", partyXml(parties, "Dbtr") + partyXml(parties, "Cdtr")),
-    agents && element("RltdAgts", agent("InstgAgt", agents[0]) + agent("InstdAgt", agents[1])),
-    element("RmtInf", remittanceXml(contentOf(parties, "RmtInf"))),
-    code[1] === "RRTN" ? element("RtrInf", returnReasonXml(entry.returnReason, contentOf(parties, "RtrRsnInf"))) : "",
+    signedXml(amount, currency),
+    element("AmtDtls", details.instructedAmount + element("TxAmt", amountXml(amount, currency))),
+    details.charges,
+    element("RltdPties", details.parties),
+    element("RltdAgts", (agents ? agent("InstgAgt", agents[0]) + agent("InstdAgt", agents[1]) : "") + details.agents),
+    details.remittance,
+    // With the time in `BookgDt`, AqBanking loses the date, and other readers the business day.
+    element("RltdDts", element("TxDtTm", formatTime(entry.time))),
+    code[1] === "RRTN" ? element("RtrInf", originator + returnReason + lines) : "",
     `</TxDtls></NtryDtls>${element("AddtlNtryInf", note)}</Ntry>\n`,
   ].join("");
 }
@@ -110,29 +119,9 @@ export function writeStatementEntry(entry: StatementEntry, currency: Currency): 
 const textXml = (text: string, characters: number) =>
   xmlText([...text.slice(0, 2 * characters)].slice(0, characters).join(""), Number.POSITIVE_INFINITY);
 
-/** The sender wrote this XML, in any version. Only text is taken from it, so it cannot add to a statement. */
+/** Returns the inner XML of the first element of this name; "" if there is none. */
 export function contentOf(xml: string, name: string): string {
   const start = xml.indexOf(`<${name}>`);
   const end = start < 0 ? -1 : xml.indexOf(`</${name}>`, start);
   return end < 0 ? "" : xml.slice(start + name.length + 2, end);
-}
-
-const copyText = (xml: string, name: string, characters: number) =>
-  element(name, textXml(unescapeXml(contentOf(xml, name).slice(0, 6 * characters)), characters));
-
-function partyXml(parties: string, role: "Dbtr" | "Cdtr"): string {
-  const iban = contentOf(contentOf(parties, `${role}Acct`), "IBAN");
-  const account = /^[A-Z]{2}\d{2}[a-zA-Z0-9]{1,30}$/.test(iban) ? element("Id", element("IBAN", iban)) : "";
-  return element(role, element("Pty", copyText(contentOf(parties, role), "Nm", 140))) + element(`${role}Acct`, account);
-}
-
-const remittanceXml = (xml: string) =>
-  copyText(xml, "Ustrd", 140) +
-  element("Strd", element("CdtrRefInf", copyText(contentOf(xml, "CdtrRefInf"), "Ref", 35)));
-
-/** `code`: that in the record, which is there also without the details. */
-function returnReasonXml(code: string | undefined, xml: string): string {
-  const reason = contentOf(xml, "Rsn");
-  const given = element("Cd", code) || copyText(reason, "Cd", 4) || copyText(reason, "Prtry", 35);
-  return element("Rsn", given) + copyText(xml, "AddtlInf", 105);
 }

@@ -24,10 +24,10 @@ export const receiptTable = [
     reason: "DU03",
     help: "A payment of this institution with this UETR or reference has settled.",
   },
-  { code: 11, name: "expired", reason: "AB03", help: "The message's expiry has passed, or lies beyond the window." },
+  { code: 11, name: "expired", reason: "TM01", help: "The message's expiry has passed, or lies beyond the window." },
   { code: 12, name: "suspended", reason: "AG10", help: "The institution, or the creditor's, is suspended." },
   { code: 13, name: "bad-signature", reason: "DS17", help: "The message is not signed by its institution." },
-  { code: 14, name: "unknown-institution", reason: "RC01", help: "No such institution on this chain." },
+  { code: 14, name: "unknown-institution", reason: "DNOR", help: "No such institution on this chain." },
   { code: 15, name: "atomic-abort", reason: "ED05", help: "Another payment of the same all-or-none message failed." },
   {
     code: 16,

@@ -26,7 +26,7 @@ test("a settled payment is never refused as late or as suspended", async () => {
   await services.submitGovernance(swarm.governance(0, { kind: "suspend-institution", bic: "QSWADEFFXXX" }).bytes);
   await swarm.until(() => services.directory().institutions[0]?.suspended === true, 20_000);
   expect(await resend({ uetrsOf: "first" })).toMatchObject({ code: "DU03" });
-  expect(await resend({})).toMatchObject({ code: "RC01" });
+  expect(await resend({})).toMatchObject({ code: "AG10" });
 });
 
 test("a payment of a forgotten date is refused as no longer known, not as late", async () => {

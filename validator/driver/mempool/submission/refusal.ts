@@ -8,6 +8,7 @@ import {
   type PaymentRecord,
   readRecord,
 } from "../../../../protocol/codec/payment-message.ts";
+import { type ReceiptName, receiptCode, receiptOf } from "../../../../protocol/ledger/state/receipt-codes.ts";
 import { isRemembered } from "../../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import type { SubmitResult, ValidatorServices } from "../../service-interfaces.ts";
 import type { IngressContext } from "./validation.ts";
@@ -16,6 +17,10 @@ export type Refusal = Extract<SubmitResult, { readonly kind: "refused" }>;
 
 const refuse = (code: string, reason: string): Refusal => ({ kind: "refused", code, reason });
 
+/** Refuses with the code that the ledger gives for the same cause, so that a bank gets one code on every route. */
+const refuseAs = (receipt: ReceiptName, reason: string): Refusal =>
+  refuse(receiptOf(receiptCode(receipt))!.reason, reason);
+
 /** Returns why the message cannot execute now; undefined if it may. The ledger judges a bundle entry by entry. */
 export function checkExecutable(
   { header, records }: PaymentMessage,
@@ -23,12 +28,12 @@ export function checkExecutable(
 ): Refusal | undefined {
   if (header.kind !== creditTransfer) return undefined;
   // Not by the wall clock: a block that is not executed here yet may have settled the message in time.
-  if (header.expiry <= chain.time) return refuse("TM01", "the message has expired");
+  if (header.expiry <= chain.time) return refuseAs("expired", "the message has expired");
   if (header.expiry > Math.max(wall, chain.time) + chain.expiryWindow - maxClockDrift)
-    return refuse("TM01", "the message's expiry lies beyond the window");
+    return refuseAs("expired", "the message's expiry lies beyond the window");
   if (chain.isActive(header.institution)) return undefined;
   for (let i = 0; i < header.count; i++)
-    if (mayMoveMoney(readRecord(records, i))) return refuse("RC01", "the institution is suspended");
+    if (mayMoveMoney(readRecord(records, i))) return refuseAs("suspended", "the institution is suspended");
   return undefined;
 }
 
@@ -45,11 +50,11 @@ export async function qualifyRefusal(
   const payments = Array.from({ length: header.count }, (_, i) => readRecord(records, i));
   const uses = await paidAt(header.institution, payments);
   const paid = uses.filter(({ height }) => height > 0).length;
-  if (paid === header.count) return refuse("DU03", "every payment of the message has settled before");
+  if (paid === header.count) return refuseAs("duplicate-payment", "every payment of the message has settled before");
   if (paid > 0) return refuse("NARR", `${paid} of ${header.count} payments have settled before; ${refusal.reason}`);
   const pending = uses.filter(({ pendingId }) => pendingId).length;
   if (pending > 0) return refuse("NARR", `${pending} of ${header.count} payments are pending; ${refusal.reason}`);
   const oldest = Math.min(...payments.map(({ valueDate }) => valueDate));
   if (isRemembered(oldest, horizon().forgottenUntil)) return refusal;
-  return refuse("DT01", `whether payments dated ${oldest} have settled is no longer known`);
+  return refuseAs("forgotten-date", `whether payments dated ${oldest} have settled is no longer known`);
 }

@@ -125,7 +125,7 @@ export function senderOf({ header, records }: PaymentMessage): string {
 /** Expiry and suspension are judged after the search for duplicates (`submission/refusal.ts`). */
 function validateInstitution({ header }: PaymentMessage, { chain }: IngressContext) {
   const isKnown = chain.keysAt(header.institution, chain.time).length > 0;
-  return isKnown ? undefined : refuse("RC01", "the institution is unknown");
+  return isKnown ? undefined : refuse("DNOR", "the institution is unknown");
 }
 
 /** Execution validates each entry. A signer that is not a delegate of any entry's institution is not admitted. */

@@ -1,0 +1,3 @@
+content_type_overrides:
+  application/xml: application/octet-stream
+  text/plain: application/octet-stream

@@ -3164,11 +3164,21 @@ spec:
                                     format: int32
                                     minimum: 1
                                     maximum: 1000000
-                                  currency:
-                                    description: The only currency.
+                                  currencies:
+                                    description: The currencies in which a payment may settle.
+                                    type: array
+                                    minItems: 1
+                                    maxItems: 32
+                                    items:
+                                      type: string
+                                      pattern: ^[A-Z]{3}$
+                                      maxLength: 3
+                                    x-kubernetes-list-type: atomic
+                                  maxAmount:
+                                    description: Largest payment, in the major unit of its currency, such as `100000.00`.
                                     type: string
-                                    pattern: ^[A-Z]{3}$
-                                    maxLength: 3
+                                    pattern: ^[0-9]{1,18}([.][0-9]{1,5})?$
+                                    maxLength: 24
                                   chargeBearer:
                                     description: The only `ChrgBr`.
                                     type: string

@@ -7,10 +7,15 @@ import { runPython } from "./python.ts";
 interface Figures {
   readonly balances: readonly number[];
   readonly entries: readonly number[];
+  /** The statement's number, and the fields of each entry that the reader has a place for. AqBanking has none. */
+  readonly sequence?: string;
+  readonly details?: readonly Record<string, unknown>[];
 }
 
 const run = (program: string, ...args: readonly string[]) =>
   execFileSync(program, args, { encoding: "utf8", stdio: "pipe", maxBuffer: 1 << 28 });
+
+export const figuresOf = ({ balances, entries }: Figures): Figures => ({ balances, entries });
 
 export const statementReaders = {
   Prowide(files) {
@@ -19,7 +24,7 @@ export const statementReaders = {
     return printed
       .trim()
       .split("\n")
-      .map((line) => JSON.parse(line));
+      .map((line) => JSON.parse(line) as Figures);
   },
   camt053: (files) => runPython("camt053", "read_statements.py", files) as Figures[],
   AqBanking(files) {

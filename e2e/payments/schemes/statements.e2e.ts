@@ -12,7 +12,7 @@ import { govern, oneGovernor } from "../../../testkit/swarm/governance.ts";
 import { frankfurt, newYork, readManifest, singapore, stockholm } from "../../../testkit/swarm/manifests.ts";
 import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 import { validateWithXmllint } from "../schemas/xmllint.ts";
-import { statementReaders } from "./statement-readers.ts";
+import { figuresOf, statementReaders } from "./statement-readers.ts";
 
 const accounts = [
   { institution: frankfurt, balance: "1000.00", debitCap: "1000000.00", iban: "DE02120300000000202051" },
@@ -52,13 +52,29 @@ async function pay(from: string, given: readonly TestPayment[], edit = (xml: str
   return (await call(from, `/messages/${group.messageId}`)).body;
 }
 
+/** Adds what a desk reconciles by. A reader must take none of its amounts for that of the entry. */
+function withEverything(xml: string): string {
+  const small = "<FinInstnId><BICFI>KLNBDE33XXX</BICFI></FinInstnId>";
+  const charges = `<ChrgsInf><Amt Ccy="EUR">0.66</Amt><Agt>${small}</Agt></ChrgsInf>`;
+  return xml
+    .replace("<ChrgBr>SHAR</ChrgBr>", `<InstdAmt Ccy="SEK">130.00</InstdAmt><XchgRate>0.1</XchgRate>$&${charges}`)
+    .replace(
+      /<DbtrAcct>.*?<\/DbtrAgt>/s,
+      `<DbtrAcct><Id><Othr><Id>4455</Id></Othr></Id></DbtrAcct><DbtrAgt>${small}</DbtrAgt>`,
+    )
+    .replace("</Ustrd>", "$&<Ustrd>Second line</Ustrd>");
+}
+
+const began = Date.now();
 const closedDay = step(
   "a day has no statement until its calendar closes it, which also rejects what is still queued",
   async () => {
     const instant = (xml: string) =>
       xml.replace("</PmtId>", "$&<PmtTpInf><LclInstrm><Cd>INST</Cd></LclInstrm></PmtTpInf>");
     const unanswered = pay(singapore, [{ amount: "1.00" }], instant);
-    expect(await pay(frankfurt, [{ amount: "12.34", debtorName: "Müller &amp; Söhne" }])).toContain("ACSC");
+    expect(await pay(frankfurt, [{ amount: "12.34", debtorName: "Müller &amp; Söhne" }], withEverything)).toContain(
+      "ACSC",
+    );
     expect(await pay(frankfurt, [{ amount: "5.00", creditorAgent: "KLNBDE33XXX" }])).toContain("ACSC");
     const file = [...many, 900_000_000].map((cents) => ({ amount: (cents / 100).toFixed(2) }));
     expect(await pay(frankfurt, file)).toContain("AM04");
@@ -128,14 +144,33 @@ test("the longest calendar fits one proposal, and leaves the closed day's statem
 test.each(Object.entries(statementReaders))("%s reads the ledger's balances and every entry", async (_, read) => {
   await closedDay();
   expect(closing[0]).toBeLessThan(0);
-  expect(read(files.map(pathOf))).toEqual(
+  expect(read(files.map(pathOf)).map(figuresOf)).toEqual(
     accounts.map(({ balance }, at) => ({ balances: [centsOf(balance), closing[at]], entries: entries[at] })),
   );
 });
 
+test("Prowide and camt053 read the numbers, the time, and the parties, accounts and amounts of a payment", async () => {
+  await closedDay();
+  const numbers = entries[3]!.map((_, at) => String(at + 1));
+  const [prowide] = statementReaders.Prowide([pathOf(files[3]!)]);
+  const [python] = statementReaders.camt053([pathOf(files[3]!)]);
+  for (const { sequence, details } of [prowide!, python!]) {
+    expect([sequence, details!.map(({ number }) => number)]).toEqual(["1", numbers]);
+    expect(details![0]).toMatchObject({ debtor: "Müller & Söhne" });
+  }
+  expect(prowide!.details![0]).toMatchObject({
+    time: expect.toSatisfy((time) => time > began && time < Date.now()),
+    debtorAccount: "4455",
+    debtorAgent: "KLNBDE33XXX",
+    instructed: "130.00 SEK",
+    charges: "0.66 EUR",
+    remittance: "Invoice 7|Second line",
+  });
+});
+
 test("the camt.052 opens with the closing balance, and the camt.054 have each booking once", async () => {
   await nextDay();
-  expect(statementReaders.camt053(names.map(pathOf))).toEqual([
+  expect(statementReaders.camt053(names.map(pathOf)).map(figuresOf)).toEqual([
     { balances: [closing[3], closing[3]! + 7], entries: [7] },
     { balances: [], entries: [1_234, ...many] },
     { balances: [], entries: [2_000, 7] },

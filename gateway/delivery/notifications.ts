@@ -77,6 +77,7 @@ function writeBooking(source: Source): Content {
     reference: entryReference(directory.name, { height: at.height, index: bookingIndex }, isCredit),
     amount,
     date: businessDateAt(directory, currency.numeric, at.time) ?? dateAt(at.time),
+    time: at.time,
     uetr: undefined,
     ...cause,
   };

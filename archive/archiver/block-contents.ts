@@ -160,8 +160,10 @@ function addPaymentIds(
   const uetr = start + recordOffset.uetr;
   const reference = start + recordOffset.reference;
   // A decision has no ids: its reference is a reason code, which thousands share.
-  if (isVerdict(recordTypes[records[start + recordOffset.flags]! & recordFlag.type])) return;
-  // Nor has the refusal of a whole file.
+  const type = recordTypes[records[start + recordOffset.flags]! & recordFlag.type];
+  if (isVerdict(type)) return;
+  // Nor has a liquidity order, or the refusal of a whole file.
+  if (type === "liquidity-order") return;
   if (code === refused && matchesAt(records, uetr, noId, 16)) return;
   index.add("uetr", records, uetr, sender, isReceived(code));
   if (!matchesAt(records, reference, noId, 16)) index.add("reference", records, reference, sender, isReceived(code));

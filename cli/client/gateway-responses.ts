@@ -22,6 +22,13 @@ const shownAccount = z.object({
   // A gateway leaves out a limit that is not set, and the command writes null for it.
   ...mapLimits((_, description) => text(`${description} Null: no limit.`).nullable().default(null)),
   ...fieldsOf(account, { paidToday: "Amount paid, held or queued on that business day." }),
+  ...fieldsOf(account, {
+    reservations: "What the bank keeps for `urgent` and for `instant` payments.",
+    availableFor: "What is available to `urgent`, to `instant` and to `other` payments.",
+    floor: true,
+    ceiling: true,
+    dueToday: "Pending payments of this business day.",
+  }),
 });
 const share = fieldsOf(shareUse, {
   resource: "What the banks share.",

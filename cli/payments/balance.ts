@@ -68,8 +68,35 @@ function formatBalances({ height, time, accounts }: BalanceResult): readonly str
         ],
       ),
     ),
+    ...accounts.flatMap(describeLiquidity),
     `as of block ${height}, ${time}`,
   ];
+}
+
+/** Returns a line for each of reservations, notices and due payments, as far as the account has any. */
+function describeLiquidity(account: BalanceResult["accounts"][number]): readonly string[] {
+  const { currency, name, reservations, availableFor, floor, ceiling, dueToday } = account;
+  const isZero = (amount: string) => Number(amount) === 0;
+  const named = (amounts: Readonly<Record<string, string | undefined>>) =>
+    Object.entries(amounts).flatMap(([label, amount]) =>
+      amount === undefined ? [] : `${label} ${groupThousands(amount)}`,
+    );
+  const reserved = Object.entries(reservations)
+    .filter(([, { amount }]) => !isZero(amount))
+    .map(([kind, { amount, remaining }]) => `${kind} ${groupThousands(remaining)} of ${groupThousands(amount)}`);
+  const { queued, scheduled, underReview, outgoing, incoming } = dueToday;
+  const lines = {
+    reserved,
+    "available for": reserved.length > 0 ? named(availableFor) : [],
+    "notices at": named({ floor, ceiling }),
+    "due today": [outgoing, incoming].every(isZero)
+      ? []
+      : named({ queued, scheduled, "under review": underReview, incoming }),
+  };
+  const title = name ? `${currency} ${name}` : currency;
+  return Object.entries(lines).flatMap(([topic, parts]) =>
+    parts.length > 0 ? `${title} ${topic}: ${parts.join(", ")}` : [],
+  );
 }
 
 function formatShares({ height, time, shares }: BalanceResult): readonly string[] {

@@ -41,6 +41,7 @@ export const permissions: Readonly<Record<string, Needed>> = {
   "GET /payments/:uetr/netting-proof": read,
   "GET /pending": read,
   "GET /accounts": read,
+  "POST /accounts/:currency/liquidity": submit,
   "GET /accounts/:currency/statement": read,
   "GET /accounts/:currency/report": read,
   "GET /accounts/:currency/notifications": read,

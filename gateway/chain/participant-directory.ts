@@ -338,3 +338,10 @@ function findMember(parties: ReadonlyMap<string, number>, name: string): number 
   }
   return undefined;
 }
+
+/** Returns the index of an institution's account. `currency`: ISO 4217 alphabetic code. `name`: absent for the main one. */
+export function findOwnAccount({ accounts }: Directory, institution: number, currency: string, name?: string) {
+  const isIt = ([, account]: [number, DirectoryAccount]) =>
+    account.institution === institution && account.currency === currency && (account.name || undefined) === name;
+  return accounts.entries().find(isIt)?.[0];
+}

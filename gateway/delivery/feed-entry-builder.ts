@@ -28,7 +28,15 @@ import type { Resume } from "./feed-cursor.ts";
 
 /** The fields are described in `http/schemas.ts`. The position is that of its last payment. */
 export interface FeedEntry extends Omit<ChainPosition, "time"> {
-  readonly kind: Output["kind"] | "request" | "outcome" | "notification" | "funding-request" | "erased";
+  readonly kind:
+    | Output["kind"]
+    | "request"
+    | "outcome"
+    | "notification"
+    | "funding-request"
+    | "floor"
+    | "ceiling"
+    | "erased";
   readonly shard?: string | undefined;
   readonly name: string;
   readonly messageId: string;

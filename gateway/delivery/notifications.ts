@@ -10,6 +10,7 @@ import { businessDateAt } from "../chain/settlement-date.ts";
 import { deriveMessageId } from "../iso20022/envelope.ts";
 import { formatTime } from "../iso20022/field-validation.ts";
 import { writeDelivery } from "../iso20022/output.ts";
+import { writeBalanceNotice } from "../iso20022/writers/balance-notice.ts";
 import { entryReference, governedMovement } from "../iso20022/writers/booking-references.ts";
 import { writeStatementEntry, writeStatementFrame } from "../iso20022/writers/statement.ts";
 import type { ChainPosition, Placed } from "./block-places.ts";
@@ -31,6 +32,8 @@ type Content = Pick<FeedEntry, "kind" | "name" | "xml"> & Partial<FeedEntry>;
 const WRITERS: Readonly<Record<NotificationKind, (source: Source) => Content>> = {
   booking: writeBooking,
   "funding-request": writeFundingRequest,
+  floor: (source) => writeCrossing("floor", source),
+  ceiling: (source) => writeCrossing("ceiling", source),
 };
 
 /** Returns no entry for a kind that a later release has added. */
@@ -50,16 +53,30 @@ function paymentOf({ bank, at, notification: { payment }, opened }: Source) {
   return payment && toSettledPayment(readRecord(payment.record, 0), item, payment.sender, at.time, bank.directory);
 }
 
+/** Names the account as its statements do. */
+function headerOf({ bank: { directory, institution }, at, notification: { account }, messageId: id }: Source) {
+  const { iban, currency: code } = directory.accounts.get(account)!;
+  const owner = directory.institutions.get(institution)?.bic ?? "";
+  return { id, time: at.time, currency: currencyOf(code)!, account: { iban, owner, id: `${owner}${code}${account}` } };
+}
+
+function writeCrossing(kind: "floor" | "ceiling", source: Source): Content {
+  const { amount: balance, reference } = source.notification;
+  // A shard's validators may write anything there, which must not end the gateway.
+  const threshold = /^-?\d+$/.test(reference) ? BigInt(reference) : 0n;
+  const xml = writeBalanceNotice({ ...headerOf(source), kind, balance, threshold });
+  return { kind, name: "camt.052.001.08", xml: [xml] };
+}
+
 /** Writes a camt.054 with the entry that the statement will have. */
 function writeBooking(source: Source): Content {
-  const { bank, at, notification, messageId: id } = source;
-  const { account, amount, reference, bookingIndex = 0 } = notification;
+  const { bank, at, notification } = source;
+  const { amount, reference, bookingIndex = 0 } = notification;
   const { directory } = bank;
   const bicOf = (owned: { readonly institution: number } | undefined) =>
     directory.institutions.get(owned?.institution ?? -1)?.bic ?? "";
-  const { iban, currency: code } = directory.accounts.get(account)!;
-  const currency = currencyOf(code)!;
-  const owner = bicOf(bank);
+  const header = headerOf(source);
+  const { currency } = header;
   const isCredit = amount >= 0n;
   const record = notification.payment && readRecord(notification.payment.record, 0);
   const cause = record
@@ -81,7 +98,6 @@ function writeBooking(source: Source): Content {
     uetr: undefined,
     ...cause,
   };
-  const header = { id, time: at.time, currency, account: { iban, owner, id: `${owner}${code}${account}` } };
   const [head, tail] = writeStatementFrame({ name: "camt.054", ...header });
   return { kind: "notification", name: "camt.054.001.08", xml: [head + writeStatementEntry(entry, currency) + tail] };
 }

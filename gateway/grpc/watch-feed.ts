@@ -28,6 +28,8 @@ const KINDS: Readonly<Record<string, EntryKind>> = {
   outcome: EntryKind.OUTCOME,
   notification: EntryKind.NOTIFICATION,
   "funding-request": EntryKind.FUNDING_REQUEST,
+  floor: EntryKind.FLOOR,
+  ceiling: EntryKind.CEILING,
 };
 
 /** Always ends with an error. After `stopWaiting` that is UNAVAILABLE, once the feed is up to date. */

@@ -4,6 +4,12 @@ import { harness } from "../testing/harness.ts";
 
 const it = harness();
 
+const none = { amount: "0.00", remaining: "0.00" };
+const withoutOrders = {
+  reservations: { urgent: none, instant: none },
+  dueToday: { queued: "0.00", scheduled: "0.00", underReview: "0.00", outgoing: "0.00", incoming: "0.00" },
+};
+
 test("a bank sees its balances and limits as of a block, despite one Byzantine validator", async () => {
   const accounts = vi.fn(() => ({ height: 9n, accounts: [{ currency: "EUR", balance: 1_000_000n }] }));
   const shares = [{ resource: "ids", used: 7n, share: 100n }];
@@ -29,6 +35,8 @@ test("a bank sees its balances and limits as of a block, despite one Byzantine v
         held: "0.00",
         queued: "0.00",
         queuedPayments: 0,
+        ...withoutOrders,
+        availableFor: { urgent: "98.50", instant: "98.50", other: "98.50" },
       },
       {
         currency: "USD",
@@ -40,6 +48,8 @@ test("a bank sees its balances and limits as of a block, despite one Byzantine v
         held: "0.00",
         queued: "0.00",
         queuedPayments: 0,
+        ...withoutOrders,
+        availableFor: { urgent: "0.07", instant: "0.07", other: "0.07" },
       },
     ],
   });

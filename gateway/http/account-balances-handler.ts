@@ -1,8 +1,10 @@
 /** An institution's balances, limits and shares, by quorum read. Its money is on all chains, and the rest at its home. */
 
+import { availableFor, type Purpose } from "../../protocol/ledger/payments/reservations.ts";
 import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { mapAmounts, mapLimits } from "../../protocol/ledger/state/accounts/settings.ts";
 import { unwrapTotal } from "../../protocol/ledger/state/links/totals.ts";
+import type { AccountState } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { GatewayContext } from "../api/handler-context.ts";
 import { readAccounts } from "../chain/account-lookup.ts";
 import { isUnavailable } from "../chain/chains.ts";
@@ -42,6 +44,10 @@ export async function getAccountsResponse({ chains }: GatewayContext, institutio
       queuedPayments: account.queuedPayments,
       ...mapLimits((name) => (account[name] === undefined ? undefined : money(account[name]))),
       paidToday: money(paidToday),
+      ...describeReservations(account, money),
+      floor: account.floor === undefined ? undefined : money(account.floor),
+      ceiling: account.ceiling === undefined ? undefined : money(account.ceiling),
+      dueToday: describeDue(account, parts, money),
     };
   });
   const shares = states.shares.map(({ resource, used, share }) => ({
@@ -51,4 +57,35 @@ export async function getAccountsResponse({ chains }: GatewayContext, institutio
   }));
   const body = { height: Number(states.height), time: new Date(Number(states.time)).toISOString(), accounts, shares };
   return jsonResponse({ shard, ...body });
+}
+
+type Money = (minorUnits: bigint) => string;
+
+function describeReservations(account: AccountState, money: Money) {
+  const { balance, debitCap, held, urgentRemaining, instantRemaining } = account;
+  const funds = Number(balance + debitCap - held);
+  const reserves = { funds, urgent: Number(urgentRemaining), instant: Number(instantRemaining) };
+  const available = (purpose: Purpose) => money(BigInt(availableFor(reserves, purpose)));
+  return {
+    reservations: {
+      urgent: { amount: money(account.urgentReservation), remaining: money(urgentRemaining) },
+      instant: { amount: money(account.instantReservation), remaining: money(instantRemaining) },
+    },
+    availableFor: { urgent: available("urgent"), instant: available("instant"), other: available("other") },
+  };
+}
+
+/** `parts`: the account on every chain. A payment to it is held at its sender's home. */
+function describeDue(
+  { queued, dueScheduled, dueUnderReview }: AccountState,
+  parts: readonly AccountState[],
+  money: Money,
+) {
+  return {
+    queued: money(queued),
+    scheduled: money(dueScheduled),
+    underReview: money(dueUnderReview),
+    outgoing: money(queued + dueScheduled + dueUnderReview),
+    incoming: money(parts.reduce((sum, { dueIncoming }) => sum + dueIncoming, 0n)),
+  };
 }

@@ -70,7 +70,9 @@ export const OPENAPI_OPTIONS: FastifyDynamicSwaggerOptions = {
     },
   },
   transform(route) {
-    const { schema, url } = jsonSchemaTransform(route);
+    // A handler reads its own JSON, within its caller's quota, so Fastify must not know that schema as the body's.
+    const { streamedBody: body, ...own } = route.schema as typeof route.schema & { readonly streamedBody?: object };
+    const { schema, url } = jsonSchemaTransform({ ...route, schema: body ? { ...own, body } : own });
     // The zod provider drops response headers.
     for (const [status, response] of Object.entries(schema.response as Responses))
       response.headers = (route.schema.response as Responses)[status]?.headers;

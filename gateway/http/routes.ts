@@ -43,6 +43,8 @@ import { getAccountsResponse } from "./account-balances-handler.ts";
 import { getParticipants, listVerdicts } from "./desk-handlers.ts";
 import * as desk from "./desk-schemas.ts";
 import { serveFeed } from "./feed-handler.ts";
+import { orderLiquidity } from "./liquidity-handler.ts";
+import * as liquidity from "./liquidity-schemas.ts";
 import { OPENAPI_OPTIONS } from "./openapi.ts";
 import { getInstitutionsResponse } from "./participant-directory-handler.ts";
 import { getPendingResponse } from "./pending-payments-handler.ts";
@@ -225,6 +227,9 @@ function addInstitutionRoutes(
   );
   app.get("/accounts", { schema: schemas.listAccounts }, (_, reply) =>
     serve(reply, ({ caller }) => getAccountsResponse(gateway, caller.index)),
+  );
+  app.post("/accounts/:currency/liquidity", { schema: liquidity.orderLiquidity }, ({ params, query, raw }, reply) =>
+    serve(reply, (exchange) => orderLiquidity(exchange, { ...params, ...query }, raw)),
   );
   app.get("/pending", { schema: schemas.listPending }, ({ query }, reply) =>
     serve(reply, (exchange) => getPendingResponse(exchange, query)),

@@ -144,6 +144,13 @@ const statusReport = z
   })
   .meta({ id: "StatusReport" });
 
+const reservation = z
+  .object({
+    amount: amount.describe("What each business day begins with"),
+    remaining: amount.describe("What today's payments have left of it. Funds may not cover all of that"),
+  })
+  .meta({ id: "Reservation" });
+
 export const account = z
   .object({
     currency: text("ISO 4217"),
@@ -159,6 +166,21 @@ export const account = z
     queuedPayments: z.int(),
     ...mapLimits((_, description) => amount.optional().describe(`${description} Absent without a limit`)),
     paidToday: amount,
+    reservations: z.object({ urgent: reservation, instant: reservation }).meta({ id: "Reservations" }),
+    availableFor: z
+      .object({ urgent: amount, instant: amount, other: amount })
+      .meta({ id: "AvailableFor", description: "`available` without what is reserved for the other kinds of payment" }),
+    floor: amount.optional().describe("You get a notice when the balance falls below this"),
+    ceiling: amount.optional().describe("You get a notice when the balance rises above this"),
+    dueToday: z
+      .object({
+        queued: amount,
+        scheduled: amount.describe("Payments that wait for a time before the day's close"),
+        underReview: amount.describe("Payments that wait for a person, unless they are dated later"),
+        outgoing: amount.describe("The sum of these three"),
+        incoming: amount.describe("Instant payments that wait for your decision. Other banks' queues are not shown"),
+      })
+      .meta({ id: "DueToday" }),
   })
   .meta({ id: "Account", description: "`available` is `balance` plus `debitCap` minus `held` and `inTransit`" });
 
@@ -184,7 +206,7 @@ export const feedEntry = z
     kind: z
       .enum(ENTRY_KINDS)
       .describe(
-        "`request`: the pacs.008 of a held payment. `outcome`: its final pacs.002. `notification`: the camt.054 of a funding or defunding. `funding-request`: a camt.050 that waits for you as a funder. `batch`: several messages under the root `Batch`. `erased`: the content is no longer kept",
+        "`request`: the pacs.008 of a held payment. `outcome`: its final pacs.002. `notification`: the camt.054 of a funding or defunding. `funding-request`: a camt.050 that waits for you as a funder. `floor`, `ceiling`: a camt.052 with a balance that has crossed one. `batch`: several messages under the root `Batch`. `erased`: the content is no longer kept",
       ),
     shard,
     height: z.int(),

@@ -5,7 +5,7 @@ import { checkCursorHeight } from "../api/cursor-height.ts";
 import type { Exchange } from "../api/exchange.ts";
 import type { GatewayContext } from "../api/handler-context.ts";
 import { isUnavailable } from "../chain/chains.ts";
-import { inChain } from "../chain/participant-directory.ts";
+import { findOwnAccount, inChain } from "../chain/participant-directory.ts";
 import { formatCursor, heightAfter, lastCursorOfBlock, parseCursor, placeOf } from "../delivery/feed-cursor.ts";
 import { joinPlaces, placeIn, splitPlaces, withPlace } from "../delivery/linked-cursor.ts";
 import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
@@ -61,11 +61,7 @@ async function sendDocument(exchange: Exchange, query: StatementQuery, response:
   const chains = gateway.chains.all();
   if (isUnavailable(chains)) throw new StatementError(503, chains.reason);
   const { directory } = gateway.scopeOf(caller.index);
-  const [account] =
-    [...directory.accounts].find(
-      ([, { institution, currency, name }]) =>
-        institution === caller.index && currency === query.currency && (name || undefined) === query.account,
-    ) ?? [];
+  const account = findOwnAccount(directory, caller.index, query.currency, query.account);
   if (account === undefined) throw new StatementError(404, "the caller has no such account");
   const closed = new AbortController();
   onResponseClosed(response, () => closed.abort());

@@ -33,6 +33,8 @@ export const ENTRY_KINDS = [
   "outcome",
   "notification",
   "funding-request",
+  "floor",
+  "ceiling",
   "erased",
 ];
 

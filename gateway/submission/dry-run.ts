@@ -70,6 +70,8 @@ async function predictReceipts(
       day: dayOf(Number(states.time), directory.calendars.get(numeric)),
       dayTotal: Number(state?.paidToday ?? 0),
       dayDelegated: 0,
+      urgent: Number(state?.urgentRemaining ?? 0),
+      instant: Number(state?.instantRemaining ?? 0),
     };
   });
   const suspended = new Uint8Array(Math.max(-1, ...directory.institutions.keys()) + 1);

@@ -61,6 +61,7 @@ export function createValuation(payments: ReadonlyMap<string, readonly string[]>
       if (view.getUint8(at + recordOffset.flags) & recordFlag.refused) continue;
       const currency = view.getUint16(at + recordOffset.currency, true) & currencyMask;
       const type = recordTypes[view.getUint8(at + recordOffset.flags) & recordFlag.type];
+      if (type === "liquidity-order") continue;
       const id = header.kind === creditBundle ? pendingId(hashes.subarray(32 * i), 0) : pendingId(hashes, i);
       const key = `${isVerdict(type) ? uetr : toHex(id)} ${currency}`;
       // An accept has a value, because it moves the money of a hold from an earlier block.

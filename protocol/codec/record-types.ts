@@ -11,6 +11,7 @@ export const recordTypes = [
   "reject",
   "cancel",
   "reorder",
+  "liquidity-order",
 ] as const;
 export type RecordType = (typeof recordTypes)[number];
 

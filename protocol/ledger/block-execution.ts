@@ -12,6 +12,7 @@ import {
   height as toHeight,
   zeroDigest,
 } from "../consensus/types.ts";
+import { notifyCrossings } from "./balance-notifications.ts";
 import { notifyGoverned } from "./booking-notifications.ts";
 import { extensionRules } from "./extension-rules.ts";
 import { buildAccountFields } from "./governance/banks/accounts.ts";
@@ -28,6 +29,7 @@ import { LinkExecution } from "./links/execution.ts";
 import type { PacketVerdict } from "./links/judgement.ts";
 import type { OutboxProof } from "./links/packet.ts";
 import { nextBlockDue } from "./next-block.ts";
+import { renewReservations } from "./payments/liquidity-orders.ts";
 import { openPayments, type Payments } from "./payments/message-execution.ts";
 import { closeDays, openDaysAt, retentionTimeOf } from "./payments/open-days.ts";
 import { commitResolutions, followGovernance } from "./payments/pending/execution.ts";
@@ -45,6 +47,7 @@ import { currencyOf } from "./state/accounts/currencies.ts";
 import { type ChainState, changeCoverage, initialChainState, type ValidatorSet } from "./state/chain-state.ts";
 import type { Genesis } from "./state/genesis.ts";
 import { anchorHash } from "./state/genesis-parent-hash.ts";
+import { LiquidityTable } from "./state/liquidity.ts";
 import { advanceBeacon, mixReveal } from "./state/membership/leader-election-beacon.ts";
 import { applyStandings, demotedIn, isDemotionDue, scoreTurn } from "./state/membership/leader-reputation.ts";
 import { applyAttendance, isLeadChangeDue, preferredSeats, recordAttendance } from "./state/membership/region-roles.ts";
@@ -67,6 +70,7 @@ export interface SettlementLedger extends Ledger, GovernanceAdmission, ShareQuer
   readonly accounts: Accounts;
   /** Changes while a block is executed. */
   readonly pending: PendingTable;
+  readonly liquidity: Pick<LiquidityTable, "committed">;
   readonly keptIds: Pick<KeptIds, "find" | "countOf">;
   readonly history: History;
   /** The current epoch, which began with the chain's first block or after the newest executed closing block. */
@@ -123,6 +127,7 @@ export function createLedger(options: LedgerOptions): SettlementLedger {
     state,
     accounts,
     pending: [],
+    liquidity: [],
     keptIds: new Uint8Array(0),
     history: createHistory(),
     height: 0,
@@ -156,10 +161,11 @@ export function openLedger(
 ): SettlementLedger {
   const { accounts, table } = openTables(content);
   const { history } = content;
+  const liquidity = new LiquidityTable(accounts, content.liquidity);
   const keptIds = new KeptIds(content.keptIds);
   let { state, height, time, times, anchor, height: governanceHeight } = content;
   const links = new LinkExecution(accounts, table, { verifyCertificate: () => false, ...crypto });
-  const { record, proveLink, ...recentProofs } = createRecentStates(history, accounts, table, keptIds);
+  const { record, proveLink, ...recentProofs } = createRecentStates(history, accounts, table, keptIds, liquidity);
   const executedNow = () => recordExecuted(record, state, table, { height, time, times, anchor });
   let executed = executedNow();
   // The anchor contains the root of its own height, which cannot be part of that root.
@@ -184,9 +190,10 @@ export function openLedger(
     keptIds.prune(forgotten.time);
     const closed = closeDays(state, accounts, time, header);
     ({ state } = closed);
+    renewReservations(liquidity, closed.closings);
     const restoredHeight = restored?.height ?? 0;
     const receive = (packet: PaymentMessage) => links.receive(state, packet, header.time);
-    const books = { state, accounts, table, ids, keptIds, forgotten };
+    const books = { state, accounts, table, liquidity, ids, keptIds, forgotten };
     const payments = openPayments({ ...books, header, rules, restoredHeight, receive });
     current = { block: next, rules, payments, closings: closed.closings };
     rules.takeUpAllDue(payments.context);
@@ -217,7 +224,10 @@ export function openLedger(
     const { state: swept, sweeps } = links.finish(next, header, { isBusy, isGoverned });
     state = swept;
     const governed = { state, accounts, transactions: body.governance, receipts: governance };
-    const notifications = notifyGoverned(governed, paid);
+    const notifications = [
+      ...notifyGoverned(governed, paid),
+      ...notifyCrossings(state, accounts, liquidity, header.time),
+    ];
     const made = { resolutions, closings, sweeps, notifications };
     const sources = [...payments.sources, ...chainSources(made)];
     const receipts = receiptsRoot(receiptLeaves(sources, governance, header));
@@ -272,6 +282,7 @@ export function openLedger(
     },
     accounts,
     pending: table,
+    liquidity,
     keptIds,
     history,
     begin,
@@ -288,7 +299,8 @@ export function openLedger(
       assert(!current, "a snapshot is taken between blocks");
       const fields = Array.from({ length: accounts.count }, (_, i) => accounts.fields(i));
       const storedAnchor = anchor.height === height ? { ...anchor, root: zeroDigest } : anchor;
-      const tables = { accounts: fields, pending: table.entries(), keptIds: keptIds.encode() };
+      const orders = Array.from(liquidity.listAccounts(), (account) => liquidity.get(account));
+      const tables = { accounts: fields, pending: table.entries(), liquidity: orders, keptIds: keptIds.encode() };
       return encodeSnapshot({ state, ...tables, history, height, time, times, anchor: storedAnchor });
     },
   };

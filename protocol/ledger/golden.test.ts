@@ -48,15 +48,15 @@ test("the bytes of docs/reference/formats.md and docs/internals/state-root.md st
       "leaf": "c6d6a8b7466adc74305635e12ee8d1d4de3ec93799ffb7a272250d0093abe6af",
       "receipts": [
         "9c41aa90565ee78a164d34f804aa5f1cea253eb11bae023ad8da856d4c8167f2",
-        "b12dd0df55e64123598f1ac3edaba3af65ec3a924ca9a6c8cb5329abc10d4c6a",
+        "8c83066954836f911faeaf1f1419476fa522f4e5a6a84f5e19d2243ca814c898",
       ],
       "roots": [
-        "85a496fe7c41dcdf2860bc781bedb5f61876e5cf164489e3fa1447c7d691f12a",
-        "191dac0c69cc493e0e8294d56f1500e321952000641b7d42ed1690a530499a06",
-        "c1bd0fbe38ac2bb1ba61876eeab77dd8604899e69196adfefa539951bb6947c4",
+        "d5c3e0efa3b5f0b761a3ee66365f6f23982a8eca5f95fa93bce1cc2a9f9b5a42",
+        "5352c0e6c8f9eb5303561978c04ffebe21d47781958f4c01f7f429b34d5e815e",
+        "06ca8b7a704f54ad51aec6010248d28d0618f57c4de614bc28af789aafd916e4",
       ],
       "snapshot": [
-        "1c282b9c76f7546ce8b3543b63230723f0270c4a1c643f61f8957744e074d279",
+        "587ce3b5526f68ee04e5dbbd56a9fbabf1978d9e9f0b35d5afe40bef3e0bb56b",
       ],
       "transaction": "0ab5dc273e243593f563036b28d40efc63d264668db8078c6eca3e8ace02e915",
     }

@@ -14,6 +14,7 @@ import type { Parties, PartiesProof, StateProof } from "./proofs/settlement-proo
 import type { Accounts } from "./state/accounts/accounts.ts";
 import { createAccountUndoLog } from "./state/accounts/undo-log.ts";
 import type { ChainState } from "./state/chain-state.ts";
+import type { LiquidityTable } from "./state/liquidity.ts";
 import type { PendingTable } from "./state/pending/table.ts";
 import type { KeptIds } from "./state/remembered-ids/kept-ids.ts";
 import { createAccountOwners } from "./trees/account-owners.ts";
@@ -71,7 +72,13 @@ function createGovernanceEncoder() {
   };
 }
 
-export function createRecentStates(history: History, accounts: Accounts, pending: PendingTable, keptIds: KeptIds) {
+export function createRecentStates(
+  history: History,
+  accounts: Accounts,
+  pending: PendingTable,
+  keptIds: KeptIds,
+  liquidity: LiquidityTable,
+) {
   const recent = new Map<number, RecentState>();
   const encodeGovernance = createGovernanceEncoder();
   const owners = createAccountOwners(accounts);
@@ -90,7 +97,7 @@ export function createRecentStates(history: History, accounts: Accounts, pending
     /** Computes the state's tree, keeps it, and returns its root. */
     record(state: ChainState, position: Position): Digest {
       undoLog.record(position.height);
-      const money = encodeAccounts(state, accounts.root(), pending.root(), keptIds.root());
+      const money = encodeAccounts(state, accounts.root(), pending.root(), keptIds.root(), liquidity.root());
       const tree = stateTree(state, position, sha256(money), history.root(), owners.root(state.institutions));
       recent.set(position.height, { tree, state, count: accounts.count, position, money });
       recent.delete(position.height - maxRecentStates);

@@ -10,6 +10,7 @@ import { type AccountFields, accountLength, readAccount, writeAccount } from "./
 import { currencyByNumber } from "./state/accounts/currencies.ts";
 import type { ChainState } from "./state/chain-state.ts";
 import { maxAccounts } from "./state/genesis.ts";
+import type { AccountLiquidity } from "./state/liquidity.ts";
 import { maxSlots } from "./state/pending/slot-tree.ts";
 import type { PendingSlot } from "./state/pending/table.ts";
 import type { RetentionMarks } from "./state/remembered-ids/duplicate-window.ts";
@@ -22,6 +23,8 @@ export interface SnapshotContent {
   readonly accounts: readonly AccountFields[];
   /** Ascending. */
   readonly pending: readonly PendingSlot[];
+  /** Ascending by account. */
+  readonly liquidity: readonly AccountLiquidity[];
   /** As `KeptIds.encode` returns them. */
   readonly keptIds: Uint8Array;
   readonly history: History;
@@ -38,8 +41,8 @@ const slotLength = 4 + resolutionLength;
 const magic = utf8ToBytes("VSS1");
 
 export function encodeSnapshot(content: SnapshotContent): readonly Uint8Array[] {
-  const { state, height, time, times, anchor } = content;
-  const small = utf8ToBytes(canonicalJson({ state, height, time, times, anchor }));
+  const { state, height, time, times, anchor, liquidity } = content;
+  const small = utf8ToBytes(canonicalJson({ state, height, time, times, anchor, liquidity }));
   const history = content.history.encode();
   const tables = accountLength * content.accounts.length + slotLength * content.pending.length;
   const out = createWriter(64 + small.length + history.length + tables + content.keptIds.length);
@@ -86,6 +89,8 @@ export function decodeSnapshot(parts: readonly Uint8Array[]): Decoded<SnapshotCo
   if (small.anchor.height === small.height && small.anchor.root !== zeroDigest)
     return refused("snapshot: its anchor names a root too early", "not-canonical");
   if (history.count !== small.height) return refused("snapshot: its history is of another height");
+  if (small.liquidity.some(({ account }, i, all) => account >= accountCount || account <= (all[i - 1]?.account ?? -1)))
+    return refused("snapshot: invalid liquidity orders");
   const accounts: AccountFields[] = [];
   for (let i = 0; i < accountCount; i++) {
     const account = readAccount(input.bytes(accountLength));

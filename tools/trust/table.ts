@@ -73,6 +73,11 @@ const gateway: readonly OperationRow[] = [
     may: ["read"],
   },
   {
+    calls: ["POST /accounts/:currency/liquidity"],
+    does: "Sets its reservations, floor and ceiling, without approval. That moves no money, but can keep its payments waiting.",
+    may: ["pay", "enter"],
+  },
+  {
     calls: ["GET /institutions/:bic/{feed,reports,requests,netting,entries/:messageId,webhook}", "gRPC WatchFeed"],
     does: "Reads its feeds.",
     may: ["read"],

@@ -259,6 +259,17 @@ export interface AccountState extends AccountLabel, MoneySettings {
   readonly held: bigint;
   readonly queued: bigint;
   readonly queuedPayments: number;
+  /** The reservations with which each business day begins, and what remains of them today. */
+  readonly urgentReservation: bigint;
+  readonly urgentRemaining: bigint;
+  readonly instantReservation: bigint;
+  readonly instantRemaining: bigint;
+  readonly floor: bigint | undefined;
+  readonly ceiling: bigint | undefined;
+  /** See `DueToday`. */
+  readonly dueScheduled: bigint;
+  readonly dueUnderReview: bigint;
+  readonly dueIncoming: bigint;
 }
 
 export interface PacketQuery {

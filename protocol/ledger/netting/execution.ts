@@ -21,6 +21,7 @@ import type { LedgerCrypto } from "../governance/execution.ts";
 import { nextRequestTime, requestRates } from "../governance/request-rate-limit.ts";
 import { countOn } from "../payments/controls.ts";
 import { dayOf } from "../payments/open-days.ts";
+import { needsReserved } from "../payments/reservations.ts";
 import { type Accounts, maxBalance } from "../state/accounts/accounts.ts";
 import type { ChainState } from "../state/chain-state.ts";
 import type { ActionOf, Authority } from "../state/governance/action.ts";
@@ -227,7 +228,10 @@ function registerWriter(
 function checkFunds(accounts: Accounts, account: number, amount: number): string {
   const { balance, debitCap } = accounts.fields(account);
   const held = accounts.columns.held[account]! + amount;
-  return held > maxBalance || balance - held < -debitCap ? "the account's available funds do not cover the amount" : "";
+  if (held > maxBalance || balance - held < -debitCap) return "the account's available funds do not cover the amount";
+  return needsReserved(accounts.columns, account, amount, "other")
+    ? "the funds that would cover the amount are reserved for urgent or instant payments"
+    : "";
 }
 
 function decideCycle(

@@ -3,10 +3,12 @@ import type { PaymentMessage } from "../../codec/payment-message.ts";
 import { messageHash, recordLength } from "../../codec/payment-message.ts";
 import { type AccountFields, createAccounts } from "../state/accounts/accounts.ts";
 import type { ChainState } from "../state/chain-state.ts";
+import { LiquidityTable } from "../state/liquidity.ts";
 import { PendingTable } from "../state/pending/table.ts";
 import { dayMs, duplicateWindowDays, openDates } from "../state/remembered-ids/duplicate-window.ts";
 import { createMemoryIds } from "../state/remembered-ids/in-memory.ts";
 import { openDaysAt } from "./open-days.ts";
+import type { Reserves } from "./reservations.ts";
 import { recordWords, transferAll, transferEach } from "./transfers.ts";
 
 export interface DryRun {
@@ -18,11 +20,12 @@ export interface DryRun {
 }
 
 /**
- * `fields`: the accounts by index, with held money taken off their balances. `suspended`: 1 for each suspended
- * institution, by index. `time`: the next block's, ms. Payments that are pending on the chain are not known here.
+ * `fields`: the accounts by index, with held money taken off their balances, and with what remains of their
+ * reservations. `suspended`: 1 for each suspended institution, by index. `time`: the next block's, ms. Payments that
+ * are pending on the chain are not known here.
  */
 export function createDryRun(
-  fields: readonly AccountFields[],
+  fields: readonly (AccountFields & Partial<Pick<Reserves, "urgent" | "instant">>)[],
   suspended: Uint8Array,
   time: number,
   dates = openDates(time, duplicateWindowDays.default * dayMs, 0),
@@ -30,11 +33,26 @@ export function createDryRun(
 ): DryRun {
   const ids = createMemoryIds();
   const accounts = createAccounts(fields);
+  for (const [index, { urgent = 0, instant = 0 }] of fields.entries()) {
+    accounts.columns.urgentLeft[index] = urgent;
+    accounts.columns.instantLeft[index] = instant;
+  }
+  const liquidity = new LiquidityTable(accounts);
   const days = openDaysAt(calendars, time);
   const table = new PendingTable(accounts);
   const rules = { count: accounts.count, columns: accounts.columns, suspended, time, days, dates, table };
   const credited = new Uint8Array(suspended.length);
-  const context = { rules, accounts, ids, height: 0, institutions: [], restoredHeight: 0, ended: [], credited };
+  const context = {
+    rules,
+    accounts,
+    liquidity,
+    ids,
+    height: 0,
+    institutions: [],
+    restoredHeight: 0,
+    ended: [],
+    credited,
+  };
   let position = 0;
   return {
     execute(message, isExecuted) {

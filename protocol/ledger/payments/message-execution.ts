@@ -17,6 +17,7 @@ import { isFenced, newestWriters } from "../../netting/fence.ts";
 import type { Accounts } from "../state/accounts/accounts.ts";
 import type { ChainState } from "../state/chain-state.ts";
 import { paysOn } from "../state/links/homes.ts";
+import type { LiquidityTable } from "../state/liquidity.ts";
 import type { PendingTable } from "../state/pending/table.ts";
 import { receiptCode } from "../state/receipt-codes.ts";
 import { type BlockTime, openDates } from "../state/remembered-ids/duplicate-window.ts";
@@ -59,6 +60,7 @@ export interface PaymentsOptions {
   readonly state: ChainState;
   readonly accounts: Accounts;
   readonly table: PendingTable;
+  readonly liquidity: LiquidityTable;
   readonly ids: RememberedIds;
   readonly keptIds: KeptIds;
   readonly restoredHeight: number;
@@ -98,7 +100,7 @@ export function validationInputs({ state, accounts, table, forgotten }: Books, t
 }
 
 function openContext(options: PaymentsOptions) {
-  const { header, state, accounts, keptIds, restoredHeight } = options;
+  const { header, state, accounts, liquidity, keptIds, restoredHeight } = options;
   const { height, time } = header;
   const { institutions, expiryWindow } = state;
   const { delegations } = getInstitutionTables(institutions);
@@ -111,6 +113,7 @@ function openContext(options: PaymentsOptions) {
   return {
     rules,
     accounts,
+    liquidity,
     ids,
     keptIds,
     height,

@@ -19,6 +19,7 @@ import { receiptCode } from "../state/receipt-codes.ts";
 import { dayMs, maxScheduleMs, type OpenDates } from "../state/remembered-ids/duplicate-window.ts";
 import { checkControls, countOn, noLimit, spentOn } from "./controls.ts";
 import { type OpenDays, openingOf } from "./open-days.ts";
+import { needsReserved, type Purpose, purposeOfPriority, useReservation } from "./reservations.ts";
 
 const settled = receiptCode("settled");
 const unknownDebtor = receiptCode("unknown-debtor");
@@ -28,6 +29,7 @@ const wrongCurrency = receiptCode("wrong-currency");
 const zeroAmount = receiptCode("zero-amount");
 const amountTooLarge = receiptCode("amount-too-large");
 const insufficientFunds = receiptCode("insufficient-funds");
+const fundsReserved = receiptCode("funds-reserved");
 const suspended = receiptCode("suspended");
 const forgottenDate = receiptCode("forgotten-date");
 const futureDate = receiptCode("future-date");
@@ -42,6 +44,7 @@ const notAllowed = receiptCode("not-allowed");
 
 const liquidityTransfer = recordTypes.indexOf("liquidity-transfer");
 const notice = recordTypes.indexOf("notice");
+const liquidityOrder = recordTypes.indexOf("liquidity-order");
 const firstDecision = recordTypes.indexOf("accept");
 const lastDecision = recordTypes.indexOf("reorder");
 
@@ -84,6 +87,15 @@ export const isCustomerTransferAt = (record: Uint32Array, at: number): boolean =
 /** Such a transfer stays within one bank, so it uses none of its limits. */
 export const isOwnTransferAt = (record: Uint32Array, at: number): boolean =>
   (flagsAt(record, at) & recordFlag.type) === liquidityTransfer;
+
+export const isLiquidityOrderAt = (record: Uint32Array, at: number): boolean =>
+  (flagsAt(record, at) & (recordFlag.type | recordFlag.refused)) === liquidityOrder;
+
+/** A liquidity transfer pays nobody, so no flag opens a reservation to it. */
+export function purposeAt(record: Uint32Array, at: number): Purpose {
+  if (isOwnTransferAt(record, at)) return "other";
+  return flagsAt(record, at) & recordFlag.instant ? "instant" : purposeOfPriority(priorityAt(record, at));
+}
 
 export const decodeAt = ({ buffer, byteOffset }: Uint32Array, at: number): PaymentRecord =>
   readRecord(new Uint8Array(buffer, byteOffset + 4 * at, recordLength), 0);
@@ -153,7 +165,7 @@ export function validatePayment(
   if (timing === scheduled) return scheduled;
   if (spent + amount > maxBalance) return amountTooLarge;
   // Two banks behind one account need no funds to pay each other.
-  const funds = debtor === creditor ? settled : validateFunds(rules, debtor, creditor, amount, priority, mayWait);
+  const funds = debtor === creditor ? settled : validateFunds(rules, record, at, amount, mayWait);
   const isAsked = (flags & (recordFlag.type | recordFlag.instant)) === recordFlag.instant;
   if (funds !== settled || !isAsked || columns.confirmInstant[creditor] === 0) return funds;
   if ((columns.held[debtor] as number) + amount > maxBalance) return amountTooLarge;
@@ -176,8 +188,7 @@ export function possibleLane(
   if ((flags & recordFlag.type) >= liquidityTransfer) return undefined;
   if (flags & recordFlag.instant) return rules.columns.confirmInstant[creditor] === 1 ? "holds" : undefined;
   if (flags & recordFlag.review || validateTiming(rules, record, at, true) === scheduled) return "waiting";
-  const funds = validateFunds(rules, debtorAt(record, at), creditor, debited, priorityAt(record, at), true);
-  return funds === queued ? "waiting" : undefined;
+  return validateFunds(rules, record, at, debited, true) === queued ? "waiting" : undefined;
 }
 
 /** Returns `settled` if the record's date and times let it execute now. */
@@ -200,16 +211,20 @@ function isBehindAnother(table: PendingTable, debtor: number, priority: number):
 
 function validateFunds(
   { columns, table }: ValidationInputs,
-  debtor: number,
-  creditor: number,
+  record: Uint32Array,
+  at: number,
   amount: number,
-  priority: number,
   mayWait: boolean,
 ): number {
+  const debtor = debtorAt(record, at);
+  const creditor = creditorAt(record, at);
   const free = (columns.balance[debtor] as number) - (columns.held[debtor] as number);
   const isShort = free - amount < -(columns.debitCap[debtor] as number);
-  if (mayWait && columns.queue[debtor] === 1 && (isShort || isBehindAnother(table, debtor, priority))) return queued;
+  const isReserved = !isShort && needsReserved(columns, debtor, amount, purposeAt(record, at));
+  const mayQueue = mayWait && columns.queue[debtor] === 1;
+  if (mayQueue && (isShort || isReserved || isBehindAnother(table, debtor, priorityAt(record, at)))) return queued;
   if (isShort) return insufficientFunds;
+  if (isReserved) return fundsReserved;
   return (columns.balance[creditor] as number) + amount > maxBalance ? amountTooLarge : settled;
 }
 
@@ -219,14 +234,17 @@ export function countToday({ columns, days }: ValidationInputs, account: number,
 }
 
 export function moveMoney(
-  { balance, currency }: AccountColumns,
+  columns: AccountColumns,
   debtor: number,
   creditor: number,
   amount: number,
+  purpose: Purpose,
 ): void {
+  const { balance, currency } = columns;
   assert(amount > 0, "money moves from the debtor to the creditor");
   assert(currency[debtor] === currency[creditor], "money stays in its currency");
   if (debtor === creditor) return;
   balance[debtor] = (balance[debtor] as number) - amount;
   balance[creditor] = (balance[creditor] as number) + amount;
+  useReservation(columns, debtor, amount, purpose);
 }

@@ -4,11 +4,12 @@
  */
 import { type PaymentMessage, wordsPerRecord } from "../../codec/payment-message.ts";
 import { recordFlag, termsOffset } from "../../codec/record-types.ts";
-import type { AccountFields, Accounts } from "../state/accounts/accounts.ts";
+import type { Accounts } from "../state/accounts/accounts.ts";
 import { isPending, isReceived, receiptCode } from "../state/receipt-codes.ts";
 import { usesOnlyNumber } from "../state/remembered-ids/follow-up-numbers.ts";
 import { createMemoryIds } from "../state/remembered-ids/in-memory.ts";
 import { openPaymentColumns, type PaymentColumns } from "../state/remembered-ids/payment-ids.ts";
+import { applyLiquidityOrder } from "./liquidity-orders.ts";
 import { admitPending, applyDecision, type BlockContext } from "./pending/execution.ts";
 import {
   amountAt,
@@ -18,8 +19,10 @@ import {
   decodeAt,
   isCustomerTransferAt,
   isDecisionAt,
+  isLiquidityOrderAt,
   isOwnTransferAt,
   moveMoney,
+  purposeAt,
   validatePayment,
 } from "./rules.ts";
 
@@ -70,7 +73,7 @@ export function applyTransfer(
   credited[rules.columns.institution[creditor] as number] = 1;
   if (code !== settled) return;
   const amount = amountAt(record, at);
-  moveMoney(rules.columns, debtor, creditor, amount);
+  moveMoney(rules.columns, debtor, creditor, amount, purposeAt(record, at));
   countToday(rules, debtor, isOwnTransferAt(record, at) ? 0 : amount);
   accounts.touch(debtor);
   accounts.touch(creditor);
@@ -96,6 +99,11 @@ export function transferEach(
 ): void {
   const { height, rules } = context;
   const { institution, count, messageIdHash, expiry, zone } = message.header;
+  // Among payments an order is not allowed: their room in the queue was judged by the reservations before it.
+  if (count === 1 && isLiquidityOrderAt(record, 0)) {
+    codes[0] = applyLiquidityOrder(context, institution, decodeAt(record, 0));
+    return;
+  }
   const payments = openPaymentColumns(context.ids, message);
   for (let i = 0; i < count; i++) {
     const at = i * wordsPerRecord;
@@ -155,24 +163,20 @@ export function transferAll(
     if (isReceived(codes[i] as number)) codes[i] = atomicAbort;
     if (usesOnlyNumber(payments.view, i * payments.stride, codes[i]!)) payments.useNumber(i, height, position + i);
   }
-  for (const [index, { balance, day, dayTotal, dayDelegated }] of before) {
-    accounts.columns.balance[index] = balance;
-    accounts.columns.day[index] = day;
-    accounts.columns.dayTotal[index] = dayTotal;
-    accounts.columns.dayDelegated[index] = dayDelegated;
-  }
+  for (const [index, values] of before)
+    for (const [i, column] of revertedColumns.entries()) accounts.columns[column][index] = values[i]!;
   context.credited.set(credited);
 }
 
-function snapshotOf(
-  accounts: Accounts,
-  record: Uint32Array,
-  count: number,
-): readonly (readonly [number, AccountFields])[] {
+/** All that a payment which settles at once changes of an account. */
+const revertedColumns = ["balance", "day", "dayTotal", "dayDelegated", "urgentLeft", "instantLeft"] as const;
+
+/** Returns the values of `revertedColumns` for each account of the records. */
+function snapshotOf(accounts: Accounts, record: Uint32Array, count: number) {
   const touched = new Set<number>();
   for (let i = 0; i < count; i++)
     touched.add(debtorAt(record, i * wordsPerRecord)).add(creditorAt(record, i * wordsPerRecord));
   return [...touched]
     .filter((index) => index < accounts.count)
-    .map((index) => [index, accounts.fields(index)] as const);
+    .map((index) => [index, revertedColumns.map((column) => accounts.columns[column][index]!)] as const);
 }

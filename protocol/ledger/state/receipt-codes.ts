@@ -58,7 +58,7 @@ export const receiptTable = [
   { code: 22, name: "queued", reason: "", help: "The payment waits for funds." },
   { code: 23, name: "scheduled", reason: "", help: "The payment waits for its date or time." },
   { code: 24, name: "delivered", reason: "", help: "The notice is available to its receiver. No money has moved." },
-  { code: 25, name: "applied", reason: "", help: "The decision has ended or released the pending payment." },
+  { code: 25, name: "applied", reason: "", help: "The decision or order has taken effect." },
   { code: 26, name: "timed-out", reason: "AB05", help: "The creditor's bank did not decide before the deadline." },
   { code: 27, name: "refused-by-creditor", reason: "MS03", help: "The creditor's bank rejected the payment." },
   { code: 28, name: "cancelled", reason: "DS02", help: "The debtor's bank cancelled the payment while it waited." },
@@ -107,6 +107,18 @@ export const receiptTable = [
     help: "The packet brings nothing new, or its block had no room for it.",
   },
   { code: 48, name: "packet-refused", reason: "", help: "The packet is forged, misaddressed or no longer trusted." },
+  {
+    code: 49,
+    name: "funds-reserved",
+    reason: "AM04",
+    help: "The funds that would cover it are reserved for urgent or instant payments.",
+  },
+  {
+    code: 50,
+    name: "superseded",
+    reason: "AG01",
+    help: "A newer liquidity order has changed one of the same settings.",
+  },
 ] as const satisfies readonly Receipt[];
 
 export type ReceiptName = (typeof receiptTable)[number]["name"];

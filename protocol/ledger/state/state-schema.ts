@@ -28,6 +28,7 @@ import { maxDecisions } from "./governance/state.ts";
 import { policyShape } from "./institutions/policy.ts";
 import { stopsSchema } from "./institutions/stops.ts";
 import { homeSchema } from "./links/homes.ts";
+import { accountLiquiditySchema } from "./liquidity.ts";
 import { maxScore } from "./membership/leader-reputation.ts";
 import { maxMissedTurns } from "./membership/region-roles.ts";
 import { maxLearners, maxLearnersOfSeat, maxMembers } from "./membership/seat-limits.ts";
@@ -189,6 +190,7 @@ export const snapshotSchema = z.strictObject({
   height: count,
   time: count,
   times: z.tuple([blockTime], blockTime),
+  liquidity: z.array(accountLiquiditySchema),
   anchor,
 });
 

@@ -11,8 +11,9 @@ import { encodePending, type PendingPayment, readPending } from "../../codec/pen
  *
  * - `booking`: the account was funded or defunded, by governance or by a funder.
  * - `funding-request`: a bank asks the account's owner, a funder, to confirm a funding or defunding.
+ * - `floor`, `ceiling`: the balance, which is the amount, has crossed one. The reference is that one, in minor units.
  */
-export const notificationKinds = ["booking", "funding-request"] as const;
+export const notificationKinds = ["booking", "funding-request", "floor", "ceiling"] as const;
 export type NotificationKind = (typeof notificationKinds)[number];
 
 export interface Notification {

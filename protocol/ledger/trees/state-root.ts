@@ -122,23 +122,25 @@ export function encodePosition(state: ChainState, { height, time, times, anchor 
 }
 
 /** Length of the accounts' component without the extensions' sections, bytes. */
-export const accountsHeadLength = 176;
+export const accountsHeadLength = 208;
 
 /**
- * Encodes two roots, sha256 of the labels and of the calendars, queue rounds u64, restored time u64, the kept ids' root,
- * and sha256 of each value in the extensions' sections, and then their roots.
+ * Encodes two roots, sha256 of the labels and of the calendars, queue rounds u64, restored time u64, the roots of the kept
+ * ids and of banks' liquidity orders, and sha256 of each value in the extensions' sections, and then their roots.
  */
 export function encodeAccounts(
   state: ChainState,
   accountsRoot: Uint8Array,
   pendingRoot: Uint8Array,
   keptIdsRoot: Uint8Array,
+  liquidityRoot: Uint8Array,
 ): Uint8Array {
   const out = createWriter(accountsHeadLength);
   for (const part of [accountsRoot, pendingRoot, hashOf(state.accountLabels), hashOf(state.calendars)]) out.bytes(part);
   out.u64(state.queueRounds);
   out.u64(state.restoredTime ?? 0);
   out.bytes(keptIdsRoot);
+  out.bytes(liquidityRoot);
   for (const value of committedValues(state)) out.bytes(hashOf(value));
   for (const root of committedRoots(state)) out.bytes(root);
   return out.finish();

@@ -4,6 +4,7 @@ import { hexToBytes } from "@noble/hashes/utils.js";
 import { computeThresholds } from "../../../protocol/consensus/voting-power.ts";
 import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
 import { calendarOf, dayOf } from "../../../protocol/ledger/payments/open-days.ts";
+import { instantReserve } from "../../../protocol/ledger/payments/reservations.ts";
 import { currencyByNumber } from "../../../protocol/ledger/state/accounts/currencies.ts";
 import { mapAmounts, mapFlags, mapLimits } from "../../../protocol/ledger/state/accounts/settings.ts";
 import { businessDayAt } from "../../../protocol/ledger/state/business-days.ts";
@@ -171,11 +172,33 @@ function labelOf({ accountLabels }: SettlementLedger["state"], index: number) {
   return { name, iban };
 }
 
-function accountsOf(
-  { accounts, executed, state, pending, shareUse }: SettlementLedger,
-  institution: number,
-  time: number,
-): AccountStates {
+/** Sums of a queue or a schedule may exceed what a reply can hold. */
+const atMostU64 = (sum: bigint) => (sum < 2n ** 64n ? sum : 2n ** 64n - 1n);
+
+function liquidityOf({ accounts, state, pending, liquidity }: SettlementLedger, index: number, time: number) {
+  const { urgentReservation: urgent, instantReservation: instant, floor, ceiling } = liquidity.committed(index);
+  const { held, heldForPayments, queued, queuedPayments } = pending.totals(index);
+  const today = businessDayAt(calendarOf(state.calendars, accounts.columns.currency[index]!), time);
+  const due = pending.dueSums.on(index, today);
+  const optional = (amount: number | undefined) => (amount === undefined ? undefined : BigInt(amount));
+  return {
+    held: BigInt(held),
+    queued: atMostU64(queued),
+    queuedPayments,
+    urgentReservation: BigInt(urgent.amount),
+    urgentRemaining: BigInt(urgent.left),
+    instantReservation: BigInt(instant.amount),
+    instantRemaining: BigInt(instantReserve(instant.left, heldForPayments)),
+    floor: optional(floor.amount),
+    ceiling: optional(ceiling.amount),
+    dueScheduled: atMostU64(due.scheduled),
+    dueUnderReview: atMostU64(due.underReview),
+    dueIncoming: atMostU64(due.incoming),
+  };
+}
+
+function accountsOf(ledger: SettlementLedger, institution: number, time: number): AccountStates {
+  const { accounts, executed, state, shareUse } = ledger;
   const limit = (amount: number) => (Number.isFinite(amount) ? BigInt(amount) : undefined);
   const swept = decodeTotals(state.links?.swept ?? "");
   const own = Array.from({ length: accounts.count }, (_, index) => ({ index, ...accounts.committed(index) }));
@@ -194,8 +217,7 @@ function accountsOf(
         ...mapLimits((name) => limit(settings[name])),
         paidToday: BigInt(day === dayOf(time, calendarOf(state.calendars, currency)) ? dayTotal : 0),
         businessDate: businessDayAt(calendarOf(state.calendars, currency), time).date,
-        ...pending.totals(index),
-        held: BigInt(pending.totals(index).held),
+        ...liquidityOf(ledger, index, time),
         ...labelOf(state, index),
       })),
   };

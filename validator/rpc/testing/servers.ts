@@ -73,6 +73,8 @@ const account: AccountState = {
   queued: 0n,
   queuedPayments: 0,
   paidToday: 7n,
+  ...{ urgentReservation: 0n, urgentRemaining: 0n, instantReservation: 0n, instantRemaining: 0n },
+  ...{ floor: undefined, ceiling: undefined, dueScheduled: 0n, dueUnderReview: 0n, dueIncoming: 0n },
 };
 
 export const status: ValidatorStatus = {

@@ -18,6 +18,7 @@ import { businessDayAt } from "../../state/business-days.ts";
 import type { ChainState } from "../../state/chain-state.ts";
 import { isStoppedBetween } from "../../state/institutions/stops.ts";
 import { homeOf } from "../../state/links/homes.ts";
+import type { LiquidityTable } from "../../state/liquidity.ts";
 import type { Lane, PendingEntry, PendingTable } from "../../state/pending/table.ts";
 import { isPending, receiptCode } from "../../state/receipt-codes.ts";
 import { claimsNumber } from "../../state/remembered-ids/follow-up-numbers.ts";
@@ -33,6 +34,7 @@ import {
   isOwnTransferAt,
   maxReviewMs,
   moveMoney,
+  purposeAt,
   type ValidationInputs,
   validatePayment,
 } from "../rules.ts";
@@ -57,6 +59,7 @@ const moved = 2;
 export interface BlockContext {
   readonly rules: ValidationInputs;
   readonly accounts: Accounts;
+  readonly liquidity: LiquidityTable;
   readonly ids: RememberedIds;
   readonly height: number;
   readonly institutions: ChainState["institutions"];
@@ -223,7 +226,7 @@ function settleHold(context: BlockContext, entry: PendingEntry, status: string):
   if (debtor !== creditor && (columns.balance[creditor] as number) + amount > maxBalance)
     resolve(context, entry, receiptCode("amount-too-large"));
   else {
-    moveMoney(columns, debtor, creditor, amount);
+    moveMoney(columns, debtor, creditor, amount, "instant");
     resolve(context, entry, settled, status === acceptedWithoutPosting ? status : "");
   }
 }
@@ -254,7 +257,7 @@ function judgeAgain(context: BlockContext, entry: PendingEntry): void {
   const words = new Uint32Array(record.buffer);
   const code = validatePayment(rules, entry.sender, words, 0, false);
   if (code === settled || code === queued) countToday(rules, debtor, isOwnTransferAt(words, 0) ? 0 : amount);
-  if (code === settled) moveMoney(rules.columns, debtor, creditor, amount);
+  if (code === settled) moveMoney(rules.columns, debtor, creditor, amount, purposeAt(words, 0));
   if (code === queued || code === scheduled) {
     const payment = readPending(entry.bytes);
     const deadline = waitingDeadline(rules.days.calendars, rules.time, payment.record, code);

@@ -21,6 +21,14 @@ export type Queues<Payment extends QueuedPayment = QueuedPayment> = ReadonlyMap<
 /** Returns what an account may spend, in minor units. Negative after its debit cap was lowered. */
 export type Available = (account: number) => number | bigint;
 
+/**
+ * Returns what must be left of its account's funds if the payment settles, in minor units. A queue must need no less
+ * with each further payment: this falls by at most that payment's amount.
+ */
+export type Kept<Payment> = (payment: Payment) => bigint;
+
+const nothingKept = () => 0n;
+
 /** Funds of each account if the chosen payments settle. Sums of a queue may exceed 2^53. */
 function openPositions(available: Available) {
   const positions = new Map<number, bigint>();
@@ -32,7 +40,11 @@ function openPositions(available: Available) {
   return { of, move };
 }
 
-function net(queues: Queues, { of, move }: ReturnType<typeof openPositions>): ReadonlyMap<number, number> {
+function net<Payment extends QueuedPayment>(
+  queues: Queues<Payment>,
+  { of, move }: ReturnType<typeof openPositions>,
+  kept: Kept<Payment>,
+): ReadonlyMap<number, number> {
   const counts = new Map<number, number>();
   for (const [debtor, queue] of queues) {
     counts.set(debtor, queue.length);
@@ -44,7 +56,7 @@ function net(queues: Queues, { of, move }: ReturnType<typeof openPositions>): Re
     const queue = queues.get(debtor);
     if (!queue) continue;
     let count = counts.get(debtor) ?? 0;
-    while (count > 0 && of(debtor) < 0n) {
+    while (count > 0 && of(debtor) < kept(queue[count - 1]!)) {
       const { creditor, amount } = queue[--count] as QueuedPayment;
       move(creditor, debtor, amount);
       unchecked.push(creditor);
@@ -59,7 +71,7 @@ function net(queues: Queues, { of, move }: ReturnType<typeof openPositions>): Re
  * leaves every paying account covered takes more from any queue, so the order of the queues does not matter.
  */
 export function resolveGridlock(queues: Queues, available: Available): ReadonlyMap<number, number> {
-  return net(queues, openPositions(available));
+  return net(queues, openPositions(available), nothingKept);
 }
 
 /**
@@ -67,14 +79,18 @@ export function resolveGridlock(queues: Queues, available: Available): ReadonlyM
  * remaining funds cover. Only normal payments are overtaken. Only the sum is covered: an account may be short between
  * two of them. If any payment is returned, another call may find more.
  */
-export function selectQueued<Payment extends QueuedPayment>(queues: Queues<Payment>, available: Available): Payment[] {
+export function selectQueued<Payment extends QueuedPayment>(
+  queues: Queues<Payment>,
+  available: Available,
+  kept: Kept<Payment> = nothingKept,
+): Payment[] {
   const positions = openPositions(available);
-  const counts = net(queues, positions);
+  const counts = net(queues, positions, kept);
   const byAccount = [...queues].sort(([a], [b]) => a - b);
   const selected = byAccount.flatMap(([debtor, queue]) => queue.slice(0, counts.get(debtor)));
   for (const [debtor, queue] of byAccount)
     for (const payment of queue.slice(counts.get(debtor))) {
-      if (positions.of(debtor) >= payment.amount) {
+      if (positions.of(debtor) - kept(payment) >= payment.amount) {
         positions.move(debtor, payment.creditor, payment.amount);
         selected.push(payment);
       } else if (payment.priority) break;
@@ -91,10 +107,11 @@ export function selectAtMost<Payment extends QueuedPayment>(
   all: Queues<Payment>,
   available: Available,
   round: number,
+  kept: Kept<Payment> = nothingKept,
 ): Payment[] {
   let queues = all;
   for (let attempt = 0; ; attempt++) {
-    const selected = selectQueued(queues, available);
+    const selected = selectQueued(queues, available, kept);
     if (selected.length <= limit) return selected;
     const draw = (lot: string | number) => sha256(utf8ToBytes(`${round} ${attempt} ${lot}`))[0]! < 128;
     queues = draw("shorten")

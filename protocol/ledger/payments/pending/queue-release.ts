@@ -3,13 +3,14 @@
  * allows, so what it finds in some queues never depends on the others. Larger rounds are rarer.
  */
 import { maxBlockPayments } from "../../../consensus/block-tree.ts";
-import { maxBalance } from "../../state/accounts/accounts.ts";
+import { type AccountColumns, maxBalance } from "../../state/accounts/accounts.ts";
 import type { SortedList } from "../../state/pending/sorted-list.ts";
 import type { PendingEntry, PendingTable } from "../../state/pending/table.ts";
 import { receiptCode } from "../../state/receipt-codes.ts";
 import type { Share } from "../../state/shares/allocation.ts";
+import { hasReservation, keptAfterEach, purposeOfPriority, reservesOf, useReservation } from "../reservations.ts";
 import { type BlockContext, checkPending, maxDuePerBlock, resolve, takeUpDue } from "./execution.ts";
-import { selectAtMost } from "./gridlock.ts";
+import { type Kept, type Queues, selectAtMost } from "./gridlock.ts";
 
 /** With more queued payments than this, rounds follow block time and do not run in every block. */
 const fewPayments = 64;
@@ -77,13 +78,22 @@ function takeCandidates(context: BlockContext, shares: Shares, round: number) {
   return queues;
 }
 
+function keptForReservations(columns: AccountColumns, queues: Queues<PendingEntry>): Kept<PendingEntry> {
+  const kept = new Map<PendingEntry, bigint>();
+  for (const [account, queue] of queues) {
+    if (!hasReservation(columns, account)) continue;
+    for (const [i, amount] of keptAfterEach(reservesOf(columns, account), queue).entries()) kept.set(queue[i]!, amount);
+  }
+  return (entry) => kept.get(entry) ?? 0n;
+}
+
 /** `round`: the number of earlier rounds. */
 export function releaseQueued(context: BlockContext, shares: Shares, round: number): void {
   const { columns } = context.rules;
   const queues = takeCandidates(context, shares, round);
   const available = (at: number) => BigInt(columns.balance[at]! - columns.held[at]!) + BigInt(columns.debitCap[at]!);
   const limit = Math.min(maxPerRound.settled, maxResolutions - context.ended.length);
-  const selected = selectAtMost(limit, queues, available, round);
+  const selected = selectAtMost(limit, queues, available, round, keptForReservations(columns, queues));
   // Only the sums are sure to be safe integers, so the money does not move payment by payment.
   const balances = new Map<number, bigint>();
   const add = (at: number, amount: number) =>
@@ -96,5 +106,8 @@ export function releaseQueued(context: BlockContext, shares: Shares, round: numb
   for (const entry of excess) resolve(context, entry, receiptCode("amount-too-large"));
   if (excess.length > 0) return;
   for (const [account, balance] of balances) columns.balance[account] = Number(balance);
-  for (const entry of selected) resolve(context, entry, receiptCode("settled"));
+  for (const entry of selected) {
+    useReservation(columns, entry.debtor, entry.amount, purposeOfPriority(entry.priority));
+    resolve(context, entry, receiptCode("settled"));
+  }
 }

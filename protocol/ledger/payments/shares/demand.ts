@@ -1,7 +1,15 @@
 /** The most that a message can use of its bank's share, known before any of its records is executed. */
 import { type PaymentMessage, wordsPerRecord } from "../../../codec/payment-message.ts";
 import { keptDateOf } from "../id-lifetime.ts";
-import { amountAt, debtorAt, isDecisionAt, isRefusedAt, possibleLane, type ValidationInputs } from "../rules.ts";
+import {
+  amountAt,
+  debtorAt,
+  isDecisionAt,
+  isLiquidityOrderAt,
+  isRefusedAt,
+  possibleLane,
+  type ValidationInputs,
+} from "../rules.ts";
 import { recordWords } from "../transfers.ts";
 
 /** Its UETR and its second reference. */
@@ -47,7 +55,7 @@ export function worstDemand(rules: ValidationInputs, { words, at: first, count, 
     // A decision counts too, because it may release a payment of its amount.
     const debited = (debits.get(debtor) ?? 0) + amountAt(words, at);
     debits.set(debtor, debited);
-    if (isDecisionAt(words, at) || isRefusedAt(words, at)) continue;
+    if (isDecisionAt(words, at) || isRefusedAt(words, at) || isLiquidityOrderAt(words, at)) continue;
     const lane = atomic ? undefined : possibleLane(rules, words, at, debited);
     if (lane) demand[lane] += 1;
     demand.ids += lane ? idsOfPending : idsOfPayment;

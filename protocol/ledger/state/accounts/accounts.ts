@@ -46,6 +46,11 @@ export interface AccountColumns extends SettingColumns {
   readonly dayDelegated: Float64Array;
   /** The part of the balance that holds reserve. `PendingTable` keeps it, and no leaf has it. */
   readonly held: Float64Array;
+  /** The part of `held` that is for instant payments, likewise. */
+  readonly heldForPayments: Float64Array;
+  /** What is left of the reservations for urgent and for instant payments. `LiquidityTable` has them under its root. */
+  readonly urgentLeft: Float64Array;
+  readonly instantLeft: Float64Array;
 }
 
 export interface Accounts {
@@ -202,6 +207,9 @@ function allocate(capacity: number): AccountColumns {
     dayTotal: new Float64Array(capacity),
     dayDelegated: new Float64Array(capacity),
     held: new Float64Array(capacity),
+    heldForPayments: new Float64Array(capacity),
+    urgentLeft: new Float64Array(capacity),
+    instantLeft: new Float64Array(capacity),
   };
 }
 

@@ -11,6 +11,7 @@ import { encodePending, idOf, type PendingPayment, readPending } from "../../../
 import { priorities } from "../../../codec/record-types.ts";
 import type { Accounts } from "../accounts/accounts.ts";
 import { receiptCode } from "../receipt-codes.ts";
+import { DueSums } from "./due-sums.ts";
 import { createPendingIndex } from "./pending-index.ts";
 import { createSlotTree, maxSlots } from "./slot-tree.ts";
 import { SortedList } from "./sorted-list.ts";
@@ -51,6 +52,8 @@ export interface PendingEntry
 export interface AccountTotals {
   /** Minor units. */
   readonly held: number;
+  /** The part of `held` that is for instant payments. */
+  readonly heldForPayments: number;
   readonly queued: bigint;
   readonly queuedPayments: number;
 }
@@ -74,6 +77,7 @@ export class PendingTable {
   readonly index = createPendingIndex<PendingEntry>();
   /** Accounts with queued payments. */
   readonly queueing = new SortedList<number>(ascending);
+  readonly dueSums = new DueSums();
   private readonly accounts: Accounts;
   private readonly tree = createSlotTree();
   private readonly slots: (PendingEntry | undefined)[] = [];
@@ -184,7 +188,9 @@ export class PendingTable {
     if (deadline === entry.deadline) return;
     const deadlines = this.lanes[laneOf(entry.reason)].bySender.get(entry.sender)!;
     deadlines.delete(entry);
+    this.dueSums.count(entry, -1);
     deadlines.add(Object.assign(entry, { deadline }));
+    this.dueSums.count(entry, 1);
     writeU64(viewOf(entry.bytes), entryOffset.expiry, deadline);
     this.tree.set(entry.slot, flatHash(entry.bytes));
   }
@@ -209,7 +215,9 @@ export class PendingTable {
       this.reviewCount += sign;
     }
     this.touched.add(debtor);
+    this.dueSums.count(entry, sign);
     if (reason === held && debtor !== creditor) this.accounts.columns.held[debtor]! += sign * amount;
+    if (reason === held && debtor !== creditor) this.accounts.columns.heldForPayments[debtor]! += sign * amount;
     if (reason !== queued) return;
     const queue = this.queues.get(debtor) ?? { entries: new SortedList<PendingEntry>(byPriority), sum: 0n };
     this.queues.set(debtor, queue);
@@ -271,7 +279,7 @@ export class PendingTable {
 
   /** Returns an account's sums as of the newest root, without changes by the current block. */
   totals(account: number): AccountTotals {
-    return this.committed.get(account) ?? { held: 0, queued: 0n, queuedPayments: 0 };
+    return this.committed.get(account) ?? { held: 0, heldForPayments: 0, queued: 0n, queuedPayments: 0 };
   }
 
   /** Returns the bare root over the slots, 32 bytes. */
@@ -279,11 +287,13 @@ export class PendingTable {
     for (const account of this.touched) {
       const { sum = 0n, entries } = this.queues.get(account) ?? {};
       const reserved = this.accounts.columns.held[account] as number;
-      this.committed.set(account, { held: reserved, queued: sum, queuedPayments: entries?.size ?? 0 });
+      const heldForPayments = this.accounts.columns.heldForPayments[account] as number;
+      this.committed.set(account, { held: reserved, heldForPayments, queued: sum, queuedPayments: entries?.size ?? 0 });
       const owner = this.accounts.columns.institution[account] as number;
       this.committedSlots.set(owner, { holds: this.sentBy(owner, "holds"), waiting: this.sentBy(owner, "waiting") });
     }
     this.touched.clear();
+    this.dueSums.commit();
     return this.tree.root();
   }
 }

@@ -513,6 +513,18 @@ export enum EntryKind {
    * @generated from enum value: ENTRY_KIND_FUNDING_REQUEST = 6;
    */
   FUNDING_REQUEST = 6,
+
+  /**
+   * A camt.052 without entries: the balance of the institution's account is below its floor, or above its ceiling.
+   *
+   * @generated from enum value: ENTRY_KIND_FLOOR = 7;
+   */
+  FLOOR = 7,
+
+  /**
+   * @generated from enum value: ENTRY_KIND_CEILING = 8;
+   */
+  CEILING = 8,
 }
 
 /**

@@ -439,7 +439,7 @@ export declare const SettledBlockSchema: GenMessage<SettledBlock>;
  */
 export declare type Notification = Message<"validator.v1.Notification"> & {
   /**
-   * Its number in a receipt: 0 for a booking, 1 for a funding request.
+   * Its number in a receipt: 0 for a booking, 1 for a funding request, 2 for a floor, 3 for a ceiling.
    *
    * @generated from field: uint32 kind = 1;
    */
@@ -2410,6 +2410,59 @@ export declare type AccountState = Message<"validator.v1.AccountState"> & {
    * @generated from field: sfixed64 swept = 15;
    */
   swept: bigint;
+
+  /**
+   * What the bank keeps for urgent and for instant payments on each business day, and what remains of that today.
+   *
+   * @generated from field: uint64 urgent_reservation = 16;
+   */
+  urgentReservation: bigint;
+
+  /**
+   * @generated from field: uint64 urgent_remaining = 17;
+   */
+  urgentRemaining: bigint;
+
+  /**
+   * @generated from field: uint64 instant_reservation = 18;
+   */
+  instantReservation: bigint;
+
+  /**
+   * @generated from field: uint64 instant_remaining = 19;
+   */
+  instantRemaining: bigint;
+
+  /**
+   * The bank is told when the balance falls below the one, or rises above the other.
+   *
+   * @generated from field: optional sint64 floor = 20;
+   */
+  floor?: bigint | undefined;
+
+  /**
+   * @generated from field: optional sint64 ceiling = 21;
+   */
+  ceiling?: bigint | undefined;
+
+  /**
+   * Payments from the account that are scheduled for this business day, or under review and not dated later.
+   *
+   * @generated from field: uint64 due_scheduled = 22;
+   */
+  dueScheduled: bigint;
+
+  /**
+   * @generated from field: uint64 due_under_review = 23;
+   */
+  dueUnderReview: bigint;
+
+  /**
+   * Payments to the account that are held for its bank's decision.
+   *
+   * @generated from field: uint64 due_incoming = 24;
+   */
+  dueIncoming: bigint;
 };
 
 /**

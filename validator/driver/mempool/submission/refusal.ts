@@ -39,7 +39,7 @@ export function checkExecutable(
 
 /** A suspended bank is still owed final answers, and may recall or stop its payments. Its share bounds them. */
 const mayMoveMoney = ({ refused, type }: PaymentRecord): boolean =>
-  !refused && type !== "notice" && type !== "cancel" && type !== "reject";
+  !refused && type !== "notice" && type !== "cancel" && type !== "reject" && type !== "liquidity-order";
 
 /** Returns the refusal if none of the message's payments can have settled, and otherwise one that says so. */
 export async function qualifyRefusal(

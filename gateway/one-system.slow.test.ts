@@ -9,7 +9,13 @@ import { utcDayOf } from "../lib/utc-day.ts";
 import { dayMs } from "../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { screeningRequest } from "./screening/schema.ts";
 import { BANKS } from "./testing/directory-fixture.ts";
-import { type TestReturn, writeRecall, writeRecallAnswer, writeReturn } from "./testing/follow-up-documents.ts";
+import {
+  type TestReturn,
+  writeConfirmation,
+  writeRecall,
+  writeRecallAnswer,
+  writeReturn,
+} from "./testing/follow-up-documents.ts";
 import { harness, shardsOf, until } from "./testing/harness.ts";
 import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
 
@@ -160,12 +166,21 @@ test("a recall from a new home and its answer are tied to the payment", async ()
   await pay("p1", 1, "1000.00");
   await move(payer, "hub");
   await send(payer, writeRecall(first));
+  const states = async () => (await read("/recalls")).recalls.map(({ state }: { state: string }) => state);
+  expect(await states()).toEqual(["open"]);
   await send(payee, writeRecallAnswer(first));
+  expect(await states()).toEqual([]);
   expect((await read(`/payments/${first.uetr}`)).followUps).toMatchObject([
-    { kind: "recall", shard: "hub" },
+    { kind: "recall", shard: "hub", state: "refused" },
     { kind: "answer", shard: "p2" },
   ]);
   expect(await send(payer, writeRecall({ uetr: uetrAt(2) }))).toBe("404");
+});
+
+test("a confirmation finds its payment on the payer's chain, and is sent from the payee's", async () => {
+  await pay("p1", 1, "1000.00");
+  expect(await send(payee, writeConfirmation(first))).toBe("ACSC");
+  expect((await read(`/payments/${first.uetr}`)).followUps).toMatchObject([{ code: "ACCC", shard: "p2" }]);
 });
 
 test("a recall that is resent after a crash and a move does not cancel the replacement", async () => {

@@ -238,6 +238,8 @@ test("recalls and their answers are screened, and cannot be held", async () => {
   await send(sample("first-payment"));
   await it.settle();
   const stockholm = { "x-institution": "QSWDSESSXXX" };
+  // An answer needs an open recall.
+  await it.post(sample("camt.056").replaceAll(/FIRST-RECALL|RECALL-1/g, "EARLIER"));
   await start(failing, { onOutage: "Hold" });
   expect([await send(sample("camt.056")), await send(sample("camt.029"), stockholm)]).toEqual([503, 503]);
   await start(answering("hold"));
@@ -245,9 +247,9 @@ test("recalls and their answers are screened, and cannot be held", async () => {
   expect(await (await it.post(sample("camt.029"), stockholm)).text()).toContain("RR04");
   expect(requests.flatMap(({ subjects }) => subjects)).toMatchObject([
     { kind: "notice", uetr: SAMPLE_UETR, details: expect.stringContaining("<CxlRsnInf>") },
-    { kind: "notice", uetr: SAMPLE_UETR },
+    { kind: "notice", uetr: SAMPLE_UETR, amount: "0.00" },
   ]);
-  expect([await it.feedOf(bic), (await it.feedOf("QSWDSESSXXX")).length]).toEqual([[], 1]);
+  expect([await it.feedOf(bic), (await it.feedOf("QSWDSESSXXX")).length]).toEqual([[], 2]);
 });
 
 test("a transfer between banks is screened, and a return with the UETR and the parties of its original", async () => {

@@ -79,6 +79,7 @@ async function continueEarlierChain(
     forgottenUntil,
     beganAlone,
     index,
+    recalls: earlier.recalls,
     expiredBefore,
     height,
     time: genesis.time,

@@ -10,6 +10,7 @@ import type { ObjectStore } from "../stores/object-store.ts";
 import { ArchiveDamageError, type BlobRef, compressBlob, expandBlob, numberPath } from "./blobs.ts";
 import type { CatalogEntry } from "./catalog.ts";
 import type { IndexRef } from "./id-index.ts";
+import type { RecallsRef } from "./open-recalls.ts";
 import type { ExpiredBefore } from "./retention.ts";
 import { createSecret, type KeyStore, readSecret } from "./stored-secrets.ts";
 
@@ -46,6 +47,8 @@ export interface ArchiveHead {
   /** The index covers the heights up to `indexed`. */
   readonly index?: IndexRef | undefined;
   readonly indexed: number;
+  /** The recalls that may be unfinished at that height. Absent until the first one. */
+  readonly recalls?: RecallsRef | undefined;
   /** Index objects that only earlier heads name. */
   readonly garbage: readonly string[];
   readonly expiredBefore: ExpiredBefore;

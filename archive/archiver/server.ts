@@ -26,6 +26,7 @@ import { mapConcurrently, type ObjectStore, storeConcurrency } from "../stores/o
 import { ArchiveDamageError, createLoader, isStoreFault } from "./blobs.ts";
 import type { ArchiverConfig } from "./config.ts";
 import { type Destination, textOf } from "./destination.ts";
+import { readRecalls, recallsOf } from "./open-recalls.ts";
 import {
   archivedSettlements,
   findArchivedFollowUp,
@@ -107,6 +108,16 @@ function createReadServices({ chain, serving }: ServedArchive): ReadServices {
       read((snapshot) => lookUpAll(ids, signal, (id) => findArchivedMessage(snapshot, institution, id))),
     payment: async (sender, ids) => (await find({ ...ids, sender }))?.state ?? { kind: "unknown" },
     followUp: (sender, reference) => read((snapshot) => findArchivedFollowUp(snapshot, sender, reference)),
+    recalls: (institution) =>
+      read(async ({ blobs, head, directory }) => {
+        const { recalls, isIncomplete } = recallsOf(await readRecalls(blobs, head), institution, directory.owners);
+        const listed = recalls.map((one) => ({
+          ...one,
+          original: hexToBytes(one.original),
+          height: BigInt(one.height),
+        }));
+        return { recalls: listed, height: BigInt(head.indexed), isIncomplete };
+      }),
     received: (receiver, query) =>
       find(query, receiver).then((found) => found && { sender: found.sender, state: found.state }),
     pending: async (_, payments) => payments.map(() => false),

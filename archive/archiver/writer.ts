@@ -25,6 +25,7 @@ import { removeBelow } from "./expiry.ts";
 import { findBeginning, firstHead } from "./first-head.ts";
 import { type ArchiveHead, archiveFolder, type Heads, loadHead } from "./head.ts";
 import { extendIndex } from "./id-index.ts";
+import { type BookedFollowUp, extendRecalls, followUpsIn } from "./open-recalls.ts";
 import { createPrivateWriter, type DataKeys, type PrivateWriter } from "./personal-data.ts";
 import { fetchFromOtherSites, type OtherSites } from "./remote-payloads.ts";
 import type { Banks } from "./retention.ts";
@@ -327,18 +328,26 @@ async function indexNextSegment(
   try {
     const { ranges, last } = await segmentAt(snapshot, Math.max(head.from, head.indexed + 1));
     const entries: Buffer[] = [];
-    for (const range of ranges) entries.push(Buffer.concat((await snapshot.blocksOf(range)).map(indexEntriesOf)));
+    const followUps: BookedFollowUp[][] = [];
+    for (const range of ranges) {
+      const blocks = await snapshot.blocksOf(range);
+      entries.push(Buffer.concat(blocks.map(indexEntriesOf)));
+      followUps.push(blocks.flatMap(followUpsIn));
+    }
     const newKey = () => uniqueKey(`${archiveFolder(chain.chainId)}/index`, head.sequence);
     const { index, garbage } = await extendIndex(
       { blobs, unlocked, newKey, from: head.from },
       head.index,
       Buffer.concat(entries),
     );
+    const { owners } = snapshot.directory;
+    const listed = await extendRecalls({ blobs, unlocked, newKey, owners }, head, followUps.flat());
     // The head of an earlier chain still names its own index.
     return {
       ...head,
       index,
-      garbage: garbage.filter((key) => key.startsWith(archiveFolder(chain.chainId))),
+      recalls: listed.recalls,
+      garbage: [...garbage, ...listed.garbage].filter((key) => key.startsWith(archiveFolder(chain.chainId))),
       indexed: last,
     };
   } catch (error) {
@@ -354,7 +363,7 @@ export async function resetIndex(
   chainId: string,
   head: ArchiveHead,
 ): Promise<void> {
-  const reset = { ...head, sequence: head.sequence + 1, index: undefined, indexed: head.from - 1 };
+  const reset = { ...head, sequence: head.sequence + 1, index: undefined, recalls: undefined, indexed: head.from - 1 };
   if (!(await heads.commit(chainId, reset))) throw new StoreError("the archiver committed at the same time: try again");
   await removeBelow(unlocked, `${archiveFolder(chainId)}/index`, reset.sequence + 1);
 }

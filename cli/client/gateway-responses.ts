@@ -46,6 +46,8 @@ export type BalanceResult = Readonly<z.infer<typeof balanceResultSchema>>;
 const followUp = fieldsOf(followUps.unwrap().element, {
   kind: true,
   code: true,
+  state: true,
+  deadline: true,
   amount: true,
   currency: true,
   status: "`ACSC` settled, `RCVD` delivered, `PDNG` pending, `RJCT` rejected.",

@@ -79,6 +79,11 @@ const money = ({ amount, currency }: Pick<Found, "amount" | "currency">) =>
   amount === undefined ? "" : `${groupThousands(amount)} ${currency}`;
 const words = (...parts: readonly (string | undefined)[]) => parts.filter(Boolean).join(" ");
 
+function recallStateText({ state, deadline }: NonNullable<Found["followUps"]>[number]): string {
+  if (state === "open" || state === "overdue") return `${state}, due ${deadline}`;
+  return state === "accepted" ? "accepted, not returned" : state!;
+}
+
 function rowsOf(payment: Found): string[][] {
   const { direction, type, from, to = "–", status, reason, date = "–", followUps } = payment;
   const party = direction === "sent" ? `to ${to}` : `from ${from}`;
@@ -90,7 +95,7 @@ function rowsOf(payment: Found): string[][] {
     `  ${words(one.kind, one.code)}`,
     "",
     money(one),
-    words(one.status, one.reason?.code),
+    one.state ? recallStateText(one) : words(one.status, one.reason?.code),
     "",
     "",
   ]);

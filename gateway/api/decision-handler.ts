@@ -27,14 +27,8 @@ import {
   xmlResponse,
 } from "../runtime/http-responses.ts";
 import { parseFrom } from "../submission/parse-from.ts";
-import type { Caller } from "./authentication.ts";
+import { type Creditor, confirmHeld } from "./confirmation-handler.ts";
 import type { GatewayContext } from "./handler-context.ts";
-import { forwardPostingStatus } from "./posting-status-handler.ts";
-
-interface Creditor {
-  readonly gateway: GatewayContext;
-  readonly caller: Pick<Caller, "institution" | "index">;
-}
 
 /** The attempt that a document names. Its record is absent if it is about to end, or has ended long ago. */
 interface Hold {
@@ -88,18 +82,17 @@ export async function answerDecisions(
   );
   if (ends.some((end, at) => !end && document.decisions[at]!.verdict)) return NO_OUTCOME;
   // A decision may find that ACWP has ended its hold, and is then the status that follows.
-  for (const [at, { postingStatus, reasonCode }] of document.decisions.entries()) {
-    if (postingStatus === undefined || !isUnposted(ends[at])) continue;
-    const hold = { id: holds[at]!.id, resolved: ends[at]! };
-    const status = { postingStatus, reasonCode };
-    const isForwarded = await forwardPostingStatus(
-      holds[at]!.chain,
-      creditor.caller,
-      hold,
-      status,
-      document.messageId!,
-    );
-    if (!isForwarded) return isForwarded === false ? NO_REQUEST : NO_OUTCOME;
+  for (const [at, { status: stated, postingStatus: status, reasonCode }] of document.decisions.entries()) {
+    const end = ends[at];
+    const isCredited = stated === "ACCC" && end?.code === 0;
+    if (status === undefined || !(isCredited || isUnposted(end))) continue;
+    const { chain, id } = holds[at]!;
+    const confirmation = { documentId: document.messageId!, status, reasonCode };
+    const result = await confirmHeld({ ...creditor, gateway: chain }, { id, height: end!.height }, confirmation);
+    if (result === undefined) return NO_OUTCOME;
+    if (result === "none") return NO_REQUEST;
+    // A decision stands, whatever becomes of its confirmation.
+    if (result !== "delivered" && isUnposted(end)) return decline(400, result.code, result.message);
   }
   const transactions = holds.map(({ chain, id, original, record }, at): TransactionStatus => {
     const { directory } = chain.scopeOf(creditor.caller.index);

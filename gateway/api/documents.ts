@@ -19,6 +19,7 @@ import type { ReceivedFile, Slot } from "../submission/attempt.ts";
 import { createParserFor, parseSlices } from "../submission/parse-from.ts";
 import type { FileResult } from "../submission/submission-results.ts";
 import { checkRole, reauthenticate } from "./authentication.ts";
+import { answerConfirmations, isConfirmation } from "./confirmation-handler.ts";
 import { answerDecisions } from "./decision-handler.ts";
 import type { Exchange } from "./exchange.ts";
 import type { GatewayContext } from "./handler-context.ts";
@@ -119,7 +120,9 @@ export function* answerDocument(
   // A sender can begin a document, and end it minutes after its revocation.
   const revoked = reauthenticate(exchange.gateway, exchange.caller);
   if (revoked) return refusalResponse(revoked);
-  if (parsed.kind !== "decisions" && !exchange.takeFile(size)) return refuseForSlot(exchange);
+  // Only a decision is urgent enough for a spare slot.
+  const isUrgent = parsed.kind === "decisions" && !isConfirmation(parsed);
+  if (!isUrgent && !exchange.takeFile(size)) return refuseForSlot(exchange);
   if (parsed.kind === "decisions" || parsed.kind === "status-request")
     return isWithdrawal ? NO_ORDER : yield* wait(answerInquiry(exchange, parsed, options));
   const { gateway, quotas, caller } = exchange;
@@ -233,6 +236,12 @@ async function answerInquiry(
   parsed: ParseResult & { readonly kind: "decisions" | "status-request" },
   { isDryRun, xml, traceContext }: DocumentOptions,
 ): Promise<HttpResponse> {
+  if (parsed.kind === "decisions" && isConfirmation(parsed)) {
+    const refusal = checkRole(exchange.caller, "a confirmation (pacs.002)");
+    if (refusal) return refusalResponse(refusal);
+    if (!exchange.reserveCapacity(parsed.decisions.length)) return TOO_MANY_UNREAD;
+    return answerConfirmations(exchange, parsed, { isDryRun, xml, entry: entryOf(exchange) });
+  }
   // The dry run of a decision decides nothing, and only shows how its payment stands.
   const decides = parsed.kind === "decisions" && !isDryRun;
   const refusal = checkRole(exchange.caller, decides ? "a decision (pacs.002)" : "a status request (pacs.028)");

@@ -31,6 +31,7 @@ export const permissions: Readonly<Record<string, Needed>> = {
   "gRPC SubmitDocuments": submit,
   "gRPC WithdrawDocuments": pay,
   "a decision (pacs.002)": pay,
+  "a confirmation (pacs.002)": submit,
   "a status request (pacs.028)": read,
 
   "GET /messages/:messageId": read,
@@ -40,6 +41,7 @@ export const permissions: Readonly<Record<string, Needed>> = {
   "GET /payments/:uetr/document": read,
   "GET /payments/:uetr/netting-proof": read,
   "GET /pending": read,
+  "GET /recalls": read,
   "GET /accounts": read,
   "POST /accounts/:currency/liquidity": submit,
   "GET /accounts/:currency/statement": read,

@@ -75,6 +75,7 @@ export function viewOf(chain: HistoryChain, owner: HistoryOwner): View {
     ...scope,
     timeoutMs: Math.min(scope.timeoutMs, QUERY_TIMEOUT_MS),
     recent: chain.recent,
+    now: chain.now,
     messages: chain.messages,
     books: chain.netting.booksOf(institution),
     to: recipientOf(bank, scope.directory),

@@ -51,6 +51,8 @@ import { getPendingResponse } from "./pending-payments-handler.ts";
 import { getPolicy, relayOrder } from "./policy-handlers.ts";
 import * as policy from "./policy-schemas.ts";
 import { probesForBanks } from "./probes.ts";
+import { listRecalls } from "./recall-schemas.ts";
+import { getRecallsResponse, withRecalls } from "./recalls-handler.ts";
 import { renderReference } from "./reference-page.ts";
 import { actOnFile, actOnPayment, getDecision, listReviews } from "./review-handlers.ts";
 import * as schemas from "./schemas.ts";
@@ -232,7 +234,13 @@ function addInstitutionRoutes(
     serve(reply, (exchange) => orderLiquidity(exchange, { ...params, ...query }, raw)),
   );
   app.get("/pending", { schema: schemas.listPending }, ({ query }, reply) =>
-    serve(reply, (exchange) => getPendingResponse(exchange, query)),
+    serve(reply, async (exchange) => {
+      const page = await getPendingResponse(exchange, query);
+      return query.after ? page : withRecalls(exchange, page);
+    }),
+  );
+  app.get("/recalls", { schema: listRecalls }, ({ query }, reply) =>
+    serve(reply, (exchange) => getRecallsResponse(exchange, query)),
   );
   for (const document of ["statement", "report", "notifications"] as const)
     app.get(`/accounts/:currency/${document}`, { schema: schemas.statements[document] }, ({ params, query }, reply) =>

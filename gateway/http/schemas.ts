@@ -88,14 +88,48 @@ export const pendingPayment = waiting
   })
   .meta({ id: "PendingPayment" });
 
+const recallState = z
+  .enum(["open", "overdue", "accepted", "refused", "returned", "cancelled"])
+  .describe(
+    "Of a recall. `accepted`: its addressee has agreed, and no money has come back yet. `cancelled`: the payment has ended unpaid",
+  );
+const recallDeadline = date.describe("The last business date on which the answer to a recall is in time");
+
+export const openRecall = z
+  .object({
+    state: recallState.extract(["open", "overdue", "accepted"]),
+    direction: z.enum(["sent", "received"]).describe("`received`: you have to answer, or to return the money"),
+    from: text("BIC of the payer's bank, which has sent it"),
+    to: text("BIC of its addressee"),
+    reason: text("ExternalCancellationReason1Code").optional(),
+    date: date.describe("The day on which it was created"),
+    deadline: recallDeadline,
+    answer: text("The status in its newest answer").optional(),
+    amount: amount.describe("What has not come back"),
+    currency: text("ISO 4217"),
+    uetr: text("The payment's, like the following fields").optional(),
+    paymentId: text("Stands for a payment without a UETR").optional(),
+    type: text("Its message, such as pacs.008"),
+    messageId: text("MsgId of its sender's file").optional(),
+    deliveryId: text("MsgId under which you received it").optional(),
+    instructionId: z.string().optional(),
+    endToEndId: z.string().optional(),
+    transactionId: z.string().optional(),
+  })
+  .meta({ id: "OpenRecall" });
+
 export const followUps = z
   .array(
     z
       .object({
-        kind: z.enum(["recall", "answer", "return"]).describe("`answer`: a camt.029 or pacs.002 of its receiver"),
+        kind: z
+          .enum(["recall", "answer", "confirmation", "return"])
+          .describe("`answer`: a camt.029 of its receiver. `confirmation`: a pacs.002 of its receiver"),
+        state: recallState.optional(),
+        deadline: recallDeadline.optional(),
         paymentId: text("Names it for a status or a proof"),
         time: time.optional().describe("Of its block"),
-        code: text("The reason of a recall or return; the status in an answer").optional(),
+        code: text("The reason of a recall or return; the status in an answer or confirmation").optional(),
         amount: amount.optional(),
         currency: text("ISO 4217").optional(),
         status: status.extract(["PDNG", "ACSC", "RJCT", "RCVD"]),
@@ -475,7 +509,15 @@ export const listPending = {
     ...lookupErrors,
     200: describeResponse("One page", {
       [JSON_TYPE]: z
-        .object({ payments: z.array(pendingPayment), next: text("Absent on the last page").optional() })
+        .object({
+          payments: z.array(pendingPayment),
+          recalls: z
+            .array(openRecall)
+            .optional()
+            .describe("On the first page: the first 100 of `GET /recalls`, unless they cannot be read"),
+          recallsNote: text("Present if `recalls` is absent, or may be incomplete").optional(),
+          next: text("Absent on the last page").optional(),
+        })
         .meta({ id: "PendingPage" }),
     }),
   },

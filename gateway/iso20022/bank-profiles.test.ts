@@ -54,7 +54,7 @@ test("a rejection that follows ACWP has a reason of the receiver's scheme", () =
   const posting = {
     uetr: SAMPLE_UETR,
     documentId: "STATUS-1",
-    pendingId: "",
+    name: "",
     payer: "",
     fields: undefined,
     status: "RJCT",

@@ -50,7 +50,7 @@ export function paymentSubject(
   const { tie, scheme } = payment;
   const { uetr } = tie ? shownIds(uuidFromBytes(tie.sequence.original)) : shownIds(payment.uetr, fields.statedUetr);
   const { version: message, endToEndId, instructingAgent, instructedAgent } = fields;
-  const amount = formatMinorUnits(payment.amount, digits);
+  const amount = formatMinorUnits(payment.type === "notice" ? 0n : payment.amount, digits);
   const from = ownerOf(payment.debtorAccount);
   const to = ownerOf(payment.creditorAccount);
   const details = detailsOf(fields);

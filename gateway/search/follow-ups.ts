@@ -52,6 +52,15 @@ function cacheOf({ recent }: SearchScope) {
 export const readFollowUps = (scope: SearchScope, original: KnownPayment, kind: FollowUpKind): Promise<FollowUps> =>
   withRetries(() => readFromHomes(scope, original, kind));
 
+/** Like `readFollowUps`, for all three kinds. */
+export async function readEveryKind(scope: SearchScope, original: KnownPayment) {
+  const read = (kind: FollowUpKind) => readFollowUps(scope, original, kind);
+  const [recall, answer, returns] = await Promise.all([read("recall"), read("answer"), read("return")]);
+  if (recall === undefined || answer === undefined || returns === undefined) return undefined;
+  if (recall === "forgotten" || answer === "forgotten" || returns === "forgotten") return "forgotten" as const;
+  return { recall, answer, return: returns };
+}
+
 type FollowUps = readonly KnownPayment[] | "forgotten" | undefined;
 
 async function readFromHomes(scope: SearchScope, original: KnownPayment, kind: FollowUpKind): Promise<FollowUps> {

@@ -1,14 +1,13 @@
 /** Describes a payment and all that has followed it, for a desk. The fields are described in `http/search-schemas.ts`. */
 
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { followUpCodeOf } from "../../protocol/codec/follow-up.ts";
+import { followUpCodeOf, noticeRoleOf } from "../../protocol/codec/follow-up.ts";
 import { identityOf } from "../../protocol/ledger/bookings.ts";
 import { currencyByNumber } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { isPending, isReceived } from "../../protocol/ledger/state/receipt-codes.ts";
 import { HELD, REFUSED } from "../chain/message-outcome.ts";
 import { shardOf } from "../chain/participant-directory.ts";
 import { settlementDateOf } from "../chain/settlement-date.ts";
-import type { FollowUpKind } from "../iso20022/message-type.ts";
 import { formatMinorUnits } from "../iso20022/money.ts";
 import { refusalIn } from "../iso20022/private-fields.ts";
 import { usualVersionOf } from "../iso20022/received-fields.ts";
@@ -20,8 +19,9 @@ import {
   outcomeOfRefusal,
   outcomeOfResolution,
 } from "../outcomes/status-report-builder.ts";
-import { readFollowUps } from "./follow-ups.ts";
+import { readEveryKind } from "./follow-ups.ts";
 import { chainOf, isTransfer, type KnownPayment, movedBy, ownerOf, type SearchScope } from "./known-payment.ts";
+import { casesOf, describeCase } from "./recall-case.ts";
 
 function outcomeOf({ directory }: SearchScope, payment: KnownPayment): Outcome {
   const { outcome, code, pending, record, fields, height, time, reasonCode = "" } = payment;
@@ -41,30 +41,39 @@ function amountOf({ record }: KnownPayment) {
 export const dateOf = ({ directory }: SearchScope, payment: KnownPayment): string | undefined =>
   settlementDateOf(directory, payment.record.currency, payment);
 
-/** Between two agents behind one account, recalls and answers share their numbers. */
-const ANSWER_CODES = /^(ACCC|BLCK|PDNG|RJCT|ACCR|CNCL|PDCR|PECR|RJCR)$/;
-
 /** Returns a transfer's follow-ups, oldest first; undefined unless all of them are known. */
 export async function describeFollowUps(scope: SearchScope, payment: KnownPayment) {
-  const { record } = payment;
-  const kinds: FollowUpKind[] =
-    record.debtor === record.creditor ? ["recall", "return"] : ["recall", "answer", "return"];
-  const lists = await Promise.all(kinds.map((kind) => readFollowUps(scope, payment, kind)));
-  if (!lists.every((list) => typeof list === "object")) return undefined;
-  if (!lists.flat().every((one) => chainOf(scope, one))) return undefined;
-  // A queue or a rejection shows that a bank is short of funds, so the other one sees only what has reached it.
-  const isVisible = ({ sender, code }: KnownPayment) => sender === scope.institution || isReceived(code);
-  const described = lists.flatMap((list, at) =>
-    list.filter(isVisible).map((one) => {
-      const code = followUpCodeOf(one.record);
-      const kind = kinds[at] === "recall" && ANSWER_CODES.test(code ?? "") ? "answer" : kinds[at]!;
-      const chain = chainOf(scope, one)!;
-      const { status, reason } = outcomeOf(chain, one);
-      const paymentId = toHex(one.record.uetr);
-      const { height, shard } = one;
-      return { kind, paymentId, code, ...amountOf(one), status, reason, date: dateOf(chain, one), height, shard };
+  const { debtor, creditor, currency } = payment.record;
+  const lists = await readEveryKind(scope, payment);
+  if (typeof lists !== "object") return undefined;
+  // Between two agents behind one account, recalls and answers share their numbers.
+  const all = [...lists.recall, ...(debtor === creditor ? [] : lists.answer), ...lists.return];
+  if (!all.every((one) => chainOf(scope, one))) return undefined;
+  const caseOf = new Map(
+    casesOf(payment, lists).flatMap((one) => {
+      const described = describeCase(scope.directory, one, currency, scope.now());
+      return one.recalls.map((recall) => [recall, described] as const);
     }),
   );
+  // A queue or a rejection shows that a bank is short of funds, so the other one sees only what has reached it.
+  const isVisible = ({ sender, code }: KnownPayment) => sender === scope.institution || isReceived(code);
+  const described = all.filter(isVisible).map((one) => {
+    const { record, height, shard } = one;
+    const chain = chainOf(scope, one)!;
+    const { status, reason } = outcomeOf(chain, one);
+    return {
+      kind: record.type === "return" ? ("return" as const) : noticeRoleOf(record),
+      paymentId: toHex(record.uetr),
+      code: followUpCodeOf(record),
+      ...caseOf.get(record),
+      ...amountOf(one),
+      status,
+      reason,
+      date: dateOf(chain, one),
+      height,
+      shard,
+    };
+  });
   // The heights of different chains say nothing about order.
   if (scope.linked) return described.sort((a, b) => (a.date ?? "").localeCompare(b.date ?? ""));
   return described.sort((a, b) => a.height - b.height);

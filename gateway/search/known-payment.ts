@@ -67,6 +67,8 @@ export interface SearchableBooks extends IdChecker {
 /** One bank's view. */
 export interface SearchScope extends IdempotencyScope {
   readonly recent: RecentBlocks;
+  /** Returns ms since the Unix epoch. */
+  readonly now: () => number;
   readonly messages: MessageReader;
   readonly books: SearchableBooks | undefined;
   readonly terms: EntryTerms;

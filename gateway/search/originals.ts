@@ -90,7 +90,7 @@ function matches(quote: Quote, payment: KnownPayment): boolean {
 }
 
 /** True if a reference is quoted that the payment does not have. It may be that of another payment. */
-export const contradicts = (quote: Quote, payment: PaymentReferences): boolean =>
+export const contradicts = (quote: OriginalPayment, payment: PaymentReferences): boolean =>
   REFERENCES.some((name) => quote[name] !== undefined && quote[name] !== payment[name]);
 
 /** A UETR finds its payment by itself, so the other references are compared afterwards. Undefined: no answer. */

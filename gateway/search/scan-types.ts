@@ -7,6 +7,8 @@ export interface ScanFilter {
   /** Only received payments of this institution are fetched. */
   readonly sender?: number | undefined;
   readonly messageIdHash?: Uint8Array | undefined;
+  /** Only messages with this receipt code, which is not 0, are fetched. */
+  readonly withCode?: number | undefined;
   readonly isWanted: (payment: KnownPayment) => boolean;
 }
 

@@ -49,6 +49,7 @@ export async function scanPayments(
   const signal = AbortSignal.timeout(SCAN_BUDGET.ms + STALLED_MS);
   const endsAt = performance.now() + SCAN_BUDGET.ms;
   await scope.recent.waitFor(last, AbortSignal.timeout(scope.timeoutMs));
+  const { withCode } = filter;
   const found: KnownPayment[] = [];
   let unreadUpTo = 0;
   let read = 0;
@@ -63,7 +64,7 @@ export async function scanPayments(
       continue;
     }
     const places = window.blocks.flatMap((block) => placesIn(scope, block, filter)).reverse();
-    const groups = groupMessages(places);
+    const groups = groupMessages(places.filter(({ outcome }) => !withCode || outcome.reasons.includes(withCode)));
     let lowest = window.first;
     for (const [at, { group, payments }] of groups.entries()) {
       const fetched = await fetchPlaces(scope, group, signal);

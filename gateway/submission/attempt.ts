@@ -25,6 +25,7 @@ import type { VerifySignature } from "../iso20022/signature/forms.ts";
 import type { ReserveCapacity } from "../runtime/http-responses.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import type { ScreeningService } from "../screening/service.ts";
+import type { KnownPayment } from "../search/known-payment.ts";
 import type { DeepScanner } from "../search/scan-types.ts";
 import type { FileSpan } from "../tracing/files.ts";
 import type { Tracing } from "../tracing/tracing.ts";
@@ -47,6 +48,8 @@ export interface ReceivedFile {
   readonly entry?:
     | { readonly by: string; readonly since?: number | undefined; readonly needsApproval: boolean }
     | undefined;
+  /** The payment that a notice of the gateway's own making is about. */
+  readonly original?: KnownPayment | undefined;
   /** Asks the ledger to refuse whatever of the file it has not executed. */
   readonly isWithdrawal?: boolean | undefined;
   /** Its sender is answered once it is submitted, and so hears only what the feeds have. */

@@ -46,7 +46,8 @@ export function* executeFile(
   const claimed = books && (yield* wait(books.claimIds(attempt, judged, expiry)));
   if (claimed && claimed.kind !== "claimed") return claimed;
   const { followsUp } = attempt.transfer.type;
-  const file = followsUp && judged.kind === "checked" ? withNumbers(followsUp, judged) : (claimed?.file ?? judged);
+  const file =
+    followsUp && judged.kind === "checked" ? withNumbers(attempt.transfer.type, judged) : (claimed?.file ?? judged);
   const messages = yield* buildUnsignedMessages(attempt, file, key, { expiry, fencingToken: claimed?.fencingToken });
   if (attempt.file.atomic && messages.length > 1 && !before) return yield* executeFile(attempt, NOT_ATOMIC);
   // The first part fixes the cut. A copy that is cut differently could pay what a part has rejected.

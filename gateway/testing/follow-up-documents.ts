@@ -86,12 +86,19 @@ export function writeRecall(originals: Original | readonly Original[], envelope:
   return documentOf("camt.056.001.08", "FIToFIPmtCxlReq", body);
 }
 
-/** Writes a camt.029 that refuses a recall. */
-export function writeRecallAnswer(original: Original, envelope: Envelope = {}): string {
+/** Writes a camt.029, which by default refuses a recall. */
+export function writeRecallAnswer(original: Original, envelope: Envelope = {}, status = "RJCR"): string {
   const { from = stockholm, to = frankfurt } = envelope;
   const details = tag("CxlDtls", tag("TxInfAndSts", tag("CxlStsId", newId()) + originalXml(original)));
-  const body = assignment(from, to, envelope) + tag("Sts", tag("Conf", "RJCR")) + details;
+  const body = assignment(from, to, envelope) + tag("Sts", tag("Conf", status)) + details;
   return documentOf("camt.029.001.09", "RsltnOfInvstgtn", body);
+}
+
+/** Writes the pacs.002 with which a settled payment's receiver says whether it has credited its customer. */
+export function writeConfirmation(original: Original, envelope: Envelope = {}, status = "ACCC"): string {
+  const payer = envelope.to === undefined ? "" : agent("InstdAgt", envelope.to);
+  const transaction = tag("TxInfAndSts", originalXml(original) + tag("TxSts", status) + payer);
+  return documentOf("pacs.002.001.10", "FIToFIPmtStsRpt", tag("GrpHdr", identification(envelope)) + transaction);
 }
 
 interface Transfer {

@@ -2,6 +2,9 @@
  * Follow-ups: the returns of a payment, its recalls, and the answers of its receiver (docs/reference/formats.md,
  * Follow-up). Each kind is numbered from 1, and the ledger executes a number once. So a signer who has read the
  * numbers up to a free one knows all that can precede its own.
+ *
+ * A notice moves no money, so its amount relates it to the other kinds, whose blocks may be on another chain. In a recall
+ * it is the sum of the returns that had settled, and in an answer the number of its recall.
  */
 import { sha256 } from "@noble/hashes/sha2.js";
 import { utf8ToBytes } from "@noble/hashes/utils.js";
@@ -55,7 +58,7 @@ export const followUpCodes: readonly string[] = `
   NOAS NOCM NOOR PINL RC01 RC03 RC04 RC07 RC08 RC11 RF01 RR01 RR02 RR03 RR04 RR05 RR06 RR07 RR08 RR09 RR11 RR12 RUTA
   SL01 SL02 SL11 SL12 SL13 SL14 SP01 SP02 SVNR TM01 TRAC UPAY
   BIAS COVR CUTA DRTP DS24 ECAG ENUE FRAD FRNA INCR INDM MODT NFNA PAID PPRC SYAD TECH UAPA WNTB
-  ACCC BLCK PDNG RJCT ACCR CNCL PDCR PECR RJCR`
+  ACCC BLCK PDNG RJCT ACCR CNCL PDCR PECR RJCR ACWP`
   .trim()
   .split(/\s+/);
 
@@ -64,3 +67,17 @@ export const codeIndexOf = (code = ""): number => followUpCodes.indexOf(code) + 
 
 export const followUpCodeOf = ({ codeIndex = 0 }: Pick<PaymentRecord, "codeIndex">): string | undefined =>
   followUpCodes[codeIndex - 1];
+
+/** The statuses of a camt.029, and those with which a pacs.002 says whether a customer has been credited. */
+export const answerStatuses: readonly string[] = ["ACCR", "CNCL", "PDCR", "PECR", "RJCR"];
+export const confirmationStatuses: readonly string[] = ["ACCC", "ACWP", "BLCK", "PDNG", "RJCT"];
+
+/** Tells notices apart by their code. Between two agents behind one account, all of them share their numbers. */
+export function noticeRoleOf(record: Pick<PaymentRecord, "codeIndex">): "recall" | "answer" | "confirmation" {
+  const code = followUpCodeOf(record) ?? "";
+  if (answerStatuses.includes(code)) return "answer";
+  return confirmationStatuses.includes(code) ? "confirmation" : "recall";
+}
+
+/** A list of unfinished recalls has room for so many of each sender. */
+export const maxListedRecalls = 10_000;

@@ -76,7 +76,9 @@ export class OwnBooks {
   entries(feeds: readonly FeedEntry[]): Entry[] {
     return feeds.flatMap((entry) => {
       if (entry.xml.includes("<Rct>")) return this.#transferred(entry);
-      return entry.xml.includes("<FIToFIPmtStsRpt>") ? this.#debited(entry.xml) : credited(entry);
+      if (!entry.xml.includes("<FIToFIPmtStsRpt>")) return credited(entry);
+      // The pacs.002 of a creditor's bank books nothing, although its ACWP looks like that of the swarm's report.
+      return entry.xml.includes("<OrgnlGrpInfAndSts>") ? this.#debited(entry.xml) : [];
     });
   }
 

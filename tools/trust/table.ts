@@ -63,6 +63,7 @@ const gateway: readonly OperationRow[] = [
       "GET /messages/:messageId{,/document}",
       "GET /payments{,/:uetr{,/document,/netting-proof}}",
       "GET /pending",
+      "GET /recalls",
     ],
     does: "Reads and searches the bank's payments.",
     may: ["read"],
@@ -123,7 +124,7 @@ const validator: readonly OperationRow[] = [
   {
     calls: [
       "WatchSettlements",
-      "{GetMessage,FindMessages,GetPayment,GetReceivedPayment,FindPayments,FindFollowUps,GetProof}",
+      "{GetMessage,FindMessages,GetPayment,GetReceivedPayment,FindPayments,FindFollowUps,ListRecalls,GetProof}",
     ],
     does: "Reads a bank's amounts, outcomes and proofs, without names.",
     may: [...readers, "read"],

@@ -113,6 +113,32 @@ test("own books add up to the balances, and no payment has come back more than o
   }
 });
 
+test("each bank lists as unfinished exactly the recalls that its payments' histories show so", async () => {
+  await traded();
+  const { swarm } = await shared();
+  const unfinished = ["open", "overdue", "accepted"];
+  for (const bic of banks) {
+    const readAll = async <Item>(path: string, field: string) => {
+      const items: Item[] = [];
+      for (let after: string | undefined = ""; after !== undefined;) {
+        const page = await swarm.bank(bic).get(`${path}${after && `&after=${after}`}`);
+        items.push(...page[field]);
+        after = page.next as string | undefined;
+      }
+      return items;
+    };
+    type Case = { readonly uetr: string; readonly state: string };
+    const listed = await readAll<Case>("/recalls?direction=received", "recalls");
+    const payments = await readAll<Case & { followUps: Case[] }>("/payments?direction=received&limit=200", "payments");
+    const shown = payments.flatMap(({ uetr, followUps }) => {
+      const { state = "" } = followUps.findLast((one) => one.state) ?? {};
+      return unfinished.includes(state) ? [`${uetr} ${state}`] : [];
+    });
+    expect(listed.length, bic).toBeGreaterThan(0);
+    expect(listed.map(({ uetr, state }) => `${uetr} ${state}`).sort(), bic).toEqual(shown.sort());
+  }
+});
+
 test("own books equal the camt.053 of each day", () =>
   expectBooks(async (bic, account) => {
     const entries = [];

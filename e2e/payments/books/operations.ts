@@ -4,6 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import {
   newId,
   type Original,
+  writeConfirmation,
   writeInstitutionTransfer,
   writeLiquidityTransfer,
   writeRecall,
@@ -123,6 +124,8 @@ export class Operations {
       sender === this.suspended ? single() : this.#send(sender, document);
     const recall = () =>
       this.#send(earlier.from, writeRecall(quoteOf(earlier), { from: earlier.from, to: earlier.to, time }));
+    const answer = () =>
+      unlessSuspended(earlier.to, writeRecallAnswer(quoteOf(earlier), back, pick(["RJCR", "PDCR", "CNCL"])));
     const giveBack = (parts = pick([1, 2, 3])) => {
       const returnId = newId();
       this.books.get(earlier.to)!.returning(returnId, earlier.uetr);
@@ -150,7 +153,9 @@ export class Operations {
       recall,
       // By chance alone, a recall seldom meets a payment that has come back whole.
       () => giveBack(1).then(recall),
-      () => unlessSuspended(earlier.to, writeRecallAnswer(quoteOf(earlier), back)),
+      answer,
+      () => recall().then(() => Promise.all([answer(), pick([answer, giveBack, recall])()])),
+      () => this.#send(earlier.to, writeConfirmation(quoteOf(earlier), back, pick(["ACWP", "ACCC"]))),
       () => this.#send(earlier.from, writeStatusRequest({ uetr: earlier.uetr })),
       () => race(writeTransfers(file, time, date, random(3) === 0), ...file),
       () => (resent ? withdraw(resent.from, resent.document) : single()),

@@ -59,7 +59,8 @@ const eachType = step(
   "each type is executed and delivered once: sent twice, at two gateways, and under a new message id",
   async () => {
     for (const [name, bic] of ORDERS) {
-      for (const at of [0, 0, 1]) expect(await banks.send(bic, sample(name), at), name).toBe("ACSC");
+      const status = ["camt.056", "camt.029"].includes(name) ? "RCVD" : "ACSC";
+      for (const at of [0, 0, 1]) expect(await banks.send(bic, sample(name), at), name).toBe(status);
       expect(await banks.send(bic, sample(name).replace("FIRST-", "AGAIN-"), 1), name).toBe("DU03");
     }
     await expectFeed(stockholm, "pacs.008 camt.056");

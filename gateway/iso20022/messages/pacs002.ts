@@ -1,8 +1,9 @@
-/** pacs.002 from a bank: its decisions on payments that are held for it. */
+/** pacs.002 from a bank: its decisions on payments that are held for it, or its confirmations of settled ones. */
 import { acceptedWithoutPosting } from "../../../protocol/codec/decision-record.ts";
 import type { GroupHeader, Transaction } from "../document.ts";
 import {
   AGENTS,
+  agent,
   GROUP_HEADER,
   group,
   ORIGINAL_PAYMENT,
@@ -16,6 +17,10 @@ import { type OriginalPayment, originalOf } from "../original-payment.ts";
 import type { Finding } from "../reason-codes.ts";
 
 export interface Decision {
+  /** As the document has it. */
+  readonly status: string;
+  /** The agent to which it is addressed, which may be the payer. */
+  readonly payer: string | undefined;
   /** Undefined for a status that decides nothing. */
   readonly verdict: "accept" | "reject" | undefined;
   /** What it means once the payment was accepted without posting: ACCC, PDNG, BLCK or RJCT. */
@@ -56,7 +61,13 @@ export const pacs002: RequestType<Decisions> = {
     TxInfAndSts: {
       role: "transaction",
       partOf: (names, at) => (at <= names.indexOf("StsRsnInf") ? "parties" : undefined),
-      children: { ...ORIGINAL_PAYMENT, TxSts: text("status"), StsRsnInf: reason(text), OrgnlTxRef: within(AGENTS) },
+      children: {
+        ...ORIGINAL_PAYMENT,
+        InstdAgt: agent(text("instructedAgent")),
+        TxSts: text("status"),
+        StsRsnInf: reason(text),
+        OrgnlTxRef: within(AGENTS),
+      },
     },
   },
   interpret({ header, group: all, transactions }) {
@@ -86,10 +97,15 @@ function decisionOf(all: GroupHeader, one: Partial<Transaction>, element: string
   if (verdict === undefined && !AFTER_ACWP.includes(status)) return { code: "CH16", element, message: NO_DECISION };
   if ((verdictOf(all.status) ?? verdict) !== verdict)
     return { code: "CH16", element, message: "the status contradicts GrpSts" };
-  const original = originalOf(all, one);
-  if (status === acceptedWithoutPosting) return { verdict, postingStatus: undefined, reasonCode: status, original };
-  if (verdict === "accept") return { verdict, postingStatus: "ACCC", reasonCode: undefined, original };
+  const stated = {
+    status,
+    verdict,
+    payer: one.instructedAgent ?? all.instructedAgent,
+    original: originalOf(all, one),
+  } as const;
+  if (status === acceptedWithoutPosting) return { ...stated, postingStatus: undefined, reasonCode: status };
+  if (verdict === "accept") return { ...stated, postingStatus: "ACCC", reasonCode: undefined };
   // A rejection stands whatever its reason.
   const reasonCode = /^[A-Z0-9]{4}$/.exec(one.reasonCode ?? all.reasonCode ?? "")?.[0] ?? (verdict && NO_REASON);
-  return { verdict, postingStatus: status, reasonCode, original };
+  return { ...stated, postingStatus: status, reasonCode };
 }

@@ -1,4 +1,4 @@
-/** pacs.002 as a notice: what became of a payment that its receiver had accepted without posting it. */
+/** pacs.002 as a notice: whether the receiver of a settled payment has credited its customer. */
 import { hash } from "node:crypto";
 import { dateAt } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { routePayment } from "../agent-routing.ts";
@@ -10,7 +10,6 @@ import { formatDate, formatTime } from "../field-validation.ts";
 import type { CreditTransfer, OrderType } from "../message-type.ts";
 import { typedId } from "../payment-ids.ts";
 import type { PrivateFields } from "../private-fields.ts";
-import { isUetr } from "../uetr.ts";
 import { reasonXml } from "../writers/pacs002-status.ts";
 
 const version = "pacs.002.001.10";
@@ -42,43 +41,44 @@ export const postingStatus: OrderType = {
 };
 
 export interface Posting {
-  /** The payment's id and its pending id. */
-  readonly uetr: string;
-  readonly pendingId: string;
+  /** Identifies the payment among all that the bank has received. */
+  readonly name: string;
+  readonly uetr: string | undefined;
   /** MsgId of the pacs.002 with the status. */
   readonly documentId: string;
   /** BIC of its sender. */
   readonly payer: string;
   readonly fields: PrivateFields | undefined;
-  /** ACCC, PDNG, BLCK or RJCT. */
+  /** ACCC, ACWP, PDNG, BLCK or RJCT. */
   readonly status: string;
   readonly reasonCode: string | undefined;
 }
 
 /** Its id follows from payment, status and document, so a resend is not delivered. `now`: ms since the Unix epoch. */
 export function postingNotice(
-  { uetr, pendingId, documentId, payer, fields, status, reasonCode }: Posting,
+  { name, uetr, documentId, payer, fields, status, reasonCode }: Posting,
   now: number,
 ): CreditTransfer {
-  const messageId = deriveMessageId("F", `${pendingId}/${status}/${documentId}`);
+  const messageId = deriveMessageId("F", `${name}/${status}/${documentId}`);
   const file = fields && optionalXml("OrgnlMsgId", fields.messageId) + optionalXml("OrgnlMsgNmId", fields.version);
   const parties = [
     file && `<OrgnlGrpInf>${file}</OrgnlGrpInf>`,
     optionalXml("OrgnlInstrId", fields?.instructionId),
     optionalXml("OrgnlEndToEndId", fields?.endToEndId),
     optionalXml("OrgnlTxId", fields?.transactionId),
-    isUetr(uetr) ? optionalXml("OrgnlUETR", uetr) : "",
+    optionalXml("OrgnlUETR", uetr),
     optionalXml("TxSts", status),
     reasonCode && `<StsRsnInf><Rsn>${optionalXml("Cd", reasonCode)}</Rsn></StsRsnInf>`,
   ].join("");
   const settlementDate = formatDate(dateAt(now));
-  const original = { originalUetr: uetr, originalVersion: "pacs.008" };
   return {
     type: postingStatus,
     version,
     header: emptyHeader(),
     group: { ...emptyGroup(), messageId, creationTime: formatTime(now) },
-    transactions: [{ ...emptyTransaction(), ...original, instructedAgent: payer, settlementDate, status, parties }],
+    transactions: [
+      { ...emptyTransaction(), originalUetr: uetr, instructedAgent: payer, settlementDate, status, parties },
+    ],
     content: hash("sha256", messageId),
     findings: [],
   };

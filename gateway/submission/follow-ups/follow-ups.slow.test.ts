@@ -480,7 +480,7 @@ describe("a recall", () => {
     const block =
       "<OrgnlGrpInfAndCxl><OrgnlMsgId>FILE-1</OrgnlMsgId><OrgnlMsgNmId>pacs.008.001.08</OrgnlMsgNmId></OrgnlGrpInfAndCxl>";
     expect(await send(payer, writeRecall({ endToEndId: "E-1" }).replace("<Undrlyg>", `$&${block}`))).toBe("forwarded");
-    expect(await send(payee, writeRecallAnswer(first).replace("029.001.09", "029.001.13"))).toBe("ACSC");
+    expect(await send(payee, writeRecallAnswer(first).replace("029.001.09", "029.001.13"))).toBe("RCVD");
   });
 });
 

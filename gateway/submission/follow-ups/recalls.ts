@@ -1,5 +1,5 @@
 /**
- * Judges recalls, and the answers of a payment's receiver. A recall that is forwarded becomes a notice. One that the
+ * Judges recalls. One that is forwarded becomes a notice, which opens a case (`search/recall-case.ts`). One that the
  * gateway resolves itself becomes a refused record, so that every gateway gives the same answer from then on.
  * `CNCL` is said only of an attempt that the chain has ended. `NOOR` stops nothing.
  */
@@ -22,8 +22,9 @@ import type { ReportedPayment } from "../../outcomes/message-content.ts";
 import { toReportedPayment } from "../../outcomes/message-content.ts";
 import { PENDING_COPY } from "../../outcomes/status-report-builder.ts";
 import { runCooperatively } from "../../runtime/fair-cpu-scheduler.ts";
-import type { KnownPayment } from "../../search/known-payment.ts";
+import { type KnownPayment, movedBy } from "../../search/known-payment.ts";
 import { contradicts, nameOfPayment, type Original, type Quote } from "../../search/originals.ts";
+import { sumReturned } from "../../search/recall-case.ts";
 import type { SubmissionAttempt } from "../attempt.ts";
 import { predictReport } from "../predicted-report.ts";
 import type { CheckedFile } from "../refuse-payments.ts";
@@ -220,10 +221,13 @@ export async function judgeRecalls(
     // The other bank may know what is no longer known here.
     if (typeof original === "string") return payment.creditorAccount === UNROUTED ? NO_ASSIGNEE : payment;
     if (!("record" in original)) return original;
-    if (isReturned(original, returns!.get(nameOfPayment(original))!)) return RESOLVED.returned;
+    const known = returns!.get(nameOfPayment(original))!;
+    const returned = known === "forgotten" ? 0 : sumReturned(known);
+    if (returned >= movedBy(original.record)) return RESOLVED.returned;
+    const recall = { ...payment, amount: BigInt(returned) };
     const before = recalls!.get(nameOfPayment(original))!;
-    if (before === "forgotten") return tieTo(payment, original, "recall");
-    return checkNumber(original, before.length) ?? tieTo(payment, original, "recall", before.length);
+    if (before === "forgotten") return tieTo(recall, original, "recall");
+    return checkNumber(original, before.length) ?? tieTo(recall, original, "recall", before.length);
   }
   const judged = await runCooperatively(refusePayments(valid, judge));
   const has = (code: string) => judged.refused.some(({ finding }) => finding.code === code);
@@ -232,32 +236,4 @@ export async function judgeRecalls(
   return isIdle
     ? { kind: "no-original", report: await runCooperatively(predictReport(attempt, judged, options.recent.time)) }
     : judged;
-}
-
-function isReturned(original: KnownPayment, followUps: readonly KnownPayment[] | "forgotten"): boolean {
-  const settled = followUps === "forgotten" ? [] : followUps.filter(({ code }) => code === 0);
-  return settled.reduce((sum, { record }) => sum + record.amount, 0) >= original.record.amount;
-}
-
-/** An answer is always delivered: it may say that no such payment came. It is tied where one did. */
-export async function judgeAnswers(
-  attempt: SubmissionAttempt,
-  valid: CheckedFile,
-  originals: Originals,
-): Promise<CheckedFile | FileResult> {
-  const isPaid = (found: Original): found is KnownPayment => typeof found === "object" && found.code === 0;
-  const paid = originals
-    .values()
-    .map(({ found }) => found)
-    .filter(isPaid);
-  const answers = await readAllFollowUps(attempt, paid, "answer");
-  if (answers === undefined) return NO_ORIGINAL_YET;
-  const checkNumber = await createNumberCheck(attempt, valid);
-  const payments = valid.payments.map((payment) => {
-    const { found } = originals.get(payment.index)!;
-    const before = isPaid(found) && answers.get(nameOfPayment(found));
-    if (!isPaid(found) || typeof before !== "object" || checkNumber(found, before.length)) return payment;
-    return tieTo(payment, found, "answer", before.length);
-  });
-  return { ...valid, payments };
 }

@@ -5,12 +5,13 @@
  */
 
 import { crc32 } from "node:zlib";
-import { codeIndexOf, referenceOfNumber } from "../../../protocol/codec/follow-up.ts";
+import { answerStatuses, codeIndexOf, noticeRoleOf, referenceOfNumber } from "../../../protocol/codec/follow-up.ts";
 import { unavailable } from "../../chain/chains.ts";
 import { readExecutedHeights } from "../../chain/payment-lookup.ts";
 import { parseDate } from "../../iso20022/field-validation.ts";
 import type { Payment } from "../../iso20022/file-validation.ts";
-import type { FollowUpKind } from "../../iso20022/message-type.ts";
+import type { FollowUpKind, OrderType } from "../../iso20022/message-type.ts";
+import { postingStatus } from "../../iso20022/messages/posting-status.ts";
 import { originalOf } from "../../iso20022/original-payment.ts";
 import { uuidFromBytes } from "../../iso20022/uetr.ts";
 import { runTask, type Task } from "../../runtime/tasks.ts";
@@ -21,7 +22,8 @@ import { awaitNewestBlock } from "../../search/scan.ts";
 import type { SubmissionAttempt } from "../attempt.ts";
 import type { CheckedFile } from "../refuse-payments.ts";
 import type { FileResult } from "../submission-results.ts";
-import { judgeAnswers, judgeRecalls } from "./recalls.ts";
+import { judgeAnswers } from "./answers.ts";
+import { judgeRecalls } from "./recalls.ts";
 import { judgeReturns } from "./returns.ts";
 import { NO_ORIGINAL_YET, type Originals } from "./traced-file.ts";
 
@@ -69,10 +71,12 @@ async function findAll(attempt: SubmissionAttempt, kind: FollowUpKind, checked: 
     if (kind === "recall") return { ...quoted, sender: institution };
     return { ...quoted, debtorAgent: transaction.creditorAgent, sender: ownerOf(attempt, creditorAccount)! };
   });
-  // A recall or an answer is forwarded without its original, but a return would be refused for good.
+  // A recall is forwarded without its original, but a return would be refused for good, and an answer go unchecked.
   const documentId = `${attempt.file.isDryRun ? "tried" : "sent"} ${attempt.messageId}`;
-  const continuation = kind === "return" ? { scanDeeply: attempt.options.scanDeeply, documentId } : undefined;
-  const found = await findOriginals(scope, kind === "recall" ? "sent" : "received", quotes, continuation);
+  const continuation = kind !== "recall" ? { scanDeeply: attempt.options.scanDeeply, documentId } : undefined;
+  const { original } = attempt.file;
+  const side = kind === "recall" ? "sent" : "received";
+  const found = original ? [original] : await findOriginals(scope, side, quotes, continuation);
   if (found === undefined) return undefined;
   return new Map(checked.payments.map(({ index }, at) => [index, { quote: quotes[at]!, found: found[at]! }]));
 }
@@ -89,12 +93,21 @@ function takeTurn({ options, institution }: SubmissionAttempt, originals: Origin
   });
 }
 
+/** A notice's code tells what it is (`noticeRoleOf`), so a document cannot choose one of another kind. */
+function recordedCodeOf(type: OrderType, { status = "", reasonCode }: Payment["transaction"]): number {
+  if (type === postingStatus) return codeIndexOf(status);
+  // A camt.029 with any other status decides nothing.
+  if (type.followsUp === "answer") return codeIndexOf(answerStatuses.includes(status) ? status : "PDCR");
+  const codeIndex = codeIndexOf(reasonCode);
+  return type.followsUp === "recall" && noticeRoleOf({ codeIndex }) !== "recall" ? 0 : codeIndex;
+}
+
 /** Numbers come last, since a payment that screening refuses must leave no gap. */
-export function withNumbers(kind: FollowUpKind, file: CheckedFile): CheckedFile {
+export function withNumbers(type: OrderType, file: CheckedFile): CheckedFile {
   const last = new Map<string, number>();
   const payments = file.payments.map((payment): Payment => {
     const { tie, transaction } = payment;
-    const codeIndex = codeIndexOf(kind === "answer" ? transaction.status : transaction.reasonCode);
+    const codeIndex = recordedCodeOf(type, transaction);
     if (tie?.followUps === undefined) return { ...payment, codeIndex };
     const { sequence } = tie;
     const number = (last.get(nameOfSequence(sequence)) ?? tie.followUps) + 1;

@@ -26,6 +26,7 @@ import type { PaymentIds } from "../../../protocol/ledger/state/remembered-ids/p
 import {
   type GetPrivateRequest,
   HorizonSchema,
+  type ListRecallsResponseSchema,
   SubmitResponse_Outcome as Outcome,
   PendingStatus_State,
   SettlementService,
@@ -92,6 +93,8 @@ export interface ReadServices
     | "blockRange"
   > {
   readonly requestBlocks?: () => void;
+  /** Only an archive has this. */
+  readonly recalls?: (institution: number) => Promise<MessageInitShape<typeof ListRecallsResponseSchema>>;
   readonly seals?: (Pick<SealServices, "cover"> & Partial<SealServices>) | undefined;
   /** May leave out blocks that have nothing for `institution`. */
   settlements(fromHeight: number, signal: AbortSignal, institution?: number): AsyncIterable<SettledBlock>;
@@ -490,6 +493,16 @@ function routeFollowUps(router: ConnectRouter, options: ReadOptions): void {
         return { followUps };
       }),
     ),
+  );
+
+  router.rpc(
+    SettlementService.method.listRecalls,
+    calls.unary(({ institution }, context) => {
+      if (!readsAll(context) && !actsFor(context, [institution])) throw forbidden("read these recalls");
+      const { recalls } = services();
+      if (!recalls) throw new ConnectError("only an archive lists recalls", Code.Unimplemented);
+      return recalls(institution);
+    }),
   );
 }
 

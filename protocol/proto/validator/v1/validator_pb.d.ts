@@ -1187,6 +1187,99 @@ export declare type FindFollowUpsResponse = Message<"validator.v1.FindFollowUpsR
 export declare const FindFollowUpsResponseSchema: GenMessage<FindFollowUpsResponse>;
 
 /**
+ * @generated from message validator.v1.ListRecallsRequest
+ */
+export declare type ListRecallsRequest = Message<"validator.v1.ListRecallsRequest"> & {
+  /**
+   * @generated from field: uint32 institution = 1;
+   */
+  institution: number;
+};
+
+/**
+ * Describes the message validator.v1.ListRecallsRequest.
+ * Use `create(ListRecallsRequestSchema)` to create a new message.
+ */
+export declare const ListRecallsRequestSchema: GenMessage<ListRecallsRequest>;
+
+/**
+ * @generated from message validator.v1.ListRecallsResponse
+ */
+export declare type ListRecallsResponse = Message<"validator.v1.ListRecallsResponse"> & {
+  /**
+   * The newest recall of each payment, oldest first.
+   *
+   * @generated from field: repeated validator.v1.ListedRecall recalls = 1;
+   */
+  recalls: ListedRecall[];
+
+  /**
+   * The list covers the blocks up to this one.
+   *
+   * @generated from field: uint64 height = 2;
+   */
+  height: bigint;
+
+  /**
+   * True if a sender has had more unfinished recalls than the list has room for, so that older ones are missing.
+   *
+   * @generated from field: bool is_incomplete = 3;
+   */
+  isIncomplete: boolean;
+};
+
+/**
+ * Describes the message validator.v1.ListRecallsResponse.
+ * Use `create(ListRecallsResponseSchema)` to create a new message.
+ */
+export declare const ListRecallsResponseSchema: GenMessage<ListRecallsResponse>;
+
+/**
+ * @generated from message validator.v1.ListedRecall
+ */
+export declare type ListedRecall = Message<"validator.v1.ListedRecall"> & {
+  /**
+   * These four name the payment's recalls, as in FindFollowUpsRequest.
+   *
+   * @generated from field: bytes original = 1;
+   */
+  original: Uint8Array;
+
+  /**
+   * @generated from field: uint32 debtor = 2;
+   */
+  debtor: number;
+
+  /**
+   * @generated from field: uint32 creditor = 3;
+   */
+  creditor: number;
+
+  /**
+   * @generated from field: uint32 occurrence = 4;
+   */
+  occurrence: number;
+
+  /**
+   * @generated from field: uint32 number = 5;
+   */
+  number: number;
+
+  /**
+   * Of the block that delivered it.
+   *
+   * @generated from field: uint64 height = 6;
+   */
+  height: bigint;
+};
+
+/**
+ * Describes the message validator.v1.ListedRecall.
+ * Use `create(ListedRecallSchema)` to create a new message.
+ */
+export declare const ListedRecallSchema: GenMessage<ListedRecall>;
+
+/**
  * @generated from message validator.v1.GetPaymentRequest
  */
 export declare type GetPaymentRequest = Message<"validator.v1.GetPaymentRequest"> & {
@@ -4173,6 +4266,17 @@ export declare const SettlementService: GenService<{
     methodKind: "unary";
     input: typeof FindFollowUpsRequestSchema;
     output: typeof FindFollowUpsResponseSchema;
+  },
+  /**
+   * Returns the recalls that an institution has sent or received, and that no archived block has refused or returned.
+   * Only archives have this list. Validators fail with UNIMPLEMENTED.
+   *
+   * @generated from rpc validator.v1.SettlementService.ListRecalls
+   */
+  listRecalls: {
+    methodKind: "unary";
+    input: typeof ListRecallsRequestSchema;
+    output: typeof ListRecallsResponseSchema;
   },
   /**
    * Returns for up to 8,000 pending ids whether they are pending, or how a settled block ended them.

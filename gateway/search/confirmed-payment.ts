@@ -1,0 +1,66 @@
+/** Finds the settled payment that a creditor's pacs.002 is about. Unlike a return, that need not name the payer. */
+
+import { isDeliveredAs, isDeliveryId } from "../delivery/delivery-id.ts";
+import { orderTypeOf } from "../iso20022/message-table.ts";
+import type { OriginalPayment } from "../iso20022/original-payment.ts";
+import { shownIdsOf } from "../iso20022/shown-ids.ts";
+import { lookUpAll } from "../runtime/concurrent-lookups.ts";
+import { type DeskQuery, searchPayments } from "./desk-search.ts";
+import { foundOn, isTransfer, type KnownPayment, type SearchScope } from "./known-payment.ts";
+import { contradicts, nameOfPayment } from "./originals.ts";
+
+/** Pages of a search that one confirmation may take on each chain. A UETR needs one. */
+const MAX_PAGES = 4;
+
+const hasMessageId = ({ messageId = "" }: OriginalPayment, payment: KnownPayment): boolean =>
+  messageId === payment.fields?.messageId || isDeliveredAs(payment, messageId);
+
+const referenceIn = ({ uetr, transactionId, endToEndId, instructionId }: OriginalPayment) =>
+  uetr ?? transactionId ?? endToEndId ?? instructionId;
+
+function fits(quote: OriginalPayment, payment: KnownPayment): boolean {
+  const { record, fields, code } = payment;
+  if (code !== 0 || !isTransfer(record)) return false;
+  if (quote.uetr !== undefined && quote.uetr !== shownIdsOf(record, fields).uetr) return false;
+  // The references of an old payment may be erased, and then its UETR stands alone.
+  if (fields === undefined) return quote.uetr !== undefined;
+  if (contradicts(quote, fields)) return false;
+  // Beside a reference, a MsgId that is no delivery's may be a placeholder.
+  const needsMessageId = referenceIn(quote) === undefined || isDeliveryId(quote.messageId ?? "");
+  return !needsMessageId || hasMessageId(quote, payment);
+}
+
+async function searchChain(scope: SearchScope, quote: OriginalPayment, query: DeskQuery) {
+  let after: DeskQuery["after"];
+  for (let pages = 0; pages < MAX_PAGES; pages++) {
+    const page = await searchPayments(scope, { ...query, after });
+    if (page === undefined) return undefined;
+    const found = page.payments.filter((one) => fits(quote, one)).map((one) => foundOn(scope, one));
+    if (found.length > 0 || page.next === undefined || quote.uetr !== undefined)
+      return { found, hasGaps: page.hasGaps };
+    after = page.next;
+  }
+  return { found: [], hasGaps: true };
+}
+
+/**
+ * `scopes`: the creditor's view of every chain. `payer`: the index of the institution to which the document is addressed,
+ * if it names one. Returns undefined while a source does not answer.
+ */
+export async function findConfirmed(scopes: readonly SearchScope[], quote: OriginalPayment, payer: number | undefined) {
+  const reference = referenceIn(quote) ?? quote.messageId;
+  if (reference === undefined) return "none";
+  const query = { reference, direction: "received", counterparty: payer, limit: 200 } as const;
+  const results = await lookUpAll(scopes, (scope) => searchChain(scope, quote, query));
+  if (results === undefined) return undefined;
+  const type = orderTypeOf(quote.version)?.recordType ?? "customer-transfer";
+  const preferences = [
+    (one: KnownPayment) => hasMessageId(quote, one),
+    // A cover has the UETR of its customer transfer.
+    ({ record }: KnownPayment) => (record.type ?? "customer-transfer") === type,
+  ];
+  let best = results.flatMap(({ found }) => found);
+  for (const isPreferred of preferences) if (best.some(isPreferred)) best = best.filter(isPreferred);
+  if (new Set(best.map(nameOfPayment)).size > 1) return "several";
+  return best[0] ?? (results.some(({ hasGaps }) => hasGaps) ? "forgotten" : "none");
+}

@@ -12,10 +12,12 @@ import { debtorName, order, saveBankCredentials, useClientsSwarm } from "../gene
 
 const config = join(import.meta.dirname, "config.yaml");
 const generator = install("openapi-python-client");
-const built = buildFromDocument("client-openapi-python", [generator, readFileSync(config, "utf8")], (cwd) => {
-  const options = ["--path", "openapi.json", "--config", config, "--meta", "none", "--output-path", "gateway"];
-  const env = { PYTHONPATH: generator };
-  runTool("python3", ["-m", "openapi_python_client", "generate", ...options, "--fail-on-warning"], { cwd, env });
+const built = buildFromDocument("client-openapi-python", [generator, readFileSync(config, "utf8")], (folder) => {
+  const paths = ["--path", join(folder, "openapi.json"), "--config", config, "--output-path", join(folder, "gateway")];
+  // It runs in the repository, whose `.python-version` has chosen the interpreter for its packages.
+  runTool("python3", ["-m", "openapi_python_client", "generate", ...paths, "--meta", "none", "--fail-on-warning"], {
+    env: { PYTHONPATH: generator },
+  });
 });
 const shared = useClientsSwarm();
 

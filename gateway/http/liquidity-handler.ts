@@ -81,8 +81,8 @@ function toChanges(body: LiquidityOrderBody, currency: Currency): LiquidityChang
   const changes: Record<string, number | null> = {};
   for (const setting of liquiditySettings) {
     const text = body[setting];
-    if (text === null) changes[setting] = null;
-    if (typeof text !== "string") continue;
+    if (text === "none") changes[setting] = null;
+    if (text === undefined || text === "none") continue;
     const units = toMinorUnits(parseDecimal(text.replace("-", ""))!, currency);
     if (units === undefined) return `\`${setting}\`: ${currency.code} has ${currency.digits} decimals`;
     if (units > maxBalance) return `\`${setting}\`: is above what an account can hold`;
@@ -97,7 +97,11 @@ function toChanges(body: LiquidityOrderBody, currency: Currency): LiquidityChang
 function responseOf(outcome: OrderOutcome, order: LiquidityOrderBody & Target): HttpResponse {
   switch (outcome.kind) {
     case "unknown":
-      return retryLater(503, 1000, "no block is known to have executed the order: send it again, unchanged");
+      return retryLater(
+        503,
+        1000,
+        "no block has executed the order so far: send it again, unchanged. It waits while your share of ids is used up",
+      );
     case "refused":
       return retryLater(503, 1000, `the validators do not take the order now: ${outcome.reason}`);
     case "taken":

@@ -7,7 +7,11 @@ const decimal = (pattern: RegExp, example: string) => {
   return z.string(error).regex(pattern, error);
 };
 const reservation = decimal(/^\d{1,18}(\.\d{1,5})?$/, "250.00");
-const threshold = decimal(/^-?\d{1,18}(\.\d{1,5})?$/, "-250.00").nullable();
+/** Generated clients cannot tell null from an absent field, so the schema offers a word for it. */
+const threshold = z.preprocess(
+  (value) => (value === null ? "none" : value),
+  decimal(/^(-?\d{1,18}(\.\d{1,5})?|none)$/, "-250.00"),
+);
 
 export const liquidityOrder = z.strictObject({
   id: z
@@ -20,8 +24,8 @@ export const liquidityOrder = z.strictObject({
     .describe("When you gave the order; default: when it arrives. It never undoes one that was given later"),
   urgentReservation: reservation.optional().describe("Kept for payments with the priority URGT. 0 ends it"),
   instantReservation: reservation.optional().describe("Kept for instant payments. 0 ends it"),
-  floor: threshold.optional().describe("You get a notice when the balance falls below this. null removes it"),
-  ceiling: threshold.optional().describe("You get a notice when the balance rises above this. null removes it"),
+  floor: threshold.optional().describe("You get a notice when the balance falls below this. `none` removes it"),
+  ceiling: threshold.optional().describe("You get a notice when the balance rises above this. `none` removes it"),
 });
 export type LiquidityOrderBody = z.output<typeof liquidityOrder>;
 

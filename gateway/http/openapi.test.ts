@@ -48,8 +48,9 @@ test("every response has one schema, and all successes of an operation the same"
   expect(JSON.stringify([api.paths, api.components])).not.toMatch(/"(any|one)Of"/);
 });
 
-test("XML and orders are sent as text, the only body that all clients pass whole", () => {
-  expect(operations.flatMap(({ requestBody = {} }) => schemasOf(requestBody))).toEqual(
+test("XML and signed orders are sent as text, the only body that all clients pass whole", () => {
+  const bodies = operations.flatMap(({ requestBody }) => Object.entries(requestBody?.content ?? {}));
+  expect(bodies.filter(([type]) => type !== "application/json").map(([, { schema }]) => schema)).toEqual(
     Array(3).fill({ type: "string" }),
   );
 });

@@ -1,5 +1,6 @@
 import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { describe, expect, test } from "vitest";
+import type { LiquiditySetting } from "../codec/liquidity-order.ts";
 import { unwrap } from "../codec/testing/unwrap.ts";
 import { digest, height } from "../consensus/types.ts";
 import { openLedger, restoreLedger } from "./block-execution.ts";
@@ -128,7 +129,20 @@ test("the root commits to every kind of state that execution reads or writes", (
     return { ...same, history: made };
   };
   const other = digest("ab".repeat(32));
+  const untouched = chain.ledger.liquidity.committed(0);
+  const ordered = (setting: LiquiditySetting, change: object) => ({
+    ...same,
+    liquidity: [{ ...untouched, [setting]: { ...untouched[setting], ...change } }],
+  });
   const changes: Readonly<Record<string, SnapshotContent>> = {
+    reservation: ordered("urgentReservation", { amount: 1 }),
+    "what is left of it": ordered("urgentReservation", { left: 1 }),
+    "the time of its order": ordered("urgentReservation", { orderedAt: 1 }),
+    "instant reservation": ordered("instantReservation", { amount: 1 }),
+    floor: ordered("floor", { amount: 0 }),
+    ceiling: ordered("ceiling", { amount: 0 }),
+    "a notice of it": ordered("ceiling", { isTold: true }),
+    "the pace of notices": ordered("ceiling", { notBefore: 1 }),
     balance: account({ balance: first.balance + 1 }),
     roles: inSet({ roles: { primary: "eu-west" } }),
     attendance: inState({ attendance: { missed: [], heldUntil: 1, holdMs: 1 } }),

@@ -24,6 +24,7 @@ import {
   signCycle,
 } from "../testing/netting.ts";
 import { testFrauds } from "../testing/netting-frauds.ts";
+import { orderOf } from "../testing/pending-samples.ts";
 import { createSignedChain, restorePoint } from "../testing/signed-chain.ts";
 import { noChainReceipts } from "../trees/chain-receipts.ts";
 
@@ -126,6 +127,14 @@ test("prefunding executes once, and cannot be spent otherwise", () => {
     /debit cap/,
   );
   expect([payOpenly(on, 0, 7_001), payOpenly(on, 0, 7_000)]).toEqual([false, true]);
+});
+
+test("prefunding cannot take money that its bank has reserved", () => {
+  const on = nettingChain();
+  const order = orderOf({ changes: { instantReservation: 7_000 }, createdAt: on.now() });
+  on.chain.execute([batchOf(message(on.chain, "reserve", [order], { expiry: on.now() + 600_000 }))]);
+  expect(on.prefund(0, 1_001)).toMatch(/reserved for urgent or instant payments/);
+  expect(on.prefund(0, 1_000)).toBe("");
 });
 
 test("money returns in the block that voids the earlier signatures", async () => {

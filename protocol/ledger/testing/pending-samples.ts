@@ -1,5 +1,6 @@
 /** Chains whose accounts hold and queue payments, and proofs of any receipt. */
 import { toHex } from "../../codec/binary-reader-writer.ts";
+import { type LiquidityOrder, liquidityOrderRecord } from "../../codec/liquidity-order.ts";
 import { buildMerkleTree, merklePath } from "../../codec/merkle.ts";
 import { messageHash, type PaymentMessage, readRecord } from "../../codec/payment-message.ts";
 import { pendingId } from "../../codec/pending-payment.ts";
@@ -21,6 +22,12 @@ export function decisionOn(signed: PaymentMessage, index: number, type: Verdict,
   const reference = BigInt(`0x${Buffer.from(reasonCode).toString("hex").padEnd(32, "0")}`);
   const id = BigInt(`0x${toHex(pendingId(messageHash(signed.bytes), index))}`);
   return { id, reference, type, debtor, creditor, amount, currency };
+}
+
+/** Returns a liquidity order, by default for the first bank's account in euros. */
+export function orderOf(order: Pick<LiquidityOrder, "changes" | "createdAt"> & Partial<LiquidityOrder>): PaymentFields {
+  const { uetr, reference, ...fields } = liquidityOrderRecord({ account: 0, currency: 978, ...order }, 20_260_101);
+  return { ...fields, id: BigInt(`0x${toHex(uetr)}`), reference: BigInt(`0x${toHex(reference!)}`) };
 }
 
 /** Returns true paths to a receipt with any code. Its message has at most 32 records. */

@@ -119,7 +119,7 @@ function openBooks(balances: Uint8Array, handovers: readonly Handover[], chain: 
   if (proven.kind === "refused") return proven;
   const { height, time } = proven;
   const dates = Object.fromEntries(
-    proven.accounts.map(({ currency }) => [currency, businessDayAt(proven.calendars[currency] ?? [], time).date]),
+    proven.accounts.map(({ currency }) => [currency, businessDayAt(proven.calendars[currency], time).date]),
   );
   const bookings = proven.accounts.map(({ balance, currency }, index): Booking => {
     const [debit, credit] = balance < 0 ? [index, "outside" as const] : ["outside" as const, index];

@@ -9,6 +9,7 @@ import { codeIndexOf, referenceOfNumber } from "../protocol/codec/follow-up.ts";
 import type { BlockRange } from "../protocol/ledger/proofs/block-range-codec.ts";
 import { encodeBalances } from "../protocol/ledger/proofs/proven-balances.ts";
 import { sweepIntervalMs } from "../protocol/ledger/state/links/timing.ts";
+import { closingOnWeekdaysAt } from "../protocol/ledger/testing/calendars.ts";
 import { message, newReference } from "../protocol/ledger/testing/chain.ts";
 import { banksAt, bicOf, LinkedChains } from "../protocol/ledger/testing/linked-chains.ts";
 import { settleFirstCycle } from "../protocol/ledger/testing/netting.ts";
@@ -107,8 +108,8 @@ test("the views show exact major units, and the bookings cannot be changed", asy
 
 /** Closes the euro's first day, a Thursday, at noon, and lets the evening come. Monday's is the next. */
 function closeForWeekend({ chain }: ServedChain): void {
-  const days = [1, 5].map((day) => ({ date: 2026_01_00 + day, closesAt: Date.UTC(2026, 0, day, 12) }));
-  chain.execute([], [{ kind: "set-calendar", currency: "EUR", days }]);
+  const calendar = { ...closingOnWeekdaysAt("12:00"), holidays: [{ day: "01-02" }] };
+  chain.execute([], [{ kind: "set-calendar", currency: "EUR", calendar }]);
   chain.wait(18 * 3_600_000);
 }
 

@@ -1,7 +1,9 @@
 /** One "today" for a currency, on the evening before a weekend: the open business day is three days ahead. */
+
 import { beforeEach, expect, test } from "vitest";
 import { utcDayOf } from "../lib/utc-day.ts";
-import { dateAt, dayMs } from "../protocol/ledger/state/remembered-ids/duplicate-window.ts";
+import { dayMs } from "../protocol/ledger/state/remembered-ids/duplicate-window.ts";
+import { closingDailyAt } from "../protocol/ledger/testing/calendars.ts";
 import { BANKS } from "./testing/directory-fixture.ts";
 import { writeInstitutionTransfer, writeLiquidityTransfer, writeReturn } from "./testing/follow-up-documents.ts";
 import { harness } from "./testing/harness.ts";
@@ -15,9 +17,10 @@ const it = harness({ time: close - 60_000, euro, startsGateway: false });
 const [payer, , , payee] = BANKS;
 
 beforeEach(async () => {
-  const days = [0, 3, 4].map((at) => close + at * dayMs).map((closesAt) => ({ date: dateAt(closesAt), closesAt }));
+  const exceptions = [1, 2].map((after) => ({ date: utcDayOf(close + after * dayMs), open: false as const }));
+  const calendar = { ...closingDailyAt("17:00"), exceptions };
   const account = { institution: payer, currency: "EUR", name: "reserve", openingBalance: 0 };
-  await it.swarm.validator.govern({ kind: "set-calendar", currency: "EUR", days });
+  await it.swarm.validator.govern({ kind: "set-calendar", currency: "EUR", calendar });
   await it.swarm.validator.govern({ kind: "open-account", account });
   await it.swarm.pass(close - 1_000);
   await it.swarm.pass(time);

@@ -10,6 +10,7 @@ import { parseMessage, readRecord } from "../protocol/codec/payment-message.ts";
 import { idOf } from "../protocol/codec/pending-payment.ts";
 import { unwrap } from "../protocol/codec/testing/unwrap.ts";
 import { receiptCode } from "../protocol/ledger/state/receipt-codes.ts";
+import { closingOnWeekdaysAt } from "../protocol/ledger/testing/calendars.ts";
 import { newReference } from "../protocol/ledger/testing/chain.ts";
 import {
   GetMessageResponse_State as State,
@@ -283,15 +284,8 @@ test("a request's MsgId has 35 characters, and gives its pending id back", () =>
 
 test("the settlement date is that of the block's business day, and absent while that is uncertain", () => {
   const [friday, monday] = [Date.parse("2027-01-08T17:00Z"), Date.parse("2027-01-11T17:00Z")];
-  const calendars = new Map([
-    [
-      978,
-      [
-        { date: 2027_01_08, closesAt: friday, height: 50 },
-        { date: 2027_01_11, closesAt: monday },
-      ],
-    ],
-  ]);
+  const closed = [{ date: 2027_01_08, closesAt: friday, height: 50 }];
+  const calendars = new Map([[978, { closed, rule: closingOnWeekdaysAt("17:00") }]]);
   const dateOf = (height: number, now: number, time?: number) =>
     settlementDateOf({ calendars }, 978, { height, time }, now);
   expect([dateOf(49, monday), dateOf(50, friday), dateOf(50, monday)]).toEqual(["2027-01-08", "2027-01-11", undefined]);

@@ -44,8 +44,9 @@ function storeControls(spec: ValidatorSwarmSpec): SomeControls {
 /** Returns the controls that `spec.genesis` states. The others come from fields that may change later. */
 function statedControls({ controls = {} }: Genesis, bank: Bank): SomeControls {
   const { delaySeconds, retentionDays, personalDataDays } = controls;
-  const { approveEntries, approveReleases, allowUnknownOriginals } = bank;
-  return { delaySeconds, retentionDays, personalDataDays, approveEntries, approveReleases, allowUnknownOriginals };
+  const { approveEntries, approveReleases, allowUnknownOriginals, latePayments } = bank;
+  const own = { approveEntries, approveReleases, allowUnknownOriginals, latePayments };
+  return { delaySeconds, retentionDays, personalDataDays, ...own };
 }
 
 /** Returns whether a bank began with the controls that `spec.genesis` states. */

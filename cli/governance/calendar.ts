@@ -1,44 +1,51 @@
-/** `swarm governance calendar CURRENCY`: computes closing instants here, so that validators need no time-zone data. */
-import { Cron } from "croner";
+/** `swarm governance calendar CURRENCY`: prints the change that gives a currency its calendar. */
 import { stringify } from "yaml";
 import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
-import { type Calendar, maxPlannedDays, midnightOf } from "../../protocol/ledger/state/business-days.ts";
-import { dateAt, dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
+import { type CalendarRule, calendarRuleSchema } from "../../protocol/ledger/state/calendar-rule.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
-import { type CalendarName, calendars } from "./holidays.ts";
+import { type CalendarName, knownCalendars } from "./known-calendars.ts";
+import { zoneRuleOf } from "./zone-rule.ts";
 
 export interface CalendarOptions {
   readonly days: CalendarName;
-  /** Local time, HH:MM. */
+  /** Local times, HH:MM. */
   readonly closes?: string;
+  readonly cutOff?: string;
   /** IANA name. */
   readonly timeZone?: string;
   /** Further closing days, as 00:00 UTC in ms since the Unix epoch. */
   readonly holiday?: readonly number[];
 }
 
-/** Returns the business days that close within `maxPlannedDays` days after `now`, ms. Throws for an unknown time zone. */
-export function planCalendar(options: CalendarOptions, now: number): Calendar {
-  const { closes, timeZone, isOpen, holiday = [] } = { ...calendars[options.days], ...options };
-  const [hour, minute] = closes.split(":").map(Number);
-  const local = new Intl.DateTimeFormat("sv", { timeZone });
-  return new Cron(`${minute} ${hour} * * *`, { timezone: timeZone })
-    .nextRuns(maxPlannedDays, new Date(now))
-    .map((instant) => instant.getTime())
-    .map((closesAt) => ({ date: dateAt(Date.parse(local.format(closesAt - 1))), closesAt }))
-    .filter(({ date }) => isOpen(new Date(midnightOf(date))) && !holiday.includes(midnightOf(date)));
+/** Returns the rule, or why the options make none. `now`: ms since the Unix epoch. */
+export function buildCalendar(options: CalendarOptions, now: number): CalendarRule | string {
+  const { days, closes, cutOff, timeZone, holiday } = options;
+  const { customerCutOff: usualCutOff, ...known }: CalendarRule = knownCalendars[days];
+  const zone = timeZone === undefined ? known.zone : zoneRuleOf(timeZone, now);
+  if (timeZone !== undefined && !zone)
+    return `The clocks of ${timeZone} follow no yearly rule. Choose a zone with its usual offset, and add exceptions.`;
+  // A system's cut-off belongs to its own closing time.
+  const customerCutOff = cutOff ?? (closes === undefined ? usualCutOff : undefined);
+  const closedDates = [...new Set(holiday)].map((day) => new Date(day).toISOString().slice(0, 10));
+  const { data, error } = calendarRuleSchema.safeParse({
+    ...known,
+    ...(closes && { closes: closes === "00:00" ? "24:00" : closes }),
+    ...(customerCutOff && { customerCutOff }),
+    ...(zone && { zone }),
+    ...(holiday && { exceptions: closedDates.map((date) => ({ date, open: false })) }),
+  });
+  return data ?? `This is no calendar: ${error.issues[0]?.message}.`;
 }
 
 export function showCalendar(currency: string, options: CalendarOptions, output: Output): ExitCode {
   if (!currencyOf(currency)) return output.fail(exitCodes.usage, `${currency} is not a currency of ISO 4217.`);
-  const days = planCalendar(options, Date.now());
-  const change = { kind: "set-calendar", currency, days };
+  const calendar = buildCalendar(options, Date.now());
+  if (typeof calendar === "string") return output.fail(exitCodes.usage, calendar);
+  const change = { kind: "set-calendar", currency, calendar };
   if (output.json) writeJson(output, change);
-  else output.line(stringify(change).trimEnd());
-  const renewBy = new Date((days.at(-1)?.closesAt ?? 0) - 30 * dayMs).toISOString().slice(0, 10);
-  output.error(
-    `${days.length} business days, for \`swarm governance propose NAME -f FILE\`. Propose the next ones by ${renewBy}.`,
-  );
+  // Readers of YAML 1.1 would take an unquoted 18:00 for a number.
+  else output.line(stringify(change, { version: "1.1" }).trimEnd());
+  output.error("Propose it with `swarm governance propose NAME -f FILE`. It holds until governance replaces it.");
   return exitCodes.ok;
 }

@@ -13,7 +13,7 @@ import {
 import type { ClusterCommandOptions, CommandBuilder } from "../parsing/command-builder.ts";
 import type { ApproveKeysOptions } from "./approve-keys.ts";
 import type { CalendarOptions } from "./calendar.ts";
-import { calendars } from "./holidays.ts";
+import { knownCalendars } from "./known-calendars.ts";
 import type { OrderOptions } from "./orders.ts";
 import type { ApproveOptions, ProposeOptions } from "./proposals.ts";
 import type { WithdrawOptions } from "./withdraw-approval.ts";
@@ -59,13 +59,17 @@ export function addKeyCommands({ command, run }: CommandBuilder): void {
 }
 
 function addCalendarCommand({ command, run }: CommandBuilder): void {
-  command(
-    "calendar",
-    "Print a currency's business days for the next 13 months, as a change for `swarm governance propose`.",
-  )
+  command("calendar", "Print the rule of a currency's business days, as a change for `swarm governance propose`.")
     .argument("<currency>", "ISO 4217 code, such as EUR")
-    .addOption(new Option("--days <calendar>", "opening days").choices(Object.keys(calendars)).makeOptionMandatory())
+    .addOption(
+      new Option("--days <calendar>", "opening days").choices(Object.keys(knownCalendars)).makeOptionMandatory(),
+    )
     .option("--closes <time>", "local time at which a day closes; default: the calendar's, or midnight", parseTimeOfDay)
+    .option(
+      "--cut-off <time>",
+      "local time from which customer payments are late; default: the calendar's, unless --closes is given",
+      parseTimeOfDay,
+    )
     .option("--time-zone <name>", "IANA time zone; default: the calendar's, or UTC", parseTimeZone)
     .option("--holiday <dates...>", "further closing days", (text, before: number[] = []) => [
       ...before,

@@ -8,7 +8,12 @@ import type { LeaderSchedule } from "../../protocol/consensus/leader-election.ts
 import { type Digest, digest, epoch, seatIndex, power as toPower } from "../../protocol/consensus/types.ts";
 import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { type FlagName, mapFlags } from "../../protocol/ledger/state/accounts/settings.ts";
-import { type Calendar, plannedDateAt } from "../../protocol/ledger/state/business-days.ts";
+import {
+  businessDayAt,
+  type Calendar,
+  calendarPlanSchema,
+  noCalendar,
+} from "../../protocol/ledger/state/business-days.ts";
 import { decodePolicy, type Policy } from "../../protocol/ledger/state/institutions/policy.ts";
 import {
   type FormerReference,
@@ -114,11 +119,9 @@ export const shardOf = ({ name, isLinked }: Directory): string | undefined => (i
 export const inChain = ({ name, isLinked }: Directory, message: string): string =>
   isLinked ? `${name}: ${message}` : message;
 
-const NO_DAYS: Calendar = [];
-
 /** `currency`: ISO 4217 numeric code. */
 export const calendarIn = ({ calendars }: Pick<Directory, "calendars">, currency: number): Calendar =>
-  calendars.get(currency) ?? NO_DAYS;
+  calendars.get(currency) ?? noCalendar;
 
 /** Returns what the ids of an institution's payments derive from at this time, ms since the Unix epoch. */
 export function idProfileOf({ institutions }: Directory, institution: number, time = Date.now()): IdProfile {
@@ -276,9 +279,9 @@ export function readDirectory(response: GetDirectoryResponse, before?: Directory
     account: (institution, currency, id = "") => byOwner.get(`${institution}/${currency}/${id}`),
     currencies: (institution) => accountsOf.get(institution)?.map(({ currency }) => currency) ?? [],
     openDate(time, currency) {
-      if (currency !== undefined) return plannedDateAt(calendars.get(currency) ?? NO_DAYS, time);
+      if (currency !== undefined) return businessDayAt(calendars.get(currency), time).date;
       let latest = 0;
-      for (const calendar of calendars.values()) latest = Math.max(latest, plannedDateAt(calendar, time));
+      for (const calendar of calendars.values()) latest = Math.max(latest, businessDayAt(calendar, time).date);
       return latest;
     },
   };
@@ -317,9 +320,12 @@ const readLinks = ({ shard, shards, awaitsHub }: GetDirectoryResponse) => ({
   awaitsHub,
 });
 
-const readCalendar = ({ currency, days }: GetDirectoryResponse["calendars"][number]): [number, Calendar] => [
+const readCalendar = ({ currency, closed, plan }: GetDirectoryResponse["calendars"][number]): [number, Calendar] => [
   currencyOf(currency)?.numeric ?? 0,
-  days.map(({ date, closesAt, height }) => ({ date, closesAt: Number(closesAt), height: Number(height) || undefined })),
+  {
+    ...calendarPlanSchema.parse(JSON.parse(plan)),
+    closed: closed.map(({ date, closesAt, height }) => ({ date, closesAt: Number(closesAt), height: Number(height) })),
+  },
 ];
 
 /** Finds a bank by BIC. A branch without an entry of its own belongs to its head office, whose BIC ends in `XXX`. */

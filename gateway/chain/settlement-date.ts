@@ -1,6 +1,6 @@
 /** The business date on which a block booked a payment. */
 
-import { businessDayAt, type Calendar, maxClosedDays } from "../../protocol/ledger/state/business-days.ts";
+import { businessDayAt, maxClosedDays, noCalendar } from "../../protocol/ledger/state/business-days.ts";
 import { openDates } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { formatDate } from "../iso20022/field-validation.ts";
 import { calendarIn, type Directory } from "./participant-directory.ts";
@@ -8,14 +8,15 @@ import { calendarIn, type Directory } from "./participant-directory.ts";
 /** How long after its first midnight a chain may not have closed a day, as far as the directory shows, ms. */
 const FIRST_CLOSE_MS = 30_000;
 
-let last = { days: [] as Calendar, time: 0, date: 0 };
+let last = { calendar: noCalendar, time: 0, date: 0 };
 
 /** Returns the date, yyyymmdd, of a block of this time, ms; undefined before the oldest day that the calendar keeps. */
 export function businessDateAt(directory: Pick<Directory, "calendars">, currency: number, time: number) {
-  const days = calendarIn(directory, currency);
-  if (days[maxClosedDays - 1]?.height !== undefined && time < days[0]!.closesAt) return undefined;
+  const calendar = calendarIn(directory, currency);
+  if (calendar.closed.length === maxClosedDays && time < calendar.closed[0]!.closesAt) return undefined;
   // The payments of a block ask one after the other.
-  if (days !== last.days || time !== last.time) last = { days, time, date: businessDayAt(days, time).date };
+  if (calendar !== last.calendar || time !== last.time)
+    last = { calendar, time, date: businessDayAt(calendar, time).date };
   return last.date;
 }
 
@@ -32,11 +33,13 @@ export function settlementDateOf(
   if (currency === undefined) return undefined;
   const date = time && businessDateAt(directory, currency, time);
   if (time) return date ? formatDate(date) : undefined;
-  const days = calendarIn(directory, currency);
-  if (days[maxClosedDays - 1]?.height !== undefined && height < days[0]!.height!) return undefined;
-  const before = days.findLastIndex((day) => day.height !== undefined && day.height <= height);
-  const day = days[before + 1] ?? businessDayAt(days, days[before]?.closesAt ?? now - FIRST_CLOSE_MS);
-  return day.height !== undefined || now < day.closesAt ? formatDate(day.date) : undefined;
+  const calendar = calendarIn(directory, currency);
+  const { closed } = calendar;
+  if (closed.length === maxClosedDays && height < closed[0]!.height) return undefined;
+  const past = closed[closed.findLastIndex((day) => day.height <= height) + 1];
+  if (past) return formatDate(past.date);
+  const open = calendar.open ?? businessDayAt(calendar, closed.at(-1)?.closesAt ?? now - FIRST_CLOSE_MS);
+  return now < open.closesAt ? formatDate(open.date) : undefined;
 }
 
 /** True if no block after this time, ms, accepts the date, yyyymmdd. An unknown date has not closed. */

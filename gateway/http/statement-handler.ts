@@ -5,7 +5,7 @@ import { checkCursorHeight } from "../api/cursor-height.ts";
 import type { Exchange } from "../api/exchange.ts";
 import type { GatewayContext } from "../api/handler-context.ts";
 import { isUnavailable } from "../chain/chains.ts";
-import { findOwnAccount, inChain } from "../chain/participant-directory.ts";
+import { calendarIn, findOwnAccount, inChain } from "../chain/participant-directory.ts";
 import { formatCursor, heightAfter, lastCursorOfBlock, parseCursor, placeOf } from "../delivery/feed-cursor.ts";
 import { joinPlaces, placeIn, splitPlaces, withPlace } from "../delivery/linked-cursor.ts";
 import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
@@ -71,9 +71,9 @@ async function sendDocument(exchange: Exchange, query: StatementQuery, response:
     const { accounts, institutions } = directory;
     const scope = { ...own, directory: { ...own.directory, accounts, institutions } };
     const { calendars } = scope.directory;
-    const calendar = calendars.get(currencyOf(query.currency)?.numeric ?? 0) ?? [];
+    const calendar = calendarIn(scope.directory, currencyOf(query.currency)?.numeric ?? 0);
     if (query.from === undefined) requireCurrent(calendar, chain.directoryTime(), chain.recent.time);
-    const allDays = [...calendars.values()].flat();
+    const allDays = [...calendars.values()].flatMap(({ closed }) => closed);
     return {
       chain,
       scope,

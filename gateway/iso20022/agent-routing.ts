@@ -19,7 +19,7 @@ export interface Participants {
   account(institution: number, currency: string, nameOrIban?: string): number | undefined;
   /** Returns the currencies of an institution's accounts, oldest account first. */
   currencies(institution: number): readonly string[];
-  /** Returns the date, yyyymmdd, of the planned business day that is open at a time, ms; 0 if none is. Default: the latest of all currencies. */
+  /** Returns the date, yyyymmdd, of the business day that is open at a time, ms. Default: the latest of all calendars, or 0. */
   openDate(time: number, currency?: number): number;
 }
 

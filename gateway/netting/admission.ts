@@ -100,7 +100,7 @@ export function admitFile(
     const [[file = offer.file], stored, used, claim, usage] = await Promise.all([
       tables.files([offer.file.messageId]),
       rowsOfFile(tables, offer.file.messageId),
-      tables.all<UsedId>(...selectUsed(ids)),
+      tables.all<UsedId>(...selectUsed(listIds(offer.offers.map(({ references }) => references)))),
       tables.one<{ time: number }>(
         `SELECT time FROM claims WHERE id IN ${LISTED} AND +time > ? LIMIT 1`,
         ids,
@@ -155,7 +155,8 @@ function* decideRows(
     const row = { journal: journal.name, file: file.messageId, at, uetr, reference, height: 0, time: file.received };
     const verdict = verdictOf(used, references);
     const duplicate = verdict === "not-settled" ? undefined : DUPLICATE_REASONS[verdict];
-    const refused = order ? (duplicate ?? checkOffer(journal, { references, order }, left)) : references.refused;
+    // A bank that reads "late" pays again by another route, so a copy is refused as that before anything else.
+    const refused = duplicate ?? (order ? checkOffer(journal, { references, order }, left) : references.refused);
     if (refused || !order) {
       rows.push({ ...row, state: "refused", refs: JSON.stringify({ ...references, refused }) });
       continue;

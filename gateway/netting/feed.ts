@@ -91,7 +91,7 @@ function* toFeedEntry(entry: NettedEntry, scope: LookupScope, to: Recipient | un
   const sender = directory.institution(entry.sender)!;
   const currency = references.currency!;
   const accountOf = (owner: number) => directory.account(owner, currencyByNumber(currency)!.code)!;
-  const valueDate = businessDayAt(directory.calendars.get(currency) ?? [], time).date;
+  const valueDate = businessDayAt(directory.calendars.get(currency), time).date;
   const none = new Uint8Array(0);
   const common = { debtor: accountOf(sender), creditor: accountOf(institution), currency, valueDate, commitment: none };
   const payments = [];

@@ -1,9 +1,11 @@
 /** The route of files for a netting group: the bank's writer journals their payments, and signs a head for each cycle. */
 
-import { businessDayAt } from "../../protocol/ledger/state/business-days.ts";
+import { turnOf } from "../../protocol/ledger/payments/settlement-day.ts";
+import { receiptCode, receiptOf } from "../../protocol/ledger/state/receipt-codes.ts";
 import { encodeContent } from "../../protocol/netting/content.ts";
 import { unavailable } from "../chain/chains.ts";
 import { idHashOf } from "../chain/id-hash.ts";
+import { calendarIn } from "../chain/participant-directory.ts";
 import { UNDECIDED } from "../history/answers.ts";
 import { TAKEN } from "../history/copies.ts";
 import type { Payment } from "../iso20022/file-validation.ts";
@@ -113,8 +115,14 @@ function checkPayment({ directory, options }: SubmissionAttempt, payment: Paymen
   );
   if (payment.instant || (payment.expiry ?? payment.rejectAt ?? payment.notBefore) !== undefined)
     return { code: "AG03", message: "a payment with a deadline or an earliest time cannot be netted" };
-  if (payment.valueDate > businessDayAt(directory.calendars.get(payment.currency) ?? [], options.now()).date)
-    return { code: "DT04", message: "a payment for a later business day cannot be netted" };
+  const now = options.now();
+  const { at, missed } = turnOf(calendarIn(directory, payment.currency), payment, now);
+  const takesNextDay = directory.institutions.get(debtor!.institution)?.policy?.controls.latePayments === "next-day";
+  if (missed && (at > now || !takesNextDay)) {
+    const { reason: code, help: message } = receiptOf(receiptCode(missed))!;
+    return { code, message };
+  }
+  if (at > now) return { code: "DT04", message: "a payment for a later business day cannot be netted" };
   if (debtor!.name !== "" || creditor!.name !== "") return { code: "AG03", message: "only main accounts are netted" };
   return undefined;
 }

@@ -85,7 +85,7 @@ export function toKnownPayment({ directory, institution }: LookupScope, payment:
     creditor: accountOf(payee),
     amount,
     currency,
-    valueDate: businessDayAt(directory.calendars.get(currency) ?? [], time).date,
+    valueDate: businessDayAt(directory.calendars.get(currency), time).date,
     commitment: new Uint8Array(0),
   };
   const known = { version: "pacs.008.001.08", messageId: messageId ?? "", instructionId, endToEndId, transactionId };

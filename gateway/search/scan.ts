@@ -264,9 +264,7 @@ export function heightsOfDay({ directory, institution, recent }: SearchScope, da
   const spans = [...directory.accounts.values()]
     .filter((account) => account.institution === institution)
     .map(({ currency }) => {
-      const closed = calendarIn(directory, currencyOf(currency)?.numeric ?? 0).filter(
-        ({ height }) => height !== undefined,
-      );
+      const { closed } = calendarIn(directory, currencyOf(currency)?.numeric ?? 0);
       const first = closed.findLast((day) => day.date < date)?.height ?? 1;
       const closing = closed.find((day) => day.date >= date)?.height;
       return { first, last: closing === undefined ? recent.height : closing - 1 };

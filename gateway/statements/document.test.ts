@@ -18,7 +18,7 @@ test.each([
   );
   const books: AccountBooks = {
     account,
-    calendar: [],
+    calendar: { closed: [] },
     allDays: [],
     async *read() {
       yield { blocks: [{ ...block, closingBalance: undefined, bookings }], last: block.height };

@@ -19,11 +19,11 @@ const block = (height: number, closingBalance: bigint | undefined, ...amounts: n
     return { height, time: height, index, kind: "payment", currency: "EUR", date: 2027_01_08, ...sides };
   }),
 });
-const calendar = [
+const closedDays = [
   { date: 2027_01_08, closesAt: 10, height: 10 },
   { date: 2027_01_11, closesAt: 20, height: 20 },
-  { date: 2027_01_12, closesAt: 30 },
 ];
+const calendar = { closed: closedDays, open: { date: 2027_01_12, closesAt: 30 } };
 const chain = [
   block(0, 100n),
   block(5, undefined, 1),
@@ -66,12 +66,14 @@ test("a day that has closed since the calendar was read is not taken for open", 
   // The calendar is newer than it was known to be.
   expect(() => requireCurrent(calendar, 15, 25)).not.toThrow();
   // Days without a block never close.
-  expect(() => requireCurrent(calendar.slice(0, 2), Date.UTC(2027, 0, 20), Date.UTC(2027, 0, 20, 12))).not.toThrow();
+  expect(() => requireCurrent({ closed: closedDays }, Date.UTC(2027, 0, 20), Date.UTC(2027, 0, 20, 12))).not.toThrow();
 });
 
 test("the oldest day of a full calendar is not taken for the chain's first", async () => {
   const full = Array.from({ length: maxClosedDays }, (_, at) => ({ date: at + 1, closesAt: at, height: at }));
-  await expect(findStatement({ ...booksOf(chain), calendar: full }, 1)).rejects.toMatchObject({ status: 410 });
+  await expect(findStatement({ ...booksOf(chain), calendar: { closed: full } }, 1)).rejects.toMatchObject({
+    status: 410,
+  });
 });
 
 test("a notification moves on through a long history without bookings", async () => {
@@ -87,8 +89,8 @@ test("the first day of a currency that was added later has its own date, and nee
     { ...block(750, undefined, 5), time: at(8, 9) },
   ];
   const expected = { first: 700, bookings: 1, day: { date: 2027_01_08, opening: 0n, closing: 5n } };
-  expect(await findReport({ ...booksOf(blocks), calendar: [], allDays })).toMatchObject(expected);
+  expect(await findReport({ ...booksOf(blocks), calendar: { closed: [] }, allDays })).toMatchObject(expected);
   const own = [{ date: 2027_01_08, closesAt: at(9, 0), height: 850 }];
-  const closed = { ...booksOf([...blocks, block(850, 5n)]), calendar: own, allDays: [...own, ...allDays] };
+  const closed = { ...booksOf([...blocks, block(850, 5n)]), calendar: { closed: own }, allDays: [...own, ...allDays] };
   expect(await findStatement(closed, undefined)).toMatchObject(expected);
 });

@@ -1,6 +1,12 @@
 /** The first pass over an account's history: finds a document's blocks and checks its sums before anything is sent. */
 
-import { businessDayAt, type Calendar, maxClosedDays, midnightOf } from "../../protocol/ledger/state/business-days.ts";
+import {
+  businessDayAt,
+  type Calendar,
+  type ClosedDay,
+  maxClosedDays,
+  midnightOf,
+} from "../../protocol/ledger/state/business-days.ts";
 import { unwrapTotal } from "../../protocol/ledger/state/links/totals.ts";
 import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { formatDate } from "../iso20022/field-validation.ts";
@@ -17,15 +23,14 @@ export interface Period extends Pick<StatementHeader, "name" | "time" | "day"> {
 export interface AccountBooks {
   readonly account: number;
   readonly calendar: Calendar;
-  /** The days of all currencies, in any order. */
-  readonly allDays: Calendar;
+  /** The closed days of all currencies, in any order. */
+  readonly allDays: readonly ClosedDay[];
   readonly read: ReadHistory;
 }
 
 /** A notification ends with the block that reaches this many bookings, or after this many pages. */
 export const NOTIFICATION_LIMITS = { bookings: 1_000, pages: 100 };
 
-const closedDays = (calendar: Calendar) => calendar.filter(({ height }) => height !== undefined);
 const notArchived = (height: number) => new StatementError(503, `the archive has not reached block ${height} yet`);
 const notClosed = (date: number | undefined) =>
   new StatementError(409, `${date ? formatDate(date) : "the first business day"} has not closed yet`);
@@ -38,9 +43,10 @@ const stillReading = (date: number) =>
  * the last block that closed another currency's day before that date.
  */
 function startOfFirstDay({ calendar, allDays }: AccountBooks): number {
-  const closed = closedDays(allDays).sort((a, b) => a.closesAt - b.closesAt);
+  const closed = allDays.toSorted((a, b) => a.closesAt - b.closesAt);
   const latest = closed.at(-1)?.closesAt ?? 0;
-  const time = calendar[0] ? midnightOf(calendar[0].date) : latest - (latest % dayMs);
+  const first = calendar.closed[0] ?? calendar.open;
+  const time = first ? midnightOf(first.date) : latest - (latest % dayMs);
   return closed.findLast(({ closesAt }) => closesAt <= time)?.height ?? 0;
 }
 
@@ -49,17 +55,17 @@ function startOfFirstDay({ calendar, allDays }: AccountBooks): number {
  * does not show it. That day would pass for open, and the one before for the newest statement.
  */
 export function requireCurrent(calendar: Calendar, asOf: number, blockTime: number): void {
-  const { date, closesAt } = businessDayAt(calendar, Math.max(asOf, closedDays(calendar).at(-1)?.closesAt ?? 0));
+  const { date, closesAt } = businessDayAt(calendar, Math.max(asOf, calendar.closed.at(-1)?.closesAt ?? 0));
   if (closesAt <= blockTime) throw stillReading(date);
 }
 
 /** Returns the first height of the open day; 0 on the chain's first day. */
 export const startOfOpenDay = (books: AccountBooks): number =>
-  closedDays(books.calendar).at(-1)?.height ?? startOfFirstDay(books);
+  books.calendar.closed.at(-1)?.height ?? startOfFirstDay(books);
 
 /** Adds up the day that begins at height `first`, until it closes or the archive ends. */
 async function sumDay({ account, calendar, read }: AccountBooks, first: number) {
-  const isFirstDay = !calendar.some(({ height }) => height === first);
+  const isFirstDay = !calendar.closed.some(({ height }) => height === first);
   let sums: { opening: bigint; closing: bigint; began: number; time: number; bookings: number } | undefined;
   let last = first;
   for await (const page of read(first)) {
@@ -86,7 +92,7 @@ async function sumDay({ account, calendar, read }: AccountBooks, first: number) 
 
 /** Returns the period of a closed day, yyyymmdd, by default the newest. Throws `StatementError`. */
 export async function findStatement(books: AccountBooks, date: number | undefined): Promise<Period> {
-  const closed = closedDays(books.calendar);
+  const closed = books.calendar.closed;
   const at = date === undefined ? closed.length - 1 : closed.findIndex((each) => each.date >= date);
   const before = closed[at - 1];
   const day = closed[at];
@@ -96,7 +102,7 @@ export async function findStatement(books: AccountBooks, date: number | undefine
     throw new StatementError(404, `${formatDate(date)} was no business day; the next was ${formatDate(day.date)}`);
   const first = before?.height ?? startOfFirstDay(books);
   const { isClosed, opening, closing, began, time, last, bookings } = await sumDay(books, first);
-  if (!isClosed) throw notArchived(day.height ?? 0);
+  if (!isClosed) throw notArchived(day.height);
   const times = { from: before?.closesAt ?? began, to: day.closesAt };
   return { name: "camt.053", first, last, time, bookings, day: { date: day.date, ...times, opening, closing } };
 }
@@ -106,17 +112,17 @@ export async function findStatement(books: AccountBooks, date: number | undefine
  * `StatementError`.
  */
 export async function findStatements(chains: readonly AccountBooks[], asked: number | undefined): Promise<Period[]> {
-  const dates = chains.flatMap(({ calendar }) => closedDays(calendar).map(({ date }) => date));
+  const dates = chains.flatMap(({ calendar }) => calendar.closed.map(({ date }) => date));
   const date = asked ?? dates.reduce((a, b) => Math.max(a, b), 0);
   // The hub says why there is no such day.
   if (!dates.includes(date)) return [await findStatement(chains[0]!, asked)];
-  const hasDay = ({ calendar }: AccountBooks) => closedDays(calendar).some((day) => day.date === date);
+  const hasDay = ({ calendar }: AccountBooks) => calendar.closed.some((day) => day.date === date);
   return Promise.all(chains.map((books) => (hasDay(books) ? findStatement(books, date) : findSkippedDay(books, date))));
 }
 
 /** A chain that had no block with the currency on a day, perhaps because it did not exist yet, only adds its balance. */
 async function findSkippedDay(books: AccountBooks, date: number): Promise<Period> {
-  const closed = closedDays(books.calendar);
+  const closed = books.calendar.closed;
   const before = closed.findLast((day) => day.date < date);
   if (!before && closed.length === maxClosedDays) throw notKept(closed[0]!.date);
   const isPast = closed.some((day) => day.date > date);
@@ -132,10 +138,7 @@ async function findSkippedDay(books: AccountBooks, date: number): Promise<Period
 export async function findReports(chains: readonly AccountBooks[]): Promise<Period[]> {
   const periods = await Promise.all(chains.map(findReport));
   const began = Math.max(...periods.map(({ day }) => day!.from));
-  const isBehind = ({ day }: Period, at: number) => {
-    const listed = chains[at]!.calendar.find(({ date }) => date === day!.date);
-    return (listed?.closesAt ?? midnightOf(day!.date) + dayMs) <= began;
-  };
+  const isBehind = ({ day }: Period, at: number) => businessDayAt(chains[at]!.calendar, day!.to).closesAt <= began;
   const behind = periods.length > 1 ? periods.find(isBehind) : undefined;
   if (behind) throw stillReading(behind.day!.date);
   return periods;

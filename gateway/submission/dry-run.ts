@@ -75,10 +75,13 @@ async function predictReceipts(
     };
   });
   const suspended = new Uint8Array(Math.max(-1, ...directory.institutions.keys()) + 1);
-  for (const { index, suspended: isSuspended } of directory.institutions.values())
-    if (isSuspended) suspended[index] = 1;
+  const nextDay = new Uint8Array(suspended.length);
+  for (const { index, suspended: isSuspended, policy } of directory.institutions.values()) {
+    suspended[index] = Number(isSuspended);
+    nextDay[index] = Number(policy?.controls.latePayments === "next-day");
+  }
   const calendars = directory.calendars.entries().map(([numeric, days]) => [currencyByNumber(numeric)?.code, days]);
-  const ledger = createDryRun(accounts, suspended, options.now(), undefined, Object.fromEntries(calendars));
+  const ledger = createDryRun(accounts, suspended, options.now(), undefined, Object.fromEntries(calendars), nextDay);
   const codes: Uint8Array[] = [];
   let first = 0;
   for (const message of messages) {

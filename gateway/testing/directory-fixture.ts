@@ -7,6 +7,8 @@ import {
   GetDirectoryResponseSchema,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 
+const openDay = { businessDate: 2026_11_23, closesAt: BigInt(Date.UTC(2026, 10, 24)), nextBusinessDate: 2026_11_24 };
+
 export const BANKS = ["QSWADEFFXXX", "QSWBUS33XXX", "QSWCSGSGXXX", "QSWDSESSXXX"] as const;
 
 /** Agents that are paid through each bank. */
@@ -54,8 +56,8 @@ export function testAccounts(height = 0): MessageInitShape<typeof GetAccountsRes
   return {
     height: BigInt(height),
     accounts: [
-      { ...inEuro, paidToday: 250n, businessDate: 2026_11_23 },
-      { index: 1, currency: "USD", balance: 7n, businessDate: 2026_11_23 },
+      { ...inEuro, paidToday: 250n, ...openDay },
+      { index: 1, currency: "USD", balance: 7n, ...openDay },
     ],
   };
 }

@@ -15,11 +15,15 @@ export const manifestPath = (name: string) => join(import.meta.dirname, `../../m
 /** Returns the document of `manifests/NAME.yaml`, unchecked. */
 export const readManifest = (name: string) => parse(readFileSync(manifestPath(name), "utf8"));
 
-/** Returns a copy of the manifest, with a merge patch applied to its spec. */
+/**
+ * Returns a copy of the manifest, with a merge patch applied to its spec. Unless that says otherwise, its banks choose
+ * the next day for late payments, so that a load which runs across midnight UTC loses none.
+ */
 export function deriveManifest(manifest: string | object, spec: object) {
   const copy = (value: object) => JSON.parse(JSON.stringify(value));
   const derived = typeof manifest === "string" ? readManifest(manifest) : copy(manifest);
   derived.spec = mergePatch(derived.spec, copy(spec));
+  for (const bank of derived.spec.genesis?.institutions ?? []) bank.latePayments ??= "next-day";
   return derived;
 }
 

@@ -69,7 +69,8 @@ function genesisOf(options: SteppedOptions) {
     reachableParties,
     ...homes.get(bic),
     ...(access?.[bic] && { access: access[bic] }),
-    ...(controls?.[bic] && { controls: controls[bic] }),
+    // A test that runs across midnight UTC must lose no payment.
+    controls: { latePayments: "next-day" as const, ...controls?.[bic] },
     delegate: { key: toHex(delegate.publicKey), limits },
   }));
   const others = Array.from({ length: otherBanks }, (_, at) => `${1_000 + at}DEFFXXX`);

@@ -373,14 +373,6 @@ or max by (swarm) (${of("storage_remembered_ids")} / ${of("capacity_remembered_i
     description: "The condition CapacitySufficient names the fields that are too small.",
   },
   {
-    alert: "CalendarEnding",
-    severity: "warning",
-    expr: `max by (swarm, currency) (${of("ledger_calendar_end_timestamp_seconds")}) - time() < 30 * 86400`,
-    forMinutes: 60,
-    summary: `The {{ $labels.currency }} calendar of ${swarm} ends within 30 days`,
-    description: "After that, every day is a business day and closes at midnight UTC.",
-  },
-  {
     alert: "PendingPayloadsMissing",
     severity: "warning",
     expr: `max by (swarm, seat) (${of("storage_missing_payloads")}) > 0`,

@@ -391,15 +391,6 @@ spec:
             summary: The spec of {{ $labels.swarm }} cannot carry its declared capacity
             description: The condition CapacitySufficient names the fields that are too small.
             runbook_url: /d/swarm-runbooks?viewPanel=139751&section=swarmundersized
-        - alert: CalendarEnding
-          expr: max by (swarm, currency) (ledger_calendar_end_timestamp_seconds) - time() < 30 * 86400
-          for: 60m
-          labels:
-            severity: warning
-          annotations:
-            summary: The {{ $labels.currency }} calendar of {{ $labels.swarm }} ends within 30 days
-            description: After that, every day is a business day and closes at midnight UTC.
-            runbook_url: /d/swarm-runbooks?viewPanel=535188&section=calendarending
         - alert: PendingPayloadsMissing
           expr: max by (swarm, seat) (storage_missing_payloads) > 0
           for: 30m

@@ -270,7 +270,7 @@ export const fields: readonly FieldRow[] = [
     fields: [
       "genesis.institutions[].{bic,name,lei,secondReference,zone,key,home,reachableParties}",
       "genesis.institutions[].access.{authorities[].{name,certificate},principals[].{name,roles,subjects,keys}}",
-      "genesis.institutions[].{approveEntries,approveReleases,allowUnknownOriginals}",
+      "genesis.institutions[].{approveEntries,approveReleases,allowUnknownOriginals,latePayments}",
       "genesis.accounts[].{institution,currency,name,iban,confirmInstant,queue,balance,debitCap,perPaymentLimit,perDayLimit}",
       "genesis.controls.{delaySeconds,retentionDays,personalDataDays}",
       "genesis.delegate.{key,decides,limits[].{currency,payment,day}}",

@@ -46,12 +46,10 @@ describe("four validators", () => {
     const [debtor, creditor] = [states(0).accounts[0], states(1).accounts[0]];
     swarm.submit(0, swarm.message({ id: "m1", payments: 3, amount: 7 }));
     await swarm.until(allSettled(swarm, 3), 2_000);
-    const businessDate = 20_260_101;
+    const day = { businessDate: 20_260_101, closesAt: BigInt(Date.UTC(2026, 0, 2)), nextBusinessDate: 20_260_102 };
     expect(states(0).height).toBe(swarm.status(0).executedHeight);
-    expect(states(0).accounts).toEqual([
-      { ...debtor, businessDate, balance: (debtor?.balance ?? 0n) - 21n, paidToday: 21n },
-    ]);
-    expect(states(1).accounts).toEqual([{ ...creditor, businessDate, balance: (creditor?.balance ?? 0n) + 21n }]);
+    expect(states(0).accounts).toEqual([{ ...debtor, ...day, balance: (debtor?.balance ?? 0n) - 21n, paidToday: 21n }]);
+    expect(states(1).accounts).toEqual([{ ...creditor, ...day, balance: (creditor?.balance ?? 0n) + 21n }]);
   });
 
   test("resubmitting a message is idempotent; another message with its id is refused", async () => {

@@ -3,6 +3,7 @@ import { decodeGossip, encodeGossip } from "../../protocol/codec/gossip.ts";
 import { defaultParameters } from "../../protocol/consensus/parameters.ts";
 import { height } from "../../protocol/consensus/types.ts";
 import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
+import { closingOnceAt } from "../../protocol/ledger/testing/calendars.ts";
 import { type Swarm, type SwarmOptions, startSwarm, trueTime } from "./testing/swarm.ts";
 import { allMembers, allSettled, awaitResult } from "./testing/swarm-helpers.ts";
 
@@ -65,11 +66,11 @@ test("a scheduled payment settles on time, although the chain rests until then",
 
 test("a day closes on time", async () => {
   const swarm = await restingSwarm();
-  const closesAt = trueTime(swarm.world) + 14_500;
+  const closesAt = 1_000 * Math.ceil(trueTime(swarm.world) / 1_000) + 14_000;
   const { bytes } = swarm.governance(0, {
     kind: "set-calendar",
     currency: "EUR",
-    days: [{ date: 20260101, closesAt }],
+    calendar: closingOnceAt(closesAt),
   });
   expect(await swarm.driver(0).services.submitGovernance(bytes)).toMatchObject({ kind: "accepted" });
   await swarm.until(() => swarm.status(0).blockTime >= closesAt, dayMs);

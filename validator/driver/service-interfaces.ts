@@ -256,6 +256,10 @@ export interface AccountState extends AccountLabel, MoneySettings {
   /** Sum paid, held or queued on the block's business day, whose date is yyyymmdd. */
   readonly paidToday: bigint;
   readonly businessDate: number;
+  /** That day's close, and its cut-off for customer transfers if it has one, ms since the Unix epoch. */
+  readonly closesAt: bigint;
+  readonly customerCutOff?: bigint;
+  readonly nextBusinessDate: number;
   readonly held: bigint;
   readonly queued: bigint;
   readonly queuedPayments: number;
@@ -721,7 +725,6 @@ export type DriverEvent =
       readonly kind: "pending-payments";
       readonly counts: PendingTable["counts"];
       readonly resolutions: readonly Resolution[];
-      readonly calendars: ChainState["calendars"];
     }
   /** `missing`: messages with waiting payments whose private payload this validator should have, and has not. */
   | { readonly kind: "retained-payloads"; readonly bytes: number; readonly missing: number }

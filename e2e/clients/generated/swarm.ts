@@ -1,11 +1,12 @@
 /** The swarm of the generated clients, with something for every operation to show. */
+
 import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import { expect } from "vitest";
 import { saveCredentials } from "../../../devnet/sites/site.ts";
 import { type TestFile, type TestPayment, writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
 import { findFreePort } from "../../../lib/testing/free-port.ts";
-import { dateAt } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
+import { closingOnceAt } from "../../../protocol/ledger/testing/calendars.ts";
 import { lazy, useSwarm } from "../../../testkit/scenario.ts";
 import { type Nginx, startNginx } from "../../../testkit/servers/nginx.ts";
 import { govern, oneGovernor } from "../../../testkit/swarm/governance.ts";
@@ -51,8 +52,8 @@ async function closeDollarDay(swarm: Swarm): Promise<void> {
   const payer = swarm.bank(frankfurt);
   await payer.pay(stockholm, { currency: "USD", count: 200, perFile: 200 }).expectSettledOnce();
   expect((await payer.post(order({ currency: "USD" }).body, "?wait=30")).body).toContain("ACSC");
-  const days = [{ date: dateAt(Date.now()), closesAt: Date.now() + 30_000 }];
-  await govern(swarm, { kind: "set-calendar", currency: "USD", days });
+  const calendar = closingOnceAt(Date.now() + 30_000);
+  await govern(swarm, { kind: "set-calendar", currency: "USD", calendar });
   const statement = () => swarm.bank(stockholm).send("/accounts/USD/statement");
   await eventually(async () => expect((await statement()).body).toContain(debtorName), 120_000);
 }

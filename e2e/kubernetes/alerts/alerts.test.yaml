@@ -414,17 +414,11 @@ tests:
         eval_time: 11m
         exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: No gateway of b/q sends webhooks, description: "The gateways cannot use their Lease.", runbook_url: "/d/swarm-runbooks?viewPanel=749442&section=webhooksendermissing" } }]
 
-  - name: a calendar that ends, and payloads that stay missing
+  - name: payloads that stay missing
     interval: 1m
     input_series:
-      - { series: 'ledger_calendar_end_timestamp_seconds{swarm="b/q",seat="ann",currency="EUR"}', values: 2500000x70 }
-      - { series: 'ledger_calendar_end_timestamp_seconds{swarm="b/q",seat="ann",currency="USD"}', values: 2700000x70 }
       - { series: 'storage_missing_payloads{swarm="b/q",seat="ann"}', values: 2x70 }
     alert_rule_test:
-      - { alertname: CalendarEnding, eval_time: 59m }
-      - alertname: CalendarEnding
-        eval_time: 61m
-        exp_alerts: [{ exp_labels: { swarm: b/q, currency: EUR, severity: warning }, exp_annotations: { summary: The EUR calendar of b/q ends within 30 days, description: "After that, every day is a business day and closes at midnight UTC.", runbook_url: "/d/swarm-runbooks?viewPanel=535188&section=calendarending" } }]
       - { alertname: PendingPayloadsMissing, eval_time: 29m }
       - alertname: PendingPayloadsMissing
         eval_time: 31m

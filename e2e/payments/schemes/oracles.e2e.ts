@@ -1,8 +1,9 @@
 /** Gridlock resolution and holidays against independent implementations. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { calendars } from "../../../cli/governance/holidays.ts";
+import { knownCalendars } from "../../../cli/governance/known-calendars.ts";
 import { resolveGridlock } from "../../../protocol/ledger/payments/pending/gridlock.ts";
+import { dayByRule } from "../../../protocol/ledger/state/calendar-rule.ts";
 import { runPython } from "./python.ts";
 
 test("gridlock resolution equals OR-Tools CP-SAT on 1,000 sets of queues", async () => {
@@ -28,8 +29,8 @@ test("the opening days of T2 and Fedwire equal QuantLib's from 2026 to 2099", ()
   const dates = Array.from({ length: 27_028 }, (_, at) =>
     new Date(Date.UTC(2026, 0, 1 + at)).toISOString().slice(0, 10),
   );
-  const [t2, fedwire] = [calendars.t2, calendars.fedwire].map(({ isOpen }) =>
-    dates.filter((day) => isOpen(new Date(day))),
+  const [t2, fedwire] = [knownCalendars.t2, knownCalendars.fedwire].map((rule) =>
+    dates.filter((day) => dayByRule(rule, Date.parse(day))),
   );
   expect({ t2, fedwire }).toEqual(runPython("quantlib", "opening_days.py", dates));
 });

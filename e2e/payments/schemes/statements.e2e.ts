@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { type TestPayment, writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
-import { dateAt } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
+import { closingOnceAt } from "../../../protocol/ledger/testing/calendars.ts";
 import { newReference } from "../../../protocol/ledger/testing/chain.ts";
 import { step, useSwarm } from "../../../testkit/scenario.ts";
 import { govern, oneGovernor } from "../../../testkit/swarm/governance.ts";
@@ -101,7 +101,7 @@ const closedDay = step(
     await govern(swarm, {
       kind: "set-calendar",
       currency: "EUR",
-      days: [{ date: dateAt(Date.now()), closesAt: Date.now() + 30_000 }],
+      calendar: closingOnceAt(Date.now() + 30_000),
     });
     await expect.poll(async () => (await call(newYork, `/payments/${uetr}`)).body, patience).toContain("RJCT");
     await expect.poll(async () => (await call(singapore, "/accounts/EUR/statement")).status, patience).toBe(200);
@@ -134,7 +134,7 @@ const nextDay = step("the next day has a valid camt.052, and camt.054 pages thro
   expect(validateWithXmllint("camt.054.001.08", notifications)).toEqual([undefined, undefined]);
 });
 
-test("the longest calendar fits one proposal, and leaves the closed day's statement unchanged", async () => {
+test("a new calendar leaves the closed day's statement unchanged", async () => {
   await closedDay();
   await govern(swarm, (await cli("governance calendar EUR --days fednow")).stdout);
   expect((await cli(`bank statement EUR --as ${stockholm}`)).stdout).toBe(textOf(files[3]!));

@@ -91,7 +91,7 @@ function celEntries(genesis: string): readonly string[] {
   );
   const money = Object.entries({ balance: "0", ...mapAmounts(() => "0"), ...mapLimits(() => "") });
   return [
-    `${genesis}.institutions.map(i, [i.bic, ${entry("i", ["name", ""], ["zone", ""], ["key", ""], ["lei", ""], ["home", ""], ["secondReference", ""])}, has(i.access) ? 'own' : '', ${controls.join(", ")}, has(i.reachableParties) ? i.reachableParties.join(' ') : ''])`,
+    `${genesis}.institutions.map(i, [i.bic, ${entry("i", ["name", ""], ["zone", ""], ["key", ""], ["lei", ""], ["home", ""], ["secondReference", ""], ["latePayments", ""])}, has(i.access) ? 'own' : '', ${controls.join(", ")}, has(i.reachableParties) ? i.reachableParties.join(' ') : ''])`,
     `${genesis}.institutions.filter(i, has(i.access)).map(i, i.access)`,
     `${genesis}.accounts.map(a, [a.institution, a.currency, ${entry("a", ...money, ["name", ""], ["iban", ""])}, ${flagSettings.map(flag).join(", ")}])`,
   ];

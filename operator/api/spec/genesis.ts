@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { currencies } from "../../../protocol/ledger/state/accounts/currencies.ts";
 import { mapAmounts, mapFlags, mapLimits } from "../../../protocol/ledger/state/accounts/settings.ts";
-import { defaultControls } from "../../../protocol/ledger/state/institutions/controls.ts";
+import { defaultControls, latePaymentChoices } from "../../../protocol/ledger/state/institutions/controls.ts";
 import { leiPattern } from "../../../protocol/ledger/state/institutions/lei.ts";
 import { secondReferences } from "../../../protocol/ledger/state/institutions/second-reference.ts";
 import { access } from "./access.ts";
@@ -67,6 +67,10 @@ const institutionSchema = z.strictObject({
   allowUnknownOriginals: z.boolean().optional().meta({
     description:
       "First value of the control: gateways pay the institution's returns, and forward its recalls, also if they find no original payment, as for payments made before it joined. Nothing then limits their amounts.",
+  }),
+  latePayments: z.enum(latePaymentChoices).optional().meta({
+    description:
+      "First value of the control: whether a payment that misses the business day that it names is rejected, or settles on the next one. Default: `reject`.",
   }),
   home: shortName().optional().meta({
     description:

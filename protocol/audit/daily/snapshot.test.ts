@@ -61,7 +61,7 @@ test("a day lists accounts that used nine tenths of a limit, also after its busi
   ]);
   const set = { epoch: 0, members: [], offenders: [] };
   const institutions = [{ bic: "QSWADEFFXXX", suspended: false }];
-  const calendars = { EUR: [{ date: 2026_12_24, closesAt: time - 1, height: 1 }] };
+  const calendars = { EUR: { closed: [{ date: 2026_12_24, closesAt: time - 1, height: 1 }] } };
   const state = { chainId: "", institutions, settledPayments: 0, calendars, set, coverage: { degraded: [] } };
   const head = { height: 1, time, stateRoot: "" };
   const finality = { headers: [], finalization: "", handovers: [] };

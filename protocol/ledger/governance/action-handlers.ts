@@ -1,7 +1,7 @@
 /** Executes governance actions. Each is granted, or refused with a reason; both give a receipt. */
 
 import type { Accounts } from "../state/accounts/accounts.ts";
-import { planDays } from "../state/business-days.ts";
+import { checkDayLengths, noCalendar, withRule } from "../state/business-days.ts";
 import type { ChainState, ValidatorSet } from "../state/chain-state.ts";
 import { parametersSchema } from "../state/genesis.ts";
 import type { Action, ActionOf } from "../state/governance/action.ts";
@@ -144,9 +144,11 @@ function admitWithAccounts(state: ChainState, accounts: Accounts, action: Action
   return result.kind === "granted" ? openAccounts(result.state, accounts, action.accounts ?? []) : result;
 }
 
-function setCalendar(state: ChainState, { currency, days }: ActionOf<"set-calendar">, time: number): ActionResult {
+function setCalendar(state: ChainState, action: ActionOf<"set-calendar">, time: number): ActionResult {
+  const { currency } = action;
   if (state.issued[currency] === undefined) return refuse(`no account is in ${currency}`);
-  const calendar = planDays(state.calendars[currency] ?? [], days, time);
-  if (typeof calendar === "string") return refuse(calendar);
+  const calendar = withRule(state.calendars[currency] ?? noCalendar, action.calendar, time);
+  const fault = checkDayLengths(calendar, time);
+  if (fault !== "") return refuse(fault);
   return grant({ ...state, calendars: { ...state.calendars, [currency]: calendar } });
 }

@@ -7,6 +7,7 @@ import type { GenesisDocument } from "../state/genesis.ts";
 import { type Action, type ActionDocument, actionSchema, closesEpoch } from "../state/governance/action.ts";
 import { buildInstitutionTransaction, buildSiteTransaction } from "../state/governance/transaction.ts";
 import { peerOf } from "../state/links/peer.ts";
+import { closingDailyAt } from "../testing/calendars.ts";
 import { decisionOf, type TestChain, testChain, testGenesis } from "../testing/chain.ts";
 import { hpkeKey, nettingChain, opening } from "../testing/netting.ts";
 import { inSites } from "../testing/sites.ts";
@@ -65,7 +66,7 @@ describe("the operator of the only site", () => {
       { kind: "set-duplicate-window", days: 3 },
       { kind: "set-capacity", paymentsPerDay: 1 },
       { kind: "set-share", share: {} },
-      { kind: "set-calendar", currency: "EUR", days: [] },
+      { kind: "set-calendar", currency: "EUR", calendar: closingDailyAt("17:00") },
       { kind: "configure-account", institution: bic, currency: "EUR", queue: true },
       { kind: "relimit", institution: bic, currency: "EUR", debitCap: 1 },
       { kind: "open-account", account: { institution: bic, currency: "USD" } },

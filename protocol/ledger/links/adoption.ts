@@ -6,7 +6,7 @@ import { endProposal } from "../governance/proposals.ts";
 import type { Accounts } from "../state/accounts/accounts.ts";
 import { changeSettings } from "../state/accounts/accounts.ts";
 import { currencyOf } from "../state/accounts/currencies.ts";
-import { businessDayAt, planDays } from "../state/business-days.ts";
+import { followPlan, noCalendar } from "../state/business-days.ts";
 import { type ChainState, type InstitutionState, labelsOf } from "../state/chain-state.ts";
 import { governorsDigest } from "../state/governance/state.ts";
 import { controlsOf, controlsOfRecords, weakens } from "../state/institutions/controls.ts";
@@ -14,7 +14,7 @@ import { encodePolicy } from "../state/institutions/policy.ts";
 import { formerReferencesAfter } from "../state/institutions/second-reference.ts";
 import { type Links, maxLinkedAccounts, maxLinkedInstitutions } from "../state/links/state.ts";
 import { findInstitution } from "../state/lookup.ts";
-import { accountRowOf, isPlanned, ownerOf, type Page } from "./directory.ts";
+import { accountRowOf, ownerOf, type Page } from "./directory.ts";
 
 export type LinkedState = ChainState & { readonly links: Links };
 type PageOf<Kind> = Extract<Page, { kind: Kind }>;
@@ -57,16 +57,8 @@ export function adoptPage(state: LinkedState, accounts: Accounts, page: Page, ti
     case "accounts":
       return adoptAccounts(state, accounts, page);
     case "calendar": {
-      const own = state.calendars[page.currency] ?? [];
-      // A new shard begins with the date in UTC. If the hub has closed that day, its statements are out.
-      const { date } = businessDayAt(own, time);
-      const isLate = own.length === 0 && businessDayAt(page.days, time).date > date;
-      const days = isLate ? [{ date, closesAt: time + 1 }, ...page.days] : page.days;
-      const planned = days.length > 0 ? planDays(own, days, time) : own.filter((day) => !isPlanned(day));
-      // The hub's last planned day may have closed a moment before this chain's.
-      const isEnding = page.days.length === 0 && own.filter(isPlanned).length === 1;
-      if (isEnding || typeof planned === "string") return state;
-      return { ...state, calendars: { ...state.calendars, [page.currency]: planned } };
+      const calendar = followPlan(state.calendars[page.currency] ?? noCalendar, page.plan, time);
+      return { ...state, calendars: { ...state.calendars, [page.currency]: calendar } };
     }
   }
 }

@@ -9,7 +9,7 @@ import { canonicalJson, parseCanonicalJson } from "../canonical-json.ts";
 import type { Accounts } from "../state/accounts/accounts.ts";
 import { currencyByNumber } from "../state/accounts/currencies.ts";
 import { mapAmounts, mapFlags, mapLimits } from "../state/accounts/settings.ts";
-import { plannedDaysSchema } from "../state/business-days.ts";
+import { calendarPlanSchema } from "../state/business-days.ts";
 import type { ChainState } from "../state/chain-state.ts";
 import { accountSchema, genesisSchema } from "../state/genesis.ts";
 import { encodeJson, governorsSchema, hashSchema } from "../state/links/state.ts";
@@ -22,7 +22,7 @@ const pageSchema = z.discriminatedUnion("kind", [
   z.strictObject({ kind: z.literal("terms"), expiryWindow, duplicateWindow, governors: governorsSchema }),
   z.strictObject({ kind: z.literal("institutions"), first, rows: z.array(institutionStateSchema) }),
   z.strictObject({ kind: z.literal("accounts"), first, rows: z.array(accountSchema) }),
-  z.strictObject({ kind: z.literal("calendar"), currency: accountSchema.shape.currency, days: plannedDaysSchema }),
+  z.strictObject({ kind: z.literal("calendar"), currency: accountSchema.shape.currency, plan: calendarPlanSchema }),
 ]);
 export type Page = z.output<typeof pageSchema>;
 export type AccountRow = z.output<typeof accountSchema>;
@@ -84,9 +84,9 @@ export function buildDirectory(state: ChainState, accounts: Accounts): Directory
   const { expiryWindow, duplicateWindow, governance } = state;
   const governors = { threshold: governance.threshold, keys: governance.keys };
   const rows = Array.from({ length: accounts.count }, (_, index) => accountRowOf(state, accounts, index));
-  const calendars = Object.keys(state.calendars)
-    .sort()
-    .map((currency) => ({ kind: "calendar", currency, days: state.calendars[currency]!.filter(isPlanned) }));
+  const calendars = Object.entries(state.calendars)
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([currency, { rule, open }]) => ({ kind: "calendar", currency, plan: { rule, open } }));
   const encoded = [
     { kind: "terms", expiryWindow, duplicateWindow, governors },
     ...paginate("institutions", state.institutions),
@@ -97,8 +97,6 @@ export function buildDirectory(state: ChainState, accounts: Accounts): Directory
   const index: PageIndex = [...pages].map(([hash, bytes]) => [hash, bytes.length]);
   return { hash: hashOf(encodeJson(index)), index, pages };
 }
-
-export const isPlanned = ({ height }: { readonly height?: number | undefined }): boolean => height === undefined;
 
 /** Returns the pages that a packet has to carry to a shard with these: the first that it lacks, as many as fit. */
 export function pagesDue(index: PageIndex, held: readonly string[]): readonly string[] {

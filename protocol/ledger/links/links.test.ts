@@ -17,6 +17,7 @@ import { receiptOf } from "../state/receipt-codes.ts";
 import { dayMs } from "../state/remembered-ids/duplicate-window.ts";
 import { createMemoryIds } from "../state/remembered-ids/in-memory.ts";
 import { sharedCapacity } from "../state/shares/allocation.ts";
+import { closingDailyAt } from "../testing/calendars.ts";
 import {
   acceptingCrypto,
   bundle,
@@ -324,11 +325,11 @@ describe("governance", () => {
 
   test("limits, calendars, windows and governors follow the hub", () => {
     const linked = twoShards();
-    const days = [1, 2].map((day) => ({ date: 20_260_100 + day, closesAt: Date.UTC(2026, 0, day, 18) }));
+    const calendar = closingDailyAt("18:00", "17:00");
     const keys = [linked.ledger("hub").state.governance.keys[0]!, "e".repeat(64)];
     const actions: ActionDocument[] = [
       { kind: "relimit", ...euro(0), perPaymentLimit: 10 },
-      { kind: "set-calendar", currency: "EUR", days },
+      { kind: "set-calendar", currency: "EUR", calendar },
       { kind: "set-duplicate-window", days: 9 },
       { kind: "set-governance", threshold: 1, keys },
     ];
@@ -336,7 +337,10 @@ describe("governance", () => {
     for (const action of actions) expect(linked.govern("p", action)).toMatch(/governed at the hub/);
     linked.relayAll();
     expect(pay(linked, "p", 0, 1, 11)).toBe("payment-limit");
-    expect(linked.ledger("p").state).toMatchObject({ calendars: { EUR: days }, duplicateWindow: 9 * dayMs });
+    expect(linked.ledger("p").state).toMatchObject({
+      calendars: { EUR: { rule: calendar } },
+      duplicateWindow: 9 * dayMs,
+    });
     expect(linked.ledger("p").executed.closesEpoch).toBe(true);
     linked.govern("p", { kind: "set-capacity", paymentsPerDay: 1_000 });
     expect(linked.ledger("p").state.governance.keys).toEqual(keys);
@@ -345,8 +349,8 @@ describe("governance", () => {
 
   test("a shard that is added after the day's close books no payment on that day", () => {
     const linked = twoShards();
-    const days = [1, 2].map((day) => ({ date: 20_260_100 + day, closesAt: Date.UTC(2026, 0, day, 18) }));
-    expect(linked.govern("hub", { kind: "set-calendar", currency: "EUR", days })).toBe("");
+    const calendar = closingDailyAt("18:00", "17:00");
+    expect(linked.govern("hub", { kind: "set-calendar", currency: "EUR", calendar })).toBe("");
     linked.now = Date.UTC(2026, 0, 1, 19);
     linked.add("r");
     for (const step of [{ moving: true } as const, {}]) {

@@ -21,8 +21,8 @@ export interface DryRun {
 
 /**
  * `fields`: the accounts by index, with held money taken off their balances, and with what remains of their
- * reservations. `suspended`: 1 for each suspended institution, by index. `time`: the next block's, ms. Payments that
- * are pending on the chain are not known here.
+ * reservations. `suspended`: 1 for each suspended institution, by index, and `nextDay` likewise. `time`: the next
+ * block's, ms. Payments that are pending on the chain are not known here.
  */
 export function createDryRun(
   fields: readonly (AccountFields & Partial<Pick<Reserves, "urgent" | "instant">>)[],
@@ -30,6 +30,7 @@ export function createDryRun(
   time: number,
   dates = openDates(time, duplicateWindowDays.default * dayMs, 0),
   calendars: ChainState["calendars"] = {},
+  nextDay: Uint8Array = new Uint8Array(0),
 ): DryRun {
   const ids = createMemoryIds();
   const accounts = createAccounts(fields);
@@ -40,7 +41,7 @@ export function createDryRun(
   const liquidity = new LiquidityTable(accounts);
   const days = openDaysAt(calendars, time);
   const table = new PendingTable(accounts);
-  const rules = { count: accounts.count, columns: accounts.columns, suspended, time, days, dates, table };
+  const rules = { count: accounts.count, columns: accounts.columns, suspended, nextDay, time, days, dates, table };
   const credited = new Uint8Array(suspended.length);
   const context = {
     rules,

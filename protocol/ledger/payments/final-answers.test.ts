@@ -8,6 +8,7 @@ import { decodeSnapshot } from "../snapshot-codec.ts";
 import { receiptOf } from "../state/receipt-codes.ts";
 import { dateAt, dayMs } from "../state/remembered-ids/duplicate-window.ts";
 import { KeptIds } from "../state/remembered-ids/kept-ids.ts";
+import { closingDailyAt } from "../testing/calendars.ts";
 import {
   batchOf,
   bundle,
@@ -93,9 +94,10 @@ test("no copy of a rejected message is admitted on any later day, by any route",
 /** Day 1 is a Friday. Closes it at 17:00 UTC, and opens the day so many days later. */
 function beforeHolidays(days: number) {
   const bank = createBank(4);
-  const planned = [0, 1, 1 + days, 2 + days].map((at) => ({ date: day(at), closesAt: Date.UTC(2026, 0, 1 + at, 17) }));
+  const holidays = Array.from({ length: days - 1 }, (_, at) => ({ day: `01-${String(3 + at).padStart(2, "0")}` }));
+  const calendar = { ...closingDailyAt("17:00"), holidays };
   bank.chain.execute([], {
-    governance: [signAction(bank.chain, { kind: "set-calendar", currency: "EUR", days: planned })],
+    governance: [signAction(bank.chain, { kind: "set-calendar", currency: "EUR", calendar })],
   });
   bank.wait(1.75);
   return bank;

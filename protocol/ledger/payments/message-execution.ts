@@ -73,6 +73,8 @@ export interface PaymentsOptions {
 interface InstitutionTables {
   /** 1 for each suspended institution, by index. */
   readonly suspended: Uint8Array;
+  /** 1 for each institution that has chosen the next day for its late payments. */
+  readonly nextDay: Uint8Array;
   readonly delegations: Delegations;
 }
 
@@ -83,7 +85,8 @@ function getInstitutionTables(institutions: ChainState["institutions"]): Institu
   const before = tablesCache.get(institutions);
   if (before) return before;
   const suspended = Uint8Array.from(institutions, (institution) => (institution.suspended ? 1 : 0));
-  const made = { suspended, delegations: delegationsOf(institutions) };
+  const nextDay = Uint8Array.from(institutions, ({ controls }) => Number(controls?.latePayments === "next-day"));
+  const made = { suspended, nextDay, delegations: delegationsOf(institutions) };
   tablesCache.set(institutions, made);
   return made;
 }
@@ -93,10 +96,10 @@ export type Books = Pick<PaymentsOptions, "state" | "accounts" | "table" | "kept
 
 /** `time`: the block's, ms. */
 export function validationInputs({ state, accounts, table, forgotten }: Books, time: number) {
-  const { suspended } = getInstitutionTables(state.institutions);
+  const { suspended, nextDay } = getInstitutionTables(state.institutions);
   const dates = openDates(time, state.duplicateWindow, forgotten.time);
   const days = openDaysAt(state.calendars, time);
-  return { count: accounts.count, columns: accounts.columns, suspended, time, days, dates, table };
+  return { count: accounts.count, columns: accounts.columns, suspended, nextDay, time, days, dates, table };
 }
 
 function openContext(options: PaymentsOptions) {

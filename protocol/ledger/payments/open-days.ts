@@ -1,9 +1,8 @@
 /** Applies the currencies' calendars to a block: which business days it closes, and which are open in it. */
 
-import type { PaymentRecord } from "../../codec/payment-message.ts";
 import type { Accounts } from "../state/accounts/accounts.ts";
 import { currencyByNumber, currencyOf } from "../state/accounts/currencies.ts";
-import { businessDayAt, type Calendar, closeDay, midnightOf, opensAt, plannedDateAt } from "../state/business-days.ts";
+import { businessDayAt, type Calendar, closeDay, midnightOf, noCalendar } from "../state/business-days.ts";
 import type { ChainState } from "../state/chain-state.ts";
 import { decodeTotals } from "../state/links/totals.ts";
 import { type BlockTime, dayMs, earliestZoneMs } from "../state/remembered-ids/duplicate-window.ts";
@@ -13,10 +12,10 @@ type Calendars = ChainState["calendars"];
 
 /** `currency`: ISO 4217 numeric code. */
 export const calendarOf = (calendars: Calendars, currency: number): Calendar =>
-  calendars[currencyByNumber(currency)?.code ?? ""] ?? [];
+  calendars[currencyByNumber(currency)?.code ?? ""] ?? noCalendar;
 
 /** Returns the business day of a time, ms, as accounts count it: its date in days since the Unix epoch. */
-export const dayOf = (time: number, calendar: Calendar = []): number =>
+export const dayOf = (time: number, calendar?: Calendar): number =>
   midnightOf(businessDayAt(calendar, time).date) / dayMs;
 
 /** The open business days by ISO 4217 number, as tables for the hot path. */
@@ -24,8 +23,10 @@ export interface OpenDays {
   readonly calendars: Calendars;
   /** As `dayOf` returns it. */
   readonly day: Uint32Array;
-  /** yyyymmdd; 0 where no days are planned. A payment with a later date may have to wait for its day. */
+  /** yyyymmdd. */
   readonly date: Uint32Array;
+  /** When the day stops taking customer transfers, ms. */
+  readonly customerCutOff: Float64Array;
   /** The latest of these dates. */
   readonly latest: number;
   /** The tables are valid for times from `from` on and before `until`, ms. */
@@ -39,29 +40,21 @@ export function openDaysAt(calendars: Calendars, time: number): OpenDays {
   const known = cache.get(calendars);
   if (known && known.from <= time && time < known.until) return known;
   const day = new Uint32Array(1_000).fill(dayOf(time));
-  const date = new Uint32Array(1_000);
-  let until = businessDayAt([], time).closesAt;
+  const inUtc = businessDayAt(noCalendar, time);
+  const date = new Uint32Array(1_000).fill(inUtc.date);
+  const customerCutOff = new Float64Array(1_000).fill(inUtc.closesAt);
+  let until = inUtc.closesAt;
   for (const [currency, calendar] of Object.entries(calendars)) {
     const numeric = currencyOf(currency)?.numeric ?? 0;
     const open = businessDayAt(calendar, time);
     day[numeric] = dayOf(time, calendar);
-    date[numeric] = plannedDateAt(calendar, time);
+    date[numeric] = open.date;
+    customerCutOff[numeric] = open.customerCutOff ?? open.closesAt;
     until = Math.min(until, open.closesAt);
   }
-  const made = { calendars, day, date, latest: Math.max(...date), from: time, until };
+  const made = { calendars, day, date, customerCutOff, latest: Math.max(...date), from: time, until };
   cache.set(calendars, made);
   return made;
-}
-
-/**
- * Returns when a payment may settle at the earliest, ms; NaN for some impossible dates. That is when its business day
- * opens or, without planned days, when its date begins somewhere. Instant payments never pause, so either will do.
- */
-export function openingOf(calendars: Calendars, record: PaymentRecord): number {
-  const { valueDate, currency, notBefore = 0, instant, type } = record;
-  const byClock = midnightOf(valueDate) - earliestZoneMs;
-  const byCalendar = opensAt(calendarOf(calendars, currency), valueDate) ?? byClock;
-  return Math.max(1_000 * notBefore, instant || type === "notice" ? Math.min(byClock, byCalendar) : byCalendar);
 }
 
 /**
@@ -69,7 +62,7 @@ export function openingOf(calendars: Calendars, record: PaymentRecord): number {
  * and its ids must last as if it had begun by the clock: until then, copies with that date are valid.
  */
 export const retentionTimeOf = ({ latest }: OpenDays, time: number): number =>
-  latest === 0 ? time : Math.max(time, midnightOf(latest) - earliestZoneMs);
+  Math.max(time, midnightOf(latest) - earliestZoneMs);
 
 /** Closes the business days that ended since the previous block, whose time is `previousTime`, ms. */
 export function closeDays(
@@ -84,7 +77,7 @@ export function closeDays(
   const calendars = { ...state.calendars };
   const closings = new Map<number | undefined, Closing & { readonly balances: [number, number][] }>();
   for (const currency of Object.keys(state.issued).sort()) {
-    const result = closeDay(calendars[currency] ?? [], since, block);
+    const result = closeDay(calendars[currency] ?? noCalendar, since, block);
     if (!result) continue;
     calendars[currency] = result.calendar;
     const nextDate = businessDayAt(result.calendar, block.time).date;

@@ -1,6 +1,6 @@
 /**
  * Judges one record against the accounts, on words read in place. This is the hot path: it allocates nothing unless the
- * record has a time, or a date that has not opened.
+ * record has a time, or is not for the open business day.
  */
 
 import { assert } from "../../../lib/assert.ts";
@@ -18,8 +18,9 @@ import type { Lane, PendingTable } from "../state/pending/table.ts";
 import { receiptCode } from "../state/receipt-codes.ts";
 import { dayMs, maxScheduleMs, type OpenDates } from "../state/remembered-ids/duplicate-window.ts";
 import { checkControls, countOn, noLimit, spentOn } from "./controls.ts";
-import { type OpenDays, openingOf } from "./open-days.ts";
+import { calendarOf, type OpenDays } from "./open-days.ts";
 import { needsReserved, type Purpose, purposeOfPriority, useReservation } from "./reservations.ts";
+import { turnOf } from "./settlement-day.ts";
 
 const settled = receiptCode("settled");
 const unknownDebtor = receiptCode("unknown-debtor");
@@ -106,6 +107,8 @@ export interface ValidationInputs {
   readonly columns: AccountColumns;
   /** 1 for each suspended institution, by index. */
   readonly suspended: Uint8Array;
+  /** 1 for each institution that lets a payment which misses its day settle on the next, by index. */
+  readonly nextDay: Uint8Array;
   /** Time of the block, ms. */
   readonly time: number;
   readonly days: OpenDays;
@@ -192,15 +195,34 @@ export function possibleLane(
 }
 
 /** Returns `settled` if the record's date and times let it execute now. */
-function validateTiming({ time, days, dates }: ValidationInputs, record: Uint32Array, at: number, mayWait: boolean) {
-  const date = record[at + dateWord] as number;
-  const openDate = days.date[currencyAt(record, at)] ?? 0;
-  if (!hasTimesAt(record, at) && date <= (openDate || dates.last)) return settled;
+function validateTiming(rules: ValidationInputs, record: Uint32Array, at: number, mayWait: boolean): number {
+  const { time, days, columns } = rules;
+  const flags = flagsAt(record, at);
+  const type = flags & recordFlag.type;
+  if (flags & recordFlag.instant || type === liquidityTransfer || type === notice)
+    return validateAtAllHours(rules, record, at);
+  const currency = currencyAt(record, at);
+  const isForToday = record[at + dateWord] === days.date[currency];
+  if (isForToday && time < days.customerCutOff[currency]! && !hasTimesAt(record, at)) return settled;
   const payment = decodeAt(record, at);
-  const opening = openingOf(days.calendars, payment);
-  if (payment.rejectAt && 1_000 * payment.rejectAt <= Math.max(time, opening)) return rejectTime;
-  if (opening <= time) return date > Math.max(openDate, dates.last) ? futureDate : settled;
-  return mayWait && opening <= time + maxScheduleMs ? scheduled : futureDate;
+  const turn = turnOf(calendarOf(days.calendars, currency), payment, time);
+  if (turn.missed && rules.nextDay[columns.institution[payment.debtor]!] !== 1) return receiptCode(turn.missed);
+  if (payment.rejectAt && 1_000 * payment.rejectAt <= turn.at) return rejectTime;
+  if (turn.at === time) return settled;
+  if (mayWait && turn.at <= time + maxScheduleMs) return scheduled;
+  return turn.missed ? receiptCode(turn.missed) : futureDate;
+}
+
+/** The same for instant payments, liquidity transfers and notices, which are never late and never wait for a date. */
+function validateAtAllHours({ time, days, dates }: ValidationInputs, record: Uint32Array, at: number): number {
+  const openDate = days.date[currencyAt(record, at)] ?? 0;
+  // An instant payment or a notice carries its sender's local date, which may be ahead of the business day.
+  const lastDate = isOwnTransferAt(record, at) ? openDate : Math.max(openDate, dates.last);
+  if ((record[at + dateWord] as number) > lastDate) return futureDate;
+  if (!hasTimesAt(record, at)) return settled;
+  const { notBefore = 0, rejectAt } = decodeAt(record, at);
+  if (rejectAt && 1_000 * rejectAt <= Math.max(time, 1_000 * notBefore)) return rejectTime;
+  return 1_000 * notBefore <= time ? settled : futureDate;
 }
 
 /** A queued payment above normal priority holds up all later ones of its priority, and all of lower priority. */

@@ -1,27 +1,34 @@
-/**
- * Business days of one currency. Governance stores closing instants, so validators need no time-zone data, which
- * differs between releases. Without planned days, each UTC date is a business day.
- */
+/** The business days of one currency: those that have closed, and the rule for all that follow. */
 import { z } from "zod";
+import { type BusinessDay, type CalendarRule, calendarRuleSchema, dayByRule, everyUtcDate } from "./calendar-rule.ts";
 import { type BlockTime, dateAt, dayMs } from "./remembered-ids/duplicate-window.ts";
 
-export interface BusinessDay {
-  /** yyyymmdd. */
-  readonly date: number;
-  /** The first instant of the next business day, ms since the Unix epoch. */
-  readonly closesAt: number;
-  /** The block that closed the day, and is the first of the next. Absent while the day is open or planned. */
-  readonly height?: number | undefined;
+export interface ClosedDay extends Pick<BusinessDay, "date" | "closesAt"> {
+  /** The block that closed the day, and is the first of the next. */
+  readonly height: number;
 }
 
-/** Closed days, then the open and planned ones, ascending in date and time. */
-export type Calendar = readonly BusinessDay[];
+/** What a calendar says of the days that have not closed. Shards copy it from their hub. */
+export interface CalendarPlan {
+  /** Absent: each UTC date is a business day. */
+  readonly rule?: CalendarRule | undefined;
+  /** The day that was open when the rule was set, until it closes. It keeps its date, since reports have named it. */
+  readonly open?: BusinessDay | undefined;
+}
+
+export interface Calendar extends CalendarPlan {
+  /** Ascending in date and time. */
+  readonly closed: readonly ClosedDay[];
+}
+
+export const noCalendar: Calendar = { closed: [] };
 
 /** Recalls and their statements are asked for up to 13 months. */
 export const maxClosedDays = 400;
-export const maxPlannedDays = 400;
-/** A day lasts at most this long, ms, so that queues end and day limits start again. */
-const maxDayMs = 14 * dayMs;
+/** A day lasts at most this long, so that queues end and day limits start again. */
+const maxDayLength = 14;
+/** How far ahead a new rule is checked for longer days, ms. */
+const checkedAheadMs = 3_653 * dayMs;
 
 /** Returns 00:00 UTC of a date, yyyymmdd, in ms since the Unix epoch. */
 export const midnightOf = (date: number): number =>
@@ -32,45 +39,43 @@ const date = z
   .min(1970_01_01)
   .max(9999_12_31)
   .refine((value) => dateAt(midnightOf(value)) === value, "not a date in the form yyyymmdd");
-const plannedDay = z.strictObject({ date, closesAt: z.int().nonnegative() });
+const whole = z.int().nonnegative();
 
-/** The days of a `set-calendar` action. */
-export const plannedDaysSchema = z.array(plannedDay).max(maxPlannedDays);
-export const calendarSchema = z.array(plannedDay.extend({ height: z.int().nonnegative().optional() }));
+export const calendarPlanSchema = z.strictObject({
+  rule: calendarRuleSchema.optional(),
+  open: z.strictObject({ date, closesAt: whole, customerCutOff: whole.optional() }).optional(),
+});
+export const calendarSchema = calendarPlanSchema.extend({
+  closed: z.array(z.strictObject({ date, closesAt: whole, height: whole })),
+});
 
 /** Returns the business day that a block of this time, ms, belongs to. Exact back to the oldest day of the calendar. */
-export function businessDayAt(calendar: Calendar, time: number): BusinessDay {
+export function businessDayAt(calendar: Calendar | undefined, time: number): BusinessDay {
+  const { closed, open, rule = everyUtcDate } = calendar ?? noCalendar;
+  const last = open ?? closed.at(-1);
+  if (last && time < last.closesAt) return closedDayAt(closed, time) ?? last;
+  // A day may close on the date after its own, and a date that has been used must not come again.
+  const yesterday = time - (time % dayMs) - dayMs;
+  for (let midnight = Math.max(yesterday, last ? midnightOf(last.date) + dayMs : 0); ; midnight += dayMs) {
+    const day = dayByRule(rule, midnight);
+    if (day && day.closesAt > time) return day;
+  }
+}
+
+function closedDayAt(closed: readonly ClosedDay[], time: number): ClosedDay | undefined {
   let low = 0;
-  let high = calendar.length;
+  let high = closed.length;
   while (low < high) {
     const middle = (low + high) >> 1;
-    if ((calendar[middle] as BusinessDay).closesAt > time) high = middle;
+    if ((closed[middle] as ClosedDay).closesAt > time) high = middle;
     else low = middle + 1;
   }
-  const listed = calendar[low];
-  if (listed) return listed;
-  // The last planned day may have closed before midnight, and its date must not come again.
-  const last = calendar.at(-1);
-  const midnight = Math.max(time - (time % dayMs), last ? midnightOf(last.date) + dayMs : 0);
-  return { date: dateAt(midnight), closesAt: midnight + dayMs };
+  return closed[low];
 }
 
-const hasPlannedDays = (calendar: Calendar): boolean => calendar.length > 0 && calendar.at(-1)!.height === undefined;
-
-/** Returns the business date, yyyymmdd, at a time, ms; 0 if no days are planned, and the currency's time zone is unknown. */
-export const plannedDateAt = (calendar: Calendar, time: number): number =>
-  hasPlannedDays(calendar) ? businessDayAt(calendar, time).date : 0;
-
-/**
- * Returns when the first business day on or after a date, yyyymmdd, opens, ms: 0 if it is the calendar's first day,
- * and undefined if no days are planned.
- */
-export function opensAt(calendar: Calendar, sought: number): number | undefined {
-  if (!hasPlannedDays(calendar)) return undefined;
-  const last = calendar.at(-1)!;
-  if (midnightOf(sought) > midnightOf(last.date) + dayMs) return Math.max(last.closesAt, midnightOf(sought));
-  return calendar.findLast((day) => day.date < sought)?.closesAt ?? 0;
-}
+/** Returns whether a date, yyyymmdd, is a business day by the calendar's present rule. */
+export const isBusinessDate = ({ rule = everyUtcDate, open }: CalendarPlan, sought: number): boolean =>
+  open?.date === sought || dayByRule(rule, midnightOf(sought))?.date === sought;
 
 /**
  * Closes the day of the previous block, whose time is `previousTime`, ms, if `block` belongs to a later one; otherwise
@@ -80,32 +85,42 @@ export function closeDay(
   calendar: Calendar,
   previousTime: number,
   { height, time }: BlockTime,
-): { readonly calendar: Calendar; readonly closed: BusinessDay } | undefined {
+): { readonly calendar: Calendar; readonly closed: ClosedDay } | undefined {
   const open = businessDayAt(calendar, previousTime);
   if (time < open.closesAt) return undefined;
   const closed = { date: open.date, closesAt: open.closesAt, height };
-  const earlier = calendar.filter((day) => day.height !== undefined).slice(1 - maxClosedDays);
-  return { closed, calendar: [...earlier, closed, ...calendar.filter(({ closesAt }) => closesAt > time)] };
+  const { rule } = calendar;
+  return { closed, calendar: { closed: [...calendar.closed.slice(1 - maxClosedDays), closed], ...(rule && { rule }) } };
 }
 
 /**
- * Returns the calendar with its future replaced by `days` in a block of this time, ms, or why that is refused. Days
- * that have passed while the proposal waited are ignored. The open day keeps its date, since reports have named it; it
- * closes as `days` says, if they name it.
+ * Returns the calendar with a new rule from a block of this time on, ms. The open day takes the rule's hours, unless by
+ * those it would be over or no business day.
  */
-export function planDays(calendar: Calendar, days: Calendar, time: number): Calendar | string {
+export function withRule(calendar: Calendar, rule: CalendarRule | undefined, time: number): Calendar {
   const current = businessDayAt(calendar, time);
-  const future = days.filter((day) => day.closesAt > time && day.date >= current.date);
-  const planned = future[0]?.date === current.date ? future : [current, ...future];
-  let before = { date: 0, closesAt: time };
-  for (const day of planned) {
-    if (day.date <= before.date || day.closesAt <= before.closesAt)
-      return `business day ${day.date} does not follow ${before.date}`;
-    if (day.closesAt - before.closesAt > maxDayMs) return `business day ${day.date} lasts more than 14 days`;
-    // Some time zone has the date from 14 hours before it begins in UTC until 12 hours after it ends there.
-    const hours = (day.closesAt - midnightOf(day.date)) / 3_600_000;
-    if (hours <= -14 || hours > 36) return `business day ${day.date} does not close on that date in any time zone`;
-    before = day;
+  const ruled = dayByRule(rule ?? everyUtcDate, midnightOf(current.date));
+  return { closed: calendar.closed, open: ruled && ruled.closesAt > time ? ruled : current, ...(rule && { rule }) };
+}
+
+/** Returns a shard's calendar after it has read its hub's plan in a block of this time, ms. */
+export function followPlan(own: Calendar, plan: CalendarPlan, time: number): Calendar {
+  const next = withRule(own, plan.rule, time);
+  const ours = businessDayAt(own, time);
+  const theirs = businessDayAt({ ...plan, closed: [] }, time);
+  if (ours.date === theirs.date) return { ...next, open: theirs };
+  // A new shard begins with the date in UTC. If the hub has closed that day, its statements are out.
+  return ours.date < theirs.date ? { ...next, open: { date: ours.date, closesAt: time + 1 } } : next;
+}
+
+/** Returns why a calendar is refused in a block of this time, ms; "" if it is not. */
+export function checkDayLengths(calendar: Calendar, time: number): string {
+  for (let opens = time; opens < time + checkedAheadMs;) {
+    const day = businessDayAt(calendar, opens);
+    // An hour is spared for a change of the clocks.
+    if (day.closesAt - opens > maxDayLength * dayMs + 3_600_000)
+      return `business day ${day.date} lasts more than ${maxDayLength} days`;
+    opens = day.closesAt;
   }
-  return [...calendar.filter((day) => day.height !== undefined), ...planned];
+  return "";
 }

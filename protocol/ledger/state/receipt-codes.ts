@@ -62,7 +62,7 @@ export const receiptTable = [
   { code: 26, name: "timed-out", reason: "AB05", help: "The creditor's bank did not decide before the deadline." },
   { code: 27, name: "refused-by-creditor", reason: "MS03", help: "The creditor's bank rejected the payment." },
   { code: 28, name: "cancelled", reason: "DS02", help: "The debtor's bank cancelled the payment while it waited." },
-  { code: 29, name: "day-closed", reason: "AM04", help: "The payment was still queued when its business day closed." },
+  { code: 29, name: "day-closed", reason: "AM04", help: "The payment was still queued at its day's cut-off or close." },
   { code: 30, name: "reject-time", reason: "TM01", help: "The payment had not settled by its reject time." },
   { code: 31, name: "beyond-horizon", reason: "", help: "A date is too far ahead for the ledger to judge it yet." },
   { code: 32, name: "not-pending", reason: "AG09", help: "No such payment is pending: it may have ended already." },
@@ -119,6 +119,8 @@ export const receiptTable = [
     reason: "AG01",
     help: "A newer liquidity order has changed one of the same settings.",
   },
+  { code: 51, name: "late", reason: "DT05", help: "The payment's business day has closed, or its cut-off has passed." },
+  { code: 52, name: "no-business-day", reason: "DT03", help: "The payment's date is no business day of its currency." },
 ] as const satisfies readonly Receipt[];
 
 export type ReceiptName = (typeof receiptTable)[number]["name"];

@@ -6,11 +6,13 @@ import { entryHashesOf, messageHash, type PaymentMessage } from "../../codec/pay
 import { idOf, pendingId } from "../../codec/pending-payment.ts";
 import { priorities, recordTypes } from "../../codec/record-types.ts";
 import { bookBlock } from "../bookings.ts";
+import type { CalendarRule } from "../state/calendar-rule.ts";
 import type { ActionDocument } from "../state/governance/action.ts";
 import { receiptOf } from "../state/receipt-codes.ts";
 import { dateAt, dayMs } from "../state/remembered-ids/duplicate-window.ts";
 import { readChainReceipts, writeChainReceipts } from "../trees/chain-receipts.ts";
 import type { ExecutedBlock } from "../types.ts";
+import { closingOnWeekdaysAt } from "./calendars.ts";
 import {
   batchOf,
   bundle,
@@ -25,8 +27,9 @@ import { type ModelDays, type ModelPayment, PendingModel } from "./pending-model
 
 const [euro, dollar] = [978, 840];
 const hourMs = 3_600_000;
-const institutions = delegating().institutions!.map((each) => ({
+const institutions = delegating().institutions!.map((each, bank) => ({
   ...each,
+  controls: { latePayments: bank % 2 === 0 ? ("next-day" as const) : ("reject" as const) },
   delegate: { ...each.delegate!, decides: true },
 }));
 /** Only the euro has a calendar. */
@@ -37,11 +40,19 @@ const accounts = institutions.flatMap(({ bic: institution }, bank) =>
   }),
 );
 
-/** Weekdays but every twentieth day, closing at 17:00 UTC. */
+/** Weekdays but every twentieth day, closing at 17:00 UTC, and three hours earlier for customers. */
 function calendarFrom(start: number, days: number): ModelDays {
-  const midnights = Array.from({ length: 2 * days + 200 }, (_, i) => start + i * dayMs);
-  const open = midnights.filter((at, i) => new Date(at).getUTCDay() % 6 !== 0 && i % 20 !== 19);
-  return open.map((at) => ({ date: dateAt(at), closesAt: at + 17 * hourMs }));
+  const midnights = Array.from({ length: 2 * days + 200 }, (_, i) => start + (i - 1) * dayMs);
+  const open = midnights.filter((at, i) => new Date(at).getUTCDay() % 6 !== 0 && (i - 1) % 20 !== 19);
+  return open.map((at) => ({ date: dateAt(at), closesAt: at + 17 * hourMs, cutOff: at + 14 * hourMs }));
+}
+
+/** The same as a rule, for the 200 days from `time` on. */
+function ruleFrom(start: number, time: number): CalendarRule {
+  const today = Math.floor((time - start) / dayMs);
+  const holidays = Array.from({ length: 200 }, (_, i) => today + i).filter((i) => i % 20 === 19);
+  const dates = holidays.map((i) => new Date(start + i * dayMs).toISOString().slice(0, 10));
+  return { ...closingOnWeekdaysAt("17:00", "14:00"), exceptions: dates.map((date) => ({ date, open: false })) };
 }
 
 class BusinessDayRun {
@@ -69,6 +80,7 @@ class BusinessDayRun {
         bank: Math.floor(i / 3),
         currency: each.currency === "EUR" ? euro : dollar,
         balance: each.openingBalance,
+        nextDay: institutions[Math.floor(i / 3)]!.controls.latePayments === "next-day",
       };
     });
     this.model = new PendingModel(own, new Map([[euro, this.calendar]]), this.time);
@@ -91,7 +103,9 @@ class BusinessDayRun {
     const kind = this.draw(3);
     const currency = kind === 2 ? dollar : euro;
     const type = recordTypes[this.pick([0, 0, 0, 0, 0, 0, 1, 2, 3, 4])];
-    const ahead = this.pick([0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 3, 10]) * dayMs;
+    const ahead = this.pick([0, 0, 0, 0, 0, 0, 0, 0, -1, 1, 3, 10]) * dayMs;
+    // Most banks know the open business day, and the others go by their clocks.
+    const valueDate = ahead === 0 && this.draw(4) > 0 ? this.model.today(currency).date : dateAt(this.time + ahead);
     const hasTimes = type !== "return" && type !== "notice";
     const drawTime = () =>
       this.draw(8) === 0 && hasTimes
@@ -100,7 +114,7 @@ class BusinessDayRun {
     return {
       id: (this.draw(8) === 0 && this.pick(this.recent.filter((each) => each.sender === sender))?.id) || ++this.serial,
       ...{ debtor: 3 * sender + kind, creditor: 3 * this.draw(4) + (kind === 2 ? 2 : this.draw(2)), currency, type },
-      ...{ amount: 1 + this.draw(this.pick([200, 1_800])), valueDate: dateAt(this.time + ahead) },
+      ...{ amount: 1 + this.draw(this.pick([200, 1_800])), valueDate },
       ...{
         instant: this.draw(3) === 0,
         priority: priorities[this.draw(12)],
@@ -153,8 +167,7 @@ class BusinessDayRun {
   private drawAction(): readonly [ActionDocument, boolean] | undefined {
     if (this.time - this.plannedAt > 30 * dayMs) {
       this.plannedAt = this.time;
-      const days = this.calendar.filter(({ closesAt }) => closesAt > this.time).slice(0, 60);
-      return [{ kind: "set-calendar", currency: "EUR", days }, true];
+      return [{ kind: "set-calendar", currency: "EUR", calendar: ruleFrom(this.chain.genesis.time, this.time) }, true];
     }
     const [index, choice, amount] = [this.draw(accounts.length), this.draw(40), this.draw(800)];
     const { institution, currency, name } = accounts[index]!;
@@ -179,9 +192,13 @@ class BusinessDayRun {
     return [{ kind, institution, currency, name, amount, reference: newReference() }, available + moved >= 0];
   }
 
-  /** Often lands exactly on a deadline or a day's close, or a millisecond before. */
+  /** Often lands exactly on a deadline, a cut-off or a day's close, or a millisecond before. */
   private advance(): void {
-    const next = Math.min(this.model.today(euro).closesAt, ...this.model.pending.map(({ deadline }) => deadline));
+    const { cutOff, closesAt } = this.model.today(euro);
+    const next = Math.min(
+      cutOff > this.time ? cutOff : closesAt,
+      ...this.model.pending.map(({ deadline }) => deadline),
+    );
     const step = this.pick([
       2_000,
       2_000,
@@ -284,9 +301,10 @@ export const expectedResults = [
   ...["settled", "timed-out", "refused-by-creditor"].map((result) => `held, then ${result}`),
   ...["settled", "day-closed", "cancelled", "suspended", "reject-time"].map((result) => `queued, then ${result}`),
   ...["settled", "cancelled", "insufficient-funds"].map((result) => `scheduled, then ${result}`),
-  ...["settled", "review-rejected", "review-expired"].map((result) => `under-review, then ${result}`),
+  ...["settled", "review-rejected", "review-expired", "late"].map((result) => `under-review, then ${result}`),
   ...recordTypes.slice(0, 4).map((type) => `booked ${type}`),
   ...["delivered", "duplicate-pending", "duplicate-payment", "not-pending", "not-allowed", "day-limit", "restores"],
+  ...["late", "no-business-day"],
 ];
 
 /** Runs until so many of the euro's days have closed. Returns how often each result occurred; throws at a difference. */

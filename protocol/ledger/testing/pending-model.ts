@@ -16,6 +16,8 @@ export interface ModelAccount {
   readonly perDayLimit: number;
   readonly confirmInstant: boolean;
   readonly queue: boolean;
+  /** Whether its bank has chosen the next day for late payments. */
+  readonly nextDay: boolean;
   balance: number;
   debitCap: number;
 }
@@ -34,7 +36,11 @@ interface Waiting extends ModelPayment {
   deadline: number;
 }
 
-export type ModelDays = readonly { readonly date: number; readonly closesAt: number }[];
+export type ModelDays = readonly { readonly date: number; readonly closesAt: number; readonly cutOff: number }[];
+
+const keepsHours = ({ instant, type }: ModelPayment) => !instant && type !== "notice" && type !== "liquidity-transfer";
+const endFor = ({ type }: ModelPayment, { cutOff, closesAt }: ModelDays[number]) =>
+  type === "customer-transfer" ? cutOff : closesAt;
 
 export class PendingModel {
   readonly accounts: ModelAccount[];
@@ -54,13 +60,20 @@ export class PendingModel {
   }
 
   today(currency: number) {
-    const date = Number(new Date(this.time).toISOString().slice(0, 10).replaceAll("-", ""));
-    return (
-      this.calendars.get(currency)?.find(({ closesAt }) => closesAt > this.time) ?? {
-        date,
-        closesAt: startOf(date) + day,
-      }
-    );
+    return this.daysFrom(currency, this.time)[0]!;
+  }
+
+  /** Returns the day that is open at a time, and enough of those after it. */
+  private daysFrom(currency: number, time: number): ModelDays {
+    const inUtc = Array.from({ length: 15 }, (_, i) => {
+      const end = (Math.floor(time / day) + i + 1) * day;
+      return {
+        date: Number(new Date(end - 1).toISOString().slice(0, 10).replaceAll("-", "")),
+        closesAt: end,
+        cutOff: end,
+      };
+    });
+    return this.calendars.get(currency)?.filter(({ closesAt }) => closesAt > time) ?? inUtc;
   }
 
   held(account: number): number {
@@ -106,30 +119,41 @@ export class PendingModel {
     else this.finish(due, result);
   }
 
-  private opening({ valueDate, currency, notBefore = 0, instant, type }: ModelPayment): number {
-    const byClock = startOf(valueDate) - 14 * 3_600_000;
-    const calendar = this.calendars.get(currency);
-    const byDay = calendar ? (calendar.findLast(({ date }) => date < valueDate)?.closesAt ?? 0) : byClock;
-    return Math.max(1_000 * notBefore, instant || type === "notice" ? Math.min(byClock, byDay) : byDay);
+  /** Returns when the payment can settle first, and the date of that business day. */
+  private turn(payment: ModelPayment) {
+    const { valueDate, currency, notBefore = 0, type } = payment;
+    const earliest = Math.max(this.time, 1_000 * notBefore);
+    const days = this.daysFrom(currency, earliest);
+    if (!keepsHours(payment)) {
+      const byClock = type === "liquidity-transfer" ? 0 : this.time + 14 * 3_600_000;
+      const hasBegun = valueDate <= this.today(currency).date || startOf(valueDate) <= byClock;
+      return { opening: earliest, date: hasBegun ? valueDate : undefined };
+    }
+    const at = days.findIndex((each) => each.date >= valueDate && endFor(payment, each) > earliest);
+    return { opening: days[at - 1]?.closesAt ?? earliest, date: days[at]!.date };
   }
 
   private deadline(payment: ModelPayment, reason: ReceiptName): number {
-    if (reason === "scheduled") return this.opening(payment);
-    const close = payment.review ? this.time + 7 * day : this.today(payment.currency).closesAt;
+    if (reason === "scheduled") return this.turn(payment).opening;
+    const close = payment.review ? this.time + 7 * day : endFor(payment, this.today(payment.currency));
     const limit = reason === "held" ? Math.min(payment.expiry, this.time + 60_000) : close;
     return Math.min(limit, 1_000 * (payment.rejectAt ?? limit));
   }
 
   private judge(payment: ModelPayment): ReceiptName {
     const { sender, debtor, creditor, amount, type, instant, rejectAt = Number.POSITIVE_INFINITY } = payment;
-    const [from, to, opening] = [this.accounts[debtor]!, this.accounts[creditor]!, this.opening(payment)];
-    const mayWait = !instant && type !== "notice" && type !== "liquidity-transfer";
+    const [from, to, { opening, date }] = [this.accounts[debtor]!, this.accounts[creditor]!, this.turn(payment)];
+    const mayWait = keepsHours(payment);
+    const isHoliday = this.calendars.get(payment.currency)?.every((each) => each.date !== payment.valueDate);
+    const isMissed = date !== payment.valueDate && !from.nextDay && opening <= this.time + 10 * day;
     const isShort = debtor !== creditor && this.available(debtor) < amount;
     const isBehind = debtor !== creditor && this.queueOf(debtor).some((each) => rank(each) >= (rank(payment) || 1));
     const spent = sum(this.counted.filter((each) => each.debtor === debtor && each.type !== "liquidity-transfer"));
     const checks: readonly (readonly [boolean | undefined, ReceiptName])[] = [
       [this.suspended.has(sender) && type !== "notice", "suspended"],
       [payment.review && (instant || type === "notice"), "not-allowed"],
+      [date === undefined, "future-date"],
+      [isMissed, isHoliday ? "no-business-day" : "late"],
       [1_000 * rejectAt <= Math.max(this.time, opening), "reject-time"],
       [opening > this.time + (mayWait ? 10 * day : 0), "future-date"],
       [type === "liquidity-transfer" && (to.bank !== sender || to === from), "not-allowed"],

@@ -7,7 +7,7 @@ import { calendarOf, dayOf } from "../../../protocol/ledger/payments/open-days.t
 import { instantReserve } from "../../../protocol/ledger/payments/reservations.ts";
 import { currencyByNumber } from "../../../protocol/ledger/state/accounts/currencies.ts";
 import { mapAmounts, mapFlags, mapLimits } from "../../../protocol/ledger/state/accounts/settings.ts";
-import { businessDayAt } from "../../../protocol/ledger/state/business-days.ts";
+import { businessDayAt, type Calendar } from "../../../protocol/ledger/state/business-days.ts";
 import { banksWithWriter } from "../../../protocol/ledger/state/extension-sections.ts";
 import { encodePolicy } from "../../../protocol/ledger/state/institutions/policy.ts";
 import { decodeTotals } from "../../../protocol/ledger/state/links/totals.ts";
@@ -216,9 +216,19 @@ function accountsOf(ledger: SettlementLedger, institution: number, time: number)
         ...mapAmounts((name) => BigInt(settings[name])),
         ...mapLimits((name) => limit(settings[name])),
         paidToday: BigInt(day === dayOf(time, calendarOf(state.calendars, currency)) ? dayTotal : 0),
-        businessDate: businessDayAt(calendarOf(state.calendars, currency), time).date,
+        ...describeOpenDay(calendarOf(state.calendars, currency), time),
         ...liquidityOf(ledger, index, time),
         ...labelOf(state, index),
       })),
+  };
+}
+
+function describeOpenDay(calendar: Calendar, time: number) {
+  const { date, closesAt, customerCutOff } = businessDayAt(calendar, time);
+  return {
+    businessDate: date,
+    closesAt: BigInt(closesAt),
+    ...(customerCutOff !== undefined && { customerCutOff: BigInt(customerCutOff) }),
+    nextBusinessDate: businessDayAt(calendar, closesAt).date,
   };
 }

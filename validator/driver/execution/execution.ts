@@ -99,8 +99,7 @@ export async function createExecution(context: DriverContext, options: Execution
     const { height, root, coverage, closesEpoch, dueAt, resolutions } = result;
     settlement.executed(block, result);
     neededPayloads.resolved(resolutions, block.header.time);
-    const { calendars } = ledger().state;
-    observe({ kind: "pending-payments", counts: ledger().pending.counts, resolutions, calendars });
+    observe({ kind: "pending-payments", counts: ledger().pending.counts, resolutions });
     const lacking = [...state().awaitedBatches.keys()].filter((digest) => batches.lacks(digest) !== undefined);
     feed({ kind: "executed", height, root, coverage, closesEpoch, dueAt, lacking });
     // After a restart only reading a batch shows what is missing, so it has not been requested yet.

@@ -269,17 +269,12 @@ function observeProgress(event: ProgressEvent, metrics: Metrics): void {
 }
 
 function observePending(
-  { counts, resolutions, calendars }: Extract<DriverEvent, { kind: "pending-payments" }>,
+  { counts, resolutions }: Extract<DriverEvent, { kind: "pending-payments" }>,
   metrics: Metrics,
 ): void {
   for (const [reason, count] of Object.entries(counts)) metrics.set("ledger_pending_payments", { reason }, count);
   for (const { code } of resolutions)
     metrics.count("ledger_resolutions_total", { result: receiptOf(code)?.name ?? "" });
-  for (const [currency, days] of Object.entries(calendars)) {
-    const last = days.at(-1);
-    if (last && last.height === undefined)
-      metrics.set("ledger_calendar_end_timestamp_seconds", { currency }, last.closesAt / 1000);
-  }
 }
 
 /**

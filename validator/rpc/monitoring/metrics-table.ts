@@ -280,13 +280,6 @@ export const metricTable = {
     owner: "ledger",
     help: "Pending payments that ended, by the name of their receipt: settled, timed-out, refused-by-creditor, cancelled and others.",
   },
-  ledger_calendar_end_timestamp_seconds: {
-    type: "gauge",
-    labels: { currency: "open" },
-    unit: "seconds",
-    owner: "ledger",
-    help: "When the currency's last planned business day closes, since the Unix epoch. Absent without a calendar.",
-  },
   storage_retained_payload_bytes: {
     type: "gauge",
     labels: {},

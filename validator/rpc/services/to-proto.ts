@@ -7,6 +7,7 @@ import { encodeCertificate } from "../../../protocol/codec/certificate.ts";
 import { idOf, type PendingPayment } from "../../../protocol/codec/pending-payment.ts";
 import type { LeaderSchedule } from "../../../protocol/consensus/leader-election.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
+import { canonicalJson } from "../../../protocol/ledger/canonical-json.ts";
 import type { MessageOutcome } from "../../../protocol/ledger/payments/message-outcome.ts";
 import { resources } from "../../../protocol/ledger/state/shares/allocation.ts";
 import { type Notification, notificationKinds } from "../../../protocol/ledger/trees/notifications.ts";
@@ -148,9 +149,10 @@ export function directoryMessage(
     accounts: directory.accounts.map(({ balance: _, debitCap: __, ...account }) => account),
     calendars: Object.entries(directory.calendars ?? {})
       .sort(([a], [b]) => (a < b ? -1 : 1))
-      .map(([currency, days]) => ({
+      .map(([currency, { closed, ...plan }]) => ({
         currency,
-        days: days.map(({ date, closesAt, height = 0 }) => ({
+        plan: canonicalJson(plan),
+        closed: closed.map(({ date, closesAt, height }) => ({
           date,
           closesAt: BigInt(closesAt),
           height: BigInt(height),

@@ -69,6 +69,8 @@ const account: AccountState = {
   perPaymentLimit: undefined,
   perDayLimit: 100n,
   businessDate: 20_260_101,
+  closesAt: BigInt(Date.UTC(2026, 0, 2)),
+  nextBusinessDate: 20_260_102,
   held: 2n,
   queued: 0n,
   queuedPayments: 0,

@@ -23,6 +23,7 @@ import { createMemoryIds } from "../../state/remembered-ids/in-memory.ts";
 import { findResolution } from "../../state/remembered-ids/payment-ids.ts";
 import { gridlockShare } from "../../state/shares/allocation.ts";
 import { expectedResults, runBusinessDays } from "../../testing/business-day-run.ts";
+import { closingDailyAt } from "../../testing/calendars.ts";
 import {
   batchOf,
   bundle,
@@ -348,14 +349,12 @@ test("a delegate needs a right to decide, and gets its limit back for a payment 
 });
 
 test("queued and scheduled payments follow a day's close when governance moves it", () => {
-  const { chain, run, sign } = start();
-  const closeAt = (hour: number): ActionDocument => {
-    const days = [0, 1].map((i) => ({
-      date: 20_260_101 + i,
-      closesAt: chain.genesis.time + i * dayMs + hour * 3_600_000,
-    }));
-    return { kind: "set-calendar", currency: "EUR", days };
-  };
+  const { run, sign } = start();
+  const closeAt = (hour: number): ActionDocument => ({
+    kind: "set-calendar",
+    currency: "EUR",
+    calendar: closingDailyAt(`${hour}:00`),
+  });
   run([], [closeAt(17)]);
   run(
     [
@@ -379,7 +378,7 @@ test("a restored chain ends all pending payments, and closes the day of its chec
   const restored = createSignedChain({ genesis: later, chainId }, first.content);
   const { resolutions } = restored.range(restored.execute([])).blocks[0]!;
   expect(resolutions.map(({ code }) => nameOf(code))).toEqual(["chain-restored", "chain-restored"]);
-  expect(restored.ledger().state.calendars["EUR"]).toMatchObject([{ date: 20_260_101, height: 3 }]);
+  expect(restored.ledger().state.calendars["EUR"]?.closed).toMatchObject([{ date: 20_260_101, height: 3 }]);
 });
 
 test("the state root covers every byte of a pending payment, and its slot", () => {

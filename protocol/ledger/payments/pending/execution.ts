@@ -28,7 +28,7 @@ import { findResolution } from "../../state/remembered-ids/payment-ids.ts";
 import { resolutionDetail } from "../../state/remembered-ids/resolution-ids.ts";
 import type { RememberedIds } from "../../state/remembered-ids/store.ts";
 import { checkControls, noLimit } from "../controls.ts";
-import { calendarOf, dayOf, openingOf } from "../open-days.ts";
+import { calendarOf, dayOf } from "../open-days.ts";
 import {
   countToday,
   isOwnTransferAt,
@@ -38,6 +38,7 @@ import {
   type ValidationInputs,
   validatePayment,
 } from "../rules.ts";
+import { cutOffFor, turnOf } from "../settlement-day.ts";
 
 const settled = receiptCode("settled");
 const held = receiptCode("held");
@@ -78,9 +79,9 @@ export interface Envelope extends Pick<PendingPayment, "sender" | "messageIdHash
 
 /** Returns the deadline of a payment that is queued, scheduled or put under review at this time. */
 function waitingDeadline(calendars: ChainState["calendars"], time: number, record: PaymentRecord, reason: number) {
-  if (reason === scheduled) return openingOf(calendars, record);
-  const end =
-    reason === underReview ? time + maxReviewMs : businessDayAt(calendarOf(calendars, record.currency), time).closesAt;
+  const calendar = calendarOf(calendars, record.currency);
+  if (reason === scheduled) return turnOf(calendar, record, time).at;
+  const end = reason === underReview ? time + maxReviewMs : cutOffFor(businessDayAt(calendar, time), record);
   return record.rejectAt ? Math.min(end, 1_000 * record.rejectAt) : end;
 }
 

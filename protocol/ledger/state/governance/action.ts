@@ -7,7 +7,7 @@ import { z } from "zod";
 import type { authorities } from "../../../consensus/governance/transaction-header.ts";
 import { parameterTable } from "../../../consensus/parameters.ts";
 import { mapAmounts, mapFlags, mapLimits } from "../accounts/settings.ts";
-import { plannedDaysSchema } from "../business-days.ts";
+import { calendarRuleSchema } from "../calendar-rule.ts";
 import {
   accountSchema,
   delegateSchema,
@@ -109,8 +109,8 @@ export const actionSchema = z.discriminatedUnion("kind", [
   }),
   /** Absent fields stay. Payments that are pending already go on as before. */
   z.strictObject({ kind: z.literal("configure-account"), ...account, iban, ...mapFlags(() => z.boolean().optional()) }),
-  /** Replaces the currency's future business days (`business-days.ts`). */
-  z.strictObject({ kind: z.literal("set-calendar"), currency, days: plannedDaysSchema }),
+  /** Replaces the rule of the currency's business days, with all its exceptions. */
+  z.strictObject({ kind: z.literal("set-calendar"), currency, calendar: calendarRuleSchema }),
   /** Sets how long payments' ids are kept. A longer window does not bring back what is forgotten. */
   z.strictObject({
     kind: z.literal("set-duplicate-window"),

@@ -64,7 +64,7 @@ export function summarizeAction(action: Action): string {
     case "configure-account":
       return `Change the settings of the ${action.currency} account of ${accountOf(action)}`;
     case "set-calendar":
-      return `Plan ${action.days.length} business days for ${action.currency}`;
+      return `Set the calendar of ${action.currency}, whose days close at ${action.calendar.closes}`;
     case "set-duplicate-window":
       return `Set the duplicate window to ${action.days} days`;
     case "set-capacity":

@@ -18,6 +18,8 @@ const hold = z
   .nullable();
 const day = z.string().regex(/^2\d{3}-(0[1-9]|1[0-2])-(0[1-9]|[12]\d|3[01])$/, "must be a date such as 2027-01-31");
 
+export const latePaymentChoices = ["reject", "next-day"] as const;
+
 const fields = {
   /** How long a change that weakens a control waits. */
   delaySeconds: z
@@ -49,6 +51,8 @@ const fields = {
   headerSigners: listOf(fingerprint, 8).min(1).nullable(),
   /** Whether gateways may pay its returns without finding their originals. */
   allowUnknownOriginals: z.boolean(),
+  /** What becomes of a payment that misses the business day that it names. */
+  latePayments: z.enum(latePaymentChoices),
   /** How long archives keep blocks. They are shared, so the longest time of any bank counts. */
   retentionDays: days,
   /** The least Object Lock of archives, which therefore cannot be on volumes. null: none is demanded. */
@@ -115,6 +119,8 @@ const rules: { readonly [Name in ControlName]: Rule<Controls[Name]> } = {
   webhooks: { initial: [], weakens: adds },
   headerSigners: { initial: null, weakens: unlessNone(adds) },
   allowUnknownOriginals: { initial: false, weakens: (from, to) => to && !from },
+  // Whoever can send a late payment could as well give it the next date.
+  latePayments: { initial: "reject", weakens: () => false },
   retentionDays: { initial: 3_653, weakens: lowers, isGoverned: true },
   lock: { initial: null, weakens: loosensLock, isGoverned: true },
   backupLock: { initial: null, weakens: loosensLock, isGoverned: true },

@@ -1834,7 +1834,7 @@ export declare type GetDirectoryResponse = Message<"validator.v1.GetDirectoryRes
   duplicateWindow: bigint;
 
   /**
-   * A currency without one has neither closed nor planned days.
+   * A currency without one has closed no day yet, and its business days are the dates in UTC.
    *
    * @generated from field: repeated validator.v1.Calendar calendars = 10;
    */
@@ -1949,11 +1949,18 @@ export declare type Calendar = Message<"validator.v1.Calendar"> & {
   currency: string;
 
   /**
-   * Closed days, then the open and planned ones (protocol/ledger/state/business-days.ts).
+   * Oldest first.
    *
-   * @generated from field: repeated validator.v1.BusinessDay days = 2;
+   * @generated from field: repeated validator.v1.ClosedDay closed = 2;
    */
-  days: BusinessDay[];
+  closed: ClosedDay[];
+
+  /**
+   * The rule for the other days: JSON of `CalendarPlan` in protocol/ledger/state/business-days.ts.
+   *
+   * @generated from field: string plan = 3;
+   */
+  plan: string;
 };
 
 /**
@@ -1963,9 +1970,9 @@ export declare type Calendar = Message<"validator.v1.Calendar"> & {
 export declare const CalendarSchema: GenMessage<Calendar>;
 
 /**
- * @generated from message validator.v1.BusinessDay
+ * @generated from message validator.v1.ClosedDay
  */
-export declare type BusinessDay = Message<"validator.v1.BusinessDay"> & {
+export declare type ClosedDay = Message<"validator.v1.ClosedDay"> & {
   /**
    * yyyymmdd.
    *
@@ -1981,7 +1988,7 @@ export declare type BusinessDay = Message<"validator.v1.BusinessDay"> & {
   closesAt: bigint;
 
   /**
-   * The block that closed it; 0: none has.
+   * The block that closed it.
    *
    * @generated from field: uint64 height = 3;
    */
@@ -1989,10 +1996,10 @@ export declare type BusinessDay = Message<"validator.v1.BusinessDay"> & {
 };
 
 /**
- * Describes the message validator.v1.BusinessDay.
- * Use `create(BusinessDaySchema)` to create a new message.
+ * Describes the message validator.v1.ClosedDay.
+ * Use `create(ClosedDaySchema)` to create a new message.
  */
-export declare const BusinessDaySchema: GenMessage<BusinessDay>;
+export declare const ClosedDaySchema: GenMessage<ClosedDay>;
 
 /**
  * A chain that was restored after a disaster uses heights again that the chain before it had above the checkpoint.
@@ -2486,6 +2493,25 @@ export declare type AccountState = Message<"validator.v1.AccountState"> & {
    * @generated from field: uint32 business_date = 12;
    */
   businessDate: number;
+
+  /**
+   * When that day closes, and when it stops taking customer transfers if it has a cut-off; ms since the Unix epoch.
+   *
+   * @generated from field: uint64 closes_at = 25;
+   */
+  closesAt: bigint;
+
+  /**
+   * @generated from field: optional uint64 customer_cut_off = 26;
+   */
+  customerCutOff?: bigint | undefined;
+
+  /**
+   * yyyymmdd.
+   *
+   * @generated from field: uint32 next_business_date = 27;
+   */
+  nextBusinessDate: number;
 
   /**
    * @generated from field: string name = 13;

@@ -3,7 +3,7 @@
 import { beforeEach, expect, test } from "vitest";
 import { utcDayOf } from "../lib/utc-day.ts";
 import { dayMs } from "../protocol/ledger/state/remembered-ids/duplicate-window.ts";
-import { closingDailyAt } from "../protocol/ledger/testing/calendars.ts";
+import { chooseNextDay, closingDailyAt } from "../protocol/ledger/testing/calendars.ts";
 import { BANKS } from "./testing/directory-fixture.ts";
 import { writeInstitutionTransfer, writeLiquidityTransfer, writeReturn } from "./testing/follow-up-documents.ts";
 import { harness } from "./testing/harness.ts";
@@ -46,7 +46,8 @@ test("each type of document that is dated the open day settles at once, and a la
   expect(await pay({ ...transfer(4), date: utcDayOf(close + 4 * dayMs) })).toMatchObject({ status: "PDNG" });
 });
 
-test("a payment dated by the clock has the business day in report, delivery, status and search", async () => {
+test("a late payment that takes the next day has that day in report, delivery, status and search", async () => {
+  await it.swarm.validator.govern(chooseNextDay);
   expect(await pay({ ...transfer(1), date: utcDayOf(time) })).toMatchObject(settled);
   expect((await it.feedOf(payee))[0]!.xml).toContain(`<IntrBkSttlmDt>${date}<`);
   expect(await (await it.get(`/payments/${uetrAt(1)}`, payee)).json()).toMatchObject({ payments: [settled] });

@@ -7,7 +7,7 @@ import { recordsOf } from "./record.ts";
 
 test("a payment that settles with an impossible date is exported with a valid one", () => {
   const chain = createSignedChain();
-  chain.execute([message(chain, "odd", [{ id: 1, amount: 1, valueDate: 2025_12_32 }])]);
+  chain.execute([message(chain, "odd", [{ id: 1, amount: 1, valueDate: 2025_12_32, instant: true }])]);
   const step = advance(undefined, responseOf(chain, 1), exportedChain(chain));
   if (step.kind === "refused") throw new Error(step.reason);
   expect(recordsOf(step.bookings, step.after).at(-1)).toMatchObject({

@@ -53,15 +53,16 @@ describe("a payment", () => {
   test("the day's limit counts debits of one UTC day, and begins again the next", () => {
     const chain = testChain();
     const usd = (id: number): PaymentFields => ({ id, debtor: 1, creditor: 3, currency: 840, amount: 900_000 });
-    const pay = (id: number, minutes: number) => {
+    const pay = (id: number, minutes: number, valueDate = 20_260_101) => {
       const expiry = chain.genesis.time + 23 * 3_600_000 + minutes * 60_000;
       return codesOf(
-        chain.execute([batchOf(message(chain, `m${id}`, [usd(id)], { expiry }))], {}, { minutes }).messages[0]?.codes,
+        chain.execute([batchOf(message(chain, `m${id}`, [{ ...usd(id), valueDate }], { expiry }))], {}, { minutes })
+          .messages[0]?.codes,
       );
     };
     expect(pay(1, 1)).toEqual([0]);
     expect(pay(2, 1)).toEqual(named("day-limit"));
-    expect(pay(3, 24 * 60)).toEqual([0]);
+    expect(pay(3, 24 * 60, 20_260_102)).toEqual([0]);
   });
 });
 

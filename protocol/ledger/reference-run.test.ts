@@ -9,7 +9,7 @@ test("the reference day and its result stay as they are", () => {
   expect(runToCompletion(runReference(1, { crypto }))).toMatchInlineSnapshot(`
     {
       "input": "f598fa4edd63fa312c5cfe0d573e59006136e37fd1708204d5fa7d5c869c0351",
-      "root": "b514b49073e0489ef0108affbc611a3e15427726380ee874616f3881dfd9b3e5",
+      "root": "e98e39efe0d5501b0e25998c5d3f1d27da8e888ebd75ca2bada97e530701947a",
     }
   `);
 });

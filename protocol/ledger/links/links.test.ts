@@ -357,7 +357,8 @@ describe("governance", () => {
       expect(linked.govern("hub", { kind: "set-home", bics: [bicOf(0)], home: "r", ...step })).toBe("");
       linked.relayAll();
     }
-    pay(linked, "r", 0, 1, 30);
+    expect(pay(linked, "r", 0, 1, 30)).toBe("late");
+    pay(linked, "r", 0, 1, 30, { valueDate: 20_260_102 });
     const booked = bookRange(undefined, linked.chain("r").range(1));
     if (booked.kind === "refused") throw new Error(booked.reason);
     expect(booked.bookings.filter(({ kind }) => kind === "payment")).toMatchObject([{ date: 20_260_102 }]);

@@ -145,9 +145,10 @@ describe("a delegate", () => {
     expect(receipts).toEqual(["settled", "delegate-limit", "settled", "delegate-limit"]);
     expect(chain.execute([batchOf(message(chain, "own", [{ id: 5, amount: 5_000 }]))]).messages[0]?.settled).toBe(1);
     const expiry = chain.genesis.time + 26 * 3_600_000;
+    const valueDate = 20_260_102;
     // The institution's own first payment of a day also resets the delegate's daily total.
-    chain.execute([batchOf(message(chain, "next", [{ id: 6 }], { expiry }))], {}, { minutes: 24 * 60 });
-    expect(executeEntries(chain, { ...entry(7, 1_000), expiry })).toEqual(["settled"]);
+    chain.execute([batchOf(message(chain, "next", [{ id: 6, valueDate }], { expiry }))], {}, { minutes: 24 * 60 });
+    expect(executeEntries(chain, { ...entry(7, 1_000), expiry, valueDate })).toEqual(["settled"]);
   });
 });
 

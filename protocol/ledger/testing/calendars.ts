@@ -1,5 +1,9 @@
-/** Calendar rules for tests. All are in UTC. */
+/** Calendar rules for tests, all in UTC, and the choice of the next day. */
 import { type CalendarRule, everyUtcDate } from "../state/calendar-rule.ts";
+import type { ActionDocument } from "../state/governance/action.ts";
+
+/** Lets every bank's late payments settle on the next business day. */
+export const chooseNextDay = { kind: "set-controls", controls: { latePayments: "next-day" } } satisfies ActionDocument;
 
 /** `closes` and `customerCutOff`: times such as `17:00`. */
 export const closingDailyAt = (closes: string, customerCutOff?: string): CalendarRule => ({

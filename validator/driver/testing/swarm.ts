@@ -464,6 +464,9 @@ interface Keys {
   readonly delegate: Ed25519Signer;
 }
 
+/** Its late payments are rejected. The other banks have chosen the next day, since days pass while they send. */
+export const punctualBank = 3;
+
 /** Rounds down, so that signing a proposal again gives the same bytes. */
 const wholeDays = (ms: number) => Math.max(0, ms - (ms % 86_400_000));
 
@@ -501,6 +504,7 @@ function genesisOf(options: SwarmOptions, keys: Keys, start: number): GenesisDoc
     institutions: institutions.map((signer, i) => ({
       bic: `QSW${"ABCDE"[i]}DEFFXXX`,
       key: bytesToHex(signer.publicKey),
+      controls: { latePayments: i === punctualBank ? "reject" : "next-day" },
       delegate: { key: bytesToHex(delegate.publicKey), limits, ...(options.pendingAccounts && { decides: true }) },
     })),
     accounts: options.pendingAccounts ? [...main, ...main.map((each) => ({ ...each, ...second }))] : main,

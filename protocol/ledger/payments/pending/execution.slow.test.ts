@@ -23,7 +23,7 @@ import { createMemoryIds } from "../../state/remembered-ids/in-memory.ts";
 import { findResolution } from "../../state/remembered-ids/payment-ids.ts";
 import { gridlockShare } from "../../state/shares/allocation.ts";
 import { expectedResults, runBusinessDays } from "../../testing/business-day-run.ts";
-import { closingDailyAt } from "../../testing/calendars.ts";
+import { chooseNextDay, closingDailyAt } from "../../testing/calendars.ts";
 import {
   batchOf,
   bundle,
@@ -192,6 +192,7 @@ test("a payment under review keeps its ids, and can be released after its date h
   const atomic = sign([{ id: 4, review: true }], { atomic: true });
   expect(run([signed, atomic]).codes).toEqual([...Array(3).fill("under-review"), "not-allowed"]);
   expect(chain.ledger.pending.list(1)).toEqual([]);
+  run([], [chooseNextDay]);
   run([], [], 6 * dayMs);
   expect(
     run([sign([{ id: 1 }, decisionOn(signed, 0, "accept"), decisionOn(signed, 2, "accept"), { id: 1 }])]),
@@ -295,7 +296,7 @@ test("removing a delegate ends the pending payments that it signed, and replacin
 test("a scheduled payment whose date has left the duplicate window ends as unpaid, not as unknown", () => {
   const { run, sign } = start();
   run([sign([{ id: 1, valueDate: 20_260_103 }])]);
-  expect(run([], [], 9 * dayMs).ended).toEqual(["reject-time"]);
+  expect(run([], [], 9 * dayMs).ended).toEqual(["late"]);
 });
 
 test("records with any bytes execute alike on a running ledger and on one restored after each block", async () => {

@@ -214,9 +214,7 @@ export function applyDecision(
 }
 
 function endReview(context: BlockContext, entry: PendingEntry, isReleased: boolean): void {
-  // A review may outlast the duplicate window. The table has held the payment's ids, so no copy has settled.
-  const rules = { ...context.rules, dates: { ...context.rules.dates, first: 0 } };
-  if (isReleased) judgeAgain({ ...context, rules }, entry);
+  if (isReleased) judgeAgain(context, entry);
   else resolve(context, entry, receiptCode("review-rejected"));
 }
 
@@ -251,7 +249,8 @@ export function takeUpDue(context: BlockContext, entry: PendingEntry): void {
 /** Judges a payment that is due or was released. Its stored record stays as it was signed. */
 function judgeAgain(context: BlockContext, entry: PendingEntry): void {
   assert(entry.reason === scheduled || entry.reason === underReview, "a payment counts against its day limit once");
-  const { rules } = context;
+  // A wait may outlast the duplicate window. The table has held the payment's ids, so no copy has settled.
+  const rules = { ...context.rules, dates: { ...context.rules.dates, first: 0 } };
   const { debtor, creditor, amount } = entry;
   const record = entry.bytes.slice(0, recordLength);
   record[termsOffset.flags]! &= ~recordFlag.review;
@@ -265,10 +264,7 @@ function judgeAgain(context: BlockContext, entry: PendingEntry): void {
     const day = code === queued ? (rules.columns.day[debtor] as number) : 0;
     rules.table.replace(entry, { ...payment, reason: code, deadline, day });
     context.accounts.touch(debtor);
-  } else {
-    // The table has held its ids, so it is known to be unpaid however old its date is.
-    resolve(context, entry, code === receiptCode("forgotten-date") ? receiptCode("reject-time") : code);
-  }
+  } else resolve(context, entry, code);
 }
 
 /** Runs before a block's messages. */

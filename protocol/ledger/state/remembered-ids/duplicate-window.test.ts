@@ -80,7 +80,7 @@ describe.each(ways)("in a %s", (way) => {
     govern({ kind: "set-duplicate-window", days: 30 });
     wait(240);
     expect(send([{ id: 1 }])).toEqual(["forgotten-date"]);
-    expect(send([{ id: 2, valueDate: 20_260_102 }])).toEqual(["settled"]);
+    expect(send([{ id: 2, valueDate: 20_260_102 }])).toEqual(["late"]);
   });
 
   test("a payment cannot settle before its date, which would outlive its ids", () => {
@@ -89,7 +89,9 @@ describe.each(ways)("in a %s", (way) => {
     expect(send([{ id: 1, valueDate: 20_260_102, instant: true }])).toEqual(["future-date"]);
     expect(send([{ id: 2, valueDate: 20_260_102 }])).not.toEqual(["settled"]);
     wait(0.1);
-    expect(send([{ id: 1, valueDate: 20_260_102 }])).toEqual(["settled"]);
+    expect(send([{ id: 1, valueDate: 20_260_102, instant: true }])).toEqual(["settled"]);
+    wait(14);
+    expect(send([{ id: 3, valueDate: 20_260_102 }])).toEqual(["settled"]);
   });
 
   test("two banks behind one account pay each other once, without funds and within its limits", () => {

@@ -107,7 +107,7 @@ export const duplicateMutants: readonly Mutant[] = [
   {
     name: "future dates accepted",
     breaks: "no payment settles before its date opens",
-    edits: [{ file: "protocol/ledger/payments/rules.ts", search: " && date <= (openDate || dates.last)", replace: "" }],
+    edits: [{ file: "protocol/ledger/payments/rules.ts", search: "if (isForToday && time", replace: "if (time" }],
     test: { file: "protocol/ledger/state/remembered-ids/duplicate-window.test.ts", title: "before its date" },
   },
   {

@@ -120,7 +120,7 @@ test("every changed, missing or truncated object is named, and never read as not
   const keys = (await Array.fromAsync(store.list(""), ({ key }) => key)).filter(
     (key) => key !== headKey(chain.chainId, 0) && !key.startsWith("begun/"),
   );
-  expect(keys).toHaveLength(10);
+  expect(keys).toHaveLength(11);
   for (const key of keys) {
     const file = join(folder, key);
     const bytes = readFileSync(file);
@@ -132,8 +132,8 @@ test("every changed, missing or truncated object is named, and never read as not
       if (damaged) writeFileSync(file, damaged);
       else rmSync(file);
       if (key.startsWith("archive")) expect((await verify())?.faults).toEqual([expect.stringContaining(key)]);
-      // Payments are served without the genesis document.
-      if (key.includes("/genesis/")) continue;
+      // Payments are served without the genesis document and the banks' lists.
+      if (key.includes("/genesis/") || key.includes("/lists/")) continue;
       const archiver = await runArchiver({ ...settings, validators: [] });
       await archiver.sync().catch(() => {});
       await expect(expectServed(archiver, chain, paid)).rejects.toMatchObject({
@@ -286,7 +286,7 @@ test("an archiver that dies at any write, and two at once, leave one complete ar
   onTestFinished(source.close);
   const paid = [pay("first")];
   let deaths = 0;
-  for (let allowed = 0; allowed < 9; allowed++) {
+  for (let allowed = 0; allowed < 10; allowed++) {
     let left = allowed;
     const dying =
       <Result>(write: (key: string, bytes: Uint8Array) => Promise<Result>): typeof write =>

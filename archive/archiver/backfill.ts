@@ -8,7 +8,7 @@ import { rangeLeaves } from "../../protocol/ledger/proofs/block-range.ts";
 import { decodeRange } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import { parseHandoverSet, trustedSetOf } from "../../protocol/ledger/proofs/validator-set-handover.ts";
 import { ArchiveDamageError, type BlobReader } from "./blobs.ts";
-import { type HeightSpan, type Place, readMissing, walkCatalog } from "./catalog.ts";
+import { type HeightSpan, type Place, readMissing, readPrivates, walkCatalog } from "./catalog.ts";
 import type { ArchiveHead, Heads } from "./head.ts";
 import { type DataKeys, type PrivateWriter, readPrivateChunk } from "./personal-data.ts";
 import { readArchivedRange } from "./queries.ts";
@@ -60,7 +60,8 @@ export async function copyPrivatePayloads(
     // After a restore, chunks may hold heights that their segment has lost.
     const isWanted = (height: number) => height >= first && height <= Math.min(last, segment.last);
     missing.push((await readMissing(blobs, segment)).filter(([height]) => isWanted(height)));
-    for (const [owner, chunks] of Map.groupBy(segment.privates.filter(overlaps), (chunk) => chunk.owner)) {
+    const privates = (await readPrivates(blobs, segment)).filter(overlaps);
+    for (const [owner, chunks] of Map.groupBy(privates, (chunk) => chunk.owner)) {
       const vault = !hasExpired(head.expiredBefore, owner) && (await keys(head).open(owner));
       if (!vault) continue;
       for (const chunk of chunks)

@@ -1,6 +1,6 @@
 /** Blobs: parts of objects, read by ranged requests and checked against the digest in their reference. */
 
-import { randomBytes } from "node:crypto";
+import { hash, randomBytes } from "node:crypto";
 import { zstdCompressSync, zstdDecompressSync } from "node:zlib";
 import { createCache } from "../../lib/cache.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
@@ -26,7 +26,7 @@ export class ArchiveDamageError extends Error {
   }
 }
 
-export const blobDigest = (bytes: Uint8Array): string => Buffer.from(sha256(bytes)).toString("base64url");
+export const blobDigest = (bytes: Uint8Array): string => hash("sha256", bytes, "base64url");
 
 export const compressBlob = (bytes: Uint8Array): Uint8Array => zstdCompressSync(bytes);
 export const expandBlob = (bytes: Uint8Array): Uint8Array =>
@@ -67,11 +67,17 @@ export function createPack(key: string) {
 }
 export type Pack = ReturnType<typeof createPack>;
 
-/** Returns the bytes. Throws `ArchiveDamageError` unless they are those of the reference. */
-export function checkBlob({ key, length, digest }: BlobRef, bytes: Uint8Array | undefined): Uint8Array {
+/** Returns the bytes. Throws `ArchiveDamageError` if the store has given none, or too few. */
+export function requireLength({ key, length }: Omit<BlobRef, "digest">, bytes: Uint8Array | undefined): Uint8Array {
   if (!bytes) throw new ArchiveDamageError(key, "is missing");
   if (bytes.length < length) throw new ArchiveDamageError(key, "is truncated");
-  if (blobDigest(bytes) !== digest) throw new ArchiveDamageError(key, "was changed");
+  return bytes;
+}
+
+/** Returns the bytes. Throws `ArchiveDamageError` unless they are those of the reference. */
+export function checkBlob(ref: BlobRef, found: Uint8Array | undefined): Uint8Array {
+  const bytes = requireLength(ref, found);
+  if (blobDigest(bytes) !== ref.digest) throw new ArchiveDamageError(ref.key, "was changed");
   return bytes;
 }
 

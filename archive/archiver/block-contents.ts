@@ -5,7 +5,9 @@ import { entryOffset } from "../../protocol/codec/payment-bundle.ts";
 import {
   creditBundle,
   creditorOf,
+  debtorOf,
   entryHashesOf,
+  type MessageHeader,
   messageHash,
   multipleInstitutions,
   recordLength,
@@ -63,13 +65,33 @@ export function decidedPayments({ messages }: RangeBlock): DecidedPayment[] {
       const code = codes[offset]!;
       if (isBundle ? consumesNoId(code) : isOpen) continue;
       const start = offset * strideOf(signed.header.kind);
-      const sender = isBundle ? view.getUint32(start + entryOffset.institution, true) : signed.header.institution;
+      const sender = senderAt(signed.header, view, start);
       const creditor = creditorOf(view, start);
       payments.push({ message, offset, start, position: first + offset, sender, creditor, code });
     }
     first += codes.length;
   }
   return payments;
+}
+
+/** Returns the institution that sent the record which begins at byte `start` of a message's records. */
+export const senderAt = ({ kind, institution }: MessageHeader, records: DataView, start: number): number =>
+  kind === creditBundle ? records.getUint32(start + entryOffset.institution, true) : institution;
+
+/**
+ * Returns the bank that has or may yet get this record beside its sender; the sender if there is none. That is the
+ * creditor's bank, except for a funding, which debits the account of another bank than its sender.
+ */
+export function counterpartyOf(
+  records: DataView,
+  start: number,
+  sender: number,
+  code: number,
+  { owners }: ProvenDirectory,
+): number {
+  if (!isReceived(code) && !isPending(code)) return sender;
+  const credited = owners[creditorOf(records, start)] ?? sender;
+  return credited === sender ? (owners[debtorOf(records, start)] ?? sender) : credited;
 }
 
 /** Returns the payment's 80 bytes, as a view. */

@@ -26,15 +26,22 @@ export type Place = readonly [height: number, position: number];
 export interface PrivateChunk extends Omit<HeightSpan, "institutions"> {
   /** `YYYY-MM-DD/BIC`. */
   readonly owner: string;
+  /** The banks on the other side of its payments, as `counterpartyOf` gives them. */
+  readonly counterparties: readonly number[];
 }
+
+/** What is needed to read a chunk whose owner is known. Its encryption authenticates it, so no digest is. */
+export type LocatedChunk = Omit<PrivateChunk, "owner" | "ref"> & { readonly ref: Omit<BlobRef, "digest"> };
 
 /** What one commit added. A segment never crosses the end of an era. */
 export interface Segment {
   /** Number of the head that added it. */
   readonly sequence: number;
   readonly ranges: readonly HeightSpan[];
-  /** With those that were supplied later. */
-  readonly privates: readonly PrivateChunk[];
+  /** JSON list of each `PrivateChunk`, with those that were supplied later. */
+  readonly privates: BlobRef;
+  /** JSON: how many entries each account has had before and after it (`lists/writer.ts`). */
+  readonly counters: BlobRef;
   /** JSON list with the `Place` of each missing private payload; absent if there is none. */
   readonly missingList?: BlobRef | undefined;
   /** The era's history leaves so far, from height `leavesFrom` on, after the path of that height within the era. */
@@ -110,6 +117,8 @@ export async function countMissing(
   return count;
 }
 
+export const readPrivates = (blobs: BlobReader, { privates }: Segment) => blobs.json<PrivateChunk[]>(privates);
+
 export async function readMissing(blobs: BlobReader, { missingList, last }: FoundSegment): Promise<Place[]> {
   return missingList ? (await blobs.json<Place[]>(missingList)).filter(([height]) => height <= last) : [];
 }
@@ -120,16 +129,27 @@ export const clipSpans = <Span extends HeightSpan>(spans: readonly Span[], last:
 
 export type FoundSegment = CatalogEntry & Segment;
 
-/** Yields segments in ascending order, entering only the entries that match. Without `onError`, a failed read ends it. */
+/** Yields the entries of level 0 in ascending order, entering only those that match. Without `onError`, a failed read ends it. */
+export async function* walkEntries(
+  blobs: BlobReader,
+  entries: readonly CatalogEntry[],
+  matches: (entry: CatalogEntry) => boolean,
+  onError?: (error: unknown) => undefined,
+): AsyncGenerator<CatalogEntry, undefined> {
+  for (const entry of entries.filter(matches))
+    if (entry.level === 0) yield entry;
+    else yield* walkEntries(blobs, (await childrenOf(blobs, entry).catch(onError)) ?? [], matches, onError);
+}
+
+/** Like `walkEntries`, but reads the segment of each. */
 export async function* walkCatalog(
   blobs: BlobReader,
   entries: readonly CatalogEntry[],
   matches: (entry: CatalogEntry) => boolean,
   onError?: (error: unknown) => undefined,
 ): AsyncGenerator<FoundSegment, undefined> {
-  for (const entry of entries.filter(matches)) {
-    const node = await blobs.json<CatalogEntry[] | Segment>(entry.ref).catch(onError);
-    if (Array.isArray(node)) yield* walkCatalog(blobs, clipSpans(node, entry.last), matches, onError);
-    else if (node) yield { ...entry, ...node, ranges: clipSpans(node.ranges, entry.last) };
+  for await (const entry of walkEntries(blobs, entries, matches, onError)) {
+    const segment = await blobs.json<Segment>(entry.ref).catch(onError);
+    if (segment) yield { ...entry, ...segment, ranges: clipSpans(segment.ranges, entry.last) };
   }
 }

@@ -92,8 +92,10 @@ export const archiverProgram: Program<ArchiverConfig> = {
     "Writes settled blocks, private payloads and audit trails to an object store, and serves them. Changes to its file apply in the next round, except to stores, zone and ports.",
   commands: {
     "": "Archive and serve.",
-    reindex: "Discard the index and exit. The running archiver builds it again from the blocks.",
-    adopt: "After the signing key was lost: sign the newest head, whoever wrote it, discard its index and exit.",
+    reindex:
+      "Discard the index and the banks' lists, and exit. The running archiver builds them again from the blocks.",
+    adopt:
+      "After the signing key was lost: sign the newest head, whoever wrote it, discard its index and lists, and exit.",
   },
   schema: archiverSchema,
   check(config) {

@@ -308,7 +308,8 @@ export class Destination {
 
 /** Returns the destination to read from: of those that are complete, current and work, the one that has indexed most. */
 export function chooseForReading(destinations: readonly Destination[]): Destination {
-  const indexed = ({ snapshot }: Destination) => snapshot?.head.indexed ?? 0;
+  const indexed = ({ snapshot }: Destination) =>
+    Math.min(snapshot?.head.indexed ?? 0, snapshot?.head.lists.height ?? 0);
   const ranked = destinations.toSorted(
     (a, b) =>
       Number(b.isComplete) - Number(a.isComplete) ||

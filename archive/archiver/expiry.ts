@@ -58,7 +58,7 @@ async function removeExpired(blobs: BlobReader, chainId: string, head: ArchiveHe
   if (head.from === 1) return true;
   let isDone = true;
   for (const chain of [...head.earlierChains, chainId])
-    for (const kind of ["blocks", "private", "seals"])
+    for (const kind of ["blocks", "private", "seals", "lists"])
       if (!(await removeBelow(store, `${archiveFolder(chain)}/${kind}`, head.from, maxRemovals))) isDone = false;
   const { sequence, proof } = await segmentAt({ blobs, head }, head.from);
   if (!proof.key.startsWith(archiveFolder(chainId))) return isDone;
@@ -80,8 +80,10 @@ async function withoutExpired(blobs: BlobReader, head: ArchiveHead, due: Due): P
   const expiredBefore = { ...head.expiredBefore, ...Object.fromEntries(later) };
   const from = (await findHeightsAt(blobs, head, due.blocksBefore))?.first ?? head.from;
   if (from <= head.from) return { ...head, expiredBefore };
-  const catalog = head.catalog.filter(({ last }) => last >= from);
-  return { ...head, expiredBefore, from, catalog, forgottenUntil: Math.max(due.blocksBefore, head.forgottenUntil) };
+  const kept = (entries: readonly CatalogEntry[]) => entries.filter(({ last }) => last >= from);
+  const lists = { ...head.lists, catalog: kept(head.lists.catalog), tail: kept(head.lists.tail) };
+  const forgottenUntil = Math.max(due.blocksBefore, head.forgottenUntil);
+  return { ...head, expiredBefore, from, catalog: kept(head.catalog), lists, forgottenUntil };
 }
 
 interface Stores {

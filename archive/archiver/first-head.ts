@@ -5,7 +5,8 @@ import { encodeGenesis } from "../../protocol/ledger/state/genesis.ts";
 import type { OtherDestination } from "./backfill.ts";
 import { type BlobReader, createPack, isStoreFault, uniqueKey } from "./blobs.ts";
 import { clipSpans } from "./catalog.ts";
-import { type ArchiveHead, archiveFolder, emptyHead, type Heads } from "./head.ts";
+import { type ArchiveHead, archiveFolder, beginningAt, emptyHead, type Heads } from "./head.ts";
+import { clipLists } from "./lists/objects.ts";
 
 interface FirstHeadContext {
   readonly chain: FollowedChain;
@@ -30,7 +31,7 @@ export async function firstHead(context: FirstHeadContext): Promise<ArchiveHead>
 /** Begins where the other destination does, to be filled from it. `documents`: the genesis of each earlier chain. */
 async function beginEmpty({ chain, config, other }: FirstHeadContext) {
   const empty = { ...emptyHead, zone: config.zone, origin: chain.chainId };
-  const emptyFrom = (from: number): ArchiveHead => ({ ...empty, from, height: from - 1, indexed: from - 1 });
+  const emptyFrom = (from: number) => beginningAt(empty, from);
   const theirs = await findBeginning(chain, other);
   if (other && theirs && theirs !== "unknown") {
     const { from, geneses, earlierChains, origin, honoured } = theirs;
@@ -84,6 +85,7 @@ async function continueEarlierChain(
     height,
     time: genesis.time,
     indexed: Math.min(earlier.indexed, height),
+    lists: clipLists(earlier.lists, height),
     catalog: clipSpans(earlier.catalog, height),
     earlierChains: [...earlier.earlierChains, chainId],
     geneses,

@@ -10,6 +10,7 @@ import type { ObjectStore } from "../stores/object-store.ts";
 import { ArchiveDamageError, type BlobRef, compressBlob, expandBlob, numberPath } from "./blobs.ts";
 import type { CatalogEntry } from "./catalog.ts";
 import type { IndexRef } from "./id-index.ts";
+import { emptyLists, type Lists } from "./lists/objects.ts";
 import type { RecallsRef } from "./open-recalls.ts";
 import type { ExpiredBefore } from "./retention.ts";
 import { createSecret, type KeyStore, readSecret } from "./stored-secrets.ts";
@@ -49,7 +50,8 @@ export interface ArchiveHead {
   readonly indexed: number;
   /** The recalls that may be unfinished at that height. Absent until the first one. */
   readonly recalls?: RecallsRef | undefined;
-  /** Index objects that only earlier heads name. */
+  readonly lists: Lists;
+  /** Objects of the index and the lists that only earlier heads name. */
   readonly garbage: readonly string[];
   readonly expiredBefore: ExpiredBefore;
   /** Digests of the earlier chains' last directories, once this chain's controls have been as strict as those. */
@@ -70,12 +72,22 @@ export const emptyHead: ArchiveHead = {
   forgottenUntil: 0,
   catalog: [],
   indexed: 0,
+  lists: emptyLists(0),
   garbage: [],
   expiredBefore: {},
   honoured: [],
   earlierChains: [],
   geneses: [],
 };
+
+/** Returns the head of an archive that has no block yet, and begins at this height. */
+export const beginningAt = (head: ArchiveHead, from: number): ArchiveHead => ({
+  ...head,
+  from,
+  height: from - 1,
+  indexed: from - 1,
+  lists: emptyLists(from - 1),
+});
 
 export const archiveFolder = (chainId: string): string => `archive/v1/${chainId}`;
 

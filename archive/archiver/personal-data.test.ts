@@ -13,7 +13,14 @@ test("each owner's items come back in order, from chunks of at most 256 KiB unle
   const writer = createPrivateWriter(store, keys, randomUUID);
   const items = Array.from({ length: 120 }, (_, at): OwnedItem => {
     const content = randomBytes(at === 51 ? 300_000 : 170 * at);
-    return { owner: owners[at % 2]!, height: 2 ** 33 + (at >> 3), position: at, salt: randomBytes(16), content };
+    return {
+      owner: owners[at % 2]!,
+      height: 2 ** 33 + (at >> 3),
+      position: at,
+      counterparty: 0,
+      salt: randomBytes(16),
+      content,
+    };
   });
   await writer.add(items.slice(0, 70));
   await writer.add(items.slice(70));
@@ -21,7 +28,7 @@ test("each owner's items come back in order, from chunks of at most 256 KiB unle
   const read: OwnedItem[] = [];
   for (const chunk of await writer.flush()) {
     const own = await readPrivateChunk(createBlobReader(store), (await keys.open(chunk.owner))!, chunk);
-    const bytes = own.reduce((sum, { content }) => sum + 32 + content.length, 0);
+    const bytes = own.reduce((sum, { content }) => sum + 34 + content.length, 0);
     expect(own.length === 1 || bytes <= 256 << 10).toBe(true);
     expect([chunk.first, chunk.last]).toEqual([own[0]!.height, own.at(-1)!.height]);
     read.push(...own);

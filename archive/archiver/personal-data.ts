@@ -12,9 +12,9 @@ import type { PrivateItem } from "../../protocol/codec/private-payload.ts";
 import type { RangeBlock } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import type { ProvenDirectory } from "../../protocol/ledger/proofs/proven-directory.ts";
 import { mapConcurrently, type ObjectStore } from "../stores/object-store.ts";
-import { ArchiveDamageError, type BlobReader, compressBlob, createPack, expandBlob } from "./blobs.ts";
-import type { DecidedPayment } from "./block-contents.ts";
-import type { PrivateChunk } from "./catalog.ts";
+import { ArchiveDamageError, type BlobReader, compressBlob, createPack, expandBlob, requireLength } from "./blobs.ts";
+import { counterpartyOf, type DecidedPayment } from "./block-contents.ts";
+import type { LocatedChunk, PrivateChunk } from "./catalog.ts";
 import { dataKeysFolder } from "./key-ring.ts";
 import { type ExpiredBefore, hasExpired, latestExpiry } from "./retention.ts";
 import { createSecret, type KeyStore, readSecret } from "./stored-secrets.ts";
@@ -81,9 +81,11 @@ export function openDataKeys(store: KeyStore, { origin }: { readonly origin: str
   };
 }
 
-/** Plaintext bytes of a chunk, which is read for one payment, and of an object. */
-const chunkBytes = 256 << 10;
-const objectBytes = 16 << 20;
+/**
+ * Plaintext bytes. A `window` of one sender's items is sorted by counterparty, so that each bank reads its own. Those
+ * with few items share a chunk, because a chunk costs as much CPU time as ten items. A `chunk` is read for one payment.
+ */
+const limits = { shared: 4 << 10, chunk: 256 << 10, window: 1 << 20, object: 16 << 20 };
 const contextOf = (owner: string) => Buffer.from(owner).toString("hex");
 
 /** The private payload of the payment at this position of a block. */
@@ -91,55 +93,85 @@ export interface OwnedItem extends PrivateItem {
   readonly owner: string;
   readonly height: number;
   readonly position: number;
+  /** As `counterpartyOf` gives it. */
+  readonly counterparty: number;
 }
 
-/** An item is: height u64, position u32, salt 16, length u32, content. */
-const itemHeaderBytes = 32;
+/** An item is: height u64, position u32, counterparty u16, salt 16, length u32, content. */
+const itemHeaderBytes = 34;
+const sizeOf = ({ content }: OwnedItem) => itemHeaderBytes + content.length;
 
-/** Packs one owner's items into compressed chunks. The plaintext of all of them takes the same memory. */
+/** Divides items into chunks, so that a bank with few of them never has to read the many of another. */
+function groupIntoChunks(items: readonly OwnedItem[]): OwnedItem[][] {
+  const chunks: OwnedItem[][] = [];
+  let room = 0;
+  for (const run of Map.groupBy(items, ({ counterparty }) => counterparty).values()) {
+    const bytes = run.reduce((sum, item) => sum + sizeOf(item), 0);
+    if (bytes <= limits.shared) {
+      if (bytes > room) room = limits.shared;
+      if (room === limits.shared) chunks.push([]);
+      chunks.at(-1)!.push(...run);
+      room -= bytes;
+      continue;
+    }
+    room = 0;
+    for (const item of run) {
+      if (sizeOf(item) > room) room = limits.chunk;
+      if (room === limits.chunk) chunks.push([]);
+      chunks.at(-1)!.push(item);
+      room -= sizeOf(item);
+    }
+    room = 0;
+  }
+  return chunks;
+}
+
+/** Memory in which each chunk is put together. No other code runs between filling and compressing it. */
+const scratch = new Uint8Array(limits.chunk);
+
+/** A compressed chunk that is not encrypted yet. */
+type PackedChunk = Omit<PrivateChunk, "owner" | "ref"> & { readonly compressed: Uint8Array };
+
+function packChunk(items: readonly OwnedItem[]): PackedChunk {
+  const length = items.reduce((sum, item) => sum + sizeOf(item), 0);
+  const plain = length > scratch.length ? new Uint8Array(length) : scratch.subarray(0, length);
+  const view = viewOf(plain);
+  const counterparties: number[] = [];
+  let [first, last, start] = [Number.POSITIVE_INFINITY, 0, 0];
+  for (const item of items) {
+    const { height, position, counterparty, salt, content } = item;
+    writeU64(view, start, height);
+    view.setUint32(start + 8, position, true);
+    view.setUint16(start + 12, counterparty, true);
+    plain.set(salt, start + 14);
+    view.setUint32(start + 30, content.length, true);
+    plain.set(content, start + itemHeaderBytes);
+    start += sizeOf(item);
+    first = Math.min(first, height);
+    last = Math.max(last, height);
+    if (counterparty !== counterparties.at(-1)) counterparties.push(counterparty);
+  }
+  return { first, last, counterparties, compressed: compressBlob(plain) };
+}
+
+/** Packs one owner's items into compressed chunks. */
 class ChunkPacker {
-  readonly #full: (Pick<PrivateChunk, "first" | "last"> & { readonly compressed: Uint8Array })[] = [];
-  #plain = new Uint8Array(0);
-  #view = viewOf(this.#plain);
-  #length = 0;
-  #first = Number.POSITIVE_INFINITY;
-  #last = 0;
+  readonly #packed: PackedChunk[] = [];
+  #window: OwnedItem[] = [];
+  #bytes = 0;
 
-  add({ height, position, salt, content }: OwnedItem): void {
-    const start = this.#reserve(itemHeaderBytes + content.length);
-    writeU64(this.#view, start, height);
-    this.#view.setUint32(start + 8, position, true);
-    this.#plain.set(salt, start + 12);
-    this.#view.setUint32(start + 28, content.length, true);
-    this.#plain.set(content, start + itemHeaderBytes);
-    this.#first = Math.min(this.#first, height);
-    this.#last = Math.max(this.#last, height);
+  add(item: OwnedItem): void {
+    this.#window.push(item);
+    this.#bytes += sizeOf(item);
+    if (this.#bytes >= limits.window) this.close();
   }
 
-  /** Ends the open chunk, and returns all chunks. */
-  close() {
-    if (this.#length > 0) {
-      const compressed = compressBlob(this.#plain.subarray(0, this.#length));
-      this.#full.push({ first: this.#first, last: this.#last, compressed });
-    }
-    this.#length = 0;
-    this.#first = Number.POSITIVE_INFINITY;
-    this.#last = 0;
-    return this.#full;
-  }
-
-  /** Returns where an item of this size begins. One that exceeds a chunk has a chunk of its own. */
-  #reserve(bytes: number): number {
-    if (this.#length + bytes > chunkBytes) this.close();
-    const start = this.#length;
-    this.#length += bytes;
-    if (this.#length > this.#plain.length) {
-      const grown = new Uint8Array(Math.max(this.#length, Math.min(chunkBytes, 2 * this.#length)));
-      grown.set(this.#plain.subarray(0, start));
-      this.#plain = grown;
-      this.#view = viewOf(grown);
-    }
-    return start;
+  /** Packs the items that wait, and returns all chunks. */
+  close(): readonly PackedChunk[] {
+    for (const items of groupIntoChunks(this.#window)) this.#packed.push(packChunk(items));
+    this.#window = [];
+    this.#bytes = 0;
+    return this.#packed;
   }
 }
 
@@ -156,8 +188,9 @@ export function createPrivateWriter(store: ObjectStore, keys: DataKeys, newKey: 
     await mapConcurrently([...waiting], async ([owner, packer]) => {
       const vault = await keys.openOrCreate(owner);
       if (!vault) return;
-      for (const { first, last, compressed } of packer.close())
-        written.push({ owner, first, last, ref: pack.addRaw(vault.seal(contextOf(owner), compressed)) });
+      const context = contextOf(owner);
+      for (const { first, last, counterparties, compressed } of packer.close())
+        written.push({ owner, first, last, counterparties, ref: pack.addRaw(vault.seal(context, compressed)) });
     });
     waiting.clear();
     waitingBytes = 0;
@@ -170,15 +203,15 @@ export function createPrivateWriter(store: ObjectStore, keys: DataKeys, newKey: 
     for (const item of items) {
       if (!waiting.has(item.owner)) waiting.set(item.owner, new ChunkPacker());
       waiting.get(item.owner)!.add(item);
-      waitingBytes += itemHeaderBytes + item.content.length;
+      waitingBytes += sizeOf(item);
     }
-    if (waitingBytes >= objectBytes) await flush();
+    if (waitingBytes >= limits.object) await flush();
   }
   return { add, flush };
 }
 export type PrivateWriter = Pick<ReturnType<typeof createPrivateWriter>, "add">;
 
-/** Pairs payments of the block with their items, which `itemOf` gets for each. */
+/** Pairs payments of one message of the block with their items, which `itemOf` gets for each. */
 export function ownedItems(
   { height, time }: Pick<RangeBlock, "height" | "time">,
   payments: readonly DecidedPayment[],
@@ -186,18 +219,25 @@ export function ownedItems(
   itemOf: (payment: DecidedPayment, at: number) => PrivateItem,
 ): OwnedItem[] {
   const owners: string[] = [];
+  const view = viewOf(payments[0]!.message.signed.records);
   return payments.map((payment, at) => {
-    const { sender, position } = payment;
+    const { start, sender, position, code } = payment;
+    const counterparty = counterpartyOf(view, start, sender, code, directory);
     const { salt, content } = itemOf(payment, at);
     owners[sender] ??= dataOwner(time, sender, directory);
-    return { owner: owners[sender], height, position, salt, content };
+    return { owner: owners[sender], height, position, counterparty, salt, content };
   });
 }
 
 /** Decrypts a chunk. Rejects with `ArchiveDamageError` or `StoreError`. */
-export async function readPrivateChunk(blobs: BlobReader, vault: Vault, { owner, ref }: PrivateChunk) {
-  const plain = vault.open(contextOf(owner), await blobs.raw(ref));
-  if (!plain) throw new ArchiveDamageError(ref.key, `cannot be decrypted with the data key of ${owner}`);
+export async function readPrivateChunk(
+  { store }: BlobReader,
+  vault: Vault,
+  { owner, ref }: Pick<PrivateChunk, "owner"> & Pick<LocatedChunk, "ref">,
+) {
+  const sealed = requireLength(ref, await store.getPart(ref.key, ref.offset, ref.length));
+  const plain = vault.open(contextOf(owner), sealed);
+  if (!plain) throw new ArchiveDamageError(ref.key, `was changed, or is not encrypted with the data key of ${owner}`);
   const input = createReader(expandBlob(plain));
   const items: OwnedItem[] = [];
   while (input.remaining > 0 && !input.failed)
@@ -205,6 +245,7 @@ export async function readPrivateChunk(blobs: BlobReader, vault: Vault, { owner,
       owner,
       height: input.u64(),
       position: input.u32(),
+      counterparty: input.u16(),
       salt: input.bytes(16),
       content: input.bytes(input.u32()),
     });

@@ -1,24 +1,17 @@
 /** Answers the read calls of the settlement service from a snapshot. */
 
 import { Code } from "@connectrpc/connect";
-import { bytesEqual, matchesAt } from "../../protocol/codec/binary-reader-writer.ts";
+import { bytesEqual, matchesAt, viewOf } from "../../protocol/codec/binary-reader-writer.ts";
 import {
-  commitmentLength,
   entryLength,
   multipleInstitutions,
   readRecord,
   recordLength,
   recordOffset,
 } from "../../protocol/codec/payment-message.ts";
-import {
-  encodePrivatePayload,
-  hasPrivatePayload,
-  type PrivateItem,
-  privateLeaf,
-} from "../../protocol/codec/private-payload.ts";
+import { encodePrivatePayload, hasPrivatePayload } from "../../protocol/codec/private-payload.ts";
 import { height as toHeight, zeroDigest } from "../../protocol/consensus/types.ts";
 import type { FollowedChain } from "../../protocol/crypto/followed-chain.ts";
-import { sha256 } from "../../protocol/crypto/hash.ts";
 import { outcomesOf } from "../../protocol/ledger/payments/bundle-execution.ts";
 import { payloadReaders } from "../../protocol/ledger/payments/message-outcome.ts";
 import { receiptsOf } from "../../protocol/ledger/proofs/block-range.ts";
@@ -48,14 +41,13 @@ import {
   type ReceivedQuery,
   type SettledBlock,
 } from "../../validator/driver/service-interfaces.ts";
-import { withheld } from "../../validator/rpc/access/payload-redaction.ts";
 import { retryLater } from "../../validator/rpc/errors.ts";
 import { mapConcurrently } from "../stores/object-store.ts";
-import { ArchiveDamageError, createLoader } from "./blobs.ts";
-import { blockOutcomes, type PaymentReceipt, paymentReceipts, supersedes } from "./block-contents.ts";
+import { blockOutcomes, counterpartyOf, type PaymentReceipt, paymentReceipts, supersedes } from "./block-contents.ts";
 import { type HeightSpan, mayInvolve, walkCatalog } from "./catalog.ts";
 import { indexHash, searchIndex } from "./id-index.ts";
-import { type DataKeys, dataOwner, readPrivateChunk } from "./personal-data.ts";
+import { type DataKeys, dataOwner } from "./personal-data.ts";
+import { chunksOfSegment, readItems } from "./private-items.ts";
 import { hasExpired } from "./retention.ts";
 import { type ArchiveSnapshot, segmentAt } from "./snapshot.ts";
 
@@ -251,11 +243,10 @@ export async function readArchivedRange(
   };
 }
 
-/** Yields the blocks that may concern the institution, and always the newest archived one. */
+/** Yields the blocks of all banks, and always the newest archived one. */
 export async function* archivedSettlements(
   snapshot: ArchiveSnapshot,
   fromHeight: number,
-  institution: number | undefined,
 ): AsyncGenerator<SettledBlock> {
   const { head, blobs, directory } = snapshot;
   const from = fromHeight === 0 ? head.height : fromHeight;
@@ -276,7 +267,7 @@ export async function* archivedSettlements(
       notifications: block.notifications,
     };
   };
-  const isWanted = (span: HeightSpan) => span.last >= from && mayInvolve(span, institution);
+  const isWanted = (span: HeightSpan) => span.last >= from && mayInvolve(span, undefined);
   for await (const { ranges } of walkCatalog(blobs, head.catalog, isWanted))
     for (const range of ranges.filter(isWanted))
       for (const block of await snapshot.blocksOf(range))
@@ -293,21 +284,6 @@ export async function* archivedSettlements(
   );
 }
 
-const cachedSegments = 16;
-const cachedChunkBytes = 8 << 20;
-
-/** What the entries of a bundle share is read, decrypted and expanded once for all of them. */
-function createPayloadLoaders() {
-  return {
-    loadSegment: createLoader<Awaited<ReturnType<typeof segmentAt>>>(cachedSegments),
-    loadChunk: createLoader<Awaited<ReturnType<typeof readPrivateChunk>>>(cachedChunkBytes, (items) =>
-      items.reduce((sum, { content }) => sum + content.length + 256, 0),
-    ),
-  };
-}
-
-const payloadLoaders = new WeakMap<ArchiveSnapshot, ReturnType<typeof createPayloadLoaders>>();
-
 /** `name`: the hash of a message or of a bundle's entry. */
 export async function readArchivedPrivate(
   snapshot: ArchiveSnapshot,
@@ -315,11 +291,7 @@ export async function readArchivedPrivate(
   name: Uint8Array,
   height: number,
 ): Promise<PrivateResult> {
-  if (!payloadLoaders.has(snapshot)) payloadLoaders.set(snapshot, createPayloadLoaders());
-  const { loadSegment, loadChunk } = payloadLoaders.get(snapshot)!;
-  const isKept = height >= snapshot.head.from && height <= snapshot.head.height;
-  const segment = isKept ? await loadSegment(String(height), () => segmentAt(snapshot, height)) : undefined;
-  const block = segment && (await snapshot.blocksOf(segment.range)).find((each) => each.height === height);
+  const block = await snapshot.blockAt(height);
   const outcomes = block ? cachedOutcomes(block, snapshot) : [];
   const found = findOutcome(outcomes, { name });
   if (!block || !found) return { kind: "none", reason: `the archive has no such message at height ${height}` };
@@ -333,34 +305,17 @@ export async function readArchivedPrivate(
   const records = whole.records.subarray(offset * entryLength);
   const signed = found.entry === undefined ? whole.bytes : records.subarray(0, entryLength);
   if (!hasPrivatePayload(whole)) return { kind: "found", content: new Uint8Array(0), signed, institution, creditors };
-  const chunks = segment.privates.filter((each) => each.owner === owner && each.first <= height && height <= each.last);
-  const absent = {
-    kind: "none",
-    reason: "its private payload is of another zone, or no validator has supplied it yet",
-  } as const;
-  if (chunks.length === 0) return absent;
-  const vault = await openKey(owner);
-  if (!vault) return { kind: "erased", institution, creditors };
   const first = outcomes.slice(0, at).reduce((sum, each) => sum + each.payments, offset);
-  const items: PrivateItem[] = [];
-  for (const chunk of chunks) {
-    for (const item of await loadChunk(chunk.ref.digest, () => readPrivateChunk(snapshot.blobs, vault, chunk))) {
-      if (item.height !== height || item.position !== first + items.length) continue;
-      // Another site serves only the items of this site's banks.
-      const isWithheld = item.content.length === 0 && bytesEqual(item.salt, withheld.salt);
-      if (
-        !isWithheld &&
-        !matchesAt(
-          records,
-          items.length * recordLength + recordOffset.commitment,
-          privateLeaf(item, sha256),
-          commitmentLength,
-        )
-      )
-        throw new ArchiveDamageError(chunk.ref.key, "does not match its payment's commitment");
-      if (items.push(item) === payments)
-        return { kind: "found", content: encodePrivatePayload(items), signed, institution, creditors };
-    }
-  }
-  return absent;
+  const view = viewOf(records);
+  const wanted = Array.from({ length: payments }, (_, index) => ({
+    position: first + index,
+    record: records.subarray(index * recordLength, (index + 1) * recordLength),
+    counterparty: counterpartyOf(view, index * recordLength, institution, codes[index]!, snapshot.directory),
+  }));
+  const chunks = await chunksOfSegment(snapshot, owner, height);
+  const items = await readItems(snapshot, openKey, chunks, { owner, height, wanted });
+  if (items === "erased") return { kind: "erased", institution, creditors };
+  if (items === "absent")
+    return { kind: "none", reason: "its private payload is of another zone, or no validator has supplied it yet" };
+  return { kind: "found", content: encodePrivatePayload(items), signed, institution, creditors };
 }

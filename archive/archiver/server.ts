@@ -26,6 +26,8 @@ import { mapConcurrently, type ObjectStore, storeConcurrency } from "../stores/o
 import { ArchiveDamageError, createLoader, isStoreFault } from "./blobs.ts";
 import type { ArchiverConfig } from "./config.ts";
 import { type Destination, textOf } from "./destination.ts";
+import { readSettlements } from "./lists/reader.ts";
+import { routeLists } from "./lists/routes.ts";
 import { readRecalls, recallsOf } from "./open-recalls.ts";
 import {
   archivedSettlements,
@@ -85,9 +87,9 @@ function createKeyCache() {
     };
 }
 
-function createReadServices({ chain, serving }: ServedArchive): ReadServices {
-  const current = () => serving().current();
-  async function read<Answer>(query: Query<Answer>): Promise<Answer> {
+/** Returns a function that runs a query at the serving destination, and at the other one if that fails. */
+function createRead({ serving }: ServedArchive) {
+  return async <Answer>(query: Query<Answer>): Promise<Answer> => {
     const first = serving();
     return readFrom(first, query).catch((error: unknown) => {
       const next = serving();
@@ -95,8 +97,25 @@ function createReadServices({ chain, serving }: ServedArchive): ReadServices {
       if (next === first || next.height < first.height) throw error;
       return readFrom(next, query);
     });
+  };
+}
+
+/** Reads page by page, each from the newest snapshot: a slow reader outlasts the objects that a merge replaces. */
+async function* listedSettlements(archive: ServedArchive, institution: number, fromHeight: number) {
+  const read = createRead(archive);
+  const { height: end } = archive.serving().current().head;
+  for (let from = fromHeight === 0 ? end : fromHeight; from <= end;) {
+    const { blocks, last } = await read((snapshot) => readSettlements(snapshot, institution, from));
+    yield* blocks;
+    if (last < from) return;
+    from = last + 1;
   }
-  const keysOf = createKeyCache();
+}
+
+function createReadServices(archive: ServedArchive, keysOf: ReturnType<typeof createKeyCache>): ReadServices {
+  const { chain, serving } = archive;
+  const current = () => serving().current();
+  const read = createRead(archive);
   const find = (query: ReceivedQuery, receiver?: number) =>
     read((snapshot) => findArchivedPayment(snapshot, query, receiver));
   return {
@@ -149,9 +168,10 @@ function createReadServices({ chain, serving }: ServedArchive): ReadServices {
     },
     blockRange: (query) => read((snapshot) => readArchivedRange(snapshot, chain, query)),
     async *settlements(from, _, institution) {
+      if (institution !== undefined) return yield* listedSettlements(archive, institution, from);
       const destination = serving();
       try {
-        yield* archivedSettlements(destination.current(), from, institution);
+        yield* archivedSettlements(destination.current(), from);
       } catch (error) {
         throw toCallError(error, destination);
       }
@@ -187,6 +207,7 @@ const lastFilingMs = 3_000;
 
 const maxBytesByMethod: Readonly<Record<string, number>> = {
   GetPrivate: maxPrivateRequestBytes,
+  ReadExcerpts: maxPrivateRequestBytes,
   RefreshProof: 1 << 20,
   FileSecurityLog: maxBatchBytes,
   FindMessages: 1 << 20,
@@ -197,7 +218,8 @@ const maxBytesByMethod: Readonly<Record<string, number>> = {
 export async function startArchiveServer(config: ArchiverConfig, archive: ServedArchive, log: Log): Promise<RpcServer> {
   const { operators = [], gateways = [], readers = [] } = config.tls ?? {};
   const limits = rpcLimits.parse({});
-  const services = createReadServices(archive);
+  const keysOf = createKeyCache();
+  const services = createReadServices(archive, keysOf);
   const isKnown = (caller: Caller) =>
     isKnownCaller(caller, [...operators, ...gateways, ...readers], services.directory);
   const calls = createMiddleware({
@@ -245,6 +267,14 @@ export async function startArchiveServer(config: ArchiverConfig, archive: Served
         operators,
         gateways,
         readers,
+      });
+      routeLists(router, {
+        calls,
+        gateways,
+        read: (query) =>
+          createRead(archive)((snapshot, destination) =>
+            query({ snapshot, openKey: keysOf(snapshot, destination), isErased: destination.isErased }),
+          ),
       });
       router.rpc(
         SecurityLogService.method.fileSecurityLog,

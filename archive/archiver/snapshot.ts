@@ -64,6 +64,13 @@ export async function segmentAt(
   return { ...segment, range };
 }
 
+/** Returns all blocks of a segment, which have been checked against the newest header. */
+export async function blocksOfSegment(snapshot: ArchiveSnapshot, { ranges }: FoundSegment): Promise<RangeBlock[]> {
+  const blocks: (readonly RangeBlock[])[] = [];
+  for (const range of ranges) blocks.push(await snapshot.blocksOf(range));
+  return blocks.flat();
+}
+
 const unproven = ({ key }: BlobRef) => new ArchiveDamageError(key, "is not under the chain's state root");
 
 /** Returns the newest segment of an era, with its proof. */
@@ -120,6 +127,7 @@ async function proveEra(stored: Stored, era: number, newest: Awaited<ReturnType<
 }
 
 const cachedEras = 8;
+const cachedSegments = 16;
 const cachedBlockBytes = 8 << 20;
 
 /** Returns undefined while the head has no block of its chain. All reads reject with `ArchiveDamageError` or `StoreError`. */
@@ -141,6 +149,7 @@ export async function openSnapshot(blobs: BlobReader, head: ArchiveHead): Promis
   const loadBlocks = createLoader<readonly RangeBlock[]>(cachedBlockBytes, (all) =>
     all.reduce((sum, block) => sum + encodedLength(block), 16_384),
   );
+  const loadSegment = createLoader<Awaited<ReturnType<typeof segmentAt>>>(cachedSegments);
   const blocksOf = (span: HeightSpan) =>
     loadBlocks(String(span.first), async () => {
       const [range, era] = await Promise.all([blobs.bytes(span.ref).then(decodeRange), eraAt(span.first)]);
@@ -161,7 +170,8 @@ export async function openSnapshot(blobs: BlobReader, head: ArchiveHead): Promis
     blocksOf,
     async blockAt(height) {
       if (height < head.from || height > head.height) return undefined;
-      return (await blocksOf((await segmentAt(stored, height)).range)).find((block) => block.height === height);
+      const { range } = await loadSegment(String(height), () => segmentAt(stored, height));
+      return (await blocksOf(range)).find((block) => block.height === height);
     },
   };
 }

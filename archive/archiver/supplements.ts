@@ -9,6 +9,7 @@ import {
   type FoundSegment,
   type Place,
   readMissing,
+  readPrivates,
   replaceInCatalog,
   type Segment,
   walkCatalog,
@@ -68,7 +69,11 @@ export function createSupplementer() {
         // Numbered by the newest height, because the nodes in it also name later segments.
         const pack = createPack(uniqueKey(`${archiveFolder(context.chain.chainId)}/blocks`, head.height));
         const missingList = missing.length > 0 ? pack.addJson(missing) : undefined;
-        const ref = pack.addJson({ ...(await blobs.json<Segment>(segment.ref)), privates, missingList });
+        const ref = pack.addJson({
+          ...(await blobs.json<Segment>(segment.ref)),
+          privates: pack.addJson(privates),
+          missingList,
+        });
         catalog = await replaceInCatalog(blobs, catalog, { first: segment.first, ref, missing: missing.length }, pack);
         await pack.write(blobs.store);
       }
@@ -117,7 +122,8 @@ async function fetchMissing(
     for (const [name, reason] of failed) attempt.failed.set(name, reason);
     if (otherSites) await fetchFromOtherSites(otherSites, stillMissing(uses), directory, writer, attempt);
   }
-  return { privates: [...segment.privates, ...(await supplement.flush())], missing: [...missing.values()] };
+  const privates = [...(await readPrivates(blobs, segment)), ...(await supplement.flush())];
+  return { privates, missing: [...missing.values()] };
 }
 
 /** Takes what the other destination got while this one was away. Its faults are its own to report. */

@@ -1,4 +1,4 @@
-/** Reads a whole archive, and names every object that is changed, missing or truncated. */
+/** Reads a whole archive, and names every object that is changed, missing or truncated, and every list that is wrong. */
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { RangeBlock } from "../../protocol/ledger/proofs/block-range-codec.ts";
@@ -7,9 +7,10 @@ import type { VerifierClock } from "../../protocol/ledger/proofs/trust-anchor.ts
 import { countUnsettled } from "../../protocol/ledger/trees/receipt-tree.ts";
 import { mapConcurrently, type ObjectStore, storeConcurrency } from "../stores/object-store.ts";
 import { ArchiveDamageError, type BlobReader, createBlobReader } from "./blobs.ts";
-import { type Place, readMissing, walkCatalog } from "./catalog.ts";
+import { type Place, readMissing, readPrivates, walkCatalog } from "./catalog.ts";
 import { loadHead, requireSigner } from "./head.ts";
 import { checkIndex } from "./id-index.ts";
+import { createListCheck } from "./lists/check.ts";
 import { checkSealObjects } from "./seals.ts";
 import { checkTrust, openSnapshot } from "./snapshot.ts";
 
@@ -84,6 +85,7 @@ export async function verifyArchive(options: ArchiveVerification): Promise<Archi
   let missingPayloads = 0;
   const listed: Place[] = [];
   let next = head.from;
+  const checkLists = createListCheck(snapshot, chainId);
   for await (const segment of walkCatalog(blobs, head.catalog, ({ last }) => last >= head.from, note)) {
     for (const range of segment.ranges) {
       if (range.first !== next && faults.size === 0)
@@ -94,7 +96,9 @@ export async function verifyArchive(options: ArchiveVerification): Promise<Archi
     const places = (await readMissing(blobs, segment).catch(note)) ?? [];
     missingPayloads += places.length;
     listed.push(...places.slice(0, maxFaults - listed.length));
-    const others = [segment.leaves, segment.proof, ...segment.privates.map(({ ref }) => ref)];
+    await checkLists(segment).catch(note);
+    const privates = (await readPrivates(blobs, segment).catch(note)) ?? [];
+    const others = [segment.leaves, segment.proof, segment.counters, ...privates.map(({ ref }) => ref)];
     while (others.length > 0)
       await mapConcurrently(others.splice(0, storeConcurrency), (ref) => blobs.raw(ref).catch(note));
     onProgress?.(segment.last, head.height);

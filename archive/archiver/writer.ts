@@ -1,11 +1,16 @@
-/** Extends the archive by one commit: a segment of new blocks, and their index entries. */
+/** Extends the archive by one commit: a segment of new blocks, their index entries, and the banks' lists. */
 
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { concat, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { rootFromPath } from "../../protocol/codec/merkle.ts";
 import type { FollowedChain } from "../../protocol/crypto/followed-chain.ts";
 import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
-import { type BlockRange, encodeRangeProof, eraPathLength } from "../../protocol/ledger/proofs/block-range-codec.ts";
+import {
+  type BlockRange,
+  encodeRangeProof,
+  eraPathLength,
+  type RangeBlock,
+} from "../../protocol/ledger/proofs/block-range-codec.ts";
 import { encodeHandover, type Handover, newestHandovers } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import { fingerprintOf } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import {
@@ -23,14 +28,17 @@ import { appendToCatalog, joinSpans, type Place, type Segment } from "./catalog.
 import type { ArchiverConfig } from "./config.ts";
 import { removeBelow } from "./expiry.ts";
 import { findBeginning, firstHead } from "./first-head.ts";
-import { type ArchiveHead, archiveFolder, type Heads, loadHead } from "./head.ts";
+import { type ArchiveHead, archiveFolder, beginningAt, type Heads, loadHead } from "./head.ts";
 import { extendIndex } from "./id-index.ts";
-import { type BookedFollowUp, extendRecalls, followUpsIn } from "./open-recalls.ts";
+import { emptyLists } from "./lists/objects.ts";
+import { splitBlocks } from "./lists/split.ts";
+import { countersAfter, type ListedSegment, listNextSegment, type SegmentCounters } from "./lists/writer.ts";
+import { extendRecalls, followUpsIn } from "./open-recalls.ts";
 import { createPrivateWriter, type DataKeys, type PrivateWriter } from "./personal-data.ts";
 import { fetchFromOtherSites, type OtherSites } from "./remote-payloads.ts";
 import type { Banks } from "./retention.ts";
 import { archiveSeal, copySeal } from "./seals.ts";
-import { type ArchiveSnapshot, openSnapshot, segmentAt } from "./snapshot.ts";
+import { type ArchiveSnapshot, blocksOfSegment, openSnapshot, segmentAt } from "./snapshot.ts";
 import {
   type ArchiveSource,
   describeFailures,
@@ -73,13 +81,18 @@ export async function extendArchive(context: WriterContext): Promise<boolean> {
     return true;
   }
   const appended = await appendNext(context, { ...before, sequence: before.sequence + 1, garbage: [] });
-  const head = await indexNextSegment(context, appended.head);
-  if (head.height === before.height && head.indexed === before.indexed) return false;
+  const { fresh } = appended;
+  const head = await listNextSegment(context, await indexNextSegment(context, appended.head, fresh), fresh);
+  const moved = [
+    [before.indexed, head.indexed],
+    [before.lists.height, head.lists.height],
+  ].filter(([from, to]) => from !== to);
+  if (head.height === before.height && moved.length === 0) return false;
   if (!(await heads.commit(chain.chainId, head))) return false;
   // Readers have had one interval to leave the head before. An object that stays only takes space.
   for (const key of before.garbage)
     await unlocked.remove(key).catch((error: Error) => context.onProblem(error.message));
-  return appended.isBehind || (head.indexed > before.indexed && head.indexed < head.height);
+  return appended.isBehind || moved.some(([, to]) => to! < head.height);
 }
 
 /** The first head has no records, so it does not wait for a validator to say how it is to be locked. */
@@ -92,6 +105,12 @@ async function learnLock({ chain, sources, other, followLock }: WriterContext): 
 interface Appended {
   readonly head: ArchiveHead;
   readonly isBehind: boolean;
+  readonly fresh?: FreshSegment;
+}
+
+/** The segment that was just verified and stored. Reading and verifying it again would cost a quarter of a round. */
+interface FreshSegment extends ListedSegment {
+  readonly blocks: readonly RangeBlock[];
 }
 
 /** Where the content of a segment comes from. */
@@ -101,6 +120,8 @@ interface Origin {
   /** Returns the payments whose private payload it lacks. */
   storePayloads(fetched: FetchedRange, writer: PrivateWriter): Promise<readonly Place[]>;
   nextSeal(snapshot: ArchiveSnapshot): Promise<ArchiveHead["seal"]>;
+  /** The archive whose numbers of entries the segment continues; absent: this one. */
+  readonly continues?: ArchiveSnapshot;
 }
 
 const hasBlockAfter = (other: ArchiveHead, { height }: ArchiveHead) =>
@@ -116,6 +137,8 @@ async function appendNext(context: WriterContext, head: ArchiveHead): Promise<Ap
       nextRange: (state) => copyNextRange(theirs, chain, state),
       storePayloads: ({ range }, writer) => copyPrivatePayloads(theirs, other.keys, range, writer),
       nextSeal: (snapshot) => copySeal(chain, theirs, snapshot),
+      // A new destination lacks the blocks that have expired, but must not count from 1 again.
+      ...(head.catalog.length === 0 && { continues: theirs }),
     });
   } catch (error) {
     if (!isStoreFault(error)) throw error;
@@ -142,7 +165,7 @@ async function appendFromValidators(context: WriterContext, head: ArchiveHead): 
     // One that begins alone reports what it lacks.
     if (!followsOther && !beganAlone) await context.heads.requireNew(chain.chainId);
     const from = followsOther ? theirs.from : error.keptFrom;
-    return { head: { ...head, from, height: from - 1, indexed: from - 1, beganAlone }, isBehind: true };
+    return { head: { ...beginningAt(head, from), beganAlone }, isBehind: true };
   }
 }
 
@@ -192,10 +215,15 @@ async function appendSegment(context: WriterContext, head: ArchiveHead, origin: 
   }));
   const era = await eraSoFar(blobs, head, oldest.range);
   const { privates, missing } = await storePrivatePayloads(context, head, origin, fetched);
+  const blocks = fetched.flatMap((each) => each.range.blocks);
+  const { directory } = newest;
+  const before = await countersAfter(origin.continues ?? { blobs, head }, head.height, directory);
+  const { parts, counters: after } = splitBlocks(blocks, directory, before);
   const segment: Segment = {
     sequence: head.sequence,
     ranges,
-    privates,
+    privates: pack.addJson(privates),
+    counters: pack.addJson({ before, after, last: height } satisfies SegmentCounters),
     missingList: missing.length > 0 ? pack.addJson(missing) : undefined,
     leaves: pack.add(concat(era.content, ...fetched.map(({ leaves }) => leaves))),
     leavesFrom: era.leavesFrom,
@@ -203,7 +231,6 @@ async function appendSegment(context: WriterContext, head: ArchiveHead, origin: 
     eraRoot: toHex(rootFromPath(newest.leaves.subarray(-32), indexInEra(height), range.proof.history.era)),
   };
   // Blocks without receipts prove no time, so on an idle chain it comes from the previous commit's header.
-  const blocks = fetched.flatMap((each) => each.range.blocks);
   const passed = snapshot && snapshot.newest.header.height <= height ? snapshot.newest.header.time : 0;
   const founded = height >= (chain.genesis.restored?.height ?? 0) ? chain.genesis.time : 0;
   const time = Math.max(founded, head.time, passed, blocks.at(-1)?.time ?? 0);
@@ -224,7 +251,8 @@ async function appendSegment(context: WriterContext, head: ArchiveHead, origin: 
   const next = await openSnapshot(blobs, extended);
   await next?.proofAt(Math.max(head.from, head.height));
   const seal = next && isCaughtUp(newest) ? await nextSeal(context, origin, next) : head.seal;
-  return { head: { ...extended, seal }, isBehind: !isCaughtUp(newest) };
+  const fresh = { ...entry, blocks, parts, directory, privates };
+  return { head: { ...extended, seal }, isBehind: !isCaughtUp(newest), fresh };
 }
 
 /** A missing or damaged seal does not stop new blocks. */
@@ -318,30 +346,33 @@ function thinHandovers({ genesis, chainId }: FollowedChain, handovers: readonly 
   return path ? [...path, ...recent] : changes;
 }
 
-/** Indexes from the store, so that rebuilding is the same as writing. A damaged index does not stop new blocks. */
+/** Returns the blocks of the first segment that is not indexed yet, and its last height. */
+async function nextToIndex(blobs: BlobReader, head: ArchiveHead, fresh: FreshSegment | undefined) {
+  if (fresh?.first === head.indexed + 1) return fresh;
+  const snapshot = head.indexed < head.height && (await openSnapshot(blobs, head));
+  if (!snapshot) return undefined;
+  const segment = await segmentAt(snapshot, Math.max(head.from, head.indexed + 1));
+  return { last: segment.last, blocks: await blocksOfSegment(snapshot, segment), directory: snapshot.directory };
+}
+
+/** A damaged index does not stop new blocks. */
 async function indexNextSegment(
   { chain, blobs, unlocked, onProblem }: WriterContext,
   head: ArchiveHead,
+  fresh: FreshSegment | undefined,
 ): Promise<ArchiveHead> {
-  const snapshot = head.indexed < head.height && (await openSnapshot(blobs, head));
-  if (!snapshot) return head;
   try {
-    const { ranges, last } = await segmentAt(snapshot, Math.max(head.from, head.indexed + 1));
-    const entries: Buffer[] = [];
-    const followUps: BookedFollowUp[][] = [];
-    for (const range of ranges) {
-      const blocks = await snapshot.blocksOf(range);
-      entries.push(Buffer.concat(blocks.map(indexEntriesOf)));
-      followUps.push(blocks.flatMap(followUpsIn));
-    }
+    const next = await nextToIndex(blobs, head, fresh);
+    if (!next) return head;
+    const { blocks, last, directory } = next;
     const newKey = () => uniqueKey(`${archiveFolder(chain.chainId)}/index`, head.sequence);
     const { index, garbage } = await extendIndex(
       { blobs, unlocked, newKey, from: head.from },
       head.index,
-      Buffer.concat(entries),
+      Buffer.concat(blocks.map(indexEntriesOf)),
     );
-    const { owners } = snapshot.directory;
-    const listed = await extendRecalls({ blobs, unlocked, newKey, owners }, head, followUps.flat());
+    const { owners } = directory;
+    const listed = await extendRecalls({ blobs, unlocked, newKey, owners }, head, blocks.flatMap(followUpsIn));
     // The head of an earlier chain still names its own index.
     return {
       ...head,
@@ -357,15 +388,19 @@ async function indexNextSegment(
   }
 }
 
-/** Commits this head again without its index. The running archiver then builds that from the blocks. */
+/** Commits this head again without its index and lists. The running archiver then builds them from the blocks. */
 export async function resetIndex(
   { heads, unlocked }: Pick<WriterContext, "heads" | "unlocked">,
   chainId: string,
   head: ArchiveHead,
 ): Promise<void> {
-  const reset = { ...head, sequence: head.sequence + 1, index: undefined, recalls: undefined, indexed: head.from - 1 };
+  const derived = { index: undefined, recalls: undefined, indexed: head.from - 1, lists: emptyLists(head.from - 1) };
+  const reset = { ...head, ...derived, sequence: head.sequence + 1 };
+  // Lists are numbered by height, so after the commit the new ones could not be told from the old.
+  const oldLists = await Array.fromAsync(unlocked.list(`${archiveFolder(chainId)}/lists/`), ({ key }) => key);
   if (!(await heads.commit(chainId, reset))) throw new StoreError("the archiver committed at the same time: try again");
   await removeBelow(unlocked, `${archiveFolder(chainId)}/index`, reset.sequence + 1);
+  for (const key of oldLists) await unlocked.remove(key);
 }
 
 /** Signs the newest head if another key did, or that of the earlier chain if a restored one has none yet. */

@@ -1,12 +1,14 @@
 /** Fetches settled messages for a feed, and retries while neither validators nor archives serve them. */
 
+import { isFailing } from "../../client/failover.ts";
 import { powerOf } from "../../client/trust.ts";
 import { sleep } from "../../lib/async/sleep.ts";
-import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { readRecord } from "../../protocol/codec/payment-message.ts";
+import { toHex, viewOf } from "../../protocol/codec/binary-reader-writer.ts";
+import { creditorOf, debtorOf, readRecord, recordLength } from "../../protocol/codec/payment-message.ts";
 import { maxPrivateQueries } from "../../protocol/codec/private-payload.ts";
 import { isReceived } from "../../protocol/ledger/state/receipt-codes.ts";
 import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { expandExcerpt, fetchExcerpts } from "./excerpts.ts";
 import { type LookupScope, payloadSources } from "./message-lookup.ts";
 import { HELD, receiptAt, recordCount } from "./message-outcome.ts";
 import type { Directory } from "./participant-directory.ts";
@@ -57,7 +59,8 @@ export function groupMessages<Item extends { readonly outcome: MessageOutcome; r
  * Returns a group of messages by their names, hexadecimal; undefined if they exceed `maxBytes`. Some are
  * missing only if the signal aborts or `isWanted` returns false. `isRecipient`: only the payments to
  * the scope's institution are needed. `patienceMs`: how long a validator is waited for at most.
- * `awaitsZone`: retries instead of returning "delayed".
+ * `awaitsZone`: retries instead of returning "delayed". `oldBelow`: the messages of lower heights are first sought in
+ * the archive's list of the scope's institution, which must be their sender unless `isRecipient`.
  */
 export async function fetchSettled(
   scopeOf: () => LookupScope,
@@ -67,18 +70,22 @@ export async function fetchSettled(
     isRecipient = false,
     awaitsZone = false,
     maxBytes = 0,
+    oldBelow = 0,
     retryMs = 250,
     patienceMs = Number.POSITIVE_INFINITY,
     isWanted = (): boolean => true,
   } = {},
 ): Promise<ReadonlyMap<string, FetchedMessage> | undefined> {
-  const found = new Map<string, FetchedMessage>();
   let missing = wanted.map(({ outcome, height }) => ({
     outcome,
     height,
     message: outcome.message,
     name: toHex(outcome.message),
   }));
+  const old = missing.filter(({ height }) => height < oldBelow);
+  const found = old.length > 0 ? await fetchListed(scopeOf(), old, maxBytes) : new Map<string, FetchedMessage>();
+  if (!found) return undefined;
+  if (found.size > 0) missing = missing.filter(({ name }) => !found.has(name));
   let denied = 0;
   let gone = 0;
   for (let round = 0; missing.length > 0; round++) {
@@ -114,6 +121,30 @@ export async function fetchSettled(
     break;
   }
   return found;
+}
+
+/** Returns those of the messages that the bank's list has; undefined if they exceed `maxBytes`. */
+async function fetchListed(scope: LookupScope, wanted: Parameters<typeof fetchExcerpts>[1], maxBytes: number) {
+  const { accounts } = scope.directory;
+  // Validators may still have the messages, so an archive that hangs is not waited for again and again.
+  const archives = scope.archives?.filter((archive) => !isFailing(archive)) ?? [];
+  const listed = await fetchExcerpts({ ...scope, archives }, wanted, maxBytes);
+  if (!listed) return undefined;
+  const found = new Map<string, FetchedMessage>();
+  for (const [name, one] of listed) {
+    if (one === "erased") found.set(name, one);
+    // A payment to an account that the polled directory still lacks is left to the rounds that wait for it.
+    else if (one.excerpt.sender === scope.institution || hasOnlyAccountsOf(accounts, one.excerpt.records))
+      found.set(name, expandExcerpt(one));
+  }
+  return found;
+}
+
+function hasOnlyAccountsOf(accounts: Directory["accounts"], records: Uint8Array): boolean {
+  const view = viewOf(records);
+  for (let at = 0; at < records.length; at += recordLength)
+    if (!accounts.has(debtorOf(view, at)) || !accounts.has(creditorOf(view, at))) return false;
+  return true;
 }
 
 function hasUnknownAccount({ accounts }: Directory, outcome: MessageOutcome, opened?: MessageWithPayload): boolean {

@@ -1,5 +1,5 @@
 /** Reads the receipts in a message's outcome. */
-import { isRejection, receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
+import { isRejection, noReceipt, receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
 import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 
 type Receipts = Pick<MessageOutcome, "reasons">;
@@ -8,7 +8,7 @@ export const HELD = receiptCode("held");
 export const REFUSED = receiptCode("refused");
 export const UNDER_REVIEW = receiptCode("under-review");
 /** Stands for a receipt that moved no money, and is not known otherwise. */
-export const NO_RECEIPT = 255;
+export const NO_RECEIPT = noReceipt;
 
 export const receiptAt = ({ reasons }: Receipts, at: number): number =>
   reasons.length === 0 ? 0 : (reasons[at] ?? NO_RECEIPT);

@@ -305,6 +305,8 @@ async function fetchGroup(reader: Reader, all: readonly Placed[], maxBytes: numb
     isRecipient: role !== "report",
     maxBytes,
     awaitsZone: true,
+    // A request cannot wait for an archive, which is behind the seconds that a hold lasts.
+    oldBelow: role === "requests" ? 0 : recent.first,
     patienceMs: role === "requests" ? REQUEST_TIMEOUT_MS : Number.POSITIVE_INFINITY,
     isWanted: () => role !== "requests" || group.some((one) => mayBeHeld(recent, one)),
   });

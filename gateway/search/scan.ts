@@ -124,10 +124,11 @@ function placesIn({ institution }: SearchScope, block: SettledBlock, { side, sen
 
 async function fetchPlaces(scope: SearchScope, places: readonly Placed[], signal: AbortSignal) {
   const fetched = new Map<string, FetchedMessage>();
+  const oldBelow = scope.recent.first;
   for (const [role, some] of Map.groupBy(places, ({ role }) => role)) {
     const wanted = some.map(({ outcome, origin }) => ({ outcome, height: origin }));
     const fetch = (messages: typeof wanted, maxBytes: number) =>
-      fetchSettled(() => scope, messages, signal, { isRecipient: role === "delivery", maxBytes });
+      fetchSettled(() => scope, messages, signal, { isRecipient: role === "delivery", maxBytes, oldBelow });
     const all = await fetch(wanted, MAX_GROUP_BYTES);
     for (const [name, message] of all ?? []) fetched.set(name, message);
     for (const one of all ? [] : wanted)

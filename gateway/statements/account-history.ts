@@ -1,14 +1,15 @@
-/** One account's bookings and closing balances, from the archive, which has verified every block range that it serves. */
+/** One account's bookings and closing balances, from its bank's list in the archive, which has verified the blocks. */
 
 import { Code, ConnectError } from "@connectrpc/connect";
-import { type BookAccount, type Booking, bookBlock } from "../../protocol/ledger/bookings.ts";
+import { readRecord } from "../../protocol/codec/payment-message.ts";
+import { accountName, type ListedBlock, type ListPart, readListPart } from "../../protocol/ledger/bank-list.ts";
+import { type Booking, type Movement, paymentMovement } from "../../protocol/ledger/bookings.ts";
 import { parseCanonicalJson } from "../../protocol/ledger/canonical-json.ts";
-import { type BlockRange, decodeRange } from "../../protocol/ledger/proofs/block-range-codec.ts";
-import { newestEpoch } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { businessDayAt, type Calendar } from "../../protocol/ledger/state/business-days.ts";
 import { genesisSchema } from "../../protocol/ledger/state/genesis.ts";
 import { unwrapTotal } from "../../protocol/ledger/state/links/totals.ts";
+import type { ReadBankListResponse } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { archiveScope, type LookupScope } from "../chain/message-lookup.ts";
 import { calendarIn } from "../chain/participant-directory.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
@@ -22,20 +23,32 @@ export class StatementError extends Error {
   }
 }
 
+export interface AccountBooking extends Booking {
+  /**
+   * The running number of its entry among all entries of the account on this chain, from 1. If it both debits and
+   * credits the account, the credit has the next one.
+   */
+  readonly number: number;
+}
+
 /** What a block means for the account. `time`: ms since the Unix epoch. */
 export interface AccountBlock {
   readonly height: number;
   readonly time: number;
   /** The balance before its bookings, without all sweeps so far, minor units, if the block closed a business day. */
   readonly closingBalance: bigint | undefined;
-  readonly bookings: readonly Booking[];
+  /** How many business days of the currency have closed with it; absent unless it closed one of any currency. */
+  readonly closedDays?: number | undefined;
+  readonly bookings: readonly AccountBooking[];
 }
 
 export interface HistoryPage {
-  /** Ascending. The genesis is at height 0, and closes with the account's first balance. */
+  /** Those with a booking or a close, ascending. The genesis is at height 0, and closes with the account's first balance. */
   readonly blocks: readonly AccountBlock[];
   /** The last height covered. */
   readonly last: number;
+  /** If that is the newest archived height: a block time that the chain has reached by then, ms. */
+  readonly time?: number | undefined;
 }
 
 /** Yields pages from a height up to the newest archived block. Throws `StatementError`. */
@@ -47,23 +60,19 @@ export function openAccountHistory(scope: LookupScope, account: number, signal: 
   const where = directory.isLinked ? ` for ${directory.name}` : "";
   if (!client)
     throw new StatementError(501, `statements are read from the archive, and this site has no spec.archive${where}`);
-  const accounts = [...directory.accounts.values()].map((each) => ({
-    ...each,
-    institution: directory.institutions.get(each.institution)?.bic ?? "",
-  }));
-  const calendar = calendarIn(directory, currencyOf(accounts[account]!.currency)?.numeric ?? 0);
+  const { institution, currency, name } = directory.accounts.get(account)!;
+  const calendar = calendarIn(directory, currencyOf(currency)?.numeric ?? 0);
+  const own = { index: account, name: accountName({ currency, name }), currency, calendar };
   return async function* (from) {
-    for (let height = Math.max(1, from); ;) {
-      // After a restore, the first balances are in the genesis of an earlier chain.
-      const request = { fromHeight: BigInt(height), fromEpoch: BigInt(newestEpoch), withEarlierGeneses: height === 1 };
-      const answer = await client.getBlockRange(request, { timeoutMs, signal }).catch(explainFailure(height));
-      if (answer.range.length === 0) return;
-      const range = decodeRange(answer.range);
-      if (range.kind === "refused" || range.value.first !== height)
-        throw new StatementError(500, `the archive's range from block ${height} is invalid`);
-      const blocks = await runCooperatively(selectBlocks(range.value, accounts, account, calendar));
-      yield { blocks: blocks.filter((block) => block.height >= from), last: range.value.last };
-      height = range.value.last + 1;
+    for (let height = from; ;) {
+      const request = { institution, fromHeight: BigInt(height) };
+      const page = await client.readBankList(request, { timeoutMs, signal }).catch(explainFailure(Math.max(1, height)));
+      const last = Number(page.lastHeight);
+      if (last < Math.max(1, height)) return;
+      const blocks = await runCooperatively(selectBlocks(page, own));
+      const wanted = blocks.filter((block) => block.height >= height && block.height <= last);
+      yield { blocks: wanted, last, time: Number(page.time) || undefined };
+      height = last + 1;
     }
   };
 }
@@ -74,30 +83,72 @@ const explainFailure = (height: number) => (error: unknown) => {
   throw new StatementError(503, `the archive does not serve block ${height}: ${rawMessage}`);
 };
 
-function* selectBlocks(
-  range: BlockRange,
-  accounts: BookAccount[],
-  account: number,
-  calendar: Calendar,
-): Generator<void, readonly AccountBlock[]> {
-  const { currency } = accounts[account]!;
-  const selected: AccountBlock[] = [];
-  if (range.first === 1) {
-    const genesis = genesisSchema.parse(parseCanonicalJson(range.genesis));
-    const closingBalance = BigInt(genesis.accounts[account]?.openingBalance ?? 0);
-    selected.push({ height: 0, time: genesis.time, closingBalance, bookings: [] });
+/** `name`: as `accountName` gives it. */
+interface OwnAccount {
+  readonly index: number;
+  readonly name: string;
+  readonly currency: string;
+  readonly calendar: Calendar;
+}
+
+function* selectBlocks(page: ReadBankListResponse, account: OwnAccount): Generator<void, readonly AccountBlock[]> {
+  const selected = new Map<number, AccountBlock>();
+  if (page.genesis.length > 0) {
+    const { time, accounts } = genesisSchema.parse(parseCanonicalJson(page.genesis));
+    const closingBalance = BigInt(accounts[account.index]?.openingBalance ?? 0);
+    selected.set(0, { height: 0, time, closingBalance, closedDays: 0, bookings: [] });
   }
-  for (const block of range.blocks) {
-    const closing = block.closings.find((each) => each.currency === currency);
-    // An account that was opened later had nothing.
-    const at = closing?.balances.findIndex(([index]) => index === account) ?? -1;
-    const closingBalance = closing && unwrapTotal(BigInt(closing.balances[at]?.[1] ?? 0) - (closing.swept?.[at] ?? 0n));
-    const dates = { [currency]: businessDayAt(calendar, block.time).date };
-    const bookings = bookBlock({ accounts, dates }, block).filter(
-      ({ kind, debit, credit, amount }) => kind !== "sweep" && amount > 0 && (debit === account || credit === account),
-    );
-    selected.push({ height: block.height, time: block.time, closingBalance, bookings });
-    yield;
+  for (const part of page.commonParts)
+    for (const block of closesIn(readListPart(part), account)) selected.set(block.height, block);
+  for (const part of page.parts) {
+    const { counters, blocks } = readListPart(part);
+    let entries = (counters[account.index] ?? 0) + (counters[account.name] ?? 0);
+    for (const block of blocks) {
+      const { height, time } = block;
+      const close = selected.get(height);
+      const where = { height, time, currency: account.currency, date: businessDayAt(account.calendar, time).date };
+      const bookings = movementsOf(block, account).map(([index, movement]): AccountBooking => {
+        const number = entries + 1;
+        entries += movement.debit === movement.credit ? 2 : 1;
+        return { ...movement, ...where, index, number };
+      });
+      const closingBalance = closingBalanceIn(block, account) ?? close?.closingBalance;
+      if (close || bookings.length > 0)
+        selected.set(height, { height, time, closingBalance, closedDays: close?.closedDays, bookings });
+      yield;
+    }
   }
-  return selected;
+  return [...selected.values()].sort((a, b) => a.height - b.height);
+}
+
+/** An account that was opened after a close had nothing then, and its bank's list has no balance for it. */
+function* closesIn({ counters, blocks }: ListPart, { currency }: OwnAccount): Generator<AccountBlock> {
+  let closedDays = counters[currency] ?? 0;
+  for (const { height, time, receipts } of blocks) {
+    const closesOwn = receipts.closings.some((closing) => closing.currency === currency);
+    if (closesOwn) closedDays += 1;
+    yield { height, time, closingBalance: closesOwn ? 0n : undefined, closedDays, bookings: [] };
+  }
+}
+
+function closingBalanceIn({ receipts }: ListedBlock, account: OwnAccount): bigint | undefined {
+  const closing = receipts.closings.find(({ currency }) => currency === account.currency);
+  const at = closing?.balances.findIndex(([index]) => index === account.index) ?? -1;
+  return closing && unwrapTotal(BigInt(closing.balances[at]?.[1] ?? 0) - (closing.swept?.[at] ?? 0n));
+}
+
+/** Returns what moved money on the account, each with its `Booking.index`, ascending. */
+function movementsOf({ height, messages, receipts }: ListedBlock, account: OwnAccount) {
+  const all: (readonly [index: number, Movement])[] = [];
+  for (const { name: message, records } of messages)
+    for (const { code, booking, index, record } of records)
+      if (code === 0)
+        all.push([booking, paymentMovement({ record: readRecord(record, 0), origin: { height, message, index } })]);
+  for (const [at, { code, payment }] of receipts.resolutions.entries())
+    if (code === 0) all.push([receipts.resolutionBookings[at]!, paymentMovement(payment)]);
+  for (const { account: name, isCredit, index, ...movement } of receipts.movements) {
+    const [debit, credit] = isCredit ? (["outside", account.index] as const) : ([account.index, "outside"] as const);
+    if (name === account.name) all.push([index, { ...movement, debit, credit }]);
+  }
+  return all.filter(([, { debit, credit, amount }]) => amount > 0 && [debit, credit].includes(account.index));
 }

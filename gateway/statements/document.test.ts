@@ -13,9 +13,9 @@ test.each([
   const chain = createSignedChain();
   settleFirstCycle(chain, 750);
   const [{ accounts }, block] = [chain.genesis, chain.range(2).blocks[0]!];
-  const bookings = bookBlock({ accounts: [...accounts], dates: {} }, block).filter(({ debit, credit }) =>
-    [debit, credit].includes(account),
-  );
+  const bookings = bookBlock({ accounts: [...accounts], dates: {} }, block)
+    .filter(({ debit, credit }) => [debit, credit].includes(account))
+    .map((booking) => ({ ...booking, number: 1 }));
   const books: AccountBooks = {
     account,
     calendar: { closed: [] },

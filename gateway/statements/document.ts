@@ -6,7 +6,7 @@ import type { LookupScope } from "../chain/message-lookup.ts";
 import { chainPrefix } from "../delivery/feed-cursor.ts";
 import { readPrivateFields } from "../iso20022/private-fields.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
-import { entryReference, governedMovement } from "../iso20022/writers/booking-references.ts";
+import { entryNumber, entryReference, governedMovement } from "../iso20022/writers/booking-references.ts";
 import { writeStatementEntry, writeStatementFrame } from "../iso20022/writers/statement.ts";
 import { StatementError } from "./account-history.ts";
 import { type Detailed, withDetails } from "./payment-details.ts";
@@ -57,7 +57,8 @@ export async function* writePeriod(parts: readonly Part[], hasDetails: boolean):
       for (const isCredit of [false, true].filter((side) => (side ? credit : debit) === account)) {
         const reference = entryReference(chain, booking, isCredit);
         const code = transactionCodeOf(record, common, isCredit);
-        const side = { reference, amount: BigInt(isCredit ? amount : -amount), code };
+        const number = entryNumber(chain, booking.number + Number(isCredit && debit === credit));
+        const side = { number, reference, amount: BigInt(isCredit ? amount : -amount), code };
         yield writeStatementEntry({ ...common, ...side }, currency);
       }
     }

@@ -1,8 +1,9 @@
 /** Fetches the references and parties of booked payments from their private payloads, within bounded memory. */
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import type { Booking } from "../../protocol/ledger/bookings.ts";
+import { fetchExcerpts } from "../chain/excerpts.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import { fetchMessages } from "../chain/private-payload-fetcher.ts";
+import type { AccountBooking as Booking } from "./account-history.ts";
 
 /** A group above this size is fetched again, message by message. */
 const MAX_GROUP_BYTES = 2 ** 20;
@@ -32,21 +33,27 @@ async function fetchGroup(
   run: readonly Booking[],
   maxBytes: number,
 ): Promise<Detailed | undefined> {
-  const { validators, archives = [], directory, institution, timeoutMs } = scope;
+  const { validators, directory, institution, timeoutMs } = scope;
   const wanted = run.filter(({ record }) => record?.commitment.some(Boolean));
   const contents = new Map<Booking, Uint8Array | "missing">(wanted.map((booking) => [booking, "missing"]));
   const isSent = ({ debit }: Booking) => directory.accounts.get(Number(debit))?.institution === institution;
+  const originsOf = (bookings: readonly Booking[]) => [
+    ...new Map(bookings.map((booking) => [nameOf(booking), booking.origin!])).values(),
+  ];
+  const listed = await fetchExcerpts(scope, originsOf(wanted), maxBytes);
+  if (!listed) return undefined;
+  for (const booking of wanted) {
+    const found = listed.get(nameOf(booking));
+    if (typeof found === "object") contents.set(booking, found.items?.get(booking.origin!.index)?.content ?? "missing");
+  }
   // Validators have what a zone's archiver has not reached yet.
-  for (const sources of [archives, validators]) {
-    const missing = wanted.filter((booking) => contents.get(booking) === "missing");
-    for (const [sent, bookings] of Map.groupBy(missing, isSent)) {
-      const origins = [...new Map(bookings.map((booking) => [nameOf(booking), booking.origin!])).values()];
-      const options = { recipient: sent ? undefined : scope, maxBytes };
-      const { opened, isTooLarge } = await fetchMessages(sources, origins, timeoutMs, options);
-      if (isTooLarge) return undefined;
-      for (const booking of bookings)
-        contents.set(booking, opened.get(nameOf(booking))?.items?.[booking.origin!.index]?.content ?? "missing");
-    }
+  const unlisted = wanted.filter((booking) => !listed.has(nameOf(booking)));
+  for (const [sent, bookings] of Map.groupBy(unlisted, isSent)) {
+    const options = { recipient: sent ? undefined : scope, maxBytes };
+    const { opened, isTooLarge } = await fetchMessages(validators, originsOf(bookings), timeoutMs, options);
+    if (isTooLarge) return undefined;
+    for (const booking of bookings)
+      contents.set(booking, opened.get(nameOf(booking))?.items?.[booking.origin!.index]?.content ?? "missing");
   }
   return run.map((booking) => [booking, contents.get(booking)]);
 }

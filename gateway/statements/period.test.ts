@@ -16,7 +16,7 @@ const block = (height: number, closingBalance: bigint | undefined, ...amounts: n
   closingBalance,
   bookings: amounts.map((amount, index) => {
     const sides = { debit: Number(amount > 0), credit: Number(amount < 0), amount: Math.abs(amount) };
-    return { height, time: height, index, kind: "payment", currency: "EUR", date: 2027_01_08, ...sides };
+    return { height, time: height, index, number: 0, kind: "payment", currency: "EUR", date: 2027_01_08, ...sides };
   }),
 });
 const closedDays = [

@@ -63,18 +63,21 @@ export function requireCurrent(calendar: Calendar, asOf: number, blockTime: numb
 export const startOfOpenDay = (books: AccountBooks): number =>
   books.calendar.closed.at(-1)?.height ?? startOfFirstDay(books);
 
+/** `number`: of the day's statement among those of the account, from 1. Times are in ms, and balances in minor units. */
+type Sums = { number: number; opening: bigint; closing: bigint; began: number; time: number; bookings: number };
+
 /** Adds up the day that begins at height `first`, until it closes or the archive ends. */
 async function sumDay({ account, calendar, read }: AccountBooks, first: number) {
   const isFirstDay = !calendar.closed.some(({ height }) => height === first);
-  let sums: { opening: bigint; closing: bigint; began: number; time: number; bookings: number } | undefined;
+  let sums: Sums | undefined;
   let last = first;
   for await (const page of read(first)) {
-    for (const { height, time, closingBalance, bookings } of page.blocks) {
+    for (const { height, time, closingBalance, closedDays = 0, bookings } of page.blocks) {
       if (!sums) {
         const opening = closingBalance ?? (isFirstDay ? 0n : undefined);
         if (height !== first || opening === undefined)
           throw new StatementError(500, `block ${first} has no closing balance`);
-        sums = { opening, closing: opening, began: time, time, bookings: 0 };
+        sums = { number: closedDays + 1, opening, closing: opening, began: time, time, bookings: 0 };
       } else if (closingBalance === unwrapTotal(sums.closing))
         return { ...sums, lastTime: sums.time, time, last: height - 1, isClosed: true };
       else if (closingBalance !== undefined)
@@ -85,6 +88,7 @@ async function sumDay({ account, calendar, read }: AccountBooks, first: number) 
       sums.time = time;
     }
     ({ last } = page);
+    if (sums) sums.time = Math.max(sums.time, page.time ?? 0);
   }
   if (!sums) throw notArchived(Math.max(1, first));
   return { ...sums, lastTime: sums.time, last, isClosed: false };
@@ -101,10 +105,10 @@ export async function findStatement(books: AccountBooks, date: number | undefine
   if (date !== undefined && day.date !== date)
     throw new StatementError(404, `${formatDate(date)} was no business day; the next was ${formatDate(day.date)}`);
   const first = before?.height ?? startOfFirstDay(books);
-  const { isClosed, opening, closing, began, time, last, bookings } = await sumDay(books, first);
+  const { isClosed, number, opening, closing, began, time, last, bookings } = await sumDay(books, first);
   if (!isClosed) throw notArchived(day.height);
   const times = { from: before?.closesAt ?? began, to: day.closesAt };
-  return { name: "camt.053", first, last, time, bookings, day: { date: day.date, ...times, opening, closing } };
+  return { name: "camt.053", first, last, time, bookings, day: { date: day.date, number, ...times, opening, closing } };
 }
 
 /**
@@ -117,7 +121,18 @@ export async function findStatements(chains: readonly AccountBooks[], asked: num
   // The hub says why there is no such day.
   if (!dates.includes(date)) return [await findStatement(chains[0]!, asked)];
   const hasDay = ({ calendar }: AccountBooks) => calendar.closed.some((day) => day.date === date);
-  return Promise.all(chains.map((books) => (hasDay(books) ? findStatement(books, date) : findSkippedDay(books, date))));
+  const find = (books: AccountBooks) => (hasDay(books) ? findStatement(books, date) : findSkippedDay(books, date));
+  return numberedOverAll(chains, await Promise.all(chains.map(find)));
+}
+
+/** The hub's number stands for the document. A day that only a shard had has a statement too, so it counts. */
+function numberedOverAll(chains: readonly AccountBooks[], [hub, ...shards]: readonly Period[]): Period[] {
+  const [ofHub, ...ofShards] = chains.map(({ calendar }) => new Set(calendar.closed.map(({ date }) => date)));
+  const day = hub!.day!;
+  const oldest = ofHub!.size === maxClosedDays ? Math.min(...ofHub!) : 0;
+  const skipped = ofShards.reduce((all, dates) => all.union(dates), new Set<number>()).difference(ofHub!);
+  const number = day.number + [...skipped].filter((date) => oldest < date && date < day.date).length;
+  return [{ ...hub!, day: { ...day, number } }, ...shards];
 }
 
 /** A chain that had no block with the currency on a day, perhaps because it did not exist yet, only adds its balance. */
@@ -127,10 +142,10 @@ async function findSkippedDay(books: AccountBooks, date: number): Promise<Period
   if (!before && closed.length === maxClosedDays) throw notKept(closed[0]!.date);
   const isPast = closed.some((day) => day.date > date);
   const first = before?.height ?? startOfFirstDay(books);
-  const { opening, lastTime, isClosed } = await sumDay(books, first);
+  const { number, opening, lastTime, isClosed } = await sumDay(books, first);
   if (!isPast && isClosed) throw stillReading(date);
   if (!isPast && businessDayAt(books.calendar, lastTime).date <= date) throw notClosed(date);
-  const day = { date, from: Number.POSITIVE_INFINITY, to: 0, opening, closing: opening };
+  const day = { date, number, from: Number.POSITIVE_INFINITY, to: 0, opening, closing: opening };
   return { name: "camt.053", first, last: first - 1, time: 0, bookings: 0, day };
 }
 
@@ -141,7 +156,7 @@ export async function findReports(chains: readonly AccountBooks[]): Promise<Peri
   const isBehind = ({ day }: Period, at: number) => businessDayAt(chains[at]!.calendar, day!.to).closesAt <= began;
   const behind = periods.length > 1 ? periods.find(isBehind) : undefined;
   if (behind) throw stillReading(behind.day!.date);
-  return periods;
+  return numberedOverAll(chains, periods);
 }
 
 /** Returns the header of the one document for the periods of all chains. */
@@ -152,15 +167,25 @@ export function joinPeriods(periods: readonly Period[]): Pick<Period, "name" | "
   if (days.length === 0) return header;
   const date = Math.max(...days.map((day) => day.date));
   const times = { from: Math.min(...days.map(({ from }) => from)), to: Math.max(...days.map(({ to }) => to)) };
-  return { ...header, day: { date, ...times, opening: total("opening"), closing: total("closing") } };
+  return {
+    ...header,
+    day: { date, number: days[0]!.number, ...times, opening: total("opening"), closing: total("closing") },
+  };
 }
 
 /** Returns the period of the open day, as far as it is archived. Throws `StatementError`. */
 export async function findReport(books: AccountBooks): Promise<Period> {
   const first = startOfOpenDay(books);
-  const { opening, closing, began, time, last, bookings, lastTime } = await sumDay(books, first);
+  const { number, opening, closing, began, time, last, bookings, lastTime } = await sumDay(books, first);
   const { date } = businessDayAt(books.calendar, lastTime);
-  return { name: "camt.052", first, last, time, bookings, day: { date, from: began, to: time, opening, closing } };
+  return {
+    name: "camt.052",
+    first,
+    last,
+    time,
+    bookings,
+    day: { date, number, from: began, to: time, opening, closing },
+  };
 }
 
 /** Returns the period of the next bookings from a height on; there may be none. Throws `StatementError`. */

@@ -182,6 +182,10 @@ export function hasReference(records: DataView, start: number): boolean {
 export const creditorOf = (records: DataView, start: number): number =>
   records.getUint32(start + recordOffset.creditor, true) & accountMask;
 
+/** Returns its debited account. */
+export const debtorOf = (records: DataView, start: number): number =>
+  records.getUint32(start + recordOffset.debtor, true) & accountMask;
+
 /** Returns its amount in minor units; 0 if that is no safe integer. */
 export function amountOf(records: DataView, start: number): number {
   const high = records.getUint32(start + recordOffset.amount + 4, true) & 0xff_ffff;
@@ -211,7 +215,7 @@ export function readRecord(records: Uint8Array, index: number): PaymentRecord {
   const valueDate = view.getUint32(start + recordOffset.valueDate, true);
   return {
     uetr: records.slice(start, start + 16),
-    debtor: view.getUint32(start + recordOffset.debtor, true) & accountMask,
+    debtor: debtorOf(view, start),
     creditor: creditorOf(view, start),
     amount: amountOf(view, start),
     currency: view.getUint16(start + recordOffset.currency, true) & currencyMask,

@@ -76,7 +76,7 @@ export interface Booked {
   readonly openedAt: readonly number[];
 }
 
-type Movement = Omit<Booking, "height" | "time" | "index" | "currency" | "date">;
+export type Movement = Omit<Booking, "height" | "time" | "index" | "currency" | "date">;
 
 /** What a record says about its payment beside its own id. */
 export interface PaymentIdentity {
@@ -147,14 +147,29 @@ function completed({ accounts, dates }: OpenBooks, { height, time }: ReceiptBloc
  */
 export function bookBlock(books: OpenBooks, block: RangeBlock): Booking[] {
   for (const { currency, nextDate } of block.closings) books.dates[currency] = nextDate;
-  const payments = settledPayments(block).map(({ record, origin }): Movement => {
-    const { debtor: debit, creditor: credit, amount } = record;
-    const { uetr, original, returnReason } = identityOf(record);
-    return { kind: "payment", debit, credit, amount, uetr, original, returnReason, record, origin };
-  });
+  const payments = settledPayments(block).map(paymentMovement);
   const governed = executedActions(block).flatMap((action) => bookAction(books.accounts, action));
   copyAccounts(books, block);
   return completed(books, block, [...payments, ...governed, ...block.sweeps.map(bookSweep)]);
+}
+
+/** Returns the booking of a settled payment, without its place and date. */
+export function paymentMovement({ record, origin }: Required<Pick<Booking, "record" | "origin">>): Movement {
+  const { debtor: debit, creditor: credit, amount } = record;
+  const { uetr, original, returnReason } = identityOf(record);
+  return { kind: "payment", debit, credit, amount, uetr, original, returnReason, record, origin };
+}
+
+/** Returns governance's bookings in a block, in order, for a reader that knows accounts only by their names. */
+export function governedMovements(block: RangeBlock): { readonly account: BookAccount; readonly movement: Movement }[] {
+  const named: BookAccount[] = [];
+  return executedActions(block)
+    .flatMap((action) => bookAction(named, action, (_, account) => named.push(listed(account)) - 1))
+    .map((movement) => {
+      const { debit, credit } = movement;
+      return { account: named[Number(debit === "outside" ? credit : debit)]!, movement };
+    })
+    .toArray();
 }
 
 const packetTaken = receiptCode("packet-taken");
@@ -210,7 +225,7 @@ export function* executedActions({ governance }: Pick<RangeBlock, "governance">)
   }
 }
 
-const indexOf = (accounts: readonly BookAccount[], { institution, currency, name = "" }: BookAccount): number =>
+const findAccount = (accounts: readonly BookAccount[], { institution, currency, name = "" }: BookAccount): number =>
   accounts.findIndex(
     (each) => each.institution === institution && each.currency === currency && (each.name ?? "") === name,
   );
@@ -224,7 +239,7 @@ function openAccount(accounts: BookAccount[], account: Genesis["accounts"][numbe
 /** Returns how many bookings an executed action has. */
 export const countBookings = (action: Action): number => bookAction([], action).length;
 
-function bookAction(accounts: BookAccount[], action: Action): readonly Movement[] {
+function bookAction(accounts: BookAccount[], action: Action, indexOf = findAccount): readonly Movement[] {
   const open = (account: Genesis["accounts"][number]) => openAccount(accounts, account, indexOf(accounts, account));
   switch (action.kind) {
     case "open-account":

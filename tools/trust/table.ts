@@ -120,6 +120,12 @@ const validator: readonly OperationRow[] = [
     does: "Copies the names of a zone, and says what validators may delete.",
     may: ["archiver"],
   },
+  {
+    calls: ["ReadBankList", "ReadExcerpts"],
+    does: "Reads a bank's own bookings and messages, with their names and accounts.",
+    may: [],
+    atArchivers: ["gateway"],
+  },
   { calls: ["FileSecurityLog"], does: "Adds lines to the stored security log.", may: [], atArchivers: ["gateway"] },
   {
     calls: [

@@ -18,7 +18,14 @@ export const recordCallKey = createContextKey<RecordCall>(() => {}, { descriptio
 
 const refusals = new Set(["permission_denied", "unauthenticated", "resource_exhausted"]);
 /** The methods that take payments, or give out names and accounts. */
-const sensitiveMethods = new Set(["Submit", "SubmitOrder", "GetPrivate", "ReadPrivatePayloads", "ReadCheckpoint"]);
+const sensitiveMethods = new Set([
+  "Submit",
+  "SubmitOrder",
+  "GetPrivate",
+  "ReadExcerpts",
+  "ReadPrivatePayloads",
+  "ReadCheckpoint",
+]);
 
 export interface RpcSecurityOptions {
   readonly log: Log;

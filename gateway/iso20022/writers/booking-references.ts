@@ -15,6 +15,9 @@ export const entryReference = (
   isCredit: boolean,
 ) => `${prefixOf(chain)}${height}-${index}${isCredit ? "C" : "D"}`;
 
+/** Returns the `NtryRef` of an account's entry with this running number. Each shard has a series of its own. */
+export const entryNumber = (chain: string, number: number) => `${prefixOf(chain)}${number}`;
+
 /**
  * Returns what an entry says of a booking by governance. Its reference may be too long for `EndToEndId`, so the note,
  * which is XML, always has all of it.

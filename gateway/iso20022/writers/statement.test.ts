@@ -115,7 +115,7 @@ test.each([
   ["camt.052", "RptPgntn"],
   ["camt.053", "StmtPgntn"],
 ] as const)("a %s says that it is the only page", (name, pagination) => {
-  const day = { date: entry.date, from: 0, to: 0, opening: 0n, closing: 0n };
+  const day = { date: entry.date, number: 1, from: 0, to: 0, opening: 0n, closing: 0n };
   const [head] = writeStatementFrame({ name, id: "1", time: 0, account, currency: currencyOf("EUR")!, day });
   expect(head).toContain(`</Id><${pagination}><PgNb>1</PgNb><LastPgInd>true</LastPgInd></${pagination}>`);
 });
@@ -127,7 +127,7 @@ test.each([
   ["KWD", 1_500_000n, "1500.000"],
 ])("every writer gives an amount in %s all decimals of its currency", (code, amount, expected) => {
   const currency = currencyOf(code)!;
-  const day = { date: entry.date, from: 0, to: 0, opening: amount, closing: -amount };
+  const day = { date: entry.date, number: 1, from: 0, to: 0, opening: amount, closing: -amount };
   const xml =
     amountXml("IntrBkSttlmAmt", { amount, currency }) +
     writeStatementEntry({ ...entry, amount, code: ["RCDT", "DMCT"] }, currency) +

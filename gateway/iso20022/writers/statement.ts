@@ -28,6 +28,8 @@ export interface StatementHeader {
   /** Absent in a notification. */
   readonly day?: {
     readonly date: number;
+    /** Of the day's statement among those of the account. A report has that of the statement that will follow. */
+    readonly number: number;
     readonly from: number;
     readonly to: number;
     readonly opening: bigint;
@@ -36,6 +38,8 @@ export interface StatementHeader {
 }
 
 export interface StatementEntry {
+  /** The running number of the entry in its account. Only the archive counts, so a feed's notification has none. */
+  readonly number?: string;
   /** Unique over all linked chains. */
   readonly reference: string;
   /** Minor units; negative for a debit. */
@@ -76,7 +80,7 @@ export function writeStatementFrame({ name, id, time, account, currency, day }: 
     `<${root}><GrpHdr><MsgId>${id}</MsgId>${created}</GrpHdr>\n<${body}><Id>${id}</Id>`,
     // Optional in ISO 20022, but readers made for Swift's CBPR+ require it.
     day && element(`${body}Pgntn`, "<PgNb>1</PgNb><LastPgInd>true</LastPgInd>"),
-    day && element("ElctrncSeqNb", String(day.date)),
+    day && element("ElctrncSeqNb", String(day.number)),
     created,
     day && element("FrToDt", element("FrDtTm", formatTime(day.from)) + element("ToDtTm", formatTime(day.to))),
     `<Acct><Id>${number}</Id><Ccy>${currency.code}</Ccy>`,
@@ -96,7 +100,7 @@ export function writeStatementEntry(entry: StatementEntry, currency: Currency): 
   // The record has the reason's code also when the details are missing.
   const returnReason = element("Rsn", element("Cd", entry.returnReason)) || reason;
   return [
-    `<Ntry><NtryRef>${reference}</NtryRef>${signedXml(amount, currency)}<Sts><Cd>BOOK</Cd></Sts>`,
+    `<Ntry>${element("NtryRef", entry.number)}${signedXml(amount, currency)}<Sts><Cd>BOOK</Cd></Sts>`,
     `${dateXml("BookgDt", date)}${dateXml("ValDt", date)}<AcctSvcrRef>${reference}</AcctSvcrRef>`,
     `<BkTxCd><Domn><Cd>PMNT</Cd><Fmly><Cd>${code[0]}</Cd><SubFmlyCd>${code[1]}</SubFmlyCd></Fmly></Domn></BkTxCd>`,
     `<NtryDtls><TxDtls><Refs>${id("MsgId", fields?.messageId)}<AcctSvcrRef>${reference}</AcctSvcrRef>`,

@@ -188,6 +188,9 @@ export const consumesNoId = (code: number): boolean =>
  */
 export const consumesMessageId = (code: number): boolean => !consumesNoId(code);
 
+/** Stands for a receipt that its reader does not know. No block has it. */
+export const noReceipt = 255;
+
 export function receiptOf(code: number): Receipt | undefined {
   return receiptTable[code];
 }

@@ -1661,6 +1661,230 @@ export declare type GetPrivateResponse = Message<"validator.v1.GetPrivateRespons
 export declare const GetPrivateResponseSchema: GenMessage<GetPrivateResponse>;
 
 /**
+ * @generated from message validator.v1.ReadBankListRequest
+ */
+export declare type ReadBankListRequest = Message<"validator.v1.ReadBankListRequest"> & {
+  /**
+   * @generated from field: uint32 institution = 1;
+   */
+  institution: number;
+
+  /**
+   * 0 asks for `genesis` too.
+   *
+   * @generated from field: uint64 from_height = 2;
+   */
+  fromHeight: bigint;
+};
+
+/**
+ * Describes the message validator.v1.ReadBankListRequest.
+ * Use `create(ReadBankListRequestSchema)` to create a new message.
+ */
+export declare const ReadBankListRequestSchema: GenMessage<ReadBankListRequest>;
+
+/**
+ * @generated from message validator.v1.ReadBankListResponse
+ */
+export declare type ReadBankListResponse = Message<"validator.v1.ReadBankListResponse"> & {
+  /**
+   * Ascending. The first part of either list may begin before `from_height`.
+   *
+   * @generated from field: repeated bytes parts = 1;
+   */
+  parts: Uint8Array[];
+
+  /**
+   * Those of the list that all banks read.
+   *
+   * @generated from field: repeated bytes common_parts = 2;
+   */
+  commonParts: Uint8Array[];
+
+  /**
+   * The last height covered; below `from_height` if that is not archived yet.
+   *
+   * @generated from field: uint64 last_height = 3;
+   */
+  lastHeight: bigint;
+
+  /**
+   * If that is the newest archived height: a block time that the chain has reached by then, ms. Otherwise 0.
+   *
+   * @generated from field: uint64 time = 4;
+   */
+  time: bigint;
+
+  /**
+   * The genesis document of the archive's first chain.
+   *
+   * @generated from field: bytes genesis = 5;
+   */
+  genesis: Uint8Array;
+};
+
+/**
+ * Describes the message validator.v1.ReadBankListResponse.
+ * Use `create(ReadBankListResponseSchema)` to create a new message.
+ */
+export declare const ReadBankListResponseSchema: GenMessage<ReadBankListResponse>;
+
+/**
+ * @generated from message validator.v1.ReadExcerptsRequest
+ */
+export declare type ReadExcerptsRequest = Message<"validator.v1.ReadExcerptsRequest"> & {
+  /**
+   * @generated from field: uint32 institution = 1;
+   */
+  institution: number;
+
+  /**
+   * Up to 1,000 names as in GetPrivateRequest, and the height of each.
+   *
+   * @generated from field: repeated bytes messages = 2;
+   */
+  messages: Uint8Array[];
+
+  /**
+   * @generated from field: repeated uint64 heights = 3;
+   */
+  heights: bigint[];
+
+  /**
+   * Fails with OUT_OF_RANGE instead of returning more bytes than this; 0: no such limit.
+   *
+   * @generated from field: uint32 max_bytes = 4;
+   */
+  maxBytes: number;
+};
+
+/**
+ * Describes the message validator.v1.ReadExcerptsRequest.
+ * Use `create(ReadExcerptsRequestSchema)` to create a new message.
+ */
+export declare const ReadExcerptsRequestSchema: GenMessage<ReadExcerptsRequest>;
+
+/**
+ * @generated from message validator.v1.ReadExcerptsResponse
+ */
+export declare type ReadExcerptsResponse = Message<"validator.v1.ReadExcerptsResponse"> & {
+  /**
+   * One for each of the first messages, as many as fit. The caller asks again for the rest.
+   *
+   * @generated from field: repeated validator.v1.Excerpt excerpts = 1;
+   */
+  excerpts: Excerpt[];
+};
+
+/**
+ * Describes the message validator.v1.ReadExcerptsResponse.
+ * Use `create(ReadExcerptsResponseSchema)` to create a new message.
+ */
+export declare const ReadExcerptsResponseSchema: GenMessage<ReadExcerptsResponse>;
+
+/**
+ * The records of a message, or of a bundle's entry, that one bank has sent, or whose accounts it owns.
+ *
+ * @generated from message validator.v1.Excerpt
+ */
+export declare type Excerpt = Message<"validator.v1.Excerpt"> & {
+  /**
+   * @generated from field: validator.v1.Excerpt.Payload payload = 1;
+   */
+  payload: Excerpt_Payload;
+
+  /**
+   * From the message's header. `count` includes the records of other banks.
+   *
+   * @generated from field: uint32 sender = 2;
+   */
+  sender: number;
+
+  /**
+   * @generated from field: bytes message_id_hash = 3;
+   */
+  messageIdHash: Uint8Array;
+
+  /**
+   * @generated from field: uint64 expiry = 4;
+   */
+  expiry: bigint;
+
+  /**
+   * @generated from field: uint32 count = 5;
+   */
+  count: number;
+
+  /**
+   * The number of each record in the message, and its 80 bytes.
+   *
+   * @generated from field: repeated uint32 indexes = 6;
+   */
+  indexes: number[];
+
+  /**
+   * @generated from field: bytes records = 7;
+   */
+  records: Uint8Array;
+
+  /**
+   * A private payload with one item for each of these records.
+   *
+   * @generated from field: bytes content = 8;
+   */
+  content: Uint8Array;
+};
+
+/**
+ * Describes the message validator.v1.Excerpt.
+ * Use `create(ExcerptSchema)` to create a new message.
+ */
+export declare const ExcerptSchema: GenMessage<Excerpt>;
+
+/**
+ * @generated from enum validator.v1.Excerpt.Payload
+ */
+export enum Excerpt_Payload {
+  /**
+   * The list has no such message at this height, or not yet. No other field is set.
+   *
+   * @generated from enum value: PAYLOAD_UNKNOWN = 0;
+   */
+  UNKNOWN = 0,
+
+  /**
+   * @generated from enum value: PAYLOAD_PRESENT = 1;
+   */
+  PRESENT = 1,
+
+  /**
+   * The message commits to no private payload.
+   *
+   * @generated from enum value: PAYLOAD_NONE = 2;
+   */
+  NONE = 2,
+
+  /**
+   * It is of another residency zone, or no validator has supplied it yet.
+   *
+   * @generated from enum value: PAYLOAD_ABSENT = 3;
+   */
+  ABSENT = 3,
+
+  /**
+   * It is erased, or has expired.
+   *
+   * @generated from enum value: PAYLOAD_ERASED = 4;
+   */
+  ERASED = 4,
+}
+
+/**
+ * Describes the enum validator.v1.Excerpt.Payload.
+ */
+export declare const Excerpt_PayloadSchema: GenEnum<Excerpt_Payload>;
+
+/**
  * @generated from message validator.v1.GetBlockRangeRequest
  */
 export declare type GetBlockRangeRequest = Message<"validator.v1.GetBlockRangeRequest"> & {
@@ -4398,6 +4622,27 @@ export declare const SettlementService: GenService<{
     methodKind: "unary";
     input: typeof GetBlockRangeRequestSchema;
     output: typeof GetBlockRangeResponseSchema;
+  },
+  /**
+   * Returns a page of a bank's list (docs/reference/formats.md, Bank list). Only archivers serve it, and only to gateways.
+   * Fails with OUT_OF_RANGE if the blocks have expired, UNAVAILABLE while the lists are rebuilt, DATA_LOSS if one is damaged.
+   *
+   * @generated from rpc validator.v1.SettlementService.ReadBankList
+   */
+  readBankList: {
+    methodKind: "unary";
+    input: typeof ReadBankListRequestSchema;
+    output: typeof ReadBankListResponseSchema;
+  },
+  /**
+   * Returns messages from a bank's list, with the private payloads of its own records. It is served like ReadBankList.
+   *
+   * @generated from rpc validator.v1.SettlementService.ReadExcerpts
+   */
+  readExcerpts: {
+    methodKind: "unary";
+    input: typeof ReadExcerptsRequestSchema;
+    output: typeof ReadExcerptsResponseSchema;
   },
   /**
    * What the archivers have reported, with which a reader of ranges checks their stores.

@@ -83,7 +83,7 @@ export function withTodaysDate(content: Uint8Array): Uint8Array {
 }
 
 const reasonSchema = z.object({ code: z.string(), message: z.string().default("") });
-const pendingSchema = z.object({ waitsFor: z.string(), deadline: z.string().optional() });
+const pendingSchema = z.object({ waitsFor: z.string(), text: z.string(), deadline: z.string().optional() });
 const statusSchema = z.object({
   messageId: z.string().optional(),
   status: z.string(),

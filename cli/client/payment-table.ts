@@ -24,7 +24,7 @@ const statusNames: Readonly<Record<string, string>> = {
 /** Returns one payment's status: `ACSC settled`, or `RJCT rejected, AM04` with the ledger's message. */
 function statusText({ status, reason, pending, pendingId }: FileStatus["payments"][number]): string {
   const words = `${status} ${statusNames[status] ?? ""}`.trimEnd();
-  const wait = pending ? `, waits for ${pending.waitsFor}${pending.deadline ? ` until ${pending.deadline}` : ""}` : "";
+  const wait = pending ? `, ${pending.text}${pending.deadline ? `, until ${pending.deadline}` : ""}` : "";
   const id = pending?.waitsFor === "review" && pendingId ? `, id ${pendingId}` : "";
   const why = reason === undefined ? wait + id : `, ${reason.code} ${reason.message}`.trimEnd();
   return (statusColours[status] ?? ((text: string) => text))(words + why);

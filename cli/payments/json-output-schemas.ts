@@ -24,8 +24,9 @@ export const submitResultSchema = z.object({
         pending: z
           .object({
             waitsFor: text(
-              "`decision` of the creditor's bank, `funds`, `date`, or `review` by the sender's approvers or compliance desk.",
+              "`funds`, a `reservation`, another `payment`, its `date`, a `review` at its own bank, the `decision` of the creditor's bank, or `queue` if the cause is not known.",
             ),
+            text: text("The same for a person, with the missing amount or the UETR of the other payment."),
             deadline: text("When it is rejected or, if it waits for its date, executed.").optional(),
           })
           .nullable()

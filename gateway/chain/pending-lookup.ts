@@ -8,6 +8,7 @@ import {
   type PendingPayment,
   type PendingStatus,
   PendingStatus_State as State,
+  type WaitState,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { readUntilAgreed } from "./account-lookup.ts";
 import { agreeOn, archiveScope, type LookupScope } from "./message-lookup.ts";
@@ -15,8 +16,12 @@ import type { RecentBlocks, Resolved } from "./recent-blocks.ts";
 
 export type PendingState =
   | Resolved
-  /** `payment` is absent while a block that ends it is about to settle. */
-  | { readonly kind: "pending"; readonly payment?: PendingPayment | undefined }
+  /** `payment` is absent while a block that ends it is about to settle. Only its sender may get `waitState`. */
+  | {
+      readonly kind: "pending";
+      readonly payment?: PendingPayment | undefined;
+      readonly waitState?: WaitState | undefined;
+    }
   /** It was never pending, or ended before the duplicate window and is in no archive. */
   | { readonly kind: "unknown"; readonly payment?: undefined };
 
@@ -75,17 +80,27 @@ async function agreeOnState(
 ): Promise<PendingState | undefined> {
   const agree = (judge: (status: PendingStatus) => PendingState | undefined) =>
     agreeOn(scope, ask, (one) => one && judge(one));
-  return (
+  const state =
     (await agree((one) => resolvedIn(one) ?? (one.payment && { kind: "pending", payment: one.payment }))) ??
-    agree(({ state }) => ({ kind: state === State.UNKNOWN ? "unknown" : "pending" }))
-  );
+    (await agree(({ state }) => ({ kind: state === State.UNKNOWN ? "unknown" : "pending" })));
+  if (state?.kind !== "pending" || state.payment?.sender !== scope.institution) return state;
+  // Validators that are a block apart may differ in a payment's place and funds, and still agree on what blocks it.
+  const waitState =
+    (await agreeOn(scope, ask, (one) => one?.waitState)) ??
+    (await agreeOn(scope, ask, (one) => one?.waitState && { ...one.waitState, rank: 0, missing: 0n }));
+  return { ...state, waitState };
 }
 
 /** Reads a page of `ListPending`; `invalid` for a wrong token, undefined without a quorum. */
 export const readPendingPage = (scope: LookupScope, request: Parameters<Validator["client"]["listPending"]>[0]) =>
   readUntilAgreed(scope, ({ listPending }, options) =>
     listPending(request, options).then(
-      ({ payments, nextPageToken }) => ({ payments, next: nextPageToken || undefined }),
+      ({ payments, waitStates, total, nextPageToken }) => ({
+        payments,
+        waitStates,
+        total,
+        next: nextPageToken || undefined,
+      }),
       (error) =>
         ConnectError.from(error).code === Code.InvalidArgument ? ("invalid" as const) : Promise.reject(error),
     ),

@@ -5,6 +5,7 @@ import { andThen, mapSliced, type Work } from "../../lib/async/slices.ts";
 import type { Signer } from "../../lib/keys/signer.ts";
 import { traceparentLength } from "../../lib/tracing/traceparent.ts";
 import { bytesEqual } from "../../protocol/codec/binary-reader-writer.ts";
+import { decisionRecord } from "../../protocol/codec/decision-record.ts";
 import { hashEntries, merkleRoot } from "../../protocol/codec/merkle.ts";
 import { recordToEntry } from "../../protocol/codec/payment-bundle.ts";
 import {
@@ -203,6 +204,7 @@ function buildPart(
     at === 0 ? Buffer.from(contentOf(transfer, options, part[0]!.payment, first)) : part[at]!.content!;
   return assemble(summary, options, contentAt, (at, commitment) => {
     const { payment } = part[at]!;
+    if ("decision" in payment && payment.decision) return { ...decisionRecord(payment.decision), commitment };
     if (!("finding" in payment)) return recordOf(payment, keep && at === 0, commitment);
     return {
       ...refusedRecord(

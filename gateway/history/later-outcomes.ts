@@ -71,7 +71,7 @@ export async function bringUpToDate(
         ends.set(row.position, end);
         current[at] = resolveRow(row, end, view.directory);
       } else if (state.kind === "unknown") current[at] = { ...row, outcome: ENDED_UNPAID };
-      else if (state.payment) current[at] = { ...row, outcome: outcomeOfPending(state.payment) };
+      else if (state.payment) current[at] = { ...row, outcome: outcomeOfPending(state.payment, state.waitState) };
       yield;
     }
   }

@@ -1,31 +1,46 @@
 /** The pending payments that an institution has sent or has to decide, by quorum read. */
 
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
 import { currencyByNumber } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { hubName } from "../../protocol/ledger/state/links/peer.ts";
-import type { PendingPayment } from "../../protocol/proto/validator/v1/validator_pb.js";
+import type { PendingPayment, WaitState } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { checkPageToken } from "../api/cursor-height.ts";
 import type { Exchange } from "../api/exchange.ts";
 import { TOO_MANY_UNREAD } from "../api/status-handlers.ts";
 import { isUnavailable } from "../chain/chains.ts";
+import { type LookupScope, payloadSources } from "../chain/message-lookup.ts";
 import { HELD } from "../chain/message-outcome.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { readPendingPage, requestIdOf } from "../chain/pending-lookup.ts";
-import { formatTime } from "../iso20022/field-validation.ts";
+import { fetchMessages } from "../chain/private-payload-fetcher.ts";
+import { formatDate, formatTime } from "../iso20022/field-validation.ts";
 import { formatMinorUnits } from "../iso20022/money.ts";
+import { readPrivateFields } from "../iso20022/private-fields.ts";
+import { readReceivedFields } from "../iso20022/received-fields.ts";
 import { shownIdsOf } from "../iso20022/shown-ids.ts";
-import { outcomeOfPending } from "../outcomes/status-report-builder.ts";
+import { describeWaiting } from "../outcomes/waiting.ts";
 import { type HttpResponse, jsonResponse, problem, refusalResponse, retryLater } from "../runtime/http-responses.ts";
 
 const NO_TOKEN = problem(400, "`after`: not the `next` of a page");
+const NO_QUORUM = retryLater(503, 1000, "too few validators agree on the pending payments");
+const NO_REFERENCES = "the references of some payments cannot be read now: ask again, or for a smaller page";
+
+interface PendingQuery {
+  /** A currency, for the queue of the bank's main account in it. */
+  readonly queue?: string | undefined;
+  readonly after: string;
+  readonly limit: number;
+}
 
 /** Lists chain after chain. In a shard, `next` is its name, `_`, and its own token. */
 export async function getPendingResponse(
   exchange: Exchange,
-  { after, limit }: { readonly after: string; readonly limit: number },
+  { queue, after, limit }: PendingQuery,
 ): Promise<HttpResponse> {
   if (!exchange.reserveCapacity(limit)) return TOO_MANY_UNREAD;
   const { gateway, caller } = exchange;
+  const { index: institution } = caller;
   const chains = gateway.chains.all();
   if (isUnavailable(chains)) return retryLater(503, 1000, chains.reason);
   const [, name = hubName, token = ""] = /^(?:(.+)_)?(.*)$/s.exec(after)!;
@@ -33,39 +48,93 @@ export async function getPendingResponse(
   if (first < 0) return NO_TOKEN;
   const refusal = await checkPageToken({ gateway: chains[first]!, caller }, token);
   if (refusal) return refusalResponse(refusal);
+  if (queue && gateway.scopeOf(institution).directory.account(institution, queue, undefined) === undefined)
+    return problem(404, `you have no account in ${queue}`);
   const payments: ReturnType<typeof describePending>[] = [];
-  for (const chain of chains.slice(first)) {
-    const prefix = chain.name === hubName ? "" : `${chain.name}_`;
-    if (payments.length >= limit) return jsonResponse({ payments, next: prefix });
-    const scope = chain.scopeOf(caller.index);
-    const pageToken = chain.name === name ? token : "";
+  let total = 0;
+  let next: string | undefined;
+  let note: string | undefined;
+  for (const [at, chain] of chains.entries()) {
+    const scope = chain.scopeOf(institution);
+    const queueOf = queue === undefined ? undefined : scope.directory.account(institution, queue, undefined);
+    // A shard learns of a new account a moment after its hub.
+    if (queue !== undefined && queueOf === undefined) continue;
+    // A chain outside the page is asked only for its count.
+    const room = at < first || next !== undefined ? 0 : limit - payments.length;
+    const request = { institution, pageToken: at === first ? token : "", pageSize: Math.max(room, 1) };
     const page = await readPendingPage(scope, {
-      institution: caller.index,
-      pageToken,
-      pageSize: limit - payments.length,
+      ...request,
+      ...(queueOf !== undefined && { queueOf }),
+      withWaitStates: true,
     });
-    if (page === undefined) return retryLater(503, 1000, "too few validators agree on the pending payments");
+    if (page === undefined) return NO_QUORUM;
     if (page === "invalid") return NO_TOKEN;
-    payments.push(...page.payments.map((one) => describePending(scope.directory, one)));
-    if (page.next) return jsonResponse({ payments, next: prefix + page.next });
+    total += page.total;
+    const prefix = chain.name === hubName ? "" : `${chain.name}_`;
+    if (room === 0) {
+      if (at > first && page.total > 0) next ??= prefix;
+      continue;
+    }
+    const references = await readReferences(scope, page.payments);
+    if (references.includes(undefined)) note = NO_REFERENCES;
+    payments.push(
+      ...page.payments.map((one, i) => ({
+        ...describePending(scope.directory, one, page.waitStates[i]),
+        ...references[i],
+      })),
+    );
+    next = page.next && prefix + page.next;
   }
-  return jsonResponse({ payments });
+  return jsonResponse({ payments, total, note, next });
 }
 
-export function describePending({ institutions }: Directory, payment: PendingPayment) {
-  const { amount, currency, valueDate, priority = "NORM", type = "customer-transfer" } = readRecord(payment.record, 0);
+/** Bounds the memory of one page, whose payments may each be in another large file. */
+const MAX_PAYLOAD_BYTES = 16 * 2 ** 20;
+/** A page is of use without references too, so it waits only this long for a validator that has them, ms. */
+const PAYLOAD_TIMEOUT_MS = 1_500;
+
+/** Returns for each payment the references in its private payload; undefined where no source serves that now. */
+async function readReferences(scope: LookupScope, payments: readonly PendingPayment[]) {
+  const isSent = ({ sender }: PendingPayment) => sender === scope.institution;
+  async function fetch(some: readonly PendingPayment[], recipient?: LookupScope) {
+    const options = { recipient, maxBytes: MAX_PAYLOAD_BYTES };
+    return some.length === 0
+      ? undefined
+      : (await fetchMessages(payloadSources(scope), some, PAYLOAD_TIMEOUT_MS, options)).opened;
+  }
+  const [sent, received] = await Promise.all([
+    fetch(payments.filter(isSent)),
+    fetch(
+      payments.filter((one) => !isSent(one) && one.reason === HELD),
+      scope,
+    ),
+  ]);
+  return payments.map((payment) => {
+    if (!isSent(payment) && payment.reason !== HELD) return {};
+    const opened = (isSent(payment) ? sent : received)?.get(toHex(payment.message));
+    if (opened === undefined) return undefined;
+    const content = opened.items?.[payment.index]?.content;
+    const fields = content && (isSent(payment) ? readPrivateFields(content) : readReceivedFields(content));
+    const { messageId, instructionId, endToEndId, transactionId } = fields ?? {};
+    const ids = shownIdsOf(readRecord(payment.record, 0), fields);
+    return { ...ids, messageId: isSent(payment) ? messageId : undefined, instructionId, endToEndId, transactionId };
+  });
+}
+
+export function describePending({ institutions }: Directory, payment: PendingPayment, waitState?: WaitState) {
+  const record = readRecord(payment.record, 0);
+  const { amount, currency, valueDate, type = "customer-transfer" } = record;
   const { code = "XXX", digits = 0 } = currencyByNumber(currency) ?? {};
-  const { pendingId, pending } = outcomeOfPending(payment);
   return {
-    pendingId,
-    ...pending,
+    pendingId: toHex(payment.id),
+    ...describeWaiting(payment, waitState),
     type,
-    ...shownIdsOf(readRecord(payment.record, 0)),
+    ...shownIdsOf(record),
     from: institutions.get(payment.sender)?.bic ?? "",
     to: institutions.get(payment.receiver)?.bic ?? "",
     amount: formatMinorUnits(BigInt(amount), digits),
     currency: code,
-    priority,
+    settlementDate: formatDate(valueDate),
     since: formatTime(Number(payment.time)),
     requestId: payment.reason === HELD ? requestIdOf(payment.id, valueDate) : undefined,
   };

@@ -1,6 +1,7 @@
 /** Parameters and responses of every operation. They validate requests and generate the OpenAPI document. */
 
 import { z } from "zod";
+import { priorities } from "../../protocol/codec/record-types.ts";
 import { mapAmounts, mapLimits } from "../../protocol/ledger/state/accounts/settings.ts";
 import { resources } from "../../protocol/ledger/state/shares/allocation.ts";
 import { ENTRY_KINDS } from "../iso20022/message-table.ts";
@@ -39,14 +40,6 @@ export const cursorGone = problem
   .meta({ id: "CursorGone" });
 
 export const date = z.string().regex(/^\d{4}-\d\d-\d\d$/);
-const waiting = z.object({
-  waitsFor: z
-    .enum(["decision", "funds", "date", "review"])
-    .describe(
-      "Held for the creditor's bank, queued, scheduled, or waits for the sender's approvers or compliance desk",
-    ),
-  deadline: time.optional().describe("Block time at which it is rejected or, if it is scheduled, executed"),
-});
 const pendingId = text("Names an attempt that is or was pending");
 const shownIds = {
   uetr: text("The UETR that its document states; for a return or a notice, that of its original").optional(),
@@ -54,6 +47,24 @@ const shownIds = {
     "Only if it has no UETR of its own: 32 hexadecimal digits, which every input takes in place of one",
   ).optional(),
 };
+const priority = z.enum(priorities);
+const waiting = z.object({
+  waitsFor: z
+    .enum(["funds", "reservation", "payment", "queue", "date", "review", "decision"])
+    .describe(
+      "`funds`, the release of a `reservation` that it may not use, or the `payment` in `blockedBy`; its `date` or time; a `review` by the sender's approvers or compliance desk; the `decision` of the creditor's bank. `queue`: it is queued, and the cause is not known here or has just gone",
+    ),
+  text: text("The same for a person"),
+  deadline: time.optional().describe("Block time at which it is rejected or, if it is scheduled, executed"),
+  priority: priority.optional().describe("As it is now. Like the following fields, it is only for the sender"),
+  place: z.int().optional().describe("In its account's queue, from 1"),
+  missing: amount.optional().describe("What its account lacks for this payment alone, beside such reservations"),
+  blockedBy: z
+    .object({ pendingId, ...shownIds, amount, priority })
+    .meta({ id: "Blocker" })
+    .optional()
+    .describe("The head of its queue, which it may not overtake"),
+});
 const progress = {
   settlementDate: date.optional().describe("Business date on which it was booked"),
   creditorStatus: z.literal("ACWP").optional().describe("Its receiver has accepted it without posting it"),
@@ -82,7 +93,11 @@ export const pendingPayment = waiting
     to: text("BIC"),
     amount,
     currency: text("ISO 4217"),
-    priority: z.enum(["URGT", "HIGH", "NORM"]),
+    settlementDate: date.describe("As its sender named it"),
+    messageId: text("MsgId of its file, if the caller sent it").optional(),
+    instructionId: z.string().optional(),
+    endToEndId: z.string().optional(),
+    transactionId: z.string().optional(),
     since: time,
     requestId: text("For a held payment: the OrgnlMsgId with which the creditor's bank decides it").optional(),
   })
@@ -505,6 +520,11 @@ export const listPending = {
   tags: ["Payments"],
   summary: "Pending payments that the caller has sent or has to decide, oldest first in each shard",
   querystring: z.object({
+    queue: z
+      .string()
+      .regex(/^[A-Z]{3}$/)
+      .optional()
+      .describe("A currency: lists only the queue of your main account in it, in the order in which it settles"),
     after: z.string().max(200).default("").describe("`next` of the previous page"),
     limit: wholeNumber(1, 1000).prefault(100),
   }),
@@ -519,6 +539,8 @@ export const listPending = {
             .optional()
             .describe("On the first page: the first 100 of `GET /recalls`, unless they cannot be read"),
           recallsNote: text("Present if `recalls` is absent, or may be incomplete").optional(),
+          total: z.int().describe("Of all pages"),
+          note: text("Says so if references are missing because their private data cannot be read now").optional(),
           next: text("Absent on the last page").optional(),
         })
         .meta({ id: "PendingPage" }),

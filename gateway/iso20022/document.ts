@@ -81,6 +81,8 @@ export interface Transaction extends OriginalMessage {
   intermediary1?: string | undefined;
   intermediary2?: string | undefined;
   intermediary3?: string | undefined;
+  /** The new priority in a camt.007, or its code for a new place. */
+  change?: string | undefined;
   /** `SttlmPrty`. */
   priority: string | undefined;
   instructionId: string | undefined;

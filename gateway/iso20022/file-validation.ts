@@ -5,6 +5,7 @@
 
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { mapSliced, type Work } from "../../lib/async/slices.ts";
+import type { Decision } from "../../protocol/codec/decision-record.ts";
 import type { FollowUpSequence } from "../../protocol/codec/follow-up.ts";
 import { priorities, type RecordTerms } from "../../protocol/codec/record-types.ts";
 import { type Currency, currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
@@ -45,6 +46,8 @@ export interface Payment extends RecordTerms {
   readonly note?: string;
   /** Of an entry that waits for approval. */
   readonly heldFor?: PrivateFields["heldFor"];
+  /** Present once a camt.007 has found its payment. Its record is then this decision. */
+  readonly decision?: Decision | undefined;
   /** Present once a follow-up's original is found. `followUps`: how many of its kind that has had, unless forgotten. */
   readonly tie?:
     | {

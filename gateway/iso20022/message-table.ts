@@ -3,6 +3,7 @@
  * `node e2e/payments/schemas/write-tables.ts`.
  */
 import type { OrderType } from "./message-type.ts";
+import { camt007 } from "./messages/camt007.ts";
 import { camt029 } from "./messages/camt029.ts";
 import { camt050 } from "./messages/camt050.ts";
 import { camt056 } from "./messages/camt056.ts";
@@ -13,7 +14,7 @@ import { pacs009 } from "./messages/pacs009.ts";
 import { pacs028 } from "./messages/pacs028.ts";
 import { postingStatus } from "./messages/posting-status.ts";
 
-export const MESSAGE_TYPES = [pacs008, pacs009, pacs004, camt056, camt029, camt050, pacs002, pacs028];
+export const MESSAGE_TYPES = [pacs008, pacs009, pacs004, camt056, camt029, camt050, camt007, pacs002, pacs028];
 
 export type MessageType = (typeof MESSAGE_TYPES)[number];
 
@@ -24,7 +25,7 @@ export const ORDER_TYPES: readonly OrderType[] = [
 
 /** The kinds of feed entries: deliveries, reports, several messages in one document, and notices without content. */
 export const ENTRY_KINDS = [
-  ...ORDER_TYPES.map(({ kind }) => kind),
+  ...ORDER_TYPES.filter((type) => type !== camt007).map(({ kind }) => kind),
   "camt.025",
   "admi.002",
   "admi.007",

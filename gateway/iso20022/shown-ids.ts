@@ -23,16 +23,20 @@ export function shownIds(id: string | undefined, quoted = ""): ShownIds {
   return { uetr: isUetr(quoted) ? quoted : undefined, paymentId: id ? id.replaceAll("-", "") : undefined };
 }
 
+/** The refusal of a whole file has zeros in the place of its id, and a reorder has the pending id of its payment. */
+export const hasOwnId = ({ refused, type, uetr }: PaymentRecord): boolean =>
+  refused ? uetr.some(Boolean) : type !== "reorder";
+
 /** The same for a record, where the original that the ledger vouches for counts before what the sender has quoted. */
 export function shownIdsOf(
   record: PaymentRecord,
   fields?: { readonly statedUetr?: string | undefined; readonly hiddenUetr?: string | undefined },
 ): ShownIds {
-  const hasId = !record.refused || record.uetr.some(Boolean);
+  const hasId = hasOwnId(record);
   const id = hasId ? uuidFromBytes(record.uetr) : fields?.hiddenUetr;
   const original = originalIdOf(record);
   if (original) return { uetr: shownIds(uuidFromBytes(original)).uetr, paymentId: id?.replaceAll("-", "") };
-  const mayQuote = record.refused || record.type === "return" || record.type === "notice";
+  const mayQuote = record.refused || !hasId || record.type === "return" || record.type === "notice";
   return shownIds(id, mayQuote ? fields?.statedUetr : undefined);
 }
 

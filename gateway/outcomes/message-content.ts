@@ -11,6 +11,7 @@ import type { RecordedReferences } from "../iso20022/payment-ids.ts";
 import type { PrivateFields, Recalled } from "../iso20022/private-fields.ts";
 import { debtorAgentIn, readPrivateFields, refusalIn } from "../iso20022/private-fields.ts";
 import type { ScreeningResult } from "../iso20022/screening-result.ts";
+import { hasOwnId } from "../iso20022/shown-ids.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
 import type { StatusReason } from "../iso20022/writers/pacs002-status.ts";
 
@@ -61,13 +62,12 @@ export const withContent = (
 
 /** Lists every field, because merging objects by spread is slow. */
 export function toReportedPayment(record: PaymentRecord, fields: PrivateFields | undefined): ReportedPayment {
-  const hasIds = !record.refused || record.uetr.some(Boolean);
   return {
     instructionId: fields?.instructionId,
     endToEndId: fields?.endToEndId,
     transactionId: fields?.transactionId,
     debtorAgent: fields && (fields.debtorAgent ?? debtorAgentIn(fields)),
-    uetr: hasIds ? uuidFromBytes(record.uetr) : fields?.hiddenUetr,
+    uetr: hasOwnId(record) ? uuidFromBytes(record.uetr) : fields?.hiddenUetr,
     reference: !record.number && record.reference?.some(Boolean) ? uuidFromBytes(record.reference) : undefined,
     kind: record.type && fields?.version.slice(0, 8),
     statedUetr: fields?.statedUetr,

@@ -10,17 +10,17 @@ import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { acceptedWithoutPosting } from "../../protocol/codec/decision-record.ts";
 import { pendingId } from "../../protocol/codec/pending-payment.ts";
 import { isPending, isRejection, receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
-import type { PendingPayment } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { HELD, REFUSED, receiptAt, UNDER_REVIEW } from "../chain/message-outcome.ts";
+import type { PendingPayment, WaitState } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { REFUSED, receiptAt } from "../chain/message-outcome.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { reasonOf } from "../chain/receipt-reason-codes.ts";
 import type { Resolved } from "../chain/recent-blocks.ts";
 import { settlementDateOf } from "../chain/settlement-date.ts";
 import { deriveMessageId } from "../iso20022/envelope.ts";
-import { formatTime } from "../iso20022/field-validation.ts";
 import { shownIds } from "../iso20022/shown-ids.ts";
 import type { Status, StatusReason, StatusReport, TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
 import type { ExecutedMessage, ReportedPayment } from "./message-content.ts";
+import { describeWaiting, waitingByReceipt } from "./waiting.ts";
 
 export type Outcome = Pick<
   TransactionStatus,
@@ -86,7 +86,7 @@ export function buildReport(
   function statusAt(at: number): TransactionStatus {
     const { position, payment, outcome } = rows[at]!;
     time = Math.max(time, rows[at]!.time);
-    basis += `/${position}${outcome.status}${outcome.reason?.code}`;
+    basis += `/${position}${outcome.status}${outcome.reason?.code ?? outcome.pending?.text}`;
     // Hashing that of a large file at once would take many time slices.
     if (basis.length > 4_096) basis = hash("sha256", basis);
     return statusOf(payment, outcome);
@@ -133,21 +133,23 @@ export function outcomeOfRefusal(reason: StatusReason): Outcome {
 
 const DELIVERED = receiptCode("delivered");
 const DUPLICATE_PENDING = receiptCode("duplicate-pending");
-const WAITS_FOR = { [HELD]: "decision", [receiptCode("queued")]: "funds", [UNDER_REVIEW]: "review" } as const;
-const waitsFor = (code: number) => WAITS_FOR[code] ?? "date";
 
 export function outcomeOfReceipt(code: number, reasonCode?: string): Outcome {
   if (code === DUPLICATE_PENDING) return PENDING_COPY;
   if (code === DELIVERED) return { status: "RCVD", reason: undefined };
-  if (isPending(code)) return { status: "PDNG", reason: undefined, pending: { waitsFor: waitsFor(code) } };
+  if (isPending(code)) return { status: "PDNG", reason: undefined, pending: waitingByReceipt(code) };
   return isRejection(code)
     ? { status: "RJCT", reason: reasonOf(code, reasonCode) }
     : { status: "ACSC", reason: undefined };
 }
 
-export function outcomeOfPending({ id, reason, deadline }: PendingPayment): Outcome {
-  const pending = { waitsFor: waitsFor(reason), deadline: formatTime(Number(deadline)) } as const;
-  return { status: "PDNG", reason: undefined, pendingId: toHex(id), pending };
+export function outcomeOfPending(payment: PendingPayment, waitState?: WaitState): Outcome {
+  return {
+    status: "PDNG",
+    reason: undefined,
+    pendingId: toHex(payment.id),
+    pending: describeWaiting(payment, waitState),
+  };
 }
 
 /** `currency`: ISO 4217 numeric code; without it there is no settlement date. */

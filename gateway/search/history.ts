@@ -7,6 +7,7 @@ import { currencyByNumber } from "../../protocol/ledger/state/accounts/currencie
 import { isPending, isReceived } from "../../protocol/ledger/state/receipt-codes.ts";
 import { HELD, REFUSED } from "../chain/message-outcome.ts";
 import { shardOf } from "../chain/participant-directory.ts";
+import { readPendingStates } from "../chain/pending-lookup.ts";
 import { settlementDateOf } from "../chain/settlement-date.ts";
 import { formatMinorUnits } from "../iso20022/money.ts";
 import { refusalIn } from "../iso20022/private-fields.ts";
@@ -26,7 +27,7 @@ import { casesOf, describeCase } from "./recall-case.ts";
 function outcomeOf({ directory }: SearchScope, payment: KnownPayment): Outcome {
   const { outcome, code, pending, record, fields, height, time, reasonCode = "" } = payment;
   if (outcome) return outcome;
-  if (isPending(code) && pending) return outcomeOfPending(pending);
+  if (isPending(code) && pending) return outcomeOfPending(pending, payment.waitState);
   const reason = code === REFUSED ? refusalIn(fields) : undefined;
   if (reason) return outcomeOfRefusal(reason);
   return outcomeOfResolution(directory, { height, time, code, reasonCode }, record.currency);
@@ -79,6 +80,14 @@ export async function describeFollowUps(scope: SearchScope, payment: KnownPaymen
   return described.sort((a, b) => a.height - b.height);
 }
 
+/** A lookup by a payment's id does not say why it is queued. */
+async function withWaitState(scope: SearchScope, payment: KnownPayment): Promise<KnownPayment> {
+  const { code, pending, sender, waitState } = payment;
+  if (!isPending(code) || !pending || waitState || sender !== scope.institution) return payment;
+  const [state] = await readPendingStates({ ...scope, archives: [] }, [toHex(pending.id)]);
+  return state?.kind === "pending" ? { ...payment, waitState: state.waitState } : payment;
+}
+
 export async function describePayment(scope: SearchScope, payment: KnownPayment) {
   const { sender, record, fields, height, deliveryId, code, pending } = payment;
   const bicOf = (institution = -1) => scope.directory.institutions.get(institution)?.bic;
@@ -98,7 +107,7 @@ export async function describePayment(scope: SearchScope, payment: KnownPayment)
     from: bicOf(sender),
     to: bicOf(ownerOf(scope, record.creditor)),
     ...amountOf(payment),
-    ...outcomeOf(scope, payment),
+    ...outcomeOf(scope, await withWaitState(scope, payment)),
     date: dateOf(scope, payment),
     height: height || undefined,
     shard: shardOf(scope.directory),

@@ -1,7 +1,7 @@
 /** A payment that a search has found, on any route. Returns, recalls and the desk all work from this. */
 
 import type { PaymentRecord } from "../../protocol/codec/payment-message.ts";
-import type { PendingPayment } from "../../protocol/proto/validator/v1/validator_pb.js";
+import type { PendingPayment, WaitState } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import type { Delivered } from "../delivery/delivery-id.ts";
@@ -32,6 +32,8 @@ export interface KnownPayment extends Delivered {
   readonly messageIdHash?: Uint8Array | undefined;
   /** Present while it waits in the ledger, and if that is where it ended. */
   readonly pending?: PendingPayment | undefined;
+  /** Where it stands while it waits, if that has been read. */
+  readonly waitState?: WaitState | undefined;
   /** Absent until they are fetched, and once they are erased. */
   readonly fields?: PrivateFields | undefined;
   /** For a netted payment, whose receipt code only says whether it is paid, open or unpaid. */
@@ -106,8 +108,9 @@ export const ownerOf = ({ directory }: Pick<LookupScope, "directory">, account: 
 export const counterpartyOf = (scope: LookupScope, { sender, record }: KnownPayment): number | undefined =>
   sender === scope.institution ? ownerOf(scope, record.creditor) : sender;
 
-/** Returns minor units. A notice moves nothing, whatever amount its sender has put into the record. */
-export const movedBy = ({ type, amount }: PaymentRecord): number => (type === "notice" ? 0 : amount);
+/** Returns minor units. A notice or a reorder moves nothing, whatever amount its record has. */
+export const movedBy = ({ type, amount }: PaymentRecord): number =>
+  type === "notice" || type === "reorder" ? 0 : amount;
 
 /** True for a transfer to another bank's account, which may be returned. */
 export const isTransfer = ({ type = "customer-transfer" }: PaymentRecord): boolean =>

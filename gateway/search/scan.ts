@@ -209,7 +209,9 @@ async function withoutEnded(scope: SearchScope, listed: readonly Listed[]) {
   return listed.flatMap((one): KnownPayment[] => {
     const state = stateOf.get(one);
     if (state === undefined) return [one];
-    return state.kind === "pending" ? [{ ...one, code: state.payment!.reason, pending: state.payment }] : [];
+    return state.kind === "pending"
+      ? [{ ...one, code: state.payment!.reason, pending: state.payment, waitState: state.waitState }]
+      : [];
   });
 }
 

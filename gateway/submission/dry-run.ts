@@ -29,6 +29,8 @@ export async function predictFile(attempt: SubmissionAttempt, file: JudgedFile):
     report: await runCooperatively(predictReport(attempt, judged, time, codes)),
   });
   if (file.kind === "refused" || file.payments.length === 0) return predicted(file);
+  // Its payment has just been found, which the prediction below does not know.
+  if (file.payments[0]!.decision) return predicted(file);
   const [key] = signingKeysOf(attempt);
   if (key === undefined) return NO_KEY;
   const messages = await runCooperatively(

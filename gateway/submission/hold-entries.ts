@@ -15,8 +15,8 @@ export function whyNotReviewable({ file, nettingRoute }: SubmissionAttempt, { in
 /** Runs after screening, whose holds it keeps. What cannot wait is refused. */
 export const holdEntries = (attempt: SubmissionAttempt, file: CheckedFile) =>
   refusePayments(file, (payment) => {
-    // A notice moves no money.
-    if (payment.type === "notice") return payment;
+    // A notice moves no money, and a reorder only that of payments which have their approval or still need it.
+    if (payment.type === "notice" || payment.decision) return payment;
     const what = whyNotReviewable(attempt, payment);
     if (what)
       return { code: "AG01", element: "", message: `your entry needs approval, and ${what} cannot wait for it` };

@@ -72,7 +72,11 @@ export function* executeFile(
     pendingId !== undefined && options.recent.resolutionOf(pendingId);
   if (before || report.transactions.some(hasEnded)) return yield* wait(attempt.history.reportAgain(parts));
   const heights = parts.map(({ height }) => height);
-  return { kind: "reported", report, heights, shard: shardOf(directory), messages: parts, sent };
+  const result = { kind: "reported", report, heights, shard: shardOf(directory), messages: parts, sent } as const;
+  if (!report.transactions.some(({ pending }) => pending?.waitsFor === "queue")) return result;
+  // A receipt does not say why a payment is queued. If validators cannot say so now, it is still the answer.
+  const explained = yield* wait(attempt.history.reportAgain(parts));
+  return explained.kind === "reported" ? explained : result;
 }
 
 function* executeFirst(attempt: SubmissionAttempt, file: JudgedFile, [message]: readonly UnsignedMessage[]) {

@@ -80,7 +80,8 @@ export function createBundles(options: BundlesOptions): Bundles {
     readPause: readPause.current,
     maySign(directory, institution, payment) {
       if (delegateOf(directory, institution) === undefined) return false;
-      const { limits } = directory.institutions.get(institution)!.delegate!;
+      const { limits, decides } = directory.institutions.get(institution)!.delegate!;
+      if (payment?.decision) return decides === true;
       return !payment || payment.amount <= (limits.get(currencyByNumber(payment.currency)?.code ?? "") ?? -1n);
     },
     join(pending) {

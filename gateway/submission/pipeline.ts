@@ -30,6 +30,7 @@ import {
   validateFile,
 } from "./pre-signing-checks.ts";
 import type { CheckedFile } from "./refuse-payments.ts";
+import { traceReorder } from "./reorder.ts";
 import { screenFile } from "./screen-file.ts";
 import type { FileResult } from "./submission-results.ts";
 import { countFile, declineFile, NOT_EXECUTED_YET } from "./submission-results.ts";
@@ -102,7 +103,8 @@ const review = (attempt: SubmissionAttempt, file: JudgedFile | FileResult): Task
     : finished(file);
 
 function answer(attempt: SubmissionAttempt): Task<FileResult> {
-  const { followsUp } = attempt.transfer.type;
+  const { followsUp, recordType } = attempt.transfer.type;
+  if (recordType === "reorder") return submitFile(attempt, (valid) => traceReorder(attempt, valid));
   return followsUp && !attempt.file.isWithdrawal
     ? wait(withTracer(attempt, followsUp, submitFile))
     : submitFile(attempt);

@@ -56,6 +56,8 @@ function* subjectsOf({ directory, transfer }: SubmissionAttempt, { payments }: C
   if (transfer.type === postingStatus) return { subjects, places };
   for (const payment of payments) {
     yield;
+    // A decision names no party, and reaches no other bank.
+    if (payment.decision) continue;
     if (!withSctInst && isExempt(directory, payment)) continue;
     subjects.push(paymentSubject(directory, payment, documentFieldsOf(transfer, payment.transaction)));
     places.push(payment.index);

@@ -101,6 +101,26 @@ export function writeConfirmation(original: Original, envelope: Envelope = {}, s
   return documentOf("pacs.002.001.10", "FIToFIPmtStsRpt", tag("GrpHdr", identification(envelope)) + transaction);
 }
 
+/**
+ * Writes a camt.007. `payment`: its UETR with its amount, or a TxId or pending id. `change`: a priority, `INCR` or
+ * `DECR`.
+ */
+export function writeReorder(
+  payment: string | { readonly uetr: string; readonly amount: string },
+  change: string,
+  envelope: Envelope = {},
+): string {
+  const { from = frankfurt, to = stockholm } = envelope;
+  const rest = tag("IntrBkSttlmDt", dateOf(envelope)) + agent("InstgAgt", from) + agent("InstdAgt", to);
+  const id =
+    typeof payment === "string"
+      ? tag("TxId", payment)
+      : tag("LngBizId", tag("UETR", payment.uetr) + tag("IntrBkSttlmAmt", payment.amount) + rest);
+  const priority = tag("Prty", tag(change === "INCR" || change === "DECR" ? "Prtry" : "Cd", change));
+  const modification = tag("Mod", tag("PmtId", id) + tag("NewPmtValSet", priority));
+  return documentOf("camt.007.001.08", "ModfyTx", tag("MsgHdr", identification(envelope)) + modification);
+}
+
 interface Transfer {
   readonly uetr: string;
   readonly transactionId: string;

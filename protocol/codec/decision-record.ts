@@ -1,4 +1,4 @@
-/** Records that accept, reject or cancel a pending payment (docs/reference/formats.md, Decision). */
+/** Records that accept, reject, cancel or reorder a pending payment (docs/reference/formats.md, Decision). */
 import type { PaymentRecord } from "./payment-message.ts";
 import { commitment, type PrivateItem } from "./private-payload.ts";
 import type { Verdict } from "./record-types.ts";
@@ -19,7 +19,10 @@ export interface Decision {
   /** The pending payment. The ledger applies the decision only if accounts, amount and currency are the same. */
   readonly record: Pick<PaymentRecord, "debtor" | "creditor" | "amount" | "currency" | "valueDate">;
   readonly verdict: Verdict;
-  /** The bank's reason for `reject` or `cancel`; for `accept`, only `acceptedWithoutPosting` counts. */
+  /**
+   * The bank's reason for `reject` or `cancel`. For `accept`, only `acceptedWithoutPosting` counts. For `reorder`, this
+   * is the new priority, `INCR` for the front of its priority, or `DECR` for the end.
+   */
   readonly reasonCode?: string | undefined;
 }
 

@@ -3,6 +3,7 @@ import { readU64, viewOf, writeU64 } from "./binary-reader-writer.ts";
 import { readReasonCode } from "./decision-record.ts";
 import { entryOffset } from "./payment-bundle.ts";
 import { type PaymentRecord, readRecord, resolutionLength, writeRecord } from "./payment-message.ts";
+import { type Priority, priorities } from "./record-types.ts";
 
 /** Where a payment entered the chain. Its private payload is found there. */
 export interface Origin {
@@ -48,6 +49,10 @@ export interface PendingPayment {
   readonly day: number;
   /** True if the sender's delegate signed it. */
   readonly delegated: boolean;
+  /** That of its record, until its sender changes it. */
+  readonly priority: Priority;
+  /** Orders the queued payments of one priority, lowest first; a signed 32-bit number. It is 0 in any other payment. */
+  readonly place: number;
 }
 
 /** The end of a pending payment. */
@@ -64,6 +69,7 @@ export const idOf = ({ origin }: Pick<PendingPayment, "origin">): Uint8Array => 
 /** Offsets of the fields that a bundle entry lacks. The deadline takes the place of its expiry. */
 export const pendingOffset = {
   day: 116,
+  priority: 118,
   message: 128,
   height: 160,
   time: 168,
@@ -73,6 +79,8 @@ export const pendingOffset = {
   receiver: 184,
   reason: 186,
   delegated: 187,
+  /** A payment has a place only while it waits, and a reason code only once it has ended. */
+  place: 188,
   reasonCode: 188,
 } as const;
 
@@ -86,7 +94,8 @@ export function encodePending(
   writeRecord(bytes, 0, payment.record);
   bytes.set(payment.messageIdHash, entryOffset.messageIdHash);
   view.setUint32(entryOffset.institution, payment.sender, true);
-  view.setUint32(pendingOffset.day, payment.day, true);
+  view.setUint16(pendingOffset.day, payment.day, true);
+  bytes[pendingOffset.priority] = priorities.indexOf(payment.priority);
   writeU64(view, entryOffset.expiry, payment.deadline);
   bytes.set(payment.origin.message, pendingOffset.message);
   writeU64(view, pendingOffset.height, payment.origin.height);
@@ -97,6 +106,7 @@ export function encodePending(
   view.setUint16(pendingOffset.receiver, payment.receiver, true);
   bytes[pendingOffset.reason] = payment.reason;
   bytes[pendingOffset.delegated] = payment.delegated ? 1 : 0;
+  view.setInt32(pendingOffset.place, payment.place, true);
   for (let i = 0; i < reasonCode.length; i++) bytes[pendingOffset.reasonCode + i] = reasonCode.charCodeAt(i);
   return bytes;
 }
@@ -119,8 +129,10 @@ export function readPending(bytes: Uint8Array): PendingPayment {
     zone: view.getUint16(pendingOffset.zone, true),
     reason: bytes[pendingOffset.reason] as number,
     deadline: readU64(view, entryOffset.expiry) ?? 0,
-    day: view.getUint32(pendingOffset.day, true),
+    day: view.getUint16(pendingOffset.day, true),
     delegated: bytes[pendingOffset.delegated] === 1,
+    priority: priorities[bytes[pendingOffset.priority]!] ?? "NORM",
+    place: view.getInt32(pendingOffset.place, true),
   };
 }
 
@@ -130,7 +142,7 @@ export const isPartyTo = (institution: number, view: DataView, at: number): bool
   view.getUint16(at + pendingOffset.receiver, true) === institution;
 
 export const readResolution = (bytes: Uint8Array, code: number): Resolution => ({
-  payment: readPending(bytes),
+  payment: { ...readPending(bytes), place: 0 },
   code,
   reasonCode: readReasonCode(bytes.subarray(pendingOffset.reasonCode)),
 });

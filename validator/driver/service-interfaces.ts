@@ -18,6 +18,7 @@ import type {
   VoteKind,
 } from "../../protocol/consensus/types.ts";
 import type { MessageOutcome } from "../../protocol/ledger/payments/message-outcome.ts";
+import type { WaitState } from "../../protocol/ledger/payments/pending/wait-state.ts";
 import type { ShareUse } from "../../protocol/ledger/payments/shares/meter.ts";
 import type { RangeProof } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import type { CertifiedComponents } from "../../protocol/ledger/proofs/chain-report-verification.ts";
@@ -111,7 +112,7 @@ export type PaymentState =
 export type PendingState =
   | { readonly kind: "unknown" }
   /** `payment` is absent once a block that is not settled yet has ended it. */
-  | { readonly kind: "pending"; readonly payment?: PendingPayment }
+  | { readonly kind: "pending"; readonly payment?: PendingPayment; readonly waitState?: WaitState }
   | ({ readonly kind: "resolved"; readonly height: number } & Pick<Resolution, "code" | "reasonCode">);
 
 /** What became of a payment with either of two ids. */
@@ -596,6 +597,15 @@ export interface ValidatorServices {
     institution: number,
     page: { readonly from: Arrival; readonly count: number; readonly filter: PendingFilter },
   ): readonly PendingPayment[];
+  /** Returns the number of payments that `listPending` has in all, once the executed blocks have settled. */
+  countPending(institution: number, filter: PendingFilter): number;
+  /** Returns a part of an account's queue, from position `start` on, and its length. Another bank's account has none. */
+  listQueue(
+    institution: number,
+    page: { readonly account: number; readonly start: number; readonly count: number },
+  ): { readonly payments: readonly PendingPayment[]; readonly total: number };
+  /** Takes a payment that one of these lists has just returned. */
+  waitStateOf(payment: PendingPayment): WaitState;
   /** Returns for each payment whether a held message that may still execute has either id. Partial once `signal` aborts. */
   pending(institution: number, payments: readonly PaymentIds[], signal: AbortSignal): Promise<readonly boolean[]>;
   horizon(): Horizon;

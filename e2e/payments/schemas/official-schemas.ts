@@ -11,7 +11,13 @@ import { install } from "../../../testkit/programs/programs.ts";
 export const isoSchemas = process.env["ISO_SCHEMAS"] || undefined;
 
 /** Messages that a gateway reads or writes, and whose schema no package has. */
-export const unpackagedMessages = ["pacs.004.001.12", "camt.050.001.05", "camt.025.001.05", "camt.025.001.07"];
+export const unpackagedMessages = [
+  "pacs.004.001.12",
+  "camt.007.001.08",
+  "camt.050.001.05",
+  "camt.025.001.05",
+  "camt.025.001.07",
+];
 
 /** Every message that the gateway accepts, and every header around it. */
 export const supportedMessages = [

@@ -408,59 +408,77 @@ sequence LqdtyTrfId?:399 Cdtr?:148 CdtrAcct?:139 TrfdAmt:400 Dbtr?:148 DbtrAcct?
 sequence MsgHdr:398 LqdtyCdtTrf:401 SplmtryData*:101
 sequence LqdtyTrfId?:399 Cdtr?:208 CdtrAcct?:186 TrfdAmt:400 Dbtr?:208 DbtrAcct?:186 SttlmDt?:8
 sequence MsgHdr:398 LqdtyCdtTrf:403 SplmtryData*:101
+sequence QId:28 PosInQ:28
+string - - [0-9]{1,3}
+codes BDT BCT CDT CCT CHK BKT DCP CCP RTI CAN
+choice FINMT:406 XMLMsgNm:0 Prtry:0 Instrm:407
+string - - [BEOVW]{1,1}[0-9]{2,2}|DUM
+sequence TxId?:0 UETR?:152 IntrBkSttlmAmt:5 IntrBkSttlmDt:8 PmtMtd?:408 InstgAgt:148 InstdAgt:148 NtryTp?:409 EndToEndId?:0
+sequence TxId:0 IntrBkSttlmDt:8 InstgAgt:148
+choice TxId:0 QId:405 LngBizId:410 ShrtBizId:411 PrtryId:18
+codes PBEN TTIL TFRO
+codes CBS BCK BAL CLS CTR CBH CBP DPG DPN EXP TCH LMT LIQ DPP DPH DPS STF TRP TCS LOA LOR TCP OND MGL
+choice Cd:414 Prtry:0
+codes HIGH LOWW NORM URGT
+choice Cd:416 Prtry:0
+sequence FrDtTm:1 ToDtTm:1
+choice FrDtTm:1 ToDtTm:1 DtTmRg:418
+sequence Instr?:413 Tp?:415 Prty?:417 PrcgVldtyTm?:419
+sequence PmtId:412 NewPmtValSet:420
+sequence MsgHdr:398 Mod+:421 SplmtryData*:101
 sequence MsgId:0 CreDtTm:1 InstgAgt?:148 InstdAgt?:148
 sequence DtldNbOfTxs:3 DtldSts:12 DtldCtrlSum?:4
-sequence OrgnlMsgId:0 OrgnlMsgNmId:0 OrgnlCreDtTm?:1 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4 GrpSts?:12 StsRsnInf*:268 NbOfTxsPerSts*:406
+sequence OrgnlMsgId:0 OrgnlMsgNmId:0 OrgnlCreDtTm?:1 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4 GrpSts?:12 StsRsnInf*:268 NbOfTxsPerSts*:424
 sequence StsId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 TxSts?:12 StsRsnInf*:268 ChrgsInf*:154 AccptncDtTm?:1 FctvIntrBkSttlmDt?:275 AcctSvcrRef?:0 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:282 SplmtryData*:101
-sequence GrpHdr:405 OrgnlGrpInfAndSts*:407 TxInfAndSts*:408 SplmtryData*:101
+sequence GrpHdr:423 OrgnlGrpInfAndSts*:425 TxInfAndSts*:426 SplmtryData*:101
 sequence StsId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 TxSts?:12 StsRsnInf*:268 ChrgsInf*:154 AccptncDtTm?:1 FctvIntrBkSttlmDt?:275 AcctSvcrRef?:0 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:318 SplmtryData*:101
-sequence GrpHdr:405 OrgnlGrpInfAndSts*:407 TxInfAndSts*:410 SplmtryData*:101
+sequence GrpHdr:423 OrgnlGrpInfAndSts*:425 TxInfAndSts*:428 SplmtryData*:101
 sequence MsgId:0 MsgNmId?:0 CreDtTm?:1
-sequence MsgId:0 CreDtTm:1 InstgAgt?:148 InstdAgt?:148 OrgnlBizQry?:412
+sequence MsgId:0 CreDtTm:1 InstgAgt?:148 InstdAgt?:148 OrgnlBizQry?:430
 sequence StsId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 TxSts?:12 StsRsnInf*:268 ChrgsInf*:154 AccptncDtTm?:1 FctvIntrBkSttlmDt?:275 AcctSvcrRef?:0 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:322 SplmtryData*:101
-sequence GrpHdr:413 OrgnlGrpInfAndSts*:407 TxInfAndSts*:414 SplmtryData*:101
+sequence GrpHdr:431 OrgnlGrpInfAndSts*:425 TxInfAndSts*:432 SplmtryData*:101
 sequence StsId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 TxSts?:12 StsRsnInf*:268 ChrgsInf*:202 AccptncDtTm?:1 PrcgDt?:275 FctvIntrBkSttlmDt?:275 AcctSvcrRef?:0 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:322 SplmtryData*:101
-sequence GrpHdr:413 OrgnlGrpInfAndSts*:407 TxInfAndSts*:416 SplmtryData*:101
-sequence MsgId:0 CreDtTm:1 InstgAgt?:208 InstdAgt?:208 OrgnlBizQry?:412
-sequence OrgnlMsgId:0 OrgnlMsgNmId:0 OrgnlCreDtTm?:1 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4 GrpSts?:12 StsRsnInf*:301 NbOfTxsPerSts*:406
+sequence GrpHdr:431 OrgnlGrpInfAndSts*:425 TxInfAndSts*:434 SplmtryData*:101
+sequence MsgId:0 CreDtTm:1 InstgAgt?:208 InstdAgt?:208 OrgnlBizQry?:430
+sequence OrgnlMsgId:0 OrgnlMsgNmId:0 OrgnlCreDtTm?:1 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4 GrpSts?:12 StsRsnInf*:301 NbOfTxsPerSts*:424
 sequence StsId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 TxSts?:12 StsRsnInf*:301 ChrgsInf*:211 AccptncDtTm?:1 PrcgDt?:275 FctvIntrBkSttlmDt?:275 AcctSvcrRef?:0 ClrSysRef?:0 InstgAgt?:208 InstdAgt?:208 OrgnlTxRef?:329 SplmtryData*:101
-sequence GrpHdr:418 OrgnlGrpInfAndSts*:419 TxInfAndSts*:420 SplmtryData*:101
+sequence GrpHdr:436 OrgnlGrpInfAndSts*:437 TxInfAndSts*:438 SplmtryData*:101
 sequence MsgId:0 CreDtTm:1 InstgAgt?:87 InstdAgt?:87
 sequence OrgnlMsgId:0 OrgnlMsgNmId:0 OrgnlCreDtTm?:1 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4
 sequence InstrPrty?:36 ClrChanl?:37 SvcLvl?:13 LclInstrm?:38 SeqTp?:276 CtgyPurp?:13
 sequence OrgnlMndtId?:0 OrgnlCdtrSchmeId?:93 OrgnlCdtrAgt?:87 OrgnlCdtrAgtAcct?:85 OrgnlDbtr?:93 OrgnlDbtrAcct?:85 OrgnlDbtrAgt?:87 OrgnlDbtrAgtAcct?:85 OrgnlFnlColltnDt?:8 OrgnlFrqcy?:180 OrgnlRsn?:181 OrgnlTrckgDays?:178
-sequence MndtId?:0 DtOfSgntr?:8 AmdmntInd?:2 AmdmntInfDtls?:425 ElctrncSgntr?:280 FrstColltnDt?:8 FnlColltnDt?:8 Frqcy?:180 Rsn?:181 TrckgDays?:178
-sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt?:275 CdtrSchmeId?:93 SttlmInf?:88 PmtTpInf?:424 PmtMtd?:278 MndtRltdInf?:426 RmtInf?:133 UltmtDbtr?:93 Dbtr?:93 DbtrAcct?:85 DbtrAgt?:87 DbtrAgtAcct?:85 CdtrAgt?:87 CdtrAgtAcct?:85 Cdtr?:93 CdtrAcct?:85 UltmtCdtr?:93
-sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:87 InstdAgt?:87 OrgnlTxRef?:427 SplmtryData*:101
-sequence GrpHdr:422 OrgnlGrpInf*:423 TxInf*:428 SplmtryData*:101
+sequence MndtId?:0 DtOfSgntr?:8 AmdmntInd?:2 AmdmntInfDtls?:443 ElctrncSgntr?:280 FrstColltnDt?:8 FnlColltnDt?:8 Frqcy?:180 Rsn?:181 TrckgDays?:178
+sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt?:275 CdtrSchmeId?:93 SttlmInf?:88 PmtTpInf?:442 PmtMtd?:278 MndtRltdInf?:444 RmtInf?:133 UltmtDbtr?:93 Dbtr?:93 DbtrAcct?:85 DbtrAgt?:87 DbtrAgtAcct?:85 CdtrAgt?:87 CdtrAgtAcct?:85 Cdtr?:93 CdtrAcct?:85 UltmtCdtr?:93
+sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:87 InstdAgt?:87 OrgnlTxRef?:445 SplmtryData*:101
+sequence GrpHdr:440 OrgnlGrpInf*:441 TxInf*:446 SplmtryData*:101
 choice Pty:93 Agt:87
-sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt?:275 CdtrSchmeId?:93 SttlmInf?:88 PmtTpInf?:424 PmtMtd?:278 MndtRltdInf?:426 RmtInf?:133 UltmtDbtr?:430 Dbtr?:430 DbtrAcct?:85 DbtrAgt?:87 DbtrAgtAcct?:85 CdtrAgt?:87 CdtrAgtAcct?:85 Cdtr?:430 CdtrAcct?:85 UltmtCdtr?:430 Purp?:13
-sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:87 InstdAgt?:87 OrgnlTxRef?:431 SplmtryData*:101
-sequence GrpHdr:422 OrgnlGrpInf*:423 TxInf*:432 SplmtryData*:101
+sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt?:275 CdtrSchmeId?:93 SttlmInf?:88 PmtTpInf?:442 PmtMtd?:278 MndtRltdInf?:444 RmtInf?:133 UltmtDbtr?:448 Dbtr?:448 DbtrAcct?:85 DbtrAgt?:87 DbtrAgtAcct?:85 CdtrAgt?:87 CdtrAgtAcct?:85 Cdtr?:448 CdtrAcct?:85 UltmtCdtr?:448 Purp?:13
+sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:87 InstdAgt?:87 OrgnlTxRef?:449 SplmtryData*:101
+sequence GrpHdr:440 OrgnlGrpInf*:441 TxInf*:450 SplmtryData*:101
 sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:282 SplmtryData*:101
-sequence GrpHdr:405 OrgnlGrpInf*:423 TxInf*:434 SplmtryData*:101
+sequence GrpHdr:423 OrgnlGrpInf*:441 TxInf*:452 SplmtryData*:101
 sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:318 SplmtryData*:101
-sequence GrpHdr:405 OrgnlGrpInf*:423 TxInf*:436 SplmtryData*:101
+sequence GrpHdr:423 OrgnlGrpInf*:441 TxInf*:454 SplmtryData*:101
 sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:322 SplmtryData*:101
-sequence GrpHdr:405 OrgnlGrpInf*:423 TxInf*:438 SplmtryData*:101
+sequence GrpHdr:423 OrgnlGrpInf*:441 TxInf*:456 SplmtryData*:101
 sequence MsgId:0 CreDtTm:1 InstgAgt?:208 InstdAgt?:208
 sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:208 InstdAgt?:208 OrgnlTxRef?:329 SplmtryData*:101
-sequence GrpHdr:440 OrgnlGrpInf*:423 TxInf*:441 SplmtryData*:101
+sequence GrpHdr:458 OrgnlGrpInf*:441 TxInf*:459 SplmtryData*:101
 string
 choice OrgId:93 FIId:87
 string - - .*Z
 codes CODU COPY DUPL
-sequence CharSet?:443 Fr:444 To:444 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 CreDt:445 CpyDplct?:446 PssblDplct?:2 Prty?:443 Sgntr?:100
-sequence CharSet?:443 Fr:444 To:444 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 CreDt:445 CpyDplct?:446 PssblDplct?:2 Prty?:443 Sgntr?:100 Rltd?:447
+sequence CharSet?:461 Fr:462 To:462 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 CreDt:463 CpyDplct?:464 PssblDplct?:2 Prty?:461 Sgntr?:100
+sequence CharSet?:461 Fr:462 To:462 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 CreDt:463 CpyDplct?:464 PssblDplct?:2 Prty?:461 Sgntr?:100 Rltd?:465
 choice OrgId:162 FIId:148
 sequence Regy:99 Id:55
-sequence CharSet?:443 Fr:449 To:449 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 CreDt:1 CpyDplct?:446 PssblDplct?:2 Prty?:443 Sgntr?:100
-sequence CharSet?:443 Fr:449 To:449 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:450 CreDt:1 BizPrcgDt?:1 CpyDplct?:446 PssblDplct?:2 Prty?:443 Sgntr?:100 Rltd*:451
-sequence CharSet?:443 Fr:449 To:449 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:450 CreDt:1 BizPrcgDt?:1 CpyDplct?:446 PssblDplct?:2 Prty?:443 Sgntr?:100
-sequence CharSet?:443 Fr:449 To:449 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:450 CreDt:1 BizPrcgDt?:1 CpyDplct?:446 PssblDplct?:2 Prty?:443 Sgntr?:100 Rltd*:453
+sequence CharSet?:461 Fr:467 To:467 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 CreDt:1 CpyDplct?:464 PssblDplct?:2 Prty?:461 Sgntr?:100
+sequence CharSet?:461 Fr:467 To:467 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:468 CreDt:1 BizPrcgDt?:1 CpyDplct?:464 PssblDplct?:2 Prty?:461 Sgntr?:100 Rltd*:469
+sequence CharSet?:461 Fr:467 To:467 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:468 CreDt:1 BizPrcgDt?:1 CpyDplct?:464 PssblDplct?:2 Prty?:461 Sgntr?:100
+sequence CharSet?:461 Fr:467 To:467 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:468 CreDt:1 BizPrcgDt?:1 CpyDplct?:464 PssblDplct?:2 Prty?:461 Sgntr?:100 Rltd*:471
 choice OrgId:219 FIId:208
-sequence CharSet?:443 Fr:455 To:455 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:450 CreDt:1 BizPrcgDt?:1 CpyDplct?:446 PssblDplct?:2 Prty?:443 Sgntr?:100
-sequence CharSet?:443 Fr:455 To:455 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:450 CreDt:1 BizPrcgDt?:1 CpyDplct?:446 PssblDplct?:2 Prty?:443 Sgntr?:100 Rltd*:456`;
+sequence CharSet?:461 Fr:473 To:473 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:468 CreDt:1 BizPrcgDt?:1 CpyDplct?:464 PssblDplct?:2 Prty?:461 Sgntr?:100
+sequence CharSet?:461 Fr:473 To:473 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:468 CreDt:1 BizPrcgDt?:1 CpyDplct?:464 PssblDplct?:2 Prty?:461 Sgntr?:100 Rltd*:474`;
 
 /** The root element of each message or header, by namespace. */
 export const ROOTS: Readonly<Record<string, string>> = {
@@ -497,19 +515,20 @@ export const ROOTS: Readonly<Record<string, string>> = {
   "urn:iso:std:iso:20022:tech:xsd:camt.029.001.13": "RsltnOfInvstgtn:397",
   "urn:iso:std:iso:20022:tech:xsd:camt.050.001.05": "LqdtyCdtTrf:402",
   "urn:iso:std:iso:20022:tech:xsd:camt.050.001.07": "LqdtyCdtTrf:404",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.10": "FIToFIPmtStsRpt:409",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.11": "FIToFIPmtStsRpt:411",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.12": "FIToFIPmtStsRpt:415",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.13": "FIToFIPmtStsRpt:417",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.14": "FIToFIPmtStsRpt:421",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.01": "FIToFIPmtStsReq:429",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.02": "FIToFIPmtStsReq:433",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.03": "FIToFIPmtStsReq:435",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.04": "FIToFIPmtStsReq:437",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.05": "FIToFIPmtStsReq:439",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.06": "FIToFIPmtStsReq:442",
-  "urn:iso:std:iso:20022:tech:xsd:head.001.001.01": "AppHdr:448",
-  "urn:iso:std:iso:20022:tech:xsd:head.001.001.02": "AppHdr:452",
-  "urn:iso:std:iso:20022:tech:xsd:head.001.001.03": "AppHdr:454",
-  "urn:iso:std:iso:20022:tech:xsd:head.001.001.04": "AppHdr:457",
+  "urn:iso:std:iso:20022:tech:xsd:camt.007.001.08": "ModfyTx:422",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.10": "FIToFIPmtStsRpt:427",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.11": "FIToFIPmtStsRpt:429",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.12": "FIToFIPmtStsRpt:433",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.13": "FIToFIPmtStsRpt:435",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.14": "FIToFIPmtStsRpt:439",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.01": "FIToFIPmtStsReq:447",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.02": "FIToFIPmtStsReq:451",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.03": "FIToFIPmtStsReq:453",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.04": "FIToFIPmtStsReq:455",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.05": "FIToFIPmtStsReq:457",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.06": "FIToFIPmtStsReq:460",
+  "urn:iso:std:iso:20022:tech:xsd:head.001.001.01": "AppHdr:466",
+  "urn:iso:std:iso:20022:tech:xsd:head.001.001.02": "AppHdr:470",
+  "urn:iso:std:iso:20022:tech:xsd:head.001.001.03": "AppHdr:472",
+  "urn:iso:std:iso:20022:tech:xsd:head.001.001.04": "AppHdr:475",
 };

@@ -1,5 +1,6 @@
 /** Status reports: pacs.002 for a file and its payments. */
 
+import type { Priority } from "../../../protocol/codec/record-types.ts";
 import { dateAt } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import type { BankProfile, Recipient } from "../bank-profiles.ts";
 import type { Version } from "../document.ts";
@@ -22,13 +23,28 @@ export interface StatusReason {
   readonly message: string;
 }
 
+/** What a pending payment waits for. The fields are described in `http/schemas.ts`. XML has only the text. */
+export interface Waiting {
+  readonly waitsFor: "funds" | "reservation" | "payment" | "queue" | "date" | "review" | "decision";
+  readonly text: string;
+  readonly deadline?: string | undefined;
+  readonly priority?: Priority | undefined;
+  readonly place?: number | undefined;
+  readonly missing?: string | undefined;
+  readonly blockedBy?: {
+    readonly pendingId: string;
+    readonly uetr?: string | undefined;
+    readonly paymentId?: string | undefined;
+    readonly amount: string;
+    readonly priority: Priority;
+  };
+}
+
 /** One payment of the report. */
 export interface TransactionStatus extends ShownIds {
-  /** Names an attempt that is or was pending in the ledger, hexadecimal. Like `pending`, it is in JSON only. */
+  /** Names an attempt that is or was pending in the ledger, hexadecimal. It is in JSON only. */
   readonly pendingId?: string | undefined;
-  readonly pending?:
-    | { readonly waitsFor: "decision" | "funds" | "date" | "review"; readonly deadline?: string }
-    | undefined;
+  readonly pending?: Waiting | undefined;
   readonly instructionId: string | undefined;
   readonly endToEndId: string | undefined;
   readonly transactionId: string | undefined;
@@ -87,7 +103,7 @@ export function groupReportXml(report: StatusReport, to: Recipient | undefined):
     `${noteXml(report.note)}</OrgnlGrpInfAndSts>`;
   const transactionXml = (one: TransactionStatus, at: number): string => {
     const id = to ? `<StsId>${xmlText(report.messageId, 27)}-${at + 1}</StsId>` : "";
-    return `<TxInfAndSts>${id}${referencesXml(one)}<TxSts>${one.creditorStatus ?? statusFor(one.status, to)}</TxSts>${one.reason ? reasonXml(one.reason, to?.profile) : ""}${noteXml(one.note)}${bookingXml(one)}</TxInfAndSts>`;
+    return `<TxInfAndSts>${id}${referencesXml(one)}<TxSts>${one.creditorStatus ?? statusFor(one.status, to)}</TxSts>${one.reason ? reasonXml(one.reason, to?.profile) : ""}${noteXml(one.note)}${noteXml(one.pending?.text)}${bookingXml(one)}</TxInfAndSts>`;
   };
   return bodyOf(start, report.transactions, transactionXml, "</FIToFIPmtStsRpt>");
 }
@@ -100,7 +116,7 @@ export function transactionReportXml(report: StatusReport, to: Recipient): strin
   } = report;
   const isFedwire = to.profile.hasFedwireReports;
   const reasons = one?.reason ? [one.reason] : report.reasons;
-  const notes = [report.note, one?.note].filter((note) => note !== undefined);
+  const notes = [report.note, one?.note, one?.pending?.text].filter((note) => note !== undefined);
   // Fedwire's schema demands both, also where only the ledger's id of a payment is left.
   const { messageId = `${dateAt(time)}NOTKNOWN000000`, creationTime = formatTime(time) } = report.original;
   const original = isFedwire ? { ...report.original, messageId, creationTime } : report.original;

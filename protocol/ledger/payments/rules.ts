@@ -47,7 +47,7 @@ const liquidityTransfer = recordTypes.indexOf("liquidity-transfer");
 const notice = recordTypes.indexOf("notice");
 const liquidityOrder = recordTypes.indexOf("liquidity-order");
 const firstDecision = recordTypes.indexOf("accept");
-const lastDecision = recordTypes.indexOf("reorder");
+const reorder = recordTypes.indexOf("reorder");
 
 /** How long a payment may be under review, ms. It covers the four closing days of Easter. */
 export const maxReviewMs = 7 * dayMs;
@@ -79,8 +79,11 @@ export const isRefusedAt = (record: Uint32Array, at: number): boolean =>
 
 export function isDecisionAt(record: Uint32Array, at: number): boolean {
   const type = flagsAt(record, at) & recordFlag.type;
-  return type >= firstDecision && type <= lastDecision && !isRefusedAt(record, at);
+  return type >= firstDecision && type <= reorder && !isRefusedAt(record, at);
 }
+
+export const isReorderAt = (record: Uint32Array, at: number): boolean =>
+  (flagsAt(record, at) & recordFlag.type) === reorder;
 
 export const isCustomerTransferAt = (record: Uint32Array, at: number): boolean =>
   (flagsAt(record, at) & recordFlag.type) === 0;

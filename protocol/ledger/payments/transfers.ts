@@ -21,6 +21,7 @@ import {
   isDecisionAt,
   isLiquidityOrderAt,
   isOwnTransferAt,
+  isReorderAt,
   moveMoney,
   purposeAt,
   validatePayment,
@@ -31,6 +32,7 @@ const duplicatePayment = receiptCode("duplicate-payment");
 const duplicatePending = receiptCode("duplicate-pending");
 const repeatedInMessage = receiptCode("repeated-in-message");
 const atomicAbort = receiptCode("atomic-abort");
+const notAllowed = receiptCode("not-allowed");
 
 export interface TransferContext extends BlockContext {
   readonly messageHash: Uint8Array;
@@ -86,6 +88,12 @@ export function hasCustomerTransfer(message: PaymentMessage): boolean {
   return false;
 }
 
+/** A reorder must be alone in its message, so that each one costs its bank a remembered id. */
+function decide(context: BlockContext, { header }: PaymentMessage, record: Uint32Array, at: number): number {
+  if (header.count > 1 && isReorderAt(record, at)) return notAllowed;
+  return applyDecision(context, header.institution, decodeAt(record, at));
+}
+
 /**
  * Executes the payments one by one, independently, and writes a code for each. `position`: position of the first
  * payment in its block.
@@ -108,7 +116,7 @@ export function transferEach(
   for (let i = 0; i < count; i++) {
     const at = i * wordsPerRecord;
     const code = isDecisionAt(record, at)
-      ? applyDecision(context, institution, decodeAt(record, at))
+      ? decide(context, message, record, at)
       : findDuplicate(context, payments, institution, i) || validatePayment(rules, institution, record, at, false);
     codes[i] = code;
     if (isReceived(code)) {

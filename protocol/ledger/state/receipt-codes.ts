@@ -55,7 +55,7 @@ export const receiptTable = [
   },
   { code: 20, name: "future-date", reason: "DT04", help: "The date or time is further ahead than it may wait." },
   { code: 21, name: "held", reason: "", help: "The money is reserved until the creditor's bank decides." },
-  { code: 22, name: "queued", reason: "", help: "The payment waits for funds." },
+  { code: 22, name: "queued", reason: "", help: "The payment waits in its account's queue." },
   { code: 23, name: "scheduled", reason: "", help: "The payment waits for its date or time." },
   { code: 24, name: "delivered", reason: "", help: "The notice is available to its receiver. No money has moved." },
   { code: 25, name: "applied", reason: "", help: "The decision or order has taken effect." },

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { createReader, createWriter, toHex } from "../../codec/binary-reader-writer.ts";
 import { entryHashesOf, messageHash, type PaymentMessage } from "../../codec/payment-message.ts";
-import { idOf, pendingId } from "../../codec/pending-payment.ts";
+import { idOf, pendingId, readPending } from "../../codec/pending-payment.ts";
 import { priorities, recordTypes } from "../../codec/record-types.ts";
 import { bookBlock } from "../bookings.ts";
 import type { CalendarRule } from "../state/calendar-rule.ts";
@@ -24,6 +24,7 @@ import {
   testChain,
 } from "./chain.ts";
 import { type ModelDays, type ModelPayment, PendingModel } from "./pending-model.ts";
+import { referenceOfCode } from "./pending-samples.ts";
 
 const [euro, dollar] = [978, 840];
 const hourMs = 3_600_000;
@@ -152,7 +153,23 @@ class BusinessDayRun {
     return [fields, pay];
   }
 
+  /** Mostly picks a queued payment and its own bank, and otherwise any payment and any bank. */
+  private drawReorder(target: ModelPayment) {
+    const { debtor, creditor, amount, currency, attempt } = target;
+    const from = { institution: this.draw(6) > 0 ? target.sender : this.draw(4), expiry: this.time + hourMs };
+    const change = this.pick([...priorities, "INCR", "INCR", "DECR", "DECR", "LOWW"]);
+    const decision = { id: BigInt(`0x${attempt}`), type: "reorder", reference: referenceOfCode(change) } as const;
+    const entry = { ...decision, debtor, creditor, amount, currency, ...from, message: `m${++this.serial}` };
+    const signed = this.draw(2) ? bundle(this.chain, [entry]) : message(this.chain, entry.message, [entry], from);
+    const result = this.model.reorder(from.institution, attempt, change);
+    if (result === "applied") this.count(`reordered ${change}`);
+    return { signed, expected: [result] };
+  }
+
   private drawMessage(): { readonly signed: PaymentMessage; readonly expected: readonly string[] } {
+    const queued = this.model.pending.filter(({ reason }) => reason === "queued");
+    const target = this.draw(5) === 0 && this.pick(this.pick([queued, queued, this.model.pending, this.recent]));
+    if (target) return this.drawReorder(target);
     const from = { institution: this.draw(4), expiry: this.time + this.pick([7_000, 20_000, hourMs]) };
     const records = Array.from({ length: 1 + this.draw(4) }, () => this.drawRecord(from.institution, from.expiry));
     const entries = records.map(([fields]) => ({ ...fields, ...from, message: `m${++this.serial}` }));
@@ -244,6 +261,7 @@ class BusinessDayRun {
       governance.map(({ bytes }) => bytes),
     );
     this.checkMoney();
+    this.checkQueues();
     for (const name of drawn.flatMap(({ expected }) => expected)) this.count(name);
     for (const { payment, code } of done.resolutions) this.count(`${nameOf(payment.reason)}, then ${nameOf(code)}`);
     if (this.draw(20) > 0) return;
@@ -281,6 +299,16 @@ class BusinessDayRun {
     }
   }
 
+  private checkQueues(): void {
+    for (const account of accounts.keys()) {
+      const entries = this.twin.ledger.pending.queueOf(account)?.take(0, Number.POSITIVE_INFINITY) ?? [];
+      assert.deepEqual(
+        entries.map(({ bytes }) => toHex(idOf(readPending(bytes)))),
+        this.model.queueOf(account).map(({ attempt }) => attempt),
+      );
+    }
+  }
+
   /** What the accounts can spend and what the holds reserve add up to the money issued and the debit caps. */
   private checkMoney(): void {
     const { ledger } = this.twin;
@@ -303,6 +331,7 @@ export const expectedResults = [
   ...["settled", "cancelled", "insufficient-funds"].map((result) => `scheduled, then ${result}`),
   ...["settled", "review-rejected", "review-expired", "late"].map((result) => `under-review, then ${result}`),
   ...recordTypes.slice(0, 4).map((type) => `booked ${type}`),
+  ...[...priorities, "INCR", "DECR"].map((change) => `reordered ${change}`),
   ...["delivered", "duplicate-pending", "duplicate-payment", "not-pending", "not-allowed", "day-limit", "restores"],
   ...["late", "no-business-day"],
 ];

@@ -34,6 +34,7 @@ export interface ModelPayment extends Omit<PaymentRecord, "uetr" | "reference" |
 interface Waiting extends ModelPayment {
   reason: ReceiptName;
   deadline: number;
+  priority?: ModelPayment["priority"];
 }
 
 export type ModelDays = readonly { readonly date: number; readonly closesAt: number; readonly cutOff: number }[];
@@ -52,6 +53,8 @@ export class PendingModel {
   private time: number;
   private readonly calendars: ReadonlyMap<number, ModelDays>;
   private readonly paid = new Set<string>();
+  /** The queued payments of all accounts, in the order that they have within one priority. */
+  private line: Waiting[] = [];
   /** The payments that count against today's limits. */
   private counted: ModelPayment[] = [];
 
@@ -114,6 +117,7 @@ export class PendingModel {
     const late = due.deadline === 1_000 * (due.rejectAt ?? 0) ? "reject-time" : limit;
     const result = due.reason === "scheduled" ? this.judge(due) : due.reason === "held" ? "timed-out" : late;
     if (result === "settled" || result === "queued") this.counted.push(due);
+    if (result === "queued") this.line.push(due);
     if (result === "queued" || result === "scheduled")
       Object.assign(due, { reason: result, deadline: this.deadline(due, result) });
     else this.finish(due, result);
@@ -177,6 +181,7 @@ export class PendingModel {
     if (["settled", "held", "queued"].includes(reason)) this.counted.push(payment);
     if (["scheduled", "held", "queued", "under-review"].includes(reason))
       this.pending.push({ ...payment, reason, deadline: this.deadline(payment, reason) });
+    if (reason === "queued") this.line.push(this.pending.at(-1)!);
     if (reason === "settled") this.book(payment);
     if (reason === "delivered") this.paid.add(`${sender} ${id}`);
     return reason;
@@ -190,6 +195,23 @@ export class PendingModel {
     if (bank !== this.accounts[verdict === "cancel" ? payment.debtor : payment.creditor]!.bank) return "not-the-owner";
     if (payment.reason === "held" ? verdict === "cancel" : verdict !== "cancel") return "not-allowed";
     this.finish(payment, { accept: "settled", reject: "refused-by-creditor", cancel: "cancelled" }[verdict]);
+    return "applied";
+  }
+
+  /** `change`: a priority, `INCR` or `DECR`. */
+  reorder(bank: number, attempt: string, change: string): ReceiptName {
+    const payment = this.pending.find((each) => each.attempt === attempt);
+    if (this.suspended.has(bank)) return "suspended";
+    if (!payment) return "not-pending";
+    if (bank !== payment.sender) return "not-the-owner";
+    if (change === "NORM" || change === "HIGH" || change === "URGT") {
+      if (!["queued", "scheduled", "under-review"].includes(payment.reason)) return "not-allowed";
+      payment.priority = change;
+      return "applied";
+    }
+    if (payment.reason !== "queued" || !["INCR", "DECR"].includes(change)) return "not-allowed";
+    const others = this.line.filter((each) => each !== payment);
+    this.line = change === "INCR" ? [payment, ...others] : [...others, payment];
     return "applied";
   }
 
@@ -209,13 +231,14 @@ export class PendingModel {
 
   private finish(payment: Waiting, result: string): void {
     this.pending = this.pending.filter((each) => each !== payment);
+    this.line = this.line.filter((each) => each !== payment);
     this.ended[payment.attempt] = result;
     if (result === "settled") this.book(payment);
     else this.counted = this.counted.filter(({ attempt }) => attempt !== payment.attempt);
   }
 
-  private queueOf(account: number): Waiting[] {
-    const own = this.pending.filter(({ reason, debtor }) => reason === "queued" && debtor === account);
+  queueOf(account: number): Waiting[] {
+    const own = this.line.filter(({ debtor }) => debtor === account);
     return own.sort((a, b) => rank(b) - rank(a));
   }
 

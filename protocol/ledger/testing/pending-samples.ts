@@ -16,12 +16,15 @@ export const pendingAccounts = testGenesis().genesis.accounts.map(({ institution
   return { institution, currency, openingBalance: 1_000, confirmInstant: true, queue: true };
 });
 
+/** Returns the second reference that carries a decision's code. */
+export const referenceOfCode = (code: string): bigint =>
+  BigInt(`0x${Buffer.from(code).toString("hex").padEnd(32, "0")}`);
+
 /** Returns a decision about payment `index` of a message. */
 export function decisionOn(signed: PaymentMessage, index: number, type: Verdict, reasonCode = ""): PaymentFields {
   const { debtor, creditor, amount, currency } = readRecord(signed.records, index);
-  const reference = BigInt(`0x${Buffer.from(reasonCode).toString("hex").padEnd(32, "0")}`);
   const id = BigInt(`0x${toHex(pendingId(messageHash(signed.bytes), index))}`);
-  return { id, reference, type, debtor, creditor, amount, currency };
+  return { id, reference: referenceOfCode(reasonCode), type, debtor, creditor, amount, currency };
 }
 
 /** Returns a liquidity order, by default for the first bank's account in euros. */

@@ -33,7 +33,13 @@ import type { DriverContext } from "../options.ts";
 import type { MessageState, PaymentState, PrivateResult, ValidatorServices } from "../service-interfaces.ts";
 import { createRecentPayments, recordAt } from "./cached-payment-lookup.ts";
 import { createMessageReader, type MessageReader, type MessageWithPayload } from "./message-reader.ts";
-import { createPendingLister, findPendingState, stateWhenResolved, stateWhilePending } from "./pending-queries.ts";
+import {
+  createPendingLists,
+  findPendingState,
+  type PendingLists,
+  stateWhenResolved,
+  stateWhilePending,
+} from "./pending-queries.ts";
 
 export interface QueriesOptions extends Pick<DriverContext, "clock" | "store" | "state" | "ledger"> {
   readonly batches: BatchStore;
@@ -50,7 +56,7 @@ interface ExecutedMessage {
 export interface Queries
   extends Pick<
     ValidatorServices,
-    "message" | "messages" | "payment" | "followUp" | "paidAt" | "findPending" | "listPending" | "privatePayload"
+    "message" | "messages" | "payment" | "followUp" | "paidAt" | "findPending" | keyof PendingLists | "privatePayload"
   > {
   /** Returns the executed message with this id; undefined if none is remembered, or its block is gone. */
   executedMessage(institution: number, messageIdHash: Uint8Array): Promise<ExecutedMessage | undefined>;
@@ -207,7 +213,7 @@ export function createQueries(options: QueriesOptions): Queries {
     followUp: async (institution, reference) =>
       findByIds(options, messageReader, institution, { reference }) ?? { kind: "unknown" },
     ...createBulkLookups(options),
-    listPending: createPendingLister(options),
+    ...createPendingLists(options),
     async privatePayload(hash, of) {
       const found = await privatePayload(hash, of);
       return (found.kind === "none" && (await readRetained(options, hash))) || found;

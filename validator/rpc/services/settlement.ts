@@ -17,6 +17,7 @@ import {
   readRecord,
   recordLength,
 } from "../../../protocol/codec/payment-message.ts";
+import type { PendingPayment } from "../../../protocol/codec/pending-payment.ts";
 import { maxPrivateQueries } from "../../../protocol/codec/private-payload.ts";
 import { maxFollowUps } from "../../../protocol/codec/record-types.ts";
 import { secondPartLength } from "../../../protocol/codec/signature.ts";
@@ -26,6 +27,7 @@ import type { PaymentIds } from "../../../protocol/ledger/state/remembered-ids/p
 import {
   type GetPrivateRequest,
   HorizonSchema,
+  type ListPendingRequest,
   type ListRecallsResponseSchema,
   SubmitResponse_Outcome as Outcome,
   PendingStatus_State,
@@ -73,6 +75,7 @@ import {
   paymentStateMessage,
   pendingMessage,
   policiesDigestOf,
+  waitStateMessage,
 } from "./to-proto.ts";
 
 /** The queries that validators and archivers both answer. */
@@ -519,9 +522,14 @@ function routeFindPending(router: ConnectRouter, options: ReadOptions): void {
         code: found.code,
         reasonCode: found.reasonCode,
       };
-    const { payment } = found;
+    const { payment, waitState } = found;
     const isParty = payment && (readsAll(context) || actsFor(context, [payment.sender, payment.receiver]));
-    return { state: PendingStatus_State.PENDING, ...(isParty && { payment: pendingMessage(payment) }) };
+    const isSender = payment && (readsAll(context) || actsFor(context, [payment.sender]));
+    return {
+      state: PendingStatus_State.PENDING,
+      ...(isParty && { payment: pendingMessage(payment) }),
+      ...(isSender && waitState && { waitState: waitStateMessage(waitState) }),
+    };
   };
   router.rpc(
     SettlementService.method.findPending,
@@ -544,21 +552,40 @@ function routeListPending(router: ConnectRouter, options: SettlementOptions): vo
   const { actsFor, readsAll } = createAccessChecks(options);
   router.rpc(
     SettlementService.method.listPending,
-    calls.unary(({ institution, pageToken, pageSize, toDecide, underReview }, context) => {
+    calls.unary((request, context) => {
+      const { institution, pageToken, withWaitStates } = request;
       if (!readsAll(context) && !actsFor(context, [institution])) throw forbidden("read these payments");
       if (!/^(\d{1,16}\.\d{1,6})?$/.test(pageToken)) throw invalid("page_token", "is not that of an earlier page");
-      const [height = 0, position = 0] = pageToken.split(".").map(Number);
-      const size = Math.min(pageSize || maxPageSize, maxPageSize);
-      const filter = underReview ? "under-review" : toDecide ? "to-decide" : "all";
-      const found = services().listPending(institution, { from: { height, position }, count: size + 1, filter });
-      const next = found[size];
+      const { payments, nextPageToken, total } = readPendingPage(services(), request);
+      const waitStateOf = (payment: PendingPayment) =>
+        payment.sender === institution ? waitStateMessage(services().waitStateOf(payment)) : {};
       return {
-        payments: found.slice(0, size).map(pendingMessage),
-        nextPageToken: next ? `${next.origin.height}.${next.position}` : "",
+        payments: payments.map(pendingMessage),
+        nextPageToken,
         settledHeight: BigInt(services().status().settledHeight),
+        ...(withWaitStates && { waitStates: payments.map(waitStateOf), total }),
       };
     }),
   );
+}
+
+/** A token is the height and position of the next payment. In a queue, it is 0 and the number of payments before it. */
+function readPendingPage(services: ValidatorServices, request: ListPendingRequest) {
+  const { institution, pageToken, pageSize, toDecide, underReview, queueOf: account } = request;
+  const [height = 0, position = 0] = pageToken.split(".").map(Number);
+  const size = Math.min(pageSize || maxPageSize, maxPageSize);
+  if (account !== undefined) {
+    const { payments, total } = services.listQueue(institution, { account, start: position, count: size });
+    return { payments, total, nextPageToken: position + size < total ? `0.${position + size}` : "" };
+  }
+  const filter = underReview ? "under-review" : toDecide ? "to-decide" : "all";
+  const found = services.listPending(institution, { from: { height, position }, count: size + 1, filter });
+  const next = found[size];
+  return {
+    payments: found.slice(0, size),
+    total: services.countPending(institution, filter),
+    nextPageToken: next ? `${next.origin.height}.${next.position}` : "",
+  };
 }
 
 /** Adds the blocks that were known throughout the search, during which others may be executed or forgotten. */

@@ -9,6 +9,7 @@ import type { LeaderSchedule } from "../../../protocol/consensus/leader-election
 import type { Digest } from "../../../protocol/consensus/types.ts";
 import { canonicalJson } from "../../../protocol/ledger/canonical-json.ts";
 import type { MessageOutcome } from "../../../protocol/ledger/payments/message-outcome.ts";
+import type { WaitState } from "../../../protocol/ledger/payments/pending/wait-state.ts";
 import { resources } from "../../../protocol/ledger/state/shares/allocation.ts";
 import { type Notification, notificationKinds } from "../../../protocol/ledger/trees/notifications.ts";
 import { countRejected } from "../../../protocol/ledger/trees/receipt-tree.ts";
@@ -23,6 +24,7 @@ import {
   type NotificationSchema,
   type PendingPaymentSchema,
   GetMessageResponse_State as State,
+  type WaitStateSchema,
 } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { recordBytes } from "../../driver/queries/pending-queries.ts";
 import type {
@@ -80,6 +82,10 @@ export function notificationMessage(notification: Notification): MessageInitShap
     ...(bookingIndex !== undefined && { bookingIndex }),
     ...(payment && { payment: pendingMessage(payment) }),
   };
+}
+
+export function waitStateMessage({ blocker, ...waitState }: WaitState): MessageInitShape<typeof WaitStateSchema> {
+  return { ...waitState, ...(blocker && { blocker: pendingMessage(blocker), blockerPriority: blocker.priority }) };
 }
 
 export function messageStateMessage(state: MessageState): MessageInitShape<typeof GetMessageResponseSchema> {

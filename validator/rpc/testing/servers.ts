@@ -213,11 +213,17 @@ const settledPayment = (uetr: Uint8Array): PaymentState => ({
   record: new Uint8Array(64).fill(uetr[0] ?? 0),
 });
 
-const idLookups: Pick<Script["services"], "paidAt" | "followUp" | "pending" | "findPending" | "listPending"> = {
+const idLookups: Pick<
+  Script["services"],
+  "paidAt" | "followUp" | "pending" | "findPending" | "listPending" | "countPending" | "listQueue" | "waitStateOf"
+> = {
   followUp: async () => ({ kind: "unknown" }),
   paidAt: async (_, payments) => payments.map(({ uetr, reference }) => ({ height: (uetr ?? reference)?.[0] ?? 0 })),
   findPending: async (ids) => ids.map(() => ({ kind: "unknown" })),
   listPending: () => [],
+  countPending: () => 0,
+  listQueue: () => ({ payments: [], total: 0 }),
+  waitStateOf: ({ priority }) => ({ priority, rank: 0, missing: 0n, isReserved: false }),
   pending: async (_, payments) => payments.map(({ uetr }) => uetr !== undefined),
 };
 

@@ -12,7 +12,7 @@ import {
   type Resolution,
   readPending,
 } from "../../../codec/pending-payment.ts";
-import { recordFlag, termsOffset } from "../../../codec/record-types.ts";
+import { recordFlag, termsOffset, writePriority } from "../../../codec/record-types.ts";
 import { type Accounts, maxBalance } from "../../state/accounts/accounts.ts";
 import { businessDayAt } from "../../state/business-days.ts";
 import type { ChainState } from "../../state/chain-state.ts";
@@ -39,6 +39,7 @@ import {
   validatePayment,
 } from "../rules.ts";
 import { cutOffFor, turnOf } from "../settlement-day.ts";
+import { mayReorder, reorder } from "./reordering.ts";
 
 const settled = receiptCode("settled");
 const held = receiptCode("held");
@@ -110,6 +111,8 @@ export function admitPending(context: BlockContext, record: PaymentRecord, reaso
     deadline,
     day,
     delegated,
+    priority: record.priority ?? "NORM",
+    place: reason === queued ? table.placeAtEnd(record.debtor) : 0,
   };
   // An id is too short to rule out that a sender finds two messages of its own with the same one.
   const id = idOf(payment);
@@ -123,7 +126,8 @@ export function admitPending(context: BlockContext, record: PaymentRecord, reaso
 /** Ends a pending payment. The caller moves the money of one that settles. */
 export function resolve(context: BlockContext, entry: PendingEntry, code: number, reasonCode = ""): void {
   assert(!isPending(code), "a payment ends with a final code");
-  const payment = readPending(entry.bytes);
+  // Its receiver reads the resolution, and a place would tell it how long the sender's queue is.
+  const payment = { ...readPending(entry.bytes), place: 0 };
   context.rules.table.remove(entry);
   context.ended.push({ entry, resolution: { payment, code, reasonCode } });
   context.accounts.touch(entry.debtor);
@@ -152,7 +156,7 @@ export function checkPending({ suspended, columns }: ValidationInputs, entry: Pe
   return checkControls(isSuspended, entry.amount, columns.perPaymentLimit[entry.debtor] as number, noLimit);
 }
 
-/** Returns the payment that a decision would end or release, or else the code with which the decision is rejected. */
+/** Returns the payment that a decision would end, release or reorder, or else the code with which the decision is rejected. */
 export function findDecided(
   { table, columns, suspended }: ValidationInputs,
   institution: number,
@@ -160,17 +164,19 @@ export function findDecided(
   byDelegate: boolean,
 ): PendingEntry | number {
   // A suspended bank may still stop a payment.
-  if (suspended[institution] === 1 && decision.type === "accept") return receiptCode("suspended");
-  if (decision.type === "reorder") return receiptCode("not-allowed");
+  const isReorder = decision.type === "reorder";
+  if (suspended[institution] === 1 && (decision.type === "accept" || isReorder)) return receiptCode("suspended");
   const entry = table.index.byId(decision.uetr);
   if (!entry || !table.has(entry)) return receiptCode("not-pending");
   const isCancel = decision.type === "cancel";
   const isReview = entry.reason === underReview;
-  const decider = isCancel || isReview ? entry.sender : entry.receiver;
+  const decider = isCancel || isReorder || isReview ? entry.sender : entry.receiver;
   if (institution !== decider) return receiptCode("not-the-owner");
   const { debtor, creditor, amount, currency } = decision;
   const isSame = debtor === entry.debtor && creditor === entry.creditor && amount === entry.amount;
   if (!isSame || currency !== columns.currency[debtor]) return receiptCode("not-allowed");
+  if (isReorder)
+    return mayReorder(entry.reason, readReasonCode(decision.reference)) ? entry : receiptCode("not-allowed");
   // A hold or a review is accepted or rejected. Only the other payments can be cancelled.
   const awaitsAnswer = entry.reason === held || isReview;
   if (isCancel === awaitsAnswer) return receiptCode("not-allowed");
@@ -179,7 +185,7 @@ export function findDecided(
   return entry;
 }
 
-/** Executes an institution's accept, reject or cancel, and returns its receipt code. */
+/** Executes an institution's accept, reject, cancel or reorder, and returns its receipt code. */
 export function applyDecision(
   context: BlockContext,
   institution: number,
@@ -188,6 +194,10 @@ export function applyDecision(
 ): number {
   const entry = findDecided(context.rules, institution, decision, byDelegate);
   if (typeof entry === "number") return entry;
+  if (decision.type === "reorder") {
+    reorder(context.rules.table, entry, decision);
+    return receiptCode("applied");
+  }
   const { time } = context.rules;
   const isCancel = decision.type === "cancel";
   const isReview = entry.reason === underReview;
@@ -254,6 +264,7 @@ function judgeAgain(context: BlockContext, entry: PendingEntry): void {
   const { debtor, creditor, amount } = entry;
   const record = entry.bytes.slice(0, recordLength);
   record[termsOffset.flags]! &= ~recordFlag.review;
+  writePriority(viewOf(record), 0, entry.priority);
   const words = new Uint32Array(record.buffer);
   const code = validatePayment(rules, entry.sender, words, 0, false);
   if (code === settled || code === queued) countToday(rules, debtor, isOwnTransferAt(words, 0) ? 0 : amount);
@@ -262,7 +273,8 @@ function judgeAgain(context: BlockContext, entry: PendingEntry): void {
     const payment = readPending(entry.bytes);
     const deadline = waitingDeadline(rules.days.calendars, rules.time, payment.record, code);
     const day = code === queued ? (rules.columns.day[debtor] as number) : 0;
-    rules.table.replace(entry, { ...payment, reason: code, deadline, day });
+    const place = code === queued ? rules.table.placeAtEnd(debtor) : 0;
+    rules.table.replace(entry, { ...payment, reason: code, deadline, day, place });
     context.accounts.touch(debtor);
   } else resolve(context, entry, code);
 }

@@ -7,6 +7,7 @@ import {
   isDecisionAt,
   isLiquidityOrderAt,
   isRefusedAt,
+  isReorderAt,
   possibleLane,
   type ValidationInputs,
 } from "../rules.ts";
@@ -40,8 +41,13 @@ export function recordsOfEntry(sender: number, words: Uint32Array, at: number, k
   return { sender, words, at, count: 1, atomic: false, delegated: true, keptDate };
 }
 
-export function hasOnlyDecisions({ words, at, count }: Records): boolean {
-  for (let i = 0; i < count; i++) if (!isDecisionAt(words, at + i * wordsPerRecord)) return false;
+/**
+ * Such a message is taken even if its bank's share is used up, because each payment ends only once. A payment can be
+ * reordered without end, so a message that does that is metered like any other.
+ */
+export function hasOnlyDecisions({ words, at: first, count }: Records): boolean {
+  for (let at = first; at < first + count * wordsPerRecord; at += wordsPerRecord)
+    if (!isDecisionAt(words, at) || isReorderAt(words, at)) return false;
   return true;
 }
 

@@ -28,6 +28,10 @@ export class SortedList<Item extends Key, Key = Item> {
     return this.chunks[0]?.[0];
   }
 
+  get last(): Item | undefined {
+    return this.chunks.at(-1)?.at(-1);
+  }
+
   private locate(key: Key) {
     const isBefore = (item: Item) => this.compare(item, key) < 0;
     const passed = countBefore(this.chunks, (each) => isBefore(each[each.length - 1] as Item));

@@ -7,7 +7,13 @@ import { assert } from "../../../../lib/assert.ts";
 import { viewOf, writeU64 } from "../../../codec/binary-reader-writer.ts";
 import { flatHash } from "../../../codec/flat-hash.ts";
 import { entryOffset } from "../../../codec/payment-bundle.ts";
-import { encodePending, idOf, type PendingPayment, readPending } from "../../../codec/pending-payment.ts";
+import {
+  encodePending,
+  idOf,
+  type PendingPayment,
+  pendingOffset,
+  readPending,
+} from "../../../codec/pending-payment.ts";
 import { priorities } from "../../../codec/record-types.ts";
 import type { Accounts } from "../accounts/accounts.ts";
 import { receiptCode } from "../receipt-codes.ts";
@@ -43,7 +49,7 @@ export interface Arrival {
 export interface PendingEntry
   extends PendingSlot,
     Arrival,
-    Pick<PendingPayment, "sender" | "receiver" | "reason" | "deadline">,
+    Pick<PendingPayment, "sender" | "receiver" | "reason" | "deadline" | "place">,
     Pick<PendingPayment["record"], "debtor" | "creditor" | "amount"> {
   /** Position in `priorities`: 0 for a normal payment. */
   readonly priority: number;
@@ -62,8 +68,19 @@ type Due = Arrival & Pick<PendingEntry, "deadline">;
 
 const byArrival = (a: Arrival, b: Arrival) => a.height - b.height || a.position - b.position;
 const byDeadline = (a: Due, b: Due) => a.deadline - b.deadline || byArrival(a, b);
-const byPriority = (a: PendingEntry, b: PendingEntry) => b.priority - a.priority || byArrival(a, b);
+const byPlace = (a: PendingEntry, b: PendingEntry) => a.place - b.place || byArrival(a, b);
+const byPriority = (a: PendingEntry, b: PendingEntry) => b.priority - a.priority || byPlace(a, b);
 const ascending = (a: number, b: number) => a - b;
+
+/** Places start from 0 whenever a queue has been empty. Payments that reach this bound are ordered by their arrival. */
+const maxPlace = 2 ** 31 - 1;
+
+/** `entries`: in the order in which they settle. `places`: the same, whatever their priority. */
+const createQueue = () => ({
+  entries: new SortedList<PendingEntry>(byPriority),
+  places: new SortedList<PendingEntry>(byPlace),
+  sum: 0n,
+});
 
 /** `bySender`: the entries of each sender that has any, by deadline. */
 const createLane = () => ({ size: 0, bySender: new Map<number, SortedList<PendingEntry, Due>>() });
@@ -83,9 +100,11 @@ export class PendingTable {
   private readonly slots: (PendingEntry | undefined)[] = [];
   private readonly free = new SortedList<number>(ascending);
   private readonly lanes = { holds: createLane(), waiting: createLane() };
-  private readonly queues = new Map<number, { readonly entries: SortedList<PendingEntry>; sum: bigint }>();
+  private readonly queues = new Map<number, ReturnType<typeof createQueue>>();
   private readonly sent = new Map<number, SortedList<PendingEntry, Arrival>>();
   private readonly asked: typeof this.sent = new Map();
+  /** Counts by institution the entries that are both in `sent` and in `asked`. */
+  private readonly ownAsked = new Map<number, number>();
   private readonly reviewed: typeof this.sent = new Map();
   private readonly committed = new Map<number, AccountTotals>();
   private readonly committedSlots = new Map<number, Record<Lane, number>>();
@@ -138,9 +157,9 @@ export class PendingTable {
 
   /** Puts the payment into the lowest free slot. */
   add(payment: PendingPayment, slot = this.free.first ?? this.slots.length): void {
-    const { sender, receiver, reason, deadline, position } = payment;
+    const { sender, receiver, reason, deadline, position, place } = payment;
     const { debtor, creditor, amount } = payment.record;
-    const priority = priorities.indexOf(payment.record.priority ?? "NORM");
+    const priority = priorities.indexOf(payment.priority);
     const { height } = payment.origin;
     const bytes = encodePending(payment);
     const entry = {
@@ -156,6 +175,7 @@ export class PendingTable {
       creditor,
       amount,
       priority,
+      place,
     };
     this.free.delete(slot);
     this.slots[slot] = entry;
@@ -195,6 +215,29 @@ export class PendingTable {
     this.tree.set(entry.slot, flatHash(entry.bytes));
   }
 
+  /** Changes the entry's priority, as a position in `priorities`, and its place. It stays the same object. */
+  reorder(entry: PendingEntry, priority: number, place: number): void {
+    assert(this.has(entry), "only a pending payment has a priority");
+    const queue = entry.reason === queued ? this.queues.get(entry.debtor)! : undefined;
+    const orders = queue ? [queue.entries, queue.places] : [];
+    for (const order of orders) order.delete(entry);
+    Object.assign(entry, { priority, place });
+    for (const order of orders) order.add(entry);
+    entry.bytes[pendingOffset.priority] = priority;
+    viewOf(entry.bytes).setInt32(pendingOffset.place, place, true);
+    this.tree.set(entry.slot, flatHash(entry.bytes));
+  }
+
+  /** Returns a place before all payments in the account's queue. */
+  placeAtFront(account: number): number {
+    return Math.max((this.queues.get(account)?.places.first?.place ?? 1) - 1, -maxPlace);
+  }
+
+  /** Returns a place after all of them. */
+  placeAtEnd(account: number): number {
+    return Math.min((this.queues.get(account)?.places.last?.place ?? -1) + 1, maxPlace);
+  }
+
   has(entry: PendingEntry): boolean {
     return this.slots[entry.slot] === entry;
   }
@@ -210,6 +253,7 @@ export class PendingTable {
     lane.size += sign;
     listOf(this.sent, sender)[change](entry);
     if (reason === held) listOf(this.asked, receiver)[change](entry);
+    if (reason === held && sender === receiver) this.ownAsked.set(sender, (this.ownAsked.get(sender) ?? 0) + sign);
     if (reason === underReview) {
       listOf(this.reviewed, sender)[change](entry);
       this.reviewCount += sign;
@@ -219,10 +263,11 @@ export class PendingTable {
     if (reason === held && debtor !== creditor) this.accounts.columns.held[debtor]! += sign * amount;
     if (reason === held && debtor !== creditor) this.accounts.columns.heldForPayments[debtor]! += sign * amount;
     if (reason !== queued) return;
-    const queue = this.queues.get(debtor) ?? { entries: new SortedList<PendingEntry>(byPriority), sum: 0n };
+    const queue = this.queues.get(debtor) ?? createQueue();
     this.queues.set(debtor, queue);
     if (queue.entries.size === 0) this.queueing.add(debtor);
     queue.entries[change](entry);
+    queue.places[change](entry);
     if (queue.entries.size === 0) this.queueing.delete(debtor);
     queue.sum += BigInt(sign * amount);
     this.queuedCount += sign;
@@ -246,7 +291,7 @@ export class PendingTable {
     return taken.sort(byDeadline);
   }
 
-  /** Returns the account's queued payments: by priority, then by arrival. */
+  /** Returns the account's queued payments: by priority, then by place. */
   queueOf(account: number): SortedList<PendingEntry> | undefined {
     return this.queues.get(account)?.entries;
   }
@@ -264,6 +309,13 @@ export class PendingTable {
       return own?.take(own.rank(from), count) ?? [];
     });
     return [...new Set(found)].sort(byArrival).slice(0, count);
+  }
+
+  /** Returns the number of entries that `list` has for the filter. */
+  countOf(institution: number, filter: PendingFilter): number {
+    const sizeOf = (lists: typeof this.sent) => lists.get(institution)?.size ?? 0;
+    if (filter !== "all") return sizeOf(filter === "to-decide" ? this.asked : this.reviewed);
+    return sizeOf(this.sent) + sizeOf(this.asked) - (this.ownAsked.get(institution) ?? 0);
   }
 
   /** Reserves money of an account for something other than a payment. A negative amount releases it. */

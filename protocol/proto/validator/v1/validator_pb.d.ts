@@ -571,6 +571,59 @@ export declare type PendingPayment = Message<"validator.v1.PendingPayment"> & {
 export declare const PendingPaymentSchema: GenMessage<PendingPayment>;
 
 /**
+ * Where a pending payment stands after the newest executed block. Only a caller that may read its sender's accounts gets this.
+ *
+ * @generated from message validator.v1.WaitState
+ */
+export declare type WaitState = Message<"validator.v1.WaitState"> & {
+  /**
+   * NORM, HIGH or URGT: that of its record, until its sender changes it.
+   *
+   * @generated from field: string priority = 1;
+   */
+  priority: string;
+
+  /**
+   * From 1 for the head of its account's queue; 0 unless it is queued.
+   *
+   * @generated from field: uint32 rank = 2;
+   */
+  rank: number;
+
+  /**
+   * What its account lacks for this payment alone, minor units.
+   *
+   * @generated from field: uint64 missing = 3;
+   */
+  missing: bigint;
+
+  /**
+   * The head of its queue, if it may not overtake that, and the priority that this has now.
+   *
+   * @generated from field: validator.v1.PendingPayment blocker = 4;
+   */
+  blocker?: PendingPayment | undefined;
+
+  /**
+   * @generated from field: string blocker_priority = 5;
+   */
+  blockerPriority: string;
+
+  /**
+   * Nothing would be missing without the reservations that it may not use.
+   *
+   * @generated from field: bool is_reserved = 6;
+   */
+  isReserved: boolean;
+};
+
+/**
+ * Describes the message validator.v1.WaitState.
+ * Use `create(WaitStateSchema)` to create a new message.
+ */
+export declare const WaitStateSchema: GenMessage<WaitState>;
+
+/**
  * @generated from message validator.v1.Resolution
  */
 export declare type Resolution = Message<"validator.v1.Resolution"> & {
@@ -680,6 +733,13 @@ export declare type PendingStatus = Message<"validator.v1.PendingStatus"> & {
    * @generated from field: string reason_code = 5;
    */
   reasonCode: string;
+
+  /**
+   * Present with `payment`.
+   *
+   * @generated from field: validator.v1.WaitState wait_state = 6;
+   */
+  waitState?: WaitState | undefined;
 };
 
 /**
@@ -756,6 +816,20 @@ export declare type ListPendingRequest = Message<"validator.v1.ListPendingReques
    * @generated from field: bool under_review = 5;
    */
   underReview: boolean;
+
+  /**
+   * Only the queued payments of this account of the institution, in the order of its queue. Overrides both.
+   *
+   * @generated from field: optional uint32 queue_of = 20;
+   */
+  queueOf?: number | undefined;
+
+  /**
+   * Asks for `wait_states` and `total`. Validators that are a block apart often differ in them.
+   *
+   * @generated from field: bool with_wait_states = 21;
+   */
+  withWaitStates: boolean;
 };
 
 /**
@@ -786,6 +860,20 @@ export declare type ListPendingResponse = Message<"validator.v1.ListPendingRespo
    * @generated from field: uint64 settled_height = 3;
    */
   settledHeight: bigint;
+
+  /**
+   * One for each payment. That of another bank's payment is empty.
+   *
+   * @generated from field: repeated validator.v1.WaitState wait_states = 4;
+   */
+  waitStates: WaitState[];
+
+  /**
+   * The payments of all pages, with those of blocks that are about to settle.
+   *
+   * @generated from field: uint32 total = 5;
+   */
+  total: number;
 };
 
 /**

@@ -11,6 +11,8 @@ const submit = ["pay", "enter"] as const;
 const approve = ["approve"] as const;
 /** Without the role approve, a person can reject only their own entries. */
 const approveOrEnter = ["approve", "enter"] as const;
+/** A person's confirmation may need a second one (`review/funder-rules.ts`). */
+const decideFunding = ["pay", "enter", "approve"] as const;
 const screen = ["screen"] as const;
 
 /** A bank's policy has no customer data, and the bank needs it most where a gateway's settings are not permitted. */
@@ -67,6 +69,11 @@ export const permissions: Readonly<Record<string, Needed>> = {
   "POST /approvals/:id/reject": approveOrEnter,
   "POST /approvals/files/:messageId/approve": approve,
   "POST /approvals/files/:messageId/reject": approveOrEnter,
+
+  // Whoever decides a request must be able to list it.
+  "GET /funding-requests": ["read", ...decideFunding],
+  "POST /funding-requests/:id/confirm": decideFunding,
+  "POST /funding-requests/:id/refuse": decideFunding,
 
   "GET /desk/holds": screen,
   "GET /desk/holds/:id/decision": screen,

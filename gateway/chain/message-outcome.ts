@@ -6,6 +6,7 @@ type Receipts = Pick<MessageOutcome, "reasons">;
 
 export const HELD = receiptCode("held");
 export const REFUSED = receiptCode("refused");
+export const AWAITS_FUNDER = receiptCode("awaits-funder");
 export const UNDER_REVIEW = receiptCode("under-review");
 /** Stands for a receipt that moved no money, and is not known otherwise. */
 export const NO_RECEIPT = noReceipt;

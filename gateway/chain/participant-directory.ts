@@ -77,6 +77,7 @@ export interface Directory extends Participants, Trust {
   /** Grows with each new bank and each change of a policy, and never falls on one chain. */
   readonly revision: number;
   readonly accounts: ReadonlyMap<number, DirectoryAccount>;
+  readonly hasFunders: boolean;
   readonly zones: readonly string[];
   /** How long a new message may be valid, ms: less than the chain allows, since block time is behind the clock. */
   readonly maxLifetime: number;
@@ -250,6 +251,7 @@ export function readDirectory(response: GetDirectoryResponse, before?: Directory
       if (!byOwner.has(key)) byOwner.set(key, index);
     }
   }
+  const funding = [...accounts].filter(([, account]) => account.funding);
   const accountsOf = Map.groupBy(accounts.values(), ({ institution }) => institution);
   const calendars = new Map(response.calendars.map(readCalendar));
   return {
@@ -277,6 +279,9 @@ export function readDirectory(response: GetDirectoryResponse, before?: Directory
     agent: (name) => (name.includes("/") ? findMember(byParty, name) : findBank(byParty, name)),
     clearingSystems: [...new Set(byParty.keys().flatMap((party) => party.match(/^[^/]+(?=\/)/) ?? []))],
     account: (institution, currency, id = "") => byOwner.get(`${institution}/${currency}/${id}`),
+    fundingAccounts: (institution, currency) =>
+      funding.flatMap(([index, one]) => (one.institution === institution && one.currency === currency ? index : [])),
+    hasFunders: funding.length > 0,
     currencies: (institution) => accountsOf.get(institution)?.map(({ currency }) => currency) ?? [],
     openDate(time, currency) {
       if (currency !== undefined) return businessDayAt(calendars.get(currency), time).date;

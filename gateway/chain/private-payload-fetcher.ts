@@ -2,7 +2,7 @@
 import { Code, ConnectError } from "@connectrpc/connect";
 import { failOver, markUnresponsive } from "../../client/failover.ts";
 import type { Validator } from "../../client/validator-pool.ts";
-import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { toHex, viewOf } from "../../protocol/codec/binary-reader-writer.ts";
 import { hashEntry, readEntryFields } from "../../protocol/codec/payment-bundle.ts";
 import {
   checkMessage,
@@ -10,6 +10,7 @@ import {
   type MessageHeader,
   messageHash,
   type PaymentMessage,
+  readersOf,
   readRecord,
   recordLength,
 } from "../../protocol/codec/payment-message.ts";
@@ -173,9 +174,11 @@ function* matchesPaymentsTo(
   items: readonly PrivateItem[],
 ): Generator<void, boolean> {
   if (items.length !== header.count) return false;
+  const view = viewOf(records);
+  const isOwn = (account: number) => directory.accounts.get(account)?.institution === institution;
   for (const [at, item] of items.entries()) {
-    const { creditor, commitment } = readRecord(records, at);
-    if (directory.accounts.get(creditor)?.institution === institution && !isCommitted(item, commitment)) return false;
+    if (readersOf(view, at * recordLength).some(isOwn) && !isCommitted(item, readRecord(records, at).commitment))
+      return false;
     yield;
   }
   return true;

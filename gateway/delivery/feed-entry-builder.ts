@@ -234,6 +234,9 @@ export function toSettledPayment(
 ): SettledPayment {
   const { type = "customer-transfer" } = record;
   const fields = item && readReceivedFields(item.content, type);
+  const debtorAccount = directory.accounts.get(record.debtor);
+  // A funding is sent by the bank that it credits.
+  const payer = type === "liquidity-transfer" ? (debtorAccount?.institution ?? sender) : sender;
   const creditorAccount = directory.accounts.get(record.creditor);
   const { uetr, paymentId } = shownIdsOf(record, fields);
   return {
@@ -244,9 +247,9 @@ export function toSettledPayment(
     currency: currencyByNumber(record.currency) ?? { code: "XXX", digits: 0 },
     valueDate: businessDateAt(directory, record.currency, time) ?? record.valueDate,
     originalUetr: record.number ? uetr : undefined,
-    instructingAgent: verifiedAgent(directory, sender, fields?.instructingAgent),
+    instructingAgent: verifiedAgent(directory, payer, fields?.instructingAgent),
     instructedAgent: verifiedAgent(directory, creditorAccount?.institution ?? -1, fields?.instructedAgent),
-    debtorAccount: directory.accounts.get(record.debtor),
+    debtorAccount,
     creditorAccount,
     fields,
   };

@@ -5,6 +5,7 @@ import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { dateAt } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { type NotificationKind, notificationKinds } from "../../protocol/ledger/trees/notifications.ts";
 import type { Notification } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { requestIdOf } from "../chain/pending-lookup.ts";
 import type { MessageWithPayload } from "../chain/private-payload-fetcher.ts";
 import { businessDateAt } from "../chain/settlement-date.ts";
 import { deriveMessageId } from "../iso20022/envelope.ts";
@@ -102,11 +103,12 @@ function writeBooking(source: Source): Content {
   return { kind: "notification", name: "camt.054.001.08", xml: [head + writeStatementEntry(entry, currency) + tail] };
 }
 
-/** Writes the bank's camt.050 for the funder. */
+/** Writes the bank's camt.050 for the funder, under a MsgId by which that can decide it. */
 function writeFundingRequest(source: Source): Content {
-  const { bank, at, notification, messageId } = source;
+  const { bank, at, notification } = source;
   const payment = paymentOf(source);
   if (payment === undefined) return { kind: "erased", name: "", xml: [] };
+  const messageId = requestIdOf(notification.payment!.id, payment.valueDate);
   const deadline = formatTime(Number(notification.payment!.deadline));
   return {
     ...writeDelivery({ messageId, time: at.time, payments: [payment] }, bank.to),

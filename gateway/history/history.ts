@@ -5,6 +5,7 @@
  */
 
 import { referencePauseMs, type SecondReference } from "../../protocol/ledger/state/institutions/second-reference.ts";
+import { hubName } from "../../protocol/ledger/state/links/peer.ts";
 import type { Unavailable } from "../chain/chains.ts";
 import { isUnavailable, unavailable } from "../chain/chains.ts";
 import { idHashOf } from "../chain/id-hash.ts";
@@ -182,24 +183,26 @@ export class BankHistory {
   }
 
   /**
-   * Asks the bank's home, then its former homes, until one knows. Unless `isHomesOnly`, the other chains follow: a received
+   * Asks the bank's home, then its former homes and the hub, until one knows. Unless `isHomesOnly`, the other chains follow: a received
    * payment has settled in its sender's home. "Unknown" needs the answers of all.
    */
   private async askChains(reserve: ReserveCapacity, find: Find, isHomesOnly = false): Promise<Answer> {
     const { chain, owner } = this;
     const homes = chain.chains.allHomesOf(owner.institution);
+    // A bank asks for funding at the hub, wherever it pays.
+    const senders = new Set([...homes, chain.chains.named(hubName)]);
     async function askInTurn(asked: Iterable<HistoryChain | Unavailable>, isSentOnly: boolean): Promise<Answer> {
       let weakest: Answer | undefined;
       for (const each of asked) {
         const answer = isUnavailable(each)
           ? each
-          : await askChain({ ...viewOf(each, owner), reserve, isSentOnly, isAway: !homes.includes(each) }, find);
+          : await askChain({ ...viewOf(each, owner), reserve, isSentOnly, isAway: !senders.has(each) }, find);
         if (!(isUnavailable(each) || answer === PAID_ELSEWHERE || isUnknown(answer))) return answer;
         if (!weakest || DENIES_LESS.indexOf(answer.kind) > DENIES_LESS.indexOf(weakest.kind)) weakest = answer;
       }
       return weakest!;
     }
-    if (isHomesOnly) return askInTurn(homes, false);
+    if (isHomesOnly) return askInTurn(senders, false);
     // A received payment must not answer for a sent one with the same UETR, in whichever home that is.
     const sent = homes.length > 1 || homes.some(isUnavailable) ? await askInTurn(homes, true) : undefined;
     if (sent && !isUnknown(sent)) return sent;

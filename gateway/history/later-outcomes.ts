@@ -112,8 +112,8 @@ export async function followCopies(view: View, rows: readonly Row[]) {
 
 /** True if the pending payment is a newer attempt than the copy, which has then been rejected and must stay so. */
 async function waitsSinceLater(view: View, { payment, time }: Row): Promise<boolean | undefined> {
-  // A bank leaves a home only when nothing of it waits there.
-  if (isAway(view.directory, view.institution)) return true;
+  // A bank leaves a home only when nothing of it waits there. Its requests for funding wait at the hub, wherever it pays.
+  if (isAway(view.directory, view.institution) && payment.kind !== "camt.050") return true;
   let isLater = false;
   for (const id of idsOfAttempts(view, payment)) {
     const found = await readPayment({ ...view, archives: [] }, "sent", id, view.recent.height);

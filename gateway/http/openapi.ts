@@ -16,6 +16,7 @@ const TAGS = {
   Policy: "Who acts for your bank, and its controls",
   Approvals: "What a person has entered, and another must approve",
   Desk: "Payments that screening has held for the compliance desk",
+  Funding: "Requests of other banks that wait for you as a funder",
   Service: "Probes, metrics and this description",
   Webhooks: "Requests that gateways send to a bank",
 };

@@ -10,12 +10,15 @@ export async function getInstitutionsResponse(directory: Directory | undefined):
   return { status: 200, type: "application/json", body };
 }
 
-function* serializeInstitutions({ institutions, currencies, isLinked }: Directory): Generator<string> {
+function* serializeInstitutions({ institutions, currencies, fundingAccounts, isLinked }: Directory): Generator<string> {
   let before = '{"institutions":[';
   for (const bank of institutions.values()) {
     const { index, bic, lei, suspended, reachableParties } = bank;
     const place = isLinked ? { home: homeOf(bank), moving: isMoving(bank) } : {};
-    yield before + JSON.stringify({ bic, lei, currencies: currencies(index), suspended, reachableParties, ...place });
+    const funds = [...new Set(currencies(index))].filter((currency) => fundingAccounts(index, currency).length > 0);
+    const roles = funds.length > 0 ? { funds } : {};
+    yield before +
+      JSON.stringify({ bic, lei, currencies: currencies(index), ...roles, suspended, reachableParties, ...place });
     before = ",";
   }
   yield "]}\n";

@@ -50,7 +50,7 @@ function responseOf(answer: Answer): HttpResponse {
 }
 
 /** The exchange's gateway is the bank's home, whose copy of the policy counts only while the hub cannot be asked. */
-function deskOf({ gateway, caller }: Exchange): Desk {
+export function deskOf({ gateway, caller }: Pick<Exchange, "gateway" | "caller">): Desk {
   function policy() {
     const hub = gateway.chains.named(hubName);
     const refusal = reauthenticate(gateway, caller);
@@ -60,15 +60,31 @@ function deskOf({ gateway, caller }: Exchange): Desk {
   return { view: searchScopeFor(gateway, caller), client: caller.institution, policy };
 }
 
-async function readPage(exchange: Exchange, { view }: Desk, { after: pageToken, limit: pageSize }: Page) {
+/** Returns the hub if the bank pays elsewhere, since its requests for funding are under review there. */
+function fundingChainOf({ gateway: { name, chains } }: Exchange) {
+  return name !== hubName && chains.directory()?.hasFunders ? chains.named(hubName) : undefined;
+}
+
+/** The pages of such a hub follow those of the home. */
+const HUB_PAGE = `${hubName}_`;
+
+async function readPage(exchange: Exchange, { after, limit: pageSize }: Page) {
   // The payloads of a page may be as large as a file.
   if (!exchange.takeFile(Number.POSITIVE_INFINITY)) return TOO_MANY_UNREAD;
-  const refusal = await checkPageToken(exchange, pageToken);
+  const hub = fundingChainOf(exchange);
+  const isOnHub = hub !== undefined && after.startsWith(HUB_PAGE);
+  const gateway = isOnHub ? hub : exchange.gateway;
+  if (isUnavailable(gateway)) return retryLater(503, 1_000, gateway.reason);
+  const pageToken = after.slice(isOnHub ? HUB_PAGE.length : 0);
+  const desk = deskOf({ gateway, caller: exchange.caller });
+  const { view } = desk;
+  const refusal = await checkPageToken({ gateway, caller: exchange.caller }, pageToken);
   if (refusal) return refusalResponse(refusal);
   const page = await readPendingPage(view, { institution: view.institution, underReview: true, pageToken, pageSize });
   if (page === undefined) return responseOf(UNKNOWN);
   if (page === "invalid") return problem(400, "`after`: not the `next` of a page");
-  return { cases: await openCases(view, page.payments), next: page.next };
+  const next = isOnHub ? page.next && HUB_PAGE + page.next : (page.next ?? (hub && HUB_PAGE));
+  return { desk, cases: await openCases(view, page.payments), next };
 }
 
 /** What cannot be read may be an entry. */
@@ -83,9 +99,9 @@ const needsVerdict = ({ caller }: Exchange, action: Action): boolean =>
 
 /** Lists the payments that need this duty, and those of which that is not known. */
 export async function listReviews(exchange: Exchange, duty: Duty, query: Page): Promise<HttpResponse> {
-  const desk = deskOf(exchange);
-  const page = await readPage(exchange, desk, query);
+  const page = await readPage(exchange, query);
   if ("status" in page) return page;
+  const { desk } = page;
   const cases = await screenCases(desk, duty === "approval" ? page.cases.filter(mayBeEntry) : page.cases);
   const steps = await Promise.all(cases.map(({ payment }) => readSteps(desk.view, payment)));
   const policy = desk.policy();
@@ -117,15 +133,24 @@ function accountsOf({ accounts }: Directory, { payment }: Case) {
   return { fromAccount: accounts.get(debtor)?.name, toAccount: accounts.get(creditor)?.name };
 }
 
-export async function actOnPayment(exchange: Exchange, duty: Duty, id: string, action: Action): Promise<HttpResponse> {
+/** The state is undefined while it is not known. */
+async function findPending(exchange: Exchange, id: string) {
   const { gateway, caller } = exchange;
-  if (!exchange.takeStream()) return TOO_MANY_UNREAD;
   const state = await gateway.decider.find(caller.index, id);
+  const hub = state?.kind === "unknown" ? fundingChainOf(exchange) : undefined;
+  if (hub === undefined) return { gateway, state };
+  return isUnavailable(hub) ? { gateway } : { gateway: hub, state: await hub.decider.find(caller.index, id) };
+}
+
+export async function actOnPayment(exchange: Exchange, duty: Duty, id: string, action: Action): Promise<HttpResponse> {
+  const { caller } = exchange;
+  if (!exchange.takeStream()) return TOO_MANY_UNREAD;
+  const { gateway, state } = await findPending(exchange, id);
   if (state === undefined || (state.kind === "pending" && !state.payment)) return responseOf(UNKNOWN);
   const payment = state.kind === "pending" ? state.payment : undefined;
   if (payment?.reason !== UNDER_REVIEW || payment.sender !== caller.index)
     return responseOf(await awaitDecision(exchange, duty, id, action));
-  const desk = deskOf(exchange);
+  const desk = deskOf({ gateway, caller });
   const opened = await openCases(desk.view, [payment]);
   const [one] = needsVerdict(exchange, action) ? await screenCases(desk, opened) : opened;
   return responseOf(await act(exchange, desk, duty, one!, action));
@@ -147,9 +172,9 @@ export async function actOnFile(
   query: Page & { readonly "up-to-block"?: number },
 ) {
   const { "up-to-block": lastSeen = Number.POSITIVE_INFINITY } = query;
-  const desk = deskOf(exchange);
-  const page = await readPage(exchange, desk, query);
+  const page = await readPage(exchange, query);
   if ("status" in page) return page;
+  const { desk } = page;
   const own = page.cases.filter((one) => one.fields?.messageId === messageId && mayBeEntry(one));
   const unreadable = page.cases.filter(({ fields }) => fields === undefined).length;
   const cases = needsVerdict(exchange, action) ? await screenCases(desk, own) : own;
@@ -213,7 +238,7 @@ const awaitDecision = async (exchange: Exchange, duty: Duty, id: string, wanted?
 
 async function describeDecision(exchange: Exchange, duty: Duty, id: string, wanted: Action | undefined) {
   const { caller } = exchange;
-  for (const gateway of exchange.gateway.chains.allHomesOf(caller.index)) {
+  for (const gateway of [...exchange.gateway.chains.allHomesOf(caller.index), fundingChainOf(exchange) ?? []].flat()) {
     const answer = isUnavailable(gateway) ? undefined : await describeDecisionOn({ gateway, caller }, duty, id, wanted);
     if (answer !== "none") return answer;
   }

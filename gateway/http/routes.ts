@@ -43,6 +43,8 @@ import { getAccountsResponse } from "./account-balances-handler.ts";
 import { getParticipants, listVerdicts } from "./desk-handlers.ts";
 import * as desk from "./desk-schemas.ts";
 import { serveFeed } from "./feed-handler.ts";
+import { decideFunding, listFundingRequests } from "./funding-handlers.ts";
+import * as funding from "./funding-schemas.ts";
 import { orderLiquidity } from "./liquidity-handler.ts";
 import * as liquidity from "./liquidity-schemas.ts";
 import { OPENAPI_OPTIONS } from "./openapi.ts";
@@ -136,6 +138,7 @@ async function createApp(
   addInstitutionRoutes(app, context, serve, stopping);
   addWebhookRoutes(app, serve);
   addPolicyRoutes(app, serve);
+  addFunderRoutes(app, serve);
   addDeskRoutes(app, context);
   await app.ready();
   return app;
@@ -276,6 +279,17 @@ function addWebhookRoutes(scope: FastifyInstance, serve: Serve): void {
   app.get("/institutions/:bic/entries/:messageId", { schema: webhook.getEntry }, ({ params, query }, reply) =>
     serve(reply, (exchange) => getEntry(exchange, params.messageId, query)),
   );
+}
+
+function addFunderRoutes(scope: FastifyInstance, serve: Serve): void {
+  const app = scope.withTypeProvider<ZodTypeProvider>();
+  app.get("/funding-requests", { schema: funding.listFundingRequests }, ({ query }, reply) =>
+    serve(reply, (exchange) => listFundingRequests(exchange, query.limit)),
+  );
+  for (const verb of ["confirm", "refuse"] as const)
+    app.post(`/funding-requests/:id/${verb}`, { schema: funding.decideFunding[verb] }, ({ params }, reply) =>
+      serve(reply, (exchange) => decideFunding(exchange, params.id, verb === "confirm" ? "approve" : "reject")),
+    );
 }
 
 /** Officers and approvers review their bank's own payments, so their handlers get the bank's home as their gateway. */

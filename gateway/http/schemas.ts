@@ -50,7 +50,7 @@ const shownIds = {
 const priority = z.enum(priorities);
 const waiting = z.object({
   waitsFor: z
-    .enum(["funds", "reservation", "payment", "queue", "date", "review", "decision"])
+    .enum(["funds", "reservation", "payment", "queue", "date", "review", "decision", "funder"])
     .describe(
       "`funds`, the release of a `reservation` that it may not use, or the `payment` in `blockedBy`; its `date` or time; a `review` by the sender's approvers or compliance desk; the `decision` of the creditor's bank. `queue`: it is queued, and the cause is not known here or has just gone",
     ),
@@ -245,6 +245,7 @@ const institution = z
     bic: z.string(),
     lei: z.string().optional(),
     currencies: z.array(z.string()),
+    funds: z.array(z.string()).optional().describe("The currencies in which it is a funder; absent if it is none"),
     suspended: z.boolean(),
     reachableParties: z.array(z.string()),
     home: text("With shards: the chain on which it pays, `hub` or a shard").optional(),

@@ -17,6 +17,8 @@ export interface Participants {
   readonly clearingSystems: readonly string[];
   /** Returns the index of an institution's settlement account in a currency; by default of its main one. */
   account(institution: number, currency: string, nameOrIban?: string): number | undefined;
+  /** Returns the indexes of the accounts from which an institution funds other banks in a currency. */
+  fundingAccounts(institution: number, currency: string): readonly number[];
   /** Returns the currencies of an institution's accounts, oldest account first. */
   currencies(institution: number): readonly string[];
   /** Returns the date, yyyymmdd, of the business day that is open at a time, ms. Default: the latest of all calendars, or 0. */

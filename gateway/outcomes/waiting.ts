@@ -17,6 +17,7 @@ const BY_RECEIPT: Partial<Record<ReceiptName, Waiting>> = {
   held: { waitsFor: "decision", text: "waits for the decision of the creditor's bank" },
   scheduled: { waitsFor: "date", text: "waits for its date or time" },
   "under-review": { waitsFor: "review", text: "waits for a review at its own bank" },
+  "awaits-funder": { waitsFor: "funder", text: "waits for the confirmation of its funder" },
 };
 
 /** Returns what the receipt code of a pending payment says by itself. It cannot say why a payment is queued. */

@@ -80,7 +80,9 @@ export async function writeStep(
   number: number,
   step: ReviewStep,
 ): Promise<Written> {
-  const record = refusedRecord({}, "notice", dateAt(Math.max(Date.now(), writer.view.recent.time)));
+  // Outside its home, the hub takes only a bank's liquidity transfers.
+  const type = readRecord(payment.record, 0).type === "liquidity-transfer" ? "liquidity-transfer" : "notice";
+  const record = refusedRecord({}, type, dateAt(Math.max(Date.now(), writer.view.recent.time)));
   const idHash = stepId(payment, number);
   const result = await writeOwnRecord(writer, { idHash, since: Number(payment.time), record, note: step });
   return typeof result === "string" || "refusal" in result ? result : "written";

@@ -32,7 +32,7 @@ const dutyOf = ({ action }: ReviewStep): Duty => (action === "approve" ? "approv
  * A person's word ends with their role or with any of their certificates, since a thief may have given it. The time of
  * its block would not tell: a gateway admits the thief for a few seconds after the revocation.
  */
-const stillCounts = ({ access }: Policy, name: string, since: number | undefined, role: BankRole): boolean =>
+export const stillCounts = ({ access }: Policy, name: string, since: number | undefined, role: BankRole): boolean =>
   access.principals?.some((one) => one.name === name && one.since === since && one.roles.includes(role)) ?? false;
 
 /** Returns how many people each duty needs. A control that was tightened since the entry counts too. */

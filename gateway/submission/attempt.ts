@@ -17,6 +17,7 @@ import { BankHistory } from "../history/history.ts";
 import type { Books, HistoryChain } from "../history/views.ts";
 import type { ValidationResult } from "../iso20022/file-validation.ts";
 import type { CreditTransfer } from "../iso20022/message-type.ts";
+import { asksForFunding } from "../iso20022/messages/camt050.ts";
 import type { IdProfile } from "../iso20022/payment-ids.ts";
 import type { ParseResult } from "../iso20022/reader/message-from-xml-events.ts";
 import type { Finding } from "../iso20022/reason-codes.ts";
@@ -180,13 +181,17 @@ export interface ClaimedFile {
 }
 
 /** Returns the client as the chain knows it, or the result that asks for a retry. */
-export function senderOf(options: SubmissionOptions, client: ClientInstitution): Sender | Unavailable {
+export function senderOf(
+  options: SubmissionOptions,
+  client: ClientInstitution,
+  file?: ReceivedFile,
+): Sender | Unavailable {
   const directory = options.directory();
   const institution = directory?.institution(client.bic);
   if (directory === undefined) return unavailable("the chain's directory is not known yet");
   if (institution === undefined) return unavailable("the institution is not in the chain's directory yet");
   if (directory.awaitsHub) return unavailable("the institution's shard was restored, and waits for its hub");
-  if (!isAway(directory, institution))
+  if (!isAway(directory, institution) || (file && asksForFunding(directory, institution, file.parsed)))
     return {
       options,
       client,

@@ -33,6 +33,13 @@ export function isBundled(
   payment?: Payment,
 ): boolean {
   if (!options.bundles.maySign(directory, institution, payment)) return false;
+  // The ledger takes no request to a funder from a delegate.
+  if (payment?.type === "liquidity-transfer") {
+    const owners = [payment.debtorAccount, payment.creditorAccount].map(
+      (at) => directory.accounts.get(at)?.institution,
+    );
+    if (owners[0] !== owners[1]) return false;
+  }
   // Validators accept a bundle for the sake of its other banks, so only its own message tells this one of a full share.
   return !(signsItself || options.bundles.atShare.has(client.bic)) || !client.keys.usable();
 }

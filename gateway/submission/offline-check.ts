@@ -20,6 +20,7 @@ const anyParticipant: Participants = {
   agent: () => 0,
   clearingSystems: [],
   account: (_, __, name) => (name === undefined ? 0 : crc32(name)),
+  fundingAccounts: () => [],
   currencies: () => ["EUR"],
   openDate: horizonAt,
 };
@@ -28,6 +29,9 @@ const anyParticipant: Participants = {
 function withIntermediariesPaid(transfer: CreditTransfer): CreditTransfer {
   const route: OrderType["route"] = (participants, sender, one, currency) => {
     const instructedAgent = one.instructedAgent ?? one.intermediary1;
+    // A request to a funder needs no accounts, since its two agents differ.
+    const mayBeRequest = transfer.type.recordType === "liquidity-transfer" && one.instructingAgent !== instructedAgent;
+    if (mayBeRequest) return { debtor: 0, creditor: 1, currency: currency ?? "" };
     return transfer.type.route(participants, sender, { ...one, instructedAgent }, currency);
   };
   return { ...transfer, type: { ...transfer.type, route } };

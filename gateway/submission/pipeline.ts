@@ -163,7 +163,7 @@ export function createPipeline(options: SubmissionOptions): Pipeline {
   return {
     receive(client, file) {
       const startedAt = performance.now();
-      const sender = senderOf(options, client);
+      const sender = senderOf(options, client, file);
       if ("kind" in sender) return finished(sender);
       const order = extractPaymentOrder(file, options.now(), sender.directory.openDate(options.now()));
       if (order.kind !== "order") {

@@ -150,3 +150,20 @@ export function writeLiquidityTransfer(transfer: Transfer, envelope: Envelope = 
     tag("MsgHdr", identification(envelope)) + tag("LqdtyCdtTrf", details),
   );
 }
+
+/** Writes a camt.050 that asks a funder, by its BIC, to fund the sender's main account in euros or to defund it. */
+export function writeFundingRequest(
+  direction: "fund" | "defund",
+  funder: string,
+  transfer: { readonly amount: string; readonly reference: string },
+  envelope: Envelope = {},
+): string {
+  const amount = tag("TrfdAmt", euros("AmtWthCcy", transfer.amount));
+  const sides = direction === "fund" ? amount + agent("Dbtr", funder) : agent("Cdtr", funder) + amount;
+  const details = tag("LqdtyTrfId", tag("EndToEndId", transfer.reference)) + sides + tag("SttlmDt", dateOf(envelope));
+  return documentOf(
+    "camt.050.001.05",
+    "LqdtyCdtTrf",
+    tag("MsgHdr", identification(envelope)) + tag("LqdtyCdtTrf", details),
+  );
+}

@@ -20,7 +20,16 @@ import { domain } from "./certificate.ts";
 import { type Decoded, decoded, refused } from "./decode-result.ts";
 import { flatHash } from "./flat-hash.ts";
 import { chunksRoot, hashChunks, hashEntries, merkleRoot } from "./merkle.ts";
-import { accountMask, currencyMask, type RecordTerms, readTerms, termsOffset, writeTerms } from "./record-types.ts";
+import {
+  accountMask,
+  currencyMask,
+  type RecordTerms,
+  readTerms,
+  recordFlag,
+  recordTypes,
+  termsOffset,
+  writeTerms,
+} from "./record-types.ts";
 import { secondPartLength } from "./signature.ts";
 
 export const messageHeaderLength = 224;
@@ -185,6 +194,17 @@ export const creditorOf = (records: DataView, start: number): number =>
 /** Returns its debited account. */
 export const debtorOf = (records: DataView, start: number): number =>
   records.getUint32(start + recordOffset.debtor, true) & accountMask;
+
+/**
+ * Returns the accounts whose owners may read that record's private item: the credited one and, in a liquidity transfer,
+ * also the debited one, since a funder must read what it is asked to pay.
+ */
+export function readersOf(records: DataView, start: number): readonly number[] {
+  const creditor = creditorOf(records, start);
+  if (recordTypes[records.getUint8(start + termsOffset.flags) & recordFlag.type] !== "liquidity-transfer")
+    return [creditor];
+  return [creditor, debtorOf(records, start)];
+}
 
 /** Returns its amount in minor units; 0 if that is no safe integer. */
 export function amountOf(records: DataView, start: number): number {

@@ -32,7 +32,7 @@ export const holdDeadline = (expiry: number, time: number, record?: Pick<Payment
 
 export interface PendingPayment {
   readonly record: PaymentRecord;
-  /** Institutions of the debited and the credited account. */
+  /** Institutions of the debited and the credited account. A funding is sent by the bank, and received by its funder. */
   readonly sender: number;
   readonly receiver: number;
   readonly messageIdHash: Uint8Array;
@@ -41,7 +41,7 @@ export interface PendingPayment {
   readonly time: number;
   readonly position: number;
   readonly zone: number;
-  /** Receipt code: `held`, `queued`, `scheduled` or `under-review`. */
+  /** Receipt code: `held`, `queued`, `scheduled`, `under-review` or `awaits-funder`. */
   readonly reason: number;
   /** Block time at which it is rejected or, if it is scheduled, judged; ms since the Unix epoch. */
   readonly deadline: number;

@@ -13,8 +13,8 @@ import {
   zeroDigest,
 } from "../consensus/types.ts";
 import { notifyCrossings } from "./balance-notifications.ts";
-import { notifyGoverned } from "./booking-notifications.ts";
 import { extensionRules } from "./extension-rules.ts";
+import { notifyFunded, notifyFunders, notifyGoverned } from "./funding-notifications.ts";
 import { buildAccountFields } from "./governance/banks/accounts.ts";
 import { applyDueChanges } from "./governance/banks/policy-changes.ts";
 import { executeGovernance, type GovernanceContext, type LedgerCrypto } from "./governance/execution.ts";
@@ -225,6 +225,12 @@ export function openLedger(
     state = swept;
     const governed = { state, accounts, transactions: body.governance, receipts: governance };
     const notifications = [
+      ...notifyFunders(accounts, payments.context.requested ?? []),
+      ...notifyFunded(
+        accounts,
+        resolutions,
+        payments.outcomes.reduce((sum, { settled }) => sum + settled, 0),
+      ),
       ...notifyGoverned(governed, paid),
       ...notifyCrossings(state, accounts, liquidity, header.time),
     ];

@@ -1,6 +1,6 @@
 /** The points at which extensions take part in executing a block, in the order of execution, and in pooling requests. */
 
-import { applyLinkAction, checkLinkedSize, checkWithLinks } from "./links/governance.ts";
+import { applyLinkAction, checkFunderAtHub, checkLinkedSize, checkWithLinks } from "./links/governance.ts";
 import { followControls } from "./netting/controls.ts";
 import {
   applyNettingAction,
@@ -10,6 +10,7 @@ import {
   matureNetting,
   nextMaturity,
 } from "./netting/execution.ts";
+import type { Accounts } from "./state/accounts/accounts.ts";
 import type { ChainState } from "./state/chain-state.ts";
 import type { Action } from "./state/governance/action.ts";
 import { type ExtensionAction, isExtensionAction } from "./state/governance/extension-actions.ts";
@@ -25,9 +26,9 @@ export const extensionRules = {
   /** Returns the first block time at which `beginBlock` has work that must not wait for a payment, ms. */
   nextDue: (state: ChainState, time: number): number => Math.min(nextMaturity(state), nextSweep(state.links, time)),
   /** Returns why the sections rule out an action of any kind; "" if they do not. */
-  checkAction(state: ChainState, action: Action): string {
+  checkAction(state: ChainState, accounts: Accounts, action: Action): string {
     const isExclusive = isLinkAction(action) ? state.netting : isExtensionAction(action) && state.links;
-    return isExclusive ? exclusiveReason : checkWithLinks(state, action);
+    return isExclusive ? exclusiveReason : checkWithLinks(state, action) || checkFunderAtHub(state, accounts, action);
   },
   /** Returns why the state after a granted action is too large for the sections; "" if it is not. */
   checkSize: checkLinkedSize,

@@ -231,7 +231,7 @@ function earliestTime(
 ): number | string {
   const { authority, action } = transaction;
   const unauthorized = checkAuthorization(now, now.chainId, transaction, crypto.verifySignature);
-  const excluded = authority === "institution" ? extensionRules.checkAction(now, action) : "";
+  const excluded = authority === "institution" ? extensionRules.checkAction(now, accounts, action) : "";
   if (excluded !== "") return excluded;
   if (authority === "institution" && isKeyChange(action)) {
     const institution = now.institutions.find(({ bic }) => bic === action.bic);

@@ -27,7 +27,7 @@ export type RuleBook = ReadonlyMap<number, Rules>;
 
 /** Judges keys, and updates the extensions' sections, by the resulting state, whichever action led to it. */
 const govern: Rules["govern"] = (state, accounts, action, before, crypto, block) => {
-  const excluded = extensionRules.checkAction(state, action);
+  const excluded = extensionRules.checkAction(state, accounts, action);
   if (excluded !== "") return refuse(excluded);
   const result = isExtensionAction(action)
     ? extensionRules.apply(action, { state, accounts, crypto, ...block })

@@ -105,6 +105,16 @@ const gateway: readonly OperationRow[] = [
     does: "Follows or rejects an entry. With `enter` alone, a person rejects only their own.",
     may: ["enter", "approve"],
   },
+  {
+    calls: ["GET /funding-requests"],
+    does: "Lists what banks ask of it as a funder.",
+    may: ["read", "pay", "enter", "approve"],
+  },
+  {
+    calls: ["POST /funding-requests/:id/{confirm,refuse}"],
+    does: "Books or refuses a funding. With `approveEntries`, a person's confirmation needs a second one.",
+    may: ["pay", "enter", "approve"],
+  },
 ];
 
 const validator: readonly OperationRow[] = [
@@ -277,7 +287,7 @@ export const fields: readonly FieldRow[] = [
       "genesis.institutions[].{bic,name,lei,secondReference,zone,key,home,reachableParties}",
       "genesis.institutions[].access.{authorities[].{name,certificate},principals[].{name,roles,subjects,keys}}",
       "genesis.institutions[].{approveEntries,approveReleases,allowUnknownOriginals,latePayments}",
-      "genesis.accounts[].{institution,currency,name,iban,confirmInstant,queue,balance,debitCap,perPaymentLimit,perDayLimit}",
+      "genesis.accounts[].{institution,currency,name,iban,confirmInstant,queue,funding,balance,debitCap,perPaymentLimit,perDayLimit}",
       "genesis.controls.{delaySeconds,retentionDays,personalDataDays}",
       "genesis.delegate.{key,decides,limits[].{currency,payment,day}}",
       "genesis.{governance.{threshold,keys},keyApproval.owner,expiryWindowSeconds,duplicateWindowDays}",

@@ -10,6 +10,8 @@ import type { ShownIds } from "../shown-ids.ts";
 
 /** Both are empty for a main account without an IBAN. */
 export interface AccountName {
+  /** Index of its owner. */
+  readonly institution?: number;
   readonly name: string;
   readonly iban: string;
 }

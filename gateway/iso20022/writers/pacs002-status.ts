@@ -25,7 +25,7 @@ export interface StatusReason {
 
 /** What a pending payment waits for. The fields are described in `http/schemas.ts`. XML has only the text. */
 export interface Waiting {
-  readonly waitsFor: "funds" | "reservation" | "payment" | "queue" | "date" | "review" | "decision";
+  readonly waitsFor: "funds" | "reservation" | "payment" | "queue" | "date" | "review" | "decision" | "funder";
   readonly text: string;
   readonly deadline?: string | undefined;
   readonly priority?: Priority | undefined;

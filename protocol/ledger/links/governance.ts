@@ -127,6 +127,19 @@ export function checkWithLinks(state: ChainState, action: Action): string {
   return action.exemptToday ? `${owner.bic} pays in ${homeOf(owner)}: propose exemptToday there, and alone` : "";
 }
 
+/** Returns why the action would leave a funder outside the hub, where banks ask for funding; "" if it would not. */
+export function checkFunderAtHub(state: ChainState, { count, columns }: Accounts, action: Action): string {
+  const refusal = (bic: string | undefined) => (bic ? `${bic} cannot be a funder and pay outside the hub` : "");
+  if (action.kind === "set-home" && action.home !== hubName) {
+    const owners = [...columns.institution.subarray(0, count)].filter((_, account) => columns.funding[account] === 1);
+    return refusal(action.bics.find((bic) => owners.includes(findInstitution(state, bic))));
+  }
+  const account =
+    action.kind === "open-account" ? action.account : action.kind === "configure-account" ? action : undefined;
+  const owner = account?.funding && state.institutions[findInstitution(state, account.institution)];
+  return owner && homeOf(owner) !== hubName ? refusal(owner.bic) : "";
+}
+
 /** Returns why a linked chain cannot have this state; "" if it can. `opened`: accounts that are about to be added. */
 export function checkLinkedSize({ links, institutions }: ChainState, accounts: Accounts, opened: number): string {
   if (!links) return "";

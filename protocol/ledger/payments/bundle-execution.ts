@@ -28,6 +28,7 @@ import {
   decodeAt,
   isCustomerTransferAt,
   isDecisionAt,
+  isRequestAt,
   type ValidationInputs,
   validatePayment,
 } from "./rules.ts";
@@ -87,8 +88,6 @@ export interface EntriesContext extends TransferContext {
   readonly meter: ShareMeter;
   /** By the institution's index; undefined if it has no netting writer. */
   readonly fences: readonly (Fence | undefined)[];
-  /** Returns whether this chain is the institution's home. Elsewhere it only decides on others' payments. */
-  readonly paysHere: (institution: number) => boolean;
 }
 
 const words = entryLength / 4;
@@ -211,7 +210,9 @@ function validateEntry(
   const expiry = (entry[at + expiryWord + 1] as number) * 0x1_0000_0000 + (entry[at + expiryWord] as number);
   if (expiry <= time || expiry > time + expiryWindow) return expired;
   if (isDecisionAt(entry, at)) return delegation.decides ? applied : delegateLimit;
-  if (!context.paysHere(institution)) return notHome;
+  if (!rules.paysHere(institution)) return notHome;
+  // Money enters and leaves the ledger only on the word of the bank itself.
+  if (isRequestAt(rules.columns, institution, entry, at)) return delegateLimit;
   if (isFenced(fences[institution], entry[at + tokenWord] as number, time) && isCustomerTransferAt(entry, at))
     return fenced;
   const code = validatePayment(rules, institution, entry, at, false);

@@ -41,7 +41,17 @@ export function createDryRun(
   const liquidity = new LiquidityTable(accounts);
   const days = openDaysAt(calendars, time);
   const table = new PendingTable(accounts);
-  const rules = { count: accounts.count, columns: accounts.columns, suspended, nextDay, time, days, dates, table };
+  const rules = {
+    count: accounts.count,
+    columns: accounts.columns,
+    suspended,
+    nextDay,
+    time,
+    days,
+    dates,
+    table,
+    paysHere: () => true,
+  };
   const credited = new Uint8Array(suspended.length);
   const context = {
     rules,

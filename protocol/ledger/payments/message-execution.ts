@@ -12,11 +12,13 @@ import {
   type PaymentMessage,
   recordLength,
 } from "../../codec/payment-message.ts";
+import type { PendingPayment } from "../../codec/pending-payment.ts";
 import type { Header } from "../../consensus/types.ts";
 import { isFenced, newestWriters } from "../../netting/fence.ts";
 import type { Accounts } from "../state/accounts/accounts.ts";
 import type { ChainState } from "../state/chain-state.ts";
-import { paysOn } from "../state/links/homes.ts";
+import { nameOf, paysOn } from "../state/links/homes.ts";
+import { hubName } from "../state/links/peer.ts";
 import type { LiquidityTable } from "../state/liquidity.ts";
 import type { PendingTable } from "../state/pending/table.ts";
 import { receiptCode } from "../state/receipt-codes.ts";
@@ -30,7 +32,7 @@ import { beyondHorizon } from "./id-lifetime.ts";
 import { askedBy, type MessageOutcome } from "./message-outcome.ts";
 import { openDaysAt } from "./open-days.ts";
 import type { BlockContext } from "./pending/execution.ts";
-import { hasOnlyDecisions, type Records, recordsOf } from "./shares/demand.ts";
+import { hasOnlyDecisions, hasOnlyFundings, type Records, recordsOf } from "./shares/demand.ts";
 import { ShareMeter } from "./shares/meter.ts";
 import { hasTakenNumber } from "./taken-numbers.ts";
 import { hasCustomerTransfer, type transferAll, type transferEach } from "./transfers.ts";
@@ -99,7 +101,8 @@ export function validationInputs({ state, accounts, table, forgotten }: Books, t
   const { suspended, nextDay } = getInstitutionTables(state.institutions);
   const dates = openDates(time, state.duplicateWindow, forgotten.time);
   const days = openDaysAt(state.calendars, time);
-  return { count: accounts.count, columns: accounts.columns, suspended, nextDay, time, days, dates, table };
+  const paysHere = (bank: number) => paysOn(state, state.institutions[bank]!);
+  return { count: accounts.count, columns: accounts.columns, suspended, nextDay, time, days, dates, table, paysHere };
 }
 
 function openContext(options: PaymentsOptions) {
@@ -126,12 +129,17 @@ function openContext(options: PaymentsOptions) {
     expiryWindow,
     delegations,
     fences,
-    paysHere: (bank: number) => paysOn(state, institutions[bank]!),
+    isHub: nameOf(state) === hubName,
+    requested: [] as PendingPayment[],
     meter,
     chainId: hexToBytes(state.chainId),
     zoneCount: state.zones.length,
   };
 }
+
+/** Outside its home, a bank decides on others' payments. At the hub, where funders pay, it also asks for funding. */
+const mayBeSentAway = ({ isHub, rules }: ReturnType<typeof openContext>, records: Records): boolean =>
+  hasOnlyDecisions(records) || (isHub && hasOnlyFundings(rules, records));
 
 /** Returns the code of a message that is not judged, and leaves its id free; undefined if it is to be executed. */
 function findObstacle(
@@ -146,7 +154,7 @@ function findObstacle(
   if (!institutions[institution] || zone > zoneCount) return receiptCode("unknown-institution");
   if (!authentic() || !bytesEqual(message.header.chainId, chainId)) return receiptCode("bad-signature");
   if (expiry <= time || expiry > time + expiryWindow) return receiptCode("expired");
-  if (!context.paysHere(institution) && !hasOnlyDecisions(records)) return receiptCode("not-home");
+  if (!context.rules.paysHere(institution) && !mayBeSentAway(context, records)) return receiptCode("not-home");
   if (records.keptDate === beyondHorizon) return receiptCode("beyond-horizon");
   if (isFenced(fences[institution], fencingToken, time) && hasCustomerTransfer(message)) return receiptCode("fenced");
   if (hasTakenNumber(context, institution, { view: viewOf(message.records), stride: recordLength }, 0, records.count))

@@ -1,7 +1,7 @@
 /** What became of one payment message, and which institutions its result concerns. */
 
 import { viewOf } from "../../codec/binary-reader-writer.ts";
-import { creditorOf, entryLength, type PaymentMessage, strideOf } from "../../codec/payment-message.ts";
+import { creditorOf, type PaymentMessage, readersOf, strideOf } from "../../codec/payment-message.ts";
 import { isPending, isReceived, receiptCode } from "../state/receipt-codes.ts";
 
 /** Outcome of one payment message of a block. */
@@ -47,8 +47,13 @@ export function payloadReaders(
   entry: number | undefined,
   institutionOf: (account: number) => number,
 ): number[] {
-  if (entry === undefined) return receiversOf(message, codes, institutionOf, mayBeReceived);
-  return mayBeReceived(codes[0]!) ? [institutionOf(creditorOf(viewOf(message.records), entry * entryLength))] : [];
+  const view = viewOf(message.records);
+  const stride = strideOf(message.header.kind);
+  const readers = new Set<number>();
+  for (let i = 0; i < (entry === undefined ? codes.length : 1); i++)
+    if (mayBeReceived(codes[i]!))
+      for (const account of readersOf(view, (entry ?? i) * stride)) readers.add(institutionOf(account));
+  return [...readers].sort((a, b) => a - b);
 }
 
 const mayBeReceived = (code: number) => isReceived(code) || isPending(code);

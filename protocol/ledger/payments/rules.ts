@@ -18,6 +18,7 @@ import type { Lane, PendingTable } from "../state/pending/table.ts";
 import { receiptCode } from "../state/receipt-codes.ts";
 import { dayMs, maxScheduleMs, type OpenDates } from "../state/remembered-ids/duplicate-window.ts";
 import { checkControls, countOn, noLimit, spentOn } from "./controls.ts";
+import { checkFunder, isRequest, judgeRequest } from "./funding.ts";
 import { calendarOf, type OpenDays } from "./open-days.ts";
 import { needsReserved, type Purpose, purposeOfPriority, useReservation } from "./reservations.ts";
 import { turnOf } from "./settlement-day.ts";
@@ -38,6 +39,7 @@ const held = receiptCode("held");
 const queued = receiptCode("queued");
 const scheduled = receiptCode("scheduled");
 const underReview = receiptCode("under-review");
+const awaitsFunder = receiptCode("awaits-funder");
 const delivered = receiptCode("delivered");
 const rejectTime = receiptCode("reject-time");
 const refused = receiptCode("refused");
@@ -88,7 +90,7 @@ export const isReorderAt = (record: Uint32Array, at: number): boolean =>
 export const isCustomerTransferAt = (record: Uint32Array, at: number): boolean =>
   (flagsAt(record, at) & recordFlag.type) === 0;
 
-/** Such a transfer stays within one bank, so it uses none of its limits. */
+/** Such a transfer stays within one bank, or goes to or from its funder, so it uses none of the bank's limits. */
 export const isOwnTransferAt = (record: Uint32Array, at: number): boolean =>
   (flagsAt(record, at) & recordFlag.type) === liquidityTransfer;
 
@@ -100,6 +102,12 @@ export function purposeAt(record: Uint32Array, at: number): Purpose {
   if (isOwnTransferAt(record, at)) return "other";
   return flagsAt(record, at) & recordFlag.instant ? "instant" : purposeOfPriority(priorityAt(record, at));
 }
+
+/** Returns whether the record is a liquidity transfer that names another account than the institution's own. */
+export const isRequestAt = (columns: AccountColumns, sender: number, record: Uint32Array, at: number): boolean =>
+  isOwnTransferAt(record, at) &&
+  !isRefusedAt(record, at) &&
+  isRequest(columns, { sender, debtor: debtorAt(record, at), creditor: creditorAt(record, at) });
 
 export const decodeAt = ({ buffer, byteOffset }: Uint32Array, at: number): PaymentRecord =>
   readRecord(new Uint8Array(buffer, byteOffset + 4 * at, recordLength), 0);
@@ -117,6 +125,8 @@ export interface ValidationInputs {
   readonly days: OpenDays;
   readonly dates: OpenDates;
   readonly table: PendingTable;
+  /** Returns whether this chain is the institution's home. */
+  readonly paysHere: (institution: number) => boolean;
 }
 
 /**
@@ -151,11 +161,14 @@ export function validatePayment(
   const creditor = creditorAt(record, at);
   if (debtor >= count) return unknownDebtor;
   if (creditor >= count) return unknownCreditor;
-  if (columns.institution[debtor] !== institution) return notTheOwner;
+  const isFunding = type === liquidityTransfer && columns.funding[debtor] === 1;
+  if (columns.institution[debtor] !== institution && !isFunding) return notTheOwner;
   if (type === notice) return delivered;
   const isStopped = stopped[columns.institution[creditor] as number] === 1;
-  if (type === liquidityTransfer && (columns.institution[creditor] !== institution || debtor === creditor))
-    return notAllowed;
+  const request = isRequestAt(columns, institution, record, at) ? { sender: institution, debtor, creditor } : undefined;
+  if (type === liquidityTransfer && (debtor === creditor || (request && atomic))) return notAllowed;
+  const unfunded = request ? checkFunder(rules, request) : 0;
+  if (unfunded !== 0) return unfunded;
   const currency = currencyAt(record, at);
   if (columns.currency[debtor] !== currency || columns.currency[creditor] !== currency) return wrongCurrency;
   const amount = amountAt(record, at);
@@ -170,6 +183,12 @@ export function validatePayment(
   if (flags & recordFlag.review) return underReview;
   if (timing === scheduled) return scheduled;
   if (spent + amount > maxBalance) return amountTooLarge;
+  if (request) {
+    const code = judgeRequest(rules, request, amount);
+    // A defunding must also leave what the bank has set aside.
+    const isDefunding = code === awaitsFunder && columns.institution[debtor] === institution;
+    return (isDefunding && validateFunds(rules, record, at, amount, false)) || code;
+  }
   // Two banks behind one account need no funds to pay each other.
   const funds = debtor === creditor ? settled : validateFunds(rules, record, at, amount, mayWait);
   const isAsked = (flags & (recordFlag.type | recordFlag.instant)) === recordFlag.instant;
@@ -190,7 +209,8 @@ export function possibleLane(
 ): Lane | undefined {
   const flags = flagsAt(record, at);
   const creditor = creditorAt(record, at);
-  if (isOwnTransferAt(record, at) && flags & recordFlag.review) return "waiting";
+  const isBetweenBanks = rules.columns.institution[debtorAt(record, at)] !== rules.columns.institution[creditor];
+  if (isOwnTransferAt(record, at) && (flags & recordFlag.review || isBetweenBanks)) return "waiting";
   if ((flags & recordFlag.type) >= liquidityTransfer) return undefined;
   if (flags & recordFlag.instant) return rules.columns.confirmInstant[creditor] === 1 ? "holds" : undefined;
   if (flags & recordFlag.review || validateTiming(rules, record, at, true) === scheduled) return "waiting";

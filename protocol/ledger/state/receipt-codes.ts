@@ -121,6 +121,21 @@ export const receiptTable = [
   },
   { code: 51, name: "late", reason: "DT05", help: "The payment's business day has closed, or its cut-off has passed." },
   { code: 52, name: "no-business-day", reason: "DT03", help: "The payment's date is no business day of its currency." },
+  { code: 53, name: "awaits-funder", reason: "", help: "The funding or defunding waits for its funder's decision." },
+  { code: 54, name: "refused-by-funder", reason: "MS03", help: "The funder refused the request." },
+  { code: 55, name: "request-expired", reason: "AB05", help: "The funder did not decide on the request in time." },
+  {
+    code: 56,
+    name: "funder-limit",
+    reason: "AM21",
+    help: "The funder confirmed the request, but it is above the funder's limit.",
+  },
+  {
+    code: 57,
+    name: "too-many-requests",
+    reason: "AM18",
+    help: "The bank has as many open funding requests as it may.",
+  },
 ] as const satisfies readonly Receipt[];
 
 export type ReceiptName = (typeof receiptTable)[number]["name"];
@@ -136,6 +151,7 @@ const scheduled = receiptCode("scheduled");
 const delivered = receiptCode("delivered");
 const applied = receiptCode("applied");
 const underReview = receiptCode("under-review");
+const awaitsFunder = receiptCode("awaits-funder");
 const delegateLimit = receiptCode("delegate-limit");
 const fenced = receiptCode("fenced");
 const beyondHorizon = receiptCode("beyond-horizon");
@@ -149,7 +165,8 @@ const packetRefused = receiptCode("packet-refused");
 export const isOfPacket = (code: number): boolean => code >= packetTaken && code <= packetRefused;
 
 /** Returns whether the payment waits in the ledger. A resolution in this block or a later one ends it. */
-export const isPending = (code: number): boolean => (code >= held && code <= scheduled) || code === underReview;
+export const isPending = (code: number): boolean =>
+  (code >= held && code <= scheduled) || code === underReview || code === awaitsFunder;
 
 /**
  * Returns whether the ledger cannot take the message now. All its records have the code, and it leaves nothing behind.
@@ -165,7 +182,7 @@ export const isRetry = (code: number): boolean =>
 
 /** Returns whether the record was turned down. That is final if the code `consumesMessageId`. */
 export const isRejection = (code: number): boolean =>
-  code !== 0 && (code < held || code > applied) && code !== underReview && !isRetry(code) && !isOfPacket(code);
+  code !== 0 && (code < held || code > applied) && !isPending(code) && !isRetry(code) && !isOfPacket(code);
 
 /** Returns whether the creditor's bank receives the record, as money or as a notice. This uses up the record's ids. */
 export const isReceived = (code: number): boolean => code === 0 || code === delivered;

@@ -4,9 +4,9 @@ import { createMutex } from "../../../lib/async/mutex.ts";
 import { createCache } from "../../../lib/cache.ts";
 import { bytesEqual, toHex, viewOf } from "../../../protocol/codec/binary-reader-writer.ts";
 import {
-  creditorOf,
   creditTransfer,
   entryLength,
+  readersOf,
   recordLength,
   recordsOfMessage,
 } from "../../../protocol/codec/payment-message.ts";
@@ -258,10 +258,10 @@ async function readRetained({ store, chain }: QueriesOptions, hash: Uint8Array):
   const { signed, content, sender: institution } = kept;
   const { accounts, institutions } = chain.directory();
   const records = viewOf(signed.length === entryLength ? signed.subarray(0, recordLength) : recordsOfMessage(signed));
-  const owners = Array.from(
-    { length: records.byteLength / recordLength },
-    (_, i) => accounts[creditorOf(records, i * recordLength)]?.institution ?? institution,
+  const readers = Array.from({ length: records.byteLength / recordLength }, (_, i) =>
+    readersOf(records, i * recordLength),
   );
+  const owners = readers.flat().map((account) => accounts[account]?.institution ?? institution);
   const parties = { institution, creditors: [...new Set(owners)] };
   if (store.archive.isErased(institutions[institution]?.bic ?? "", kept.time)) return { kind: "erased", ...parties };
   return { kind: "found", ...parties, zone: chain.zoneName(kept.zone), signed, content };

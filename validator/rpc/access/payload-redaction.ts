@@ -1,5 +1,6 @@
 /** Withholds other banks' customers from a bank that a message pays. */
-import { entryLength, parseMessage, readRecord } from "../../../protocol/codec/payment-message.ts";
+import { viewOf } from "../../../protocol/codec/binary-reader-writer.ts";
+import { entryLength, parseMessage, readersOf, recordLength } from "../../../protocol/codec/payment-message.ts";
 import { decodePrivatePayload, encodePrivatePayload } from "../../../protocol/codec/private-payload.ts";
 
 /** Stands for the item of a payment between other banks. */
@@ -15,8 +16,8 @@ export function redactPayload(
   const message = parseMessage(signed);
   const items = decodePrivatePayload(content);
   if (message.kind === "refused" || items.kind === "refused") return new Uint8Array(0);
-  const { records } = message.value;
+  const records = viewOf(message.value.records);
   return encodePrivatePayload(
-    items.value.map((item, at) => (isOwnAccount(readRecord(records, at).creditor) ? item : withheld)),
+    items.value.map((item, at) => (readersOf(records, at * recordLength).some(isOwnAccount) ? item : withheld)),
   );
 }

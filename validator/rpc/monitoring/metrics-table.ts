@@ -268,10 +268,10 @@ export const metricTable = {
   },
   ledger_pending_payments: {
     type: "gauge",
-    labels: { reason: ["held", "queued", "scheduled", "under-review"] },
+    labels: { reason: ["held", "queued", "scheduled", "under-review", "awaits-funder"] },
     unit: "payments",
     owner: "ledger",
-    help: "Payments that wait for the creditor's bank, for funds, or for their date.",
+    help: "Payments that wait for the creditor's bank, for funds, for their date, for a review or for a funder.",
   },
   ledger_resolutions_total: {
     type: "counter",

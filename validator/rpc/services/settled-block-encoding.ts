@@ -65,10 +65,11 @@ export function settledBlockMessage(
 }
 
 const held = receiptCode("held");
+const awaitsFunder = receiptCode("awaits-funder");
 
 /** The receiver has not heard of a payment that was only queued or scheduled. */
 const concerns = ({ payment: { sender, receiver, reason }, code }: Resolution, wanted: ReadonlySet<number>) =>
-  wanted.has(sender) || (wanted.has(receiver) && (code === 0 || reason === held));
+  wanted.has(sender) || (wanted.has(receiver) && (code === 0 || reason === held || reason === awaitsFunder));
 
 /** Encodes the outcome of a message as the data of a field: its length and its bytes. */
 function encodeMessage(message: MessageOutcome): Uint8Array {

@@ -571,14 +571,14 @@ function routeListPending(router: ConnectRouter, options: SettlementOptions): vo
 
 /** A token is the height and position of the next payment. In a queue, it is 0 and the number of payments before it. */
 function readPendingPage(services: ValidatorServices, request: ListPendingRequest) {
-  const { institution, pageToken, pageSize, toDecide, underReview, queueOf: account } = request;
+  const { institution, pageToken, pageSize, toDecide, underReview, toFund, queueOf: account } = request;
   const [height = 0, position = 0] = pageToken.split(".").map(Number);
   const size = Math.min(pageSize || maxPageSize, maxPageSize);
   if (account !== undefined) {
     const { payments, total } = services.listQueue(institution, { account, start: position, count: size });
     return { payments, total, nextPageToken: position + size < total ? `0.${position + size}` : "" };
   }
-  const filter = underReview ? "under-review" : toDecide ? "to-decide" : "all";
+  const filter = toFund ? "to-fund" : underReview ? "under-review" : toDecide ? "to-decide" : "all";
   const found = services.listPending(institution, { from: { height, position }, count: size + 1, filter });
   const next = found[size];
   return {

@@ -28,6 +28,7 @@ import { findResolution } from "../../state/remembered-ids/payment-ids.ts";
 import { resolutionDetail } from "../../state/remembered-ids/resolution-ids.ts";
 import type { RememberedIds } from "../../state/remembered-ids/store.ts";
 import { checkControls, noLimit } from "../controls.ts";
+import { checkFunder, counterpartOf, isWithinLimits, maxRequestMs } from "../funding.ts";
 import { calendarOf, dayOf } from "../open-days.ts";
 import {
   countToday,
@@ -46,6 +47,7 @@ const held = receiptCode("held");
 const queued = receiptCode("queued");
 const scheduled = receiptCode("scheduled");
 const underReview = receiptCode("under-review");
+const awaitsFunder = receiptCode("awaits-funder");
 
 /** Payments that one block takes up because their deadline has come. Their senders share this equally. */
 export const maxDuePerBlock: Readonly<Record<Lane, number>> = { holds: 4_096, waiting: 2_048 };
@@ -69,6 +71,8 @@ export interface BlockContext {
   readonly restoredHeight: number;
   /** The payments that have ended in this block so far. */
   readonly ended: { readonly entry: PendingEntry; readonly resolution: Resolution }[];
+  /** The funding requests that have reached their funders in this block so far. Absent in a dry run. */
+  readonly requested?: PendingPayment[];
 }
 
 /** Where a record stands. `message` and `index`: as in `Origin`. */
@@ -80,6 +84,8 @@ export interface Envelope extends Pick<PendingPayment, "sender" | "messageIdHash
 
 /** Returns the deadline of a payment that is queued, scheduled or put under review at this time. */
 function waitingDeadline(calendars: ChainState["calendars"], time: number, record: PaymentRecord, reason: number) {
+  if (reason === awaitsFunder)
+    return Math.min(time + maxRequestMs, record.rejectAt ? 1_000 * record.rejectAt : noLimit);
   const calendar = calendarOf(calendars, record.currency);
   if (reason === scheduled) return turnOf(calendar, record, time).at;
   const end = reason === underReview ? time + maxReviewMs : cutOffFor(businessDayAt(calendar, time), record);
@@ -96,7 +102,7 @@ export function admitPending(context: BlockContext, record: PaymentRecord, reaso
     reason === held ? holdDeadline(expiry, time, record) : waitingDeadline(days.calendars, time, record, reason);
   const isCounted = reason === held || reason === queued;
   const day = isCounted ? (days.day[record.currency] as number) : 0;
-  const receiver = rules.columns.institution[record.creditor] as number;
+  const receiver = rules.columns.institution[counterpartOf(rules.columns, { ...record, sender })] as number;
   const origin = { height, message, index };
   const payment = {
     record,
@@ -118,6 +124,7 @@ export function admitPending(context: BlockContext, record: PaymentRecord, reaso
   const id = idOf(payment);
   if (table.index.byId(id) || findResolution(context.ids, id)) return receiptCode("not-allowed");
   table.add(payment);
+  if (reason === awaitsFunder) context.requested?.push(payment);
   countToday(rules, record.debtor, isCounted ? record.amount : 0);
   context.accounts.touch(record.debtor);
   return reason;
@@ -177,6 +184,9 @@ export function findDecided(
   if (!isSame || currency !== columns.currency[debtor]) return receiptCode("not-allowed");
   if (isReorder)
     return mayReorder(entry.reason, readReasonCode(decision.reference)) ? entry : receiptCode("not-allowed");
+  // A funding uses the funder's limit, of which its delegate knows nothing.
+  if (entry.reason === awaitsFunder)
+    return byDelegate && decision.type === "accept" ? receiptCode("delegate-limit") : entry;
   // A hold or a review is accepted or rejected. Only the other payments can be cancelled.
   const awaitsAnswer = entry.reason === held || isReview;
   if (isCancel === awaitsAnswer) return receiptCode("not-allowed");
@@ -212,6 +222,7 @@ export function applyDecision(
     return receiptCode("not-pending");
   }
   if (isReview) endReview(context, entry, decision.type === "accept");
+  else if (entry.reason === awaitsFunder && !isCancel) endRequest(context, entry, decision);
   else if (decision.type === "accept") settleHold(context, entry, readReasonCode(decision.reference));
   else
     resolve(
@@ -226,6 +237,24 @@ export function applyDecision(
 function endReview(context: BlockContext, entry: PendingEntry, isReleased: boolean): void {
   if (isReleased) judgeAgain(context, entry);
   else resolve(context, entry, receiptCode("review-rejected"));
+}
+
+function endRequest(context: BlockContext, entry: PendingEntry, decision: PaymentRecord): void {
+  if (decision.type !== "accept")
+    return resolve(context, entry, receiptCode("refused-by-funder"), readReasonCode(decision.reference));
+  const { rules } = context;
+  const { columns } = rules;
+  const { debtor, creditor, amount } = entry;
+  const isFunding = counterpartOf(columns, entry) === debtor;
+  const day = rules.days.day[columns.currency[debtor] as number] as number;
+  let code = checkFunder(rules, entry);
+  if ((columns.balance[creditor] as number) + amount > maxBalance) code ||= receiptCode("amount-too-large");
+  if (isFunding && !isWithinLimits(columns, debtor, amount, day)) code ||= receiptCode("funder-limit");
+  if (code === settled) {
+    moveMoney(columns, debtor, creditor, amount, "other");
+    countToday(rules, debtor, isFunding ? amount : 0);
+  }
+  resolve(context, entry, code);
 }
 
 function settleHold(context: BlockContext, entry: PendingEntry, status: string): void {
@@ -248,6 +277,7 @@ export function takeUpDue(context: BlockContext, entry: PendingEntry): void {
   else if (entry.deadline === stopped) resolve(context, entry, receiptCode("suspended"));
   else if (entry.deadline === moved) resolve(context, entry, receiptCode("bank-moved"));
   else if (entry.reason === held) resolve(context, entry, receiptCode("timed-out"));
+  else if (entry.reason === awaitsFunder) resolve(context, entry, receiptCode("request-expired"));
   else if (entry.reason === scheduled) judgeAgain(context, entry);
   else {
     const isOwnLimit = readPending(entry.bytes).record.rejectAt === entry.deadline / 1_000;
@@ -269,12 +299,13 @@ function judgeAgain(context: BlockContext, entry: PendingEntry): void {
   const code = validatePayment(rules, entry.sender, words, 0, false);
   if (code === settled || code === queued) countToday(rules, debtor, isOwnTransferAt(words, 0) ? 0 : amount);
   if (code === settled) moveMoney(rules.columns, debtor, creditor, amount, purposeAt(words, 0));
-  if (code === queued || code === scheduled) {
+  if (code === queued || code === scheduled || code === awaitsFunder) {
     const payment = readPending(entry.bytes);
     const deadline = waitingDeadline(rules.days.calendars, rules.time, payment.record, code);
     const day = code === queued ? (rules.columns.day[debtor] as number) : 0;
     const place = code === queued ? rules.table.placeAtEnd(debtor) : 0;
     rules.table.replace(entry, { ...payment, reason: code, deadline, day, place });
+    if (code === awaitsFunder) context.requested?.push({ ...payment, reason: code, deadline });
     context.accounts.touch(debtor);
   } else resolve(context, entry, code);
 }

@@ -6,6 +6,7 @@ import {
   debtorAt,
   isDecisionAt,
   isLiquidityOrderAt,
+  isOwnTransferAt,
   isRefusedAt,
   isReorderAt,
   possibleLane,
@@ -48,6 +49,13 @@ export function recordsOfEntry(sender: number, words: Uint32Array, at: number, k
 export function hasOnlyDecisions({ words, at: first, count }: Records): boolean {
   for (let at = first; at < first + count * wordsPerRecord; at += wordsPerRecord)
     if (!isDecisionAt(words, at) || isReorderAt(words, at)) return false;
+  return true;
+}
+
+/** Returns whether all records are liquidity transfers that take nothing from their sender. A refused one names no account. */
+export function hasOnlyFundings({ columns }: ValidationInputs, { sender, words, at: first, count }: Records): boolean {
+  for (let at = first; at < first + count * wordsPerRecord; at += wordsPerRecord)
+    if (!isOwnTransferAt(words, at) || columns.institution[debtorAt(words, at)] === sender) return false;
   return true;
 }
 

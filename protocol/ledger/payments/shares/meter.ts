@@ -16,6 +16,7 @@ import { decodeAt, type ValidationInputs } from "../rules.ts";
 import { hasOnlyDecisions, idsOfPayment, idsOfPending, type Records, worstDemand } from "./demand.ts";
 
 const held = receiptCode("held");
+const awaitsFunder = receiptCode("awaits-funder");
 
 export interface ShareUse {
   readonly share: Share;
@@ -148,7 +149,7 @@ export class ShareMeter {
       this.now.ids[entry.sender]! += 1;
       if (resolution.code === 0) this.settling[entry.sender]! += idsOfPayment;
       else if (hasNumber(entry)) this.settling[entry.sender]! += 1;
-      if (entry.reason !== held) continue;
+      if (entry.reason !== held && entry.reason !== awaitsFunder) continue;
       // The sender pays for the answer, also for a late one. Otherwise holds would use up their receiver's share.
       this.now.ids[entry.sender]! += 1;
       this.now.decisions[entry.receiver]! -= 1;

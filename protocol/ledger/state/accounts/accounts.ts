@@ -248,6 +248,7 @@ function fieldsOf(columns: AccountColumns, index: number): AccountFields {
     dayDelegated: columns.dayDelegated[index] ?? 0,
     confirmInstant: columns.confirmInstant[index] === 1 || undefined,
     queue: columns.queue[index] === 1 || undefined,
+    funding: columns.funding[index] === 1 || undefined,
   };
 }
 
@@ -255,7 +256,7 @@ export const accountLength = 64;
 
 /**
  * Writes the 64 bytes of an account's leaf: institution u32, currency u16, flags u16 (bit 0 negative balance, bit 1 no
- * payment limit, bit 2 no day limit, bit 3 confirmInstant, bit 4 queue), |balance| u64, debitCap u64,
+ * payment limit, bit 2 no day limit, bit 3 confirmInstant, bit 4 queue, bit 5 funding), |balance| u64, debitCap u64,
  * limits u64 and u64, day u32, zero u32, dayTotal u64, dayDelegated u64.
  */
 export function writeAccount(target: Uint8Array, fields: AccountFields): void {
@@ -269,7 +270,8 @@ function writeFields(view: DataView, at: number, fields: AccountFields): void {
     (Number.isFinite(fields.perPaymentLimit) ? 0 : 2) |
     (Number.isFinite(fields.perDayLimit) ? 0 : 4) |
     (fields.confirmInstant ? 8 : 0) |
-    (fields.queue ? 16 : 0);
+    (fields.queue ? 16 : 0) |
+    (fields.funding ? 32 : 0);
   view.setUint32(at, fields.institution, true);
   view.setUint16(at + 4, fields.currency, true);
   view.setUint16(at + 6, flags, true);
@@ -300,6 +302,7 @@ export function readAccount(bytes: Uint8Array): AccountFields | undefined {
     dayDelegated,
     confirmInstant: (flags & 8) !== 0 || undefined,
     queue: (flags & 16) !== 0 || undefined,
+    funding: (flags & 32) !== 0 || undefined,
   };
   if (numbers.some(Number.isNaN)) return undefined;
   const again = new Uint8Array(accountLength);

@@ -22,6 +22,8 @@ export const accountSettings = {
   flags: {
     confirmInstant: "Hold instant customer transfers to this account until its institution accepts or rejects them.",
     queue: "Let payments from this account wait for funds until the business day closes. Instant payments never wait.",
+    funding:
+      "Make its institution a funder: other banks ask it to fund and defund their accounts from this one, up to `debitCap`.",
   },
 } as const;
 
@@ -41,7 +43,7 @@ function mapperOf<Name extends string>(descriptions: Readonly<Record<Name, strin
 
 /**
  * Each returns an object with one field for every setting of its kind:
- * `mapFlags(() => false)` is `{ confirmInstant: false, queue: false }`.
+ * `mapFlags(() => false)` is `{ confirmInstant: false, queue: false, funding: false }`.
  */
 export const mapAmounts = mapperOf(accountSettings.amounts);
 export const mapLimits = mapperOf(accountSettings.limits);

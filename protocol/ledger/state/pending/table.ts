@@ -25,9 +25,13 @@ import { SortedList } from "./sorted-list.ts";
 const held = receiptCode("held");
 const queued = receiptCode("queued");
 const underReview = receiptCode("under-review");
+const awaitsFunder = receiptCode("awaits-funder");
 
-/** Of one institution: the holds that it is asked about, its own payments under review, or those and all it has sent. */
-export type PendingFilter = "to-decide" | "under-review" | "all";
+/**
+ * Of one institution: the holds that it is asked about, the funding requests to it, its own payments under review, or
+ * those and all it has sent.
+ */
+export type PendingFilter = "to-decide" | "to-fund" | "under-review" | "all";
 
 /** Holds have room and a budget of their own, so that files which wait cannot delay instant payments. */
 export type Lane = "holds" | "waiting";
@@ -106,6 +110,10 @@ export class PendingTable {
   /** Counts by institution the entries that are both in `sent` and in `asked`. */
   private readonly ownAsked = new Map<number, number>();
   private readonly reviewed: typeof this.sent = new Map();
+  private readonly toFund: typeof this.sent = new Map();
+  private readonly requests = new Map<number, number>();
+  private readonly touchedSenders = new Set<number>();
+  private requestCount = 0;
   private readonly committed = new Map<number, AccountTotals>();
   private readonly committedSlots = new Map<number, Record<Lane, number>>();
   private readonly touched = new Set<number>();
@@ -126,8 +134,9 @@ export class PendingTable {
     return {
       held: holds.size,
       queued: this.queuedCount,
-      scheduled: waiting.size - this.queuedCount - this.reviewCount,
+      scheduled: waiting.size - this.queuedCount - this.reviewCount - this.requestCount,
       "under-review": this.reviewCount,
+      "awaits-funder": this.requestCount,
     };
   }
 
@@ -148,6 +157,11 @@ export class PendingTable {
   sentBy(institution: number, lane: Lane): number {
     const { bySender } = lane === "holds" ? this.lanes.holds : this.lanes.waiting;
     return bySender.get(institution)?.size ?? 0;
+  }
+
+  /** Returns the number of the institution's requests that wait for a funder. */
+  requestsBy(institution: number): number {
+    return this.requests.get(institution) ?? 0;
   }
 
   /** Like `sentBy`, as of the newest root. */
@@ -258,8 +272,17 @@ export class PendingTable {
       listOf(this.reviewed, sender)[change](entry);
       this.reviewCount += sign;
     }
+    const isSendersMoney = this.accounts.columns.institution[debtor] === sender;
+    if (reason === awaitsFunder) {
+      listOf(this.toFund, receiver)[change](entry);
+      this.requests.set(sender, this.requestsBy(sender) + sign);
+      this.requestCount += sign;
+      // A defunding holds the bank's money. A funding holds none of the funder's.
+      if (isSendersMoney) this.accounts.columns.held[debtor]! += sign * amount;
+    }
+    this.touchedSenders.add(sender);
     this.touched.add(debtor);
-    this.dueSums.count(entry, sign);
+    if (isSendersMoney) this.dueSums.count(entry, sign);
     if (reason === held && debtor !== creditor) this.accounts.columns.held[debtor]! += sign * amount;
     if (reason === held && debtor !== creditor) this.accounts.columns.heldForPayments[debtor]! += sign * amount;
     if (reason !== queued) return;
@@ -303,7 +326,12 @@ export class PendingTable {
     count = maxSlots,
     filter: PendingFilter = "all",
   ) {
-    const sources = { "to-decide": [this.asked], "under-review": [this.reviewed], all: [this.asked, this.sent] };
+    const sources = {
+      "to-decide": [this.asked],
+      "to-fund": [this.toFund],
+      "under-review": [this.reviewed],
+      all: [this.asked, this.toFund, this.sent],
+    };
     const found = sources[filter].flatMap((lists) => {
       const own = lists.get(institution);
       return own?.take(own.rank(from), count) ?? [];
@@ -314,8 +342,9 @@ export class PendingTable {
   /** Returns the number of entries that `list` has for the filter. */
   countOf(institution: number, filter: PendingFilter): number {
     const sizeOf = (lists: typeof this.sent) => lists.get(institution)?.size ?? 0;
+    if (filter === "to-fund") return sizeOf(this.toFund);
     if (filter !== "all") return sizeOf(filter === "to-decide" ? this.asked : this.reviewed);
-    return sizeOf(this.sent) + sizeOf(this.asked) - (this.ownAsked.get(institution) ?? 0);
+    return sizeOf(this.sent) + sizeOf(this.asked) + sizeOf(this.toFund) - (this.ownAsked.get(institution) ?? 0);
   }
 
   /** Reserves money of an account for something other than a payment. A negative amount releases it. */
@@ -341,9 +370,10 @@ export class PendingTable {
       const reserved = this.accounts.columns.held[account] as number;
       const heldForPayments = this.accounts.columns.heldForPayments[account] as number;
       this.committed.set(account, { held: reserved, heldForPayments, queued: sum, queuedPayments: entries?.size ?? 0 });
-      const owner = this.accounts.columns.institution[account] as number;
-      this.committedSlots.set(owner, { holds: this.sentBy(owner, "holds"), waiting: this.sentBy(owner, "waiting") });
     }
+    for (const sender of this.touchedSenders)
+      this.committedSlots.set(sender, { holds: this.sentBy(sender, "holds"), waiting: this.sentBy(sender, "waiting") });
+    this.touchedSenders.clear();
     this.touched.clear();
     this.dueSums.commit();
     return this.tree.root();

@@ -818,6 +818,13 @@ export declare type ListPendingRequest = Message<"validator.v1.ListPendingReques
   underReview: boolean;
 
   /**
+   * Only the requests that wait for it as a funder. Overrides both.
+   *
+   * @generated from field: bool to_fund = 9;
+   */
+  toFund: boolean;
+
+  /**
    * Only the queued payments of this account of the institution, in the order of its queue. Overrides both.
    *
    * @generated from field: optional uint32 queue_of = 20;
@@ -2637,6 +2644,13 @@ export declare type Account = Message<"validator.v1.Account"> & {
    * @generated from field: bool queue = 7;
    */
   queue: boolean;
+
+  /**
+   * Other banks ask its institution to fund and defund their accounts from it.
+   *
+   * @generated from field: bool funding = 8;
+   */
+  funding: boolean;
 };
 
 /**

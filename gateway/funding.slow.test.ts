@@ -1,0 +1,187 @@
+/** A bank asks, a funder decides, and both are notified: on one chain, and with the bank in a shard. */
+import { describe, expect, test } from "vitest";
+import { BANKS } from "./testing/directory-fixture.ts";
+import { writeFundingRequest } from "./testing/follow-up-documents.ts";
+import { asPrincipal, asSender, type Harness, harness, principal } from "./testing/harness.ts";
+import { fetchChecked } from "./testing/openapi-client.ts";
+
+const [bank, funder, , stranger] = BANKS;
+const access = {
+  [bank]: { principals: [principal("anna", ["enter"]), principal("ben", ["approve"])] },
+  [funder]: {
+    principals: [
+      principal("carl", ["enter", "approve"], funder),
+      principal("dora", ["enter"], funder),
+      principal("emil", ["enter"], funder),
+      principal("reader", ["read"], funder),
+    ],
+  },
+};
+const asFunder = { "x-institution": funder };
+const entriesIn = (xml: string) => xml.match(/<Ntry>.*?<\/Ntry>/gs) ?? [];
+
+function useFunder(it: Harness) {
+  async function call(method: string, path: string, headers: Record<string, string> = asFunder) {
+    const response = await fetchChecked(it.base + path, { method, headers });
+    const body = await response.json();
+    await it.allCaughtUp();
+    return { ...body, http: response.status };
+  }
+  async function send(xml: string, headers: Record<string, string> = asSender, query = "") {
+    const report = await (await it.post(xml, { ...headers, accept: "application/json" }, query)).json();
+    await it.allCaughtUp();
+    return report.payments?.[0] ?? report;
+  }
+  // A resend has the same bytes.
+  const time = Date.now();
+  const requestOf = (direction: "fund" | "defund", amount: string, reference: string, to: string = funder) =>
+    writeFundingRequest(direction, to, { amount, reference }, { id: `M-${reference}`, time });
+  return {
+    call,
+    send,
+    requestOf,
+    ask: (...request: Parameters<typeof requestOf>) => send(requestOf(...request)),
+    async nameFunder(): Promise<void> {
+      const account = { institution: funder, currency: "EUR" };
+      await it.swarm.govern({ kind: "withdraw", ...account, amount: 1e12, reference: "OPENING" });
+      await it.swarm.govern({ kind: "relimit", ...account, debitCap: 1_000_00 });
+      await it.changePolicy({ kind: "configure-account", ...account, funding: true });
+      await it.restart();
+    },
+    async balance(): Promise<number> {
+      const { accounts } = await call("GET", "/accounts", asSender);
+      return Number(accounts.find(({ currency }: { currency: string }) => currency === "EUR").balance);
+    },
+    notified: async (bic: string, kind = "notification") =>
+      (await it.feedOf(bic, "", "reports")).filter((entry) => entry.kind === kind),
+  };
+}
+
+describe.each([
+  ["on one chain", {}],
+  ["with the bank in a shard", { shards: { p1: [bank] } }],
+])("%s", (_, layout) => {
+  const it = harness({ access, ...layout });
+  const { call, send, requestOf, ask, nameFunder, balance, notified } = useFunder(it);
+
+  test.each([
+    ["fund", 600, ["CRDT", "DBIT"]],
+    ["defund", -600, ["DBIT", "CRDT"]],
+  ] as const)("a request to %s waits for the funder, who confirms it once", async (direction, change, sides) => {
+    await nameFunder();
+    const { institutions } = await call("GET", "/institutions", asSender);
+    expect(institutions.map(({ funds }: { funds?: string[] }) => funds)).toEqual([
+      undefined,
+      ["EUR"],
+      undefined,
+      undefined,
+    ]);
+    const opening = await balance();
+    expect(await send(requestOf(direction, "600.00", "T2-1"), asSender, "?dry-run")).toMatchObject({ status: "ACTC" });
+    const { pendingId: id, ...answer } = await ask(direction, "600.00", "T2-1");
+    expect(answer).toMatchObject({ status: "PDNG", pending: { waitsFor: "funder" } });
+    expect(await ask(direction, "600.00", "T2-1")).toMatchObject({ pendingId: id });
+    expect((await call("GET", "/pending", asSender)).payments).toMatchObject([{ pendingId: id, waitsFor: "funder" }]);
+    expect((await call("GET", "/funding-requests")).requests).toMatchObject([
+      { id, direction, bank, amount: "600.00", currency: "EUR", reference: "T2-1" },
+    ]);
+    const [request] = await notified(funder, "funding-request");
+    expect(request).toMatchObject({ from: bank, xml: expect.stringMatching(new RegExp(`T2-1.*${bank}`)) });
+
+    for (const bic of [bank, stranger]) {
+      expect((await call("GET", "/funding-requests", { "x-institution": bic })).requests).toEqual([]);
+      expect((await call("POST", `/funding-requests/${id}/confirm`, { "x-institution": bic })).http).toBe(404);
+    }
+    expect([await balance(), await notified(bank)]).toEqual([opening, []]);
+
+    const confirmed = await call("POST", `/funding-requests/${request!.messageId}/confirm`);
+    expect(confirmed).toMatchObject({ http: 200, id, status: "ACSC" });
+    await it.restart();
+    expect(await call("POST", `/funding-requests/${id}/confirm`)).toEqual(confirmed);
+    expect((await call("POST", `/funding-requests/${id}/refuse`)).http).toBe(409);
+    await it.swarm.relayAll();
+    await it.allCaughtUp();
+    expect(await balance()).toBe(opening + change);
+    expect((await it.statusOf("M-T2-1")).status).toBe("ACSC");
+    expect((await call("GET", "/payments?reference=T2-1", asSender)).payments).toMatchObject([{ status: "ACSC" }]);
+    for (const [at, bic] of [bank, funder].entries()) {
+      const entries = (await notified(bic)).filter(({ xml }) => xml.includes("<EndToEndId>T2-1<"));
+      expect(entries.map(({ xml }) => /600\.00<\/Amt><CdtDbtInd>(\w+)/.exec(xml)?.[1])).toEqual([sides[at]]);
+    }
+    expect(await it.feedOf(stranger, "", "reports")).toEqual([]);
+  });
+
+  test("a request is refused, is above the limit, or names no funder", async () => {
+    await nameFunder();
+    const [refused, large] = [await ask("fund", "1.00", "A"), await ask("fund", "1000.01", "B")];
+    expect(await call("POST", `/funding-requests/${refused.pendingId}/refuse`)).toMatchObject({ status: "RJCT" });
+    expect(await call("POST", `/funding-requests/${large.pendingId}/confirm`)).toMatchObject({
+      http: 409,
+      detail: expect.stringContaining("above the funder's limit"),
+    });
+    await ask("fund", "1.00", "C", stranger);
+    await ask("defund", "1.00", "D", stranger);
+    const reports = await Promise.all([..."ABCD"].map((reference) => it.statusOf(`M-${reference}`)));
+    expect(reports.map(({ payments }) => payments[0]!.reason?.code)).toEqual(["MS03", "AM21", "AGNT", "AG03"]);
+    expect(await notified(bank)).toEqual([]);
+  });
+
+  test.each(["fund", "defund"] as const)("a request to %s needs a second person on each side", async (direction) => {
+    await nameFunder();
+    for (const bic of [bank, funder])
+      await it.changePolicy({ kind: "set-controls", bic, controls: { approveEntries: true } });
+    const { pendingId: id } = await send(requestOf(direction, "5.00", "T2-2"), asPrincipal("anna"));
+    const confirm = (name: string) => call("POST", `/funding-requests/${id}/confirm`, asPrincipal(name, funder));
+    expect([(await call("GET", "/funding-requests")).requests, (await confirm("carl")).http]).toEqual([[], 404]);
+    const first = await call("GET", "/approvals", asPrincipal("ben"));
+    const second = first.next ? await call("GET", `/approvals?after=${first.next}`, asPrincipal("ben")) : { holds: [] };
+    expect([...first.holds, ...second.holds]).toMatchObject([{ pendingId: id }]);
+    expect(await call("POST", `/approvals/${id}/approve`, asPrincipal("ben"))).toMatchObject({
+      outcome: "awaits-funder",
+    });
+
+    const answers = [];
+    for (const name of ["reader", "dora", "dora", "emil"]) answers.push((await confirm(name)).http);
+    expect(answers).toEqual([403, 202, 202, 202]);
+    expect(await confirm("carl")).toMatchObject({ http: 200, status: "ACSC", by: ["dora", "carl"] });
+  });
+});
+
+describe("notifications", () => {
+  const it = harness({ access });
+  const { call, ask, nameFunder, notified } = useFunder(it);
+  const account = { institution: bank, currency: "EUR" };
+
+  test("each has the entry that the statement has, and the archive serves it again", async () => {
+    await nameFunder();
+    const long = `<${"long ".repeat(11)}&>`;
+    await it.swarm.govern({ kind: "withdraw", ...account, amount: 900_00, reference: "T2-0007" });
+    await it.swarm.govern({ kind: "fund", ...account, amount: 1_00, reference: long });
+    await call("POST", `/funding-requests/${(await ask("fund", "5.00", "T2-0008")).pendingId}/confirm`);
+    const entries = await notified(bank);
+    expect(entries.map(({ name, xml }) => [name, /<EndToEndId>(.*?)</.exec(xml)?.[1]])).toEqual([
+      ["camt.054.001.08", "T2-0007"],
+      ["camt.054.001.08", undefined],
+      ["camt.054.001.08", "T2-0008"],
+    ]);
+    expect(entries[1]!.xml).toContain(`reference &lt;${"long ".repeat(11)}&amp;&gt;</AddtlNtryInf>`);
+
+    const archived = it.swarm.validator.services.horizon();
+    const archive = await it.swarm.startArchive();
+    it.swarm.validator.keptFrom = archived.height + 1;
+    await it.swarm.pass();
+    await it.restart(archive.settings);
+    expect(await notified(bank)).toEqual(entries);
+    const report = await (await it.get("/accounts/EUR/report")).text();
+    expect(entriesIn(report)).toEqual(entries.flatMap(({ xml }) => entriesIn(xml)));
+    const rest = await it.feedOf(bank, `?from=${entries[0]!.cursor}`, "reports");
+    expect(rest[0]).toEqual(entries[1]);
+  });
+
+  test("one for an account that has just been opened waits for the directory", async () => {
+    await it.swarm.govern({ kind: "open-account", account: { ...account, name: "reserve", openingBalance: 0 } });
+    await it.swarm.govern({ kind: "fund", ...account, name: "reserve", amount: 1_00, reference: "T2-0009" });
+    const [entry] = await it.feedOf(bank, "?wait=20", "reports");
+    expect(entry!.xml).toContain("<EndToEndId>T2-0009<");
+  });
+});

@@ -140,12 +140,13 @@ const validator: readonly OperationRow[] = [
   {
     calls: [
       "WatchSettlements",
-      "{GetMessage,FindMessages,GetPayment,GetReceivedPayment,FindPayments,FindFollowUps,ListRecalls,GetProof}",
+      "{GetMessage,FindMessages,GetPayment,GetReceivedPayment,FindPayments,FindFollowUps,GetProof}",
     ],
     does: "Reads a bank's amounts, outcomes and proofs, without names.",
     may: [...readers, "read"],
     atArchivers: [...readers, "read"],
   },
+  { calls: ["ListRecalls"], does: "Lists a bank's unfinished recalls.", may: [], atArchivers: [...readers, "read"] },
   {
     calls: ["GetAccounts", "ListPending"],
     does: "Reads a bank's balances and waiting payments.",

@@ -1,6 +1,7 @@
 /** Recalls as cases, and the confirmation of a credit (docs/integration/recalls.md). */
 import { Code } from "@connectrpc/connect";
 import { describe, expect, test } from "vitest";
+import { temporaryFolder } from "../lib/testing/temporary-folder.ts";
 import { utcDayOf } from "../lib/utc-day.ts";
 import { idOf } from "../protocol/codec/pending-payment.ts";
 import { failWith } from "../testkit/virtual-time/lying-proxy.ts";
@@ -100,6 +101,7 @@ describe("a forwarded recall", () => {
     };
     expect((await read("/pending")).recalls).toMatchObject([{ ...open, direction: "received" }]);
     expect(await read("/recalls", payer)).toMatchObject({ recalls: [{ ...open, direction: "sent" }] });
+    expect(await read("/pending?recalls=false")).not.toHaveProperty("recalls");
     expect(await read("/recalls", third)).toEqual({ recalls: [] });
     expect(await read("/recalls?direction=sent")).toEqual({ recalls: [] });
     expect(await read(`/recalls?counterparty=${third}`)).toEqual({ recalls: [] });
@@ -187,6 +189,20 @@ describe("a forwarded recall", () => {
     expect([pending.payments, pending.recalls, pending.recallsNote]).toEqual([[], undefined, expect.any(String)]);
     archive.script = {};
     expect([await answer("RJCR"), await listed()]).toEqual(["RCVD", []]);
+  });
+
+  test("is open again once a restore has undone its refusal", async () => {
+    await begin();
+    await recall();
+    const backup = await it.swarm.validator.backup();
+    await answer("RJCR");
+    const folder = temporaryFolder();
+    await startGateway((await it.swarm.startArchive(folder)).settings);
+    expect(await listed()).toEqual([]);
+    await it.swarm.restore(backup);
+    await it.swarm.pass();
+    await startGateway((await it.swarm.startArchive(folder)).settings);
+    expect(await read("/recalls")).toEqual({ recalls: [expect.objectContaining({ state: "open" })] });
   });
 });
 

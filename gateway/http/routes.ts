@@ -239,7 +239,7 @@ function addInstitutionRoutes(
   app.get("/pending", { schema: schemas.listPending }, ({ query }, reply) =>
     serve(reply, async (exchange) => {
       const page = await getPendingResponse(exchange, query);
-      return query.after ? page : withRecalls(exchange, page);
+      return query.after || query.recalls === false ? page : withRecalls(exchange, page);
     }),
   );
   app.get("/recalls", { schema: listRecalls }, ({ query }, reply) =>

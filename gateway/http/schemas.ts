@@ -528,6 +528,7 @@ export const listPending = {
       .describe("A currency: lists only the queue of your main account in it, in the order in which it settles"),
     after: z.string().max(200).default("").describe("`next` of the previous page"),
     limit: wholeNumber(1, 1000).prefault(100),
+    recalls: flag("`false`: leave out the open recalls, which take lookups of their own"),
   }),
   response: {
     ...lookupErrors,

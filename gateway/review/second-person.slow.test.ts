@@ -6,9 +6,10 @@ import { json } from "node:stream/consumers";
 import { afterAll, beforeEach, expect, onTestFinished, test } from "vitest";
 import { listenLocally } from "../../lib/testing/free-port.ts";
 import type { SomeControls } from "../../protocol/ledger/state/institutions/controls.ts";
+import { requestIdOf } from "../chain/pending-lookup.ts";
 import { screeningRequest } from "../screening/schema.ts";
 import { BANKS } from "../testing/directory-fixture.ts";
-import { writeLiquidityTransfer, writeRecall, writeReturn } from "../testing/follow-up-documents.ts";
+import { writeConfirmation, writeLiquidityTransfer, writeRecall, writeReturn } from "../testing/follow-up-documents.ts";
 import { openSubmission } from "../testing/grpc-client.ts";
 import { asPrincipal, asSender, catchUp, harness, principal, statusesIn } from "../testing/harness.ts";
 import { writeHeld } from "../testing/instant-fixtures.ts";
@@ -321,6 +322,17 @@ test("releases and officers are kept from the enterer", async () => {
   ];
   expect(told).toMatchObject([{ officer: "ben", outcome: "settled" }, { status: 409 }, { outcome: "review-rejected" }]);
   expect(JSON.stringify(told)).not.toMatch(/olga|otto|release/);
+});
+
+test("a person can confirm a credit without an approver, and cannot decide a hold", async () => {
+  await demand({ approveEntries: true });
+  const payments = [{ debtorAgent: stockholm, creditorAgent: bic }];
+  await it.post(writeFile({ instructingAgent: stockholm, payments }), { "x-institution": stockholm });
+  const send = async (name: string, xml: string) => (await it.post(xml, asPrincipal(name))).status;
+  const confirmation = writeConfirmation({ uetr: uetrAt(1) });
+  expect([await send("ben", confirmation), await send("clerk", confirmation)]).toEqual([403, 200]);
+  const request = requestIdOf(new Uint8Array(16), 2027_01_08);
+  expect(await send("clerk", writeConfirmation({ messageId: request }))).toBe(403);
 });
 
 test("a person without the role approve can reject their own entry, and no other", async () => {

@@ -6,7 +6,7 @@ import { identityOf } from "../../protocol/ledger/bookings.ts";
 import { currencyByNumber } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { isPending, isReceived } from "../../protocol/ledger/state/receipt-codes.ts";
 import { HELD, REFUSED } from "../chain/message-outcome.ts";
-import { shardOf } from "../chain/participant-directory.ts";
+import { calendarIn, shardOf } from "../chain/participant-directory.ts";
 import { readPendingStates } from "../chain/pending-lookup.ts";
 import { settlementDateOf } from "../chain/settlement-date.ts";
 import { formatMinorUnits } from "../iso20022/money.ts";
@@ -52,7 +52,7 @@ export async function describeFollowUps(scope: SearchScope, payment: KnownPaymen
   if (!all.every((one) => chainOf(scope, one))) return undefined;
   const caseOf = new Map(
     casesOf(payment, lists).flatMap((one) => {
-      const described = describeCase(scope.directory, one, currency, scope.now());
+      const described = describeCase(one, calendarIn(scope.directory, currency), scope.now());
       return one.recalls.map((recall) => [recall, described] as const);
     }),
   );

@@ -5,6 +5,7 @@ import { followUpCodeOf } from "../../protocol/codec/follow-up.ts";
 import { currencyByNumber } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { isPending } from "../../protocol/ledger/state/receipt-codes.ts";
 import { HELD } from "../chain/message-outcome.ts";
+import { calendarIn } from "../chain/participant-directory.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import { chainPrefix } from "../delivery/feed-cursor.ts";
 import { formatDate } from "../iso20022/field-validation.ts";
@@ -116,7 +117,7 @@ function describeRecall(scope: SearchScope, payment: KnownPayment, recallCase: R
   const { code, digits } = currencyByNumber(record.currency)!;
   const first = recallCase.recalls[0]!;
   return {
-    ...describeCase(directory, recallCase, record.currency, scope.now()),
+    ...describeCase(recallCase, calendarIn(directory, record.currency), scope.now()),
     direction: addressee === institution ? "received" : "sent",
     from: directory.institutions.get(sender)!.bic,
     to: directory.institutions.get(addressee)!.bic,

@@ -6,10 +6,9 @@
 
 import { followUpCodeOf, noticeRoleOf } from "../../protocol/codec/follow-up.ts";
 import type { PaymentRecord } from "../../protocol/codec/payment-message.ts";
-import { businessDayAt, midnightOf } from "../../protocol/ledger/state/business-days.ts";
+import { businessDayAt, type Calendar, isBusinessDate, midnightOf } from "../../protocol/ledger/state/business-days.ts";
 import { isReceived, isRejection } from "../../protocol/ledger/state/receipt-codes.ts";
 import { dateAt, dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
-import { calendarIn, type Directory } from "../chain/participant-directory.ts";
 import { formatDate } from "../iso20022/field-validation.ts";
 import type { FollowUpKind } from "../iso20022/message-type.ts";
 
@@ -77,19 +76,18 @@ function stateByAnswers(statuses: readonly string[]) {
 }
 
 /** Returns the last business date on which an answer is in time, yyyymmdd. */
-function deadlineOf({ valueDate }: PaymentRecord): number {
+function deadlineOf(calendar: Calendar, { valueDate }: PaymentRecord): number {
   let midnight = midnightOf(valueDate);
   for (let days = 0; days < ANSWER_DAYS;) {
     midnight += dayMs;
-    if (new Date(midnight).getUTCDay() % 6 !== 0) days += 1;
+    if (isBusinessDate(calendar, dateAt(midnight))) days += 1;
   }
   return dateAt(midnight);
 }
 
-/** Returns a case's state and deadline as banks see them. `currency`: the payment's. `now`: ms since the Unix epoch. */
-export function describeCase(directory: Directory, { recalls, state }: RecallCase, currency: number, now: number) {
-  const calendar = calendarIn(directory, currency);
-  const deadline = deadlineOf(recalls[0]!);
+/** Returns a case's state and deadline as banks see them. `calendar`: of the payment's currency. `now`: ms since the Unix epoch. */
+export function describeCase({ recalls, state }: RecallCase, calendar: Calendar, now: number) {
+  const deadline = deadlineOf(calendar, recalls[0]!);
   const isOverdue = state === "open" && businessDayAt(calendar, now).date > deadline;
   return { state: isOverdue ? ("overdue" as const) : state, deadline: formatDate(deadline) };
 }

@@ -40,6 +40,7 @@ export async function prepareCalls(swarm: Swarm): Promise<readonly Row[]> {
     [frankfurt, "getPaymentStatusDocument", { uetr }, 200],
     [frankfurt, "findPayments", { reference: uetr, amount: "100.00", direction: "sent" }, 200],
     [singapore, "listPendingPayments", {}, 200],
+    [stockholm, "listRecalls", { direction: "received" }, 200],
     [stockholm, "readFeed", { bic: stockholm, limit: 3 }, 200],
     [frankfurt, "readReports", { bic: frankfurt, limit: 3 }, 200],
     [stockholm, "readRequests", { bic: stockholm }, 200],

@@ -27,6 +27,8 @@ npx swarm balance QSWDSESSXXX | grep -E "EUR +151,"
 npx swarm --version
 npx swarm bank check --today manifests/samples/pacs.008.001.02.xml
 npx swarm submit --today manifests/samples/camt.056.xml
+npx swarm bank payments FIRST-PAYMENT --as QSWADEFFXXX | grep "open, due"
+npx swarm submit --today manifests/samples/camt.029.xml
 npx swarm submit --today manifests/samples/pacs.004.xml
 npx swarm bank payments FIRST-PAYMENT --as QSWADEFFXXX | grep "return"
 npx swarm status quickstart | grep "tolerates 1 of 4 validators"

@@ -153,14 +153,26 @@ export function checkPayloadStored(swarm: Swarm, recorder: Recorder, node: numbe
   }
 }
 
-const describeBlock = ({ height, time, receiptsRoot, messages, resolutions = [] }: SettledBlock) => ({
+const describeBlock = ({
+  height,
+  time,
+  receiptsRoot,
+  messages,
+  resolutions = [],
+  notifications = [],
+}: SettledBlock) => ({
+  crossings: notifications
+    .filter(({ kind }) => kind === "floor" || kind === "ceiling")
+    .map(({ kind, account, amount: balance }) => ({ kind, account, balance })),
   height,
   time,
   receipts: toHex(receiptsRoot),
   messages: messages
     .flatMap(outcomesOf)
     .map(({ messageHash, codes }) => ({ hash: toHex(messageHash), codes: [...codes] })),
-  resolutions: resolutions.map(({ payment: { origin }, code }) => ({
+  resolutions: resolutions.map(({ payment: { origin, reason, priority }, code }) => ({
+    waitedAs: reason,
+    priority,
     hash: toHex(origin.message),
     index: origin.index,
     code,

@@ -2,6 +2,8 @@
  * The history of a world for the checkers: facts in order, about correct members and what reached them. Only genuine
  * evidence is recorded: a vote that its signer never signed is no fact.
  */
+import type { LiquidityOrder } from "../../protocol/codec/liquidity-order.ts";
+import type { Priority } from "../../protocol/codec/record-types.ts";
 import type { Ballot, Block, Digest, SeatIndex } from "../../protocol/consensus/types.ts";
 import type { Action, Authority } from "../../protocol/ledger/state/governance/action.ts";
 import type { ReceiptName } from "../../protocol/ledger/state/receipt-codes.ts";
@@ -47,7 +49,16 @@ export type Fact = { readonly at: number } & (
       /** The block's time, ms since the Unix epoch. */
       readonly time?: number;
       /** Pending payments that it ended, by their message and their number in it. */
-      readonly resolutions?: readonly { readonly hash: string; readonly index: number; readonly code: number }[];
+      readonly resolutions?: readonly {
+        readonly hash: string;
+        readonly index: number;
+        readonly code: number;
+        /** The receipt code with which it was pending, and its priority at the end. */
+        readonly waitedAs?: number;
+        readonly priority?: Priority | undefined;
+      }[];
+      /** Its notices that a balance, in minor units, is beyond a floor or a ceiling. */
+      readonly crossings?: readonly { readonly kind: string; readonly account: number; readonly balance: number }[];
     }
   /** The member answered `accepted` for the message. */
   | { readonly kind: "acknowledged"; readonly node: number; readonly message: string }
@@ -180,6 +191,9 @@ export interface SubmittedPayment {
   readonly ids?: readonly string[];
   /** Names the number that it claims as a follow-up. */
   readonly number?: string | undefined;
+  readonly priority?: Priority | undefined;
+  /** What it may spend a reservation on, if its priority does not decide that. */
+  readonly purpose?: "instant" | "other" | undefined;
 }
 
 export interface SubmittedMessage {
@@ -193,6 +207,7 @@ export interface SubmittedMessage {
   /** When it expires: ms since the world began, with the time that machines slept. */
   readonly deadline: number;
   readonly payments: readonly SubmittedPayment[];
+  readonly order?: LiquidityOrder | undefined;
 }
 
 export interface History {

@@ -1,8 +1,9 @@
 /** Simulated banks that submit payments, often repeatedly, and remember what was submitted and acknowledged. */
 
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { readLiquidityOrder } from "../../protocol/codec/liquidity-order.ts";
 import { hashEntry } from "../../protocol/codec/payment-bundle.ts";
-import { entryLength, messageHash, messageHeaderLength } from "../../protocol/codec/payment-message.ts";
+import { entryLength, messageHash, messageHeaderLength, readRecord } from "../../protocol/codec/payment-message.ts";
 import { dateAt } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { newestWriters, tokenOf } from "../../protocol/netting/fence.ts";
 import type { SubmitResult } from "../driver/service-interfaces.ts";
@@ -110,6 +111,8 @@ function createMessageSigner({ swarm, tip, keys, records: { dates } }: ClientsOp
     dates.set(id, valueDate);
     const signer = options.signer ?? keys.holderOf(tip.state.institutions[institution]?.key);
     const fencingToken = tokenOf(newestWriters(tip.state.netting).get(bicOf(institution))?.fence);
+    const bytes = swarm.message({ fencingToken, ...options, valueDate, signer });
+    const first = readRecord(bytes.subarray(messageHeaderLength), 0);
     const described = {
       options,
       institution,
@@ -118,8 +121,9 @@ function createMessageSigner({ swarm, tip, keys, records: { dates } }: ClientsOp
       signer: toHex(signer.publicKey),
       deadline: now - simEpochMs + life,
       payments: paymentsOf(options),
+      order: first.type === "liquidity-order" ? readLiquidityOrder(first) : undefined,
     };
-    return { bytes: swarm.message({ fencingToken, ...options, valueDate, signer }), described };
+    return { bytes, described };
   }
 
   const made = new Map<string, ReturnType<typeof sign>>();
@@ -144,6 +148,8 @@ function paymentsOf(options: MessageOptions): SubmittedMessage["payments"] {
     debtor,
     creditor,
     amount,
+    priority: options.terms?.priority,
+    purpose: options.terms?.type === "liquidity-transfer" ? "other" : options.terms?.instant ? "instant" : undefined,
     number: options.terms?.number ? toHex(options.terms.reference!) : undefined,
     ids: [`UETR ${institution} ${uetrsOf} ${i}`, `reference ${institution} ${referencesOf} ${i}`],
   }));

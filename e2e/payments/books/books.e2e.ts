@@ -65,7 +65,7 @@ const traded = step("2,000 operations through kills, a suspension, a weekend and
     reports.push(...feeds.flat().map(({ xml }) => xml));
   }
   const seen = new Set(reports.join().match(/(?<=<(?:TxSts|Cd|Conf)>)\w+|(?<=xsd:)\w+\.\d+/g));
-  const messages = ["pacs.002", "pacs.004", "pacs.008", "pacs.009", "camt.025", "camt.029", "camt.056"];
+  const messages = ["pacs.002", "pacs.004", "pacs.008", "pacs.009", "camt.025", "camt.029", "camt.052", "camt.056"];
   expect([...seen]).toEqual(
     expect.arrayContaining([...messages, "PDNG", "ACWP", "ACCC", "AM09", "AG09", "DS02", "AG10", "CNCL", "ARDT"]),
   );

@@ -91,6 +91,16 @@ export class Operations {
     if (status >= 500 || /FF01|CH1[67]|CH21/.test(body)) throw new Error(`${status} ${body} for ${document}`);
   }
 
+  /** Reserves up to 100 euros for each kind of payment, and sets a floor that the scarce bank's balance swings across. */
+  async #orderLiquidity(from: string): Promise<void> {
+    const reservations = { urgentReservation: euros(random(10_000)), instantReservation: euros(random(10_000)) };
+    const body = JSON.stringify({ id: newId(), ...reservations, floor: euros(100_000_00 + random(200_000)) });
+    const answer = await this.#desk.swarm.bank(from).send("/accounts/EUR/liquidity", { body });
+    // Orders of one bank run side by side, so a newer one may have been executed first.
+    if (answer.status !== 200 && !answer.body.includes("SUPERSEDED"))
+      throw new Error(`${answer.status} ${answer.body}`);
+  }
+
   /** Stockholm accepts, rejects, or accepts without posting, until it is closed. */
   async decide(): Promise<void> {
     const bank = this.#desk.swarm.bank(stockholm);
@@ -147,6 +157,7 @@ export class Operations {
       () => pay(writeTransfers(file, time, date, true), ...file),
       () => pay(writeInstitutionTransfer(terms, envelope), { ...transfer, version: "pacs.009.001.08" }),
       () => this.#send(from, writeLiquidityTransfer(terms, envelope, random(2) === 0)),
+      () => this.#orderLiquidity(from),
       giveBack,
       giveBack,
       giveBack,

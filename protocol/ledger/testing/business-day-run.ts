@@ -24,7 +24,7 @@ import {
   testChain,
 } from "./chain.ts";
 import { type ModelDays, type ModelPayment, PendingModel } from "./pending-model.ts";
-import { referenceOfCode } from "./pending-samples.ts";
+import { orderOf, referenceOfCode } from "./pending-samples.ts";
 
 const [euro, dollar] = [978, 840];
 const hourMs = 3_600_000;
@@ -166,10 +166,23 @@ class BusinessDayRun {
     return { signed, expected: [result] };
   }
 
+  /** A third of the orders are late, and a third end their reservation. */
+  private drawOrder() {
+    const account = this.draw(accounts.length);
+    const kind = this.pick(["urgent", "instant"] as const);
+    const amount = this.pick([0, this.draw(300), this.draw(1_200)]);
+    const createdAt = this.time - this.pick([0, 0, this.draw(3 * dayMs)]);
+    const { bank: institution, currency } = this.model.accounts[account]!;
+    const order = orderOf({ account, currency, createdAt, changes: { [`${kind}Reservation`]: amount } });
+    const signed = message(this.chain, `m${++this.serial}`, [order], { institution, expiry: this.time + hourMs });
+    return { signed, expected: [this.model.reserve(account, kind, amount, createdAt)] };
+  }
+
   private drawMessage(): { readonly signed: PaymentMessage; readonly expected: readonly string[] } {
     const queued = this.model.pending.filter(({ reason }) => reason === "queued");
     const target = this.draw(5) === 0 && this.pick(this.pick([queued, queued, this.model.pending, this.recent]));
     if (target) return this.drawReorder(target);
+    if (this.draw(10) === 0) return this.drawOrder();
     const from = { institution: this.draw(4), expiry: this.time + this.pick([7_000, 20_000, hourMs]) };
     const records = Array.from({ length: 1 + this.draw(4) }, () => this.drawRecord(from.institution, from.expiry));
     const entries = records.map(([fields]) => ({ ...fields, ...from, message: `m${++this.serial}` }));
@@ -318,6 +331,10 @@ class BusinessDayRun {
       assert.equal(balance, this.model.accounts[i]!.balance);
       assert.equal(balance + debitCap - held, this.model.available(i));
       assert.ok(balance + debitCap >= held);
+      const today = this.model.today(this.model.accounts[i]!.currency);
+      // The next block ends the payments of a bank that this one has suspended, and the model only then.
+      if (this.model.suspended.size === 0)
+        assert.deepEqual(ledger.pending.dueSums.on(i, today), this.model.dueToday(i));
       sums[currency as "EUR" | "USD"] += balance - held + this.model.held(i);
     }
     assert.deepEqual(sums, this.issued);
@@ -333,7 +350,7 @@ export const expectedResults = [
   ...recordTypes.slice(0, 4).map((type) => `booked ${type}`),
   ...[...priorities, "INCR", "DECR"].map((change) => `reordered ${change}`),
   ...["delivered", "duplicate-pending", "duplicate-payment", "not-pending", "not-allowed", "day-limit", "restores"],
-  ...["late", "no-business-day"],
+  ...["late", "no-business-day", "funds-reserved", "superseded"],
 ];
 
 /** Runs until so many of the euro's days have closed. Returns how often each result occurred; throws at a difference. */

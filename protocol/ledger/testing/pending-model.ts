@@ -10,6 +10,33 @@ const startOf = (date: number) => Date.parse(String(date).replace(/(....)(..)(..
 const sum = (payments: readonly ModelPayment[]) => payments.reduce((total, { amount }) => total + amount, 0);
 const rank = ({ priority = "NORM" }: ModelPayment) => ({ NORM: 0, HIGH: 1, URGT: 2 })[priority];
 
+const kindOf = (payment: ModelPayment) =>
+  payment.type === "liquidity-transfer"
+    ? "other"
+    : payment.instant
+      ? "instant"
+      : rank(payment) === 2
+        ? "urgent"
+        : "other";
+
+/** An account's funds, and what remains of its reservations. */
+interface Purse {
+  funds: number;
+  urgent: number;
+  instant: number;
+}
+
+/** Takes the payment out of the purse, and returns whether the money for other kinds of payment has stayed in it. */
+function spend(purse: Purse, payment: ModelPayment): boolean {
+  const urgent = Math.min(purse.urgent, purse.funds);
+  const pots = { urgent, instant: Math.min(purse.instant, purse.funds - urgent), other: 0 };
+  const kind = kindOf(payment);
+  const isCovered = payment.amount <= purse.funds - pots.urgent - pots.instant + pots[kind];
+  purse.funds -= payment.amount;
+  if (kind !== "other") purse[kind] = Math.max(0, purse[kind] - payment.amount);
+  return isCovered;
+}
+
 export interface ModelAccount {
   readonly bank: number;
   readonly currency: number;
@@ -57,6 +84,8 @@ export class PendingModel {
   private line: Waiting[] = [];
   /** The payments that count against today's limits. */
   private counted: ModelPayment[] = [];
+  /** `paid`: by payments of its kind since its order or the day's start. */
+  private reservations: { account: number; kind: string; amount: number; paid: number; orderedAt: number }[] = [];
 
   constructor(accounts: ModelAccount[], calendars: ReadonlyMap<number, ModelDays>, time: number) {
     [this.accounts, this.calendars, this.time] = [accounts, calendars, time];
@@ -89,6 +118,40 @@ export class PendingModel {
     return this.accounts[account]!.balance + this.accounts[account]!.debitCap - this.held(account);
   }
 
+  private purseOf(account: number): Purse {
+    const left = (kind: string) => {
+      const { amount = 0, paid = 0 } =
+        this.reservations.find((each) => each.account === account && each.kind === kind) ?? {};
+      return amount - paid;
+    };
+    const instant = Math.max(0, left("instant") - this.held(account));
+    return { funds: this.available(account), urgent: Math.max(0, left("urgent")), instant };
+  }
+
+  reserve(account: number, kind: "urgent" | "instant", amount: number, orderedAt: number): ReceiptName {
+    const before = this.reservations.find((each) => each.account === account && each.kind === kind);
+    if (before && before.orderedAt > orderedAt) return "superseded";
+    this.reservations = [
+      ...this.reservations.filter((each) => each !== before),
+      { account, kind, amount, paid: 0, orderedAt },
+    ];
+    return "applied";
+  }
+
+  /** Returns the sums of the account's pending payments that its bank is shown as due. */
+  dueToday(account: number) {
+    const { date, closesAt } = this.today(this.accounts[account]!.currency);
+    const total = (reason: ReceiptName, matches: (payment: Waiting) => boolean) =>
+      BigInt(
+        sum(this.pending.filter((each) => each.reason === reason && each.debtor !== each.creditor && matches(each))),
+      );
+    return {
+      scheduled: total("scheduled", ({ debtor, deadline }) => debtor === account && deadline < closesAt),
+      underReview: total("under-review", ({ debtor, valueDate }) => debtor === account && valueDate <= date),
+      incoming: total("held", ({ creditor }) => creditor === account),
+    };
+  }
+
   /** Returns the days that the block closes. */
   begin(time: number) {
     const closed = [...new Set(this.accounts.map(({ currency }) => currency))].filter(
@@ -99,6 +162,7 @@ export class PendingModel {
       balances: this.accounts.flatMap((each, i) => (each.currency === currency ? [[i, each.balance]] : [])),
     }));
     this.counted = this.counted.filter(({ currency }) => !closed.includes(currency));
+    for (const each of this.reservations) if (closed.includes(this.accounts[each.account]!.currency)) each.paid = 0;
     [this.time, this.ended] = [time, {}];
     for (const each of this.pending) {
       const isAsked = each.reason === "held" && this.suspended.has(this.accounts[each.creditor]!.bank);
@@ -151,6 +215,7 @@ export class PendingModel {
     const isHoliday = this.calendars.get(payment.currency)?.every((each) => each.date !== payment.valueDate);
     const isMissed = date !== payment.valueDate && !from.nextDay && opening <= this.time + 10 * day;
     const isShort = debtor !== creditor && this.available(debtor) < amount;
+    const isReserved = debtor !== creditor && !spend(this.purseOf(debtor), payment);
     const isBehind = debtor !== creditor && this.queueOf(debtor).some((each) => rank(each) >= (rank(payment) || 1));
     const spent = sum(this.counted.filter((each) => each.debtor === debtor && each.type !== "liquidity-transfer"));
     const checks: readonly (readonly [boolean | undefined, ReceiptName])[] = [
@@ -166,8 +231,9 @@ export class PendingModel {
       [payment.review, "under-review"],
       [opening > this.time, "scheduled"],
       [type !== "liquidity-transfer" && spent + amount > from.perDayLimit, "day-limit"],
-      [mayWait && from.queue && (isShort || isBehind), "queued"],
+      [mayWait && from.queue && (isReserved || isBehind), "queued"],
       [isShort, "insufficient-funds"],
+      [isReserved, "funds-reserved"],
       [instant && type === "customer-transfer" && to.confirmInstant, "held"],
     ];
     return checks.find(([applies]) => applies)?.[1] ?? "settled";
@@ -223,7 +289,10 @@ export class PendingModel {
     return "applied";
   }
 
-  private book({ sender, id, debtor, creditor, amount }: ModelPayment): void {
+  private book(payment: ModelPayment): void {
+    const { sender, id, debtor, creditor, amount } = payment;
+    for (const each of this.reservations)
+      if (each.account === debtor && each.kind === kindOf(payment) && debtor !== creditor) each.paid += amount;
     this.paid.add(`${sender} ${id}`);
     this.accounts[debtor]!.balance -= amount;
     this.accounts[creditor]!.balance += amount;
@@ -249,13 +318,17 @@ export class PendingModel {
       if (this.suspended.has(each.sender) || this.suspended.has(this.accounts[each.creditor]!.bank))
         this.finish(each, "suspended");
     const chosen = indexes.map((i) => this.queueOf(i));
-    const isShort = (i: number) =>
-      this.available(i) + sum(chosen.flat().filter(({ creditor }) => creditor === i)) < sum(chosen[i]!);
+    // With all that it receives in the round, an account must be able to make its payments one after the other.
+    const isShort = (i: number) => {
+      const purse = this.purseOf(i);
+      purse.funds += sum(chosen.flat().filter(({ creditor }) => creditor === i));
+      return !chosen[i]!.every((each) => spend(purse, each));
+    };
     for (let i = indexes.find(isShort); i !== undefined; i = indexes.find(isShort)) chosen[i]!.pop();
     for (const each of chosen.flat()) this.finish(each, "settled");
     for (const i of indexes)
       for (const each of this.queueOf(i)) {
-        if (this.available(i) >= each.amount) this.finish(each, "settled");
+        if (spend(this.purseOf(i), each)) this.finish(each, "settled");
         else if (rank(each) > 0) break;
       }
   }

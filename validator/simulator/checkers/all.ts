@@ -21,6 +21,7 @@ import { checkPendingPayments } from "./pending-payments.ts";
 import { checkQuiet } from "./quiet.ts";
 import { checkReadiness } from "./readiness.ts";
 import { checkCoverage, checkPrivates } from "./region-coverage.ts";
+import { checkReservations } from "./reservations.ts";
 import { checkRevokedKeys } from "./revoked-keys.ts";
 import { checkSigningRules } from "./signing-rules.ts";
 import { checkElectorates } from "./validator-set-changes.ts";
@@ -58,6 +59,7 @@ export function checkAll(history: History, livenessBoundMs: number): readonly Vi
     ...checkPaidOnce(history),
     ...checkNumberedOnce(history),
     ...checkPendingPayments(history),
+    ...checkReservations(history),
     ...checkConservation(history),
     ...checkLinks(history),
     ...checkConvictions(history),

@@ -13,6 +13,7 @@ import { overload } from "./overload.ts";
 import { owners } from "./owners.ts";
 import { pending } from "./pending.ts";
 import { proposals } from "./proposals.ts";
+import { reservations } from "./reservations.ts";
 import { restore } from "./restore.ts";
 import { roles } from "./roles.ts";
 import { seals } from "./seals.ts";
@@ -35,6 +36,7 @@ export const features: readonly Feature[] = [
   expulsion,
   zones,
   pending,
+  reservations,
   netting,
   funding,
   limits,

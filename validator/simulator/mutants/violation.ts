@@ -19,6 +19,8 @@ export type Property =
   | "no stale proposal"
   | "money arrives"
   | "pays at home"
+  | "reservation"
+  | "newest order"
   | "no key ends the chain"
   | "each key has its own turn"
   | "liveness"

@@ -21,6 +21,16 @@ export const worldMutants: readonly Mutant[] = [
     search: "ids.add(kind | messageIdKind",
     replace: "if (codes.includes(0)) ids.add(kind | messageIdKind",
   }),
+  foundBy("reservation", "reservations", 4, "a queue's round ignores reservations", {
+    file: "protocol/ledger/payments/pending/queue-release.ts",
+    search: "kept.get(entry) ?? 0n",
+    replace: "0n",
+  }),
+  foundBy("newest order", "reservations", 4, "a delayed liquidity order undoes a newer one", {
+    file: "protocol/ledger/payments/liquidity-orders.ts",
+    search: "row[setting].orderedAt > orderedAt",
+    replace: "false",
+  }),
   foundBy("a rejection is final", "copies,days", 3, "an id is forgotten before its date", {
     file: "protocol/ledger/payments/id-lifetime.ts",
     search: "last <= Math.max(dates.last, days.latest) && !keepsLongest",

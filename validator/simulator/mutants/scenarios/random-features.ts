@@ -11,6 +11,8 @@ const rules: readonly Property[] = [
   "no stale proposal",
   "money arrives",
   "pays at home",
+  "reservation",
+  "newest order",
 ];
 
 const combinations = [
@@ -22,6 +24,7 @@ const combinations = [
   "theft,netting",
   "theft,restore",
   "proposals",
+  "reservations",
   "links,funding",
 ];
 

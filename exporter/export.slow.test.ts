@@ -113,7 +113,7 @@ function closeForWeekend({ chain }: ServedChain): void {
   chain.wait(18 * 3_600_000);
 }
 
-test("SQL and Kafka give a return its business day, its reason, and the UETR and id of its original", async () => {
+test("SQL and Kafka give a return its business day, its reason, and the UETR and kind of its original", async () => {
   const served = await serveChain();
   const [uetr, id] = [4, 6].map((version) => `7d3c5a10-0000-${version}000-8000-000000000001`);
   const original = Buffer.from(id!.replaceAll("-", ""), "hex");
@@ -126,14 +126,14 @@ test("SQL and Kafka give a return its business day, its reason, and the UETR and
   const sink = sinkOf("tied");
   const commit = vi.spyOn(sink, "commit");
   await exportOf(sink, [served]).catchUp();
-  const columns = "value_date::text, payment_id, original_id, return_reason";
+  const columns = "value_date::text, payment_id, original_id, original_kind, return_reason";
   expect(await rows(`select ${columns} from tied.journal where uetr = '${uetr}' order by number`)).toEqual([
-    ["2026-01-01", id, null, null],
-    ["2026-01-05", expect.any(String), id, "AC04"],
+    ["2026-01-01", uetr, null, null, null],
+    ["2026-01-05", expect.not.stringContaining(uetr!), uetr, "institution-transfer", "AC04"],
   ]);
   expect(commit.mock.calls.flatMap(([{ bookings, after }]) => recordsOf(bookings, after)).slice(-2)).toMatchObject([
-    { valueDate: "2026-01-01", uetr, paymentId: id, exponent: 2 },
-    { valueDate: "2026-01-05", uetr, originalId: id, returnReason: "AC04" },
+    { valueDate: "2026-01-01", uetr, paymentId: uetr, exponent: 2 },
+    { valueDate: "2026-01-05", uetr, originalId: uetr, originalKind: "institution-transfer", returnReason: "AC04" },
   ]);
 });
 

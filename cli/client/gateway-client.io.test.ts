@@ -9,27 +9,22 @@ import { groupThousands } from "../output/terminal-formatting.ts";
 import { isFinal, readCreditTransfer, submitDocument, submitFile, withTodaysDate } from "./gateway-client.ts";
 import { paymentTable } from "./payment-table.ts";
 
-test("every sample file is read with its parties, and each payment has a UETR", () => {
+test("every sample file is read with its parties", () => {
   for (const file of sampleFiles()) {
     const read = readCreditTransfer(readFileSync(file));
     if (read.kind === "unreadable") throw new Error(`${file}: ${read.reason}`);
     expect(read.institution).toBe("QSWADEFFXXX");
-    for (const { uetr, from, to, amount } of read.payments) {
-      expect(uetr).toMatch(/^[0-9a-f-]{36}$/);
+    for (const { from, to, amount } of read.payments) {
       expect([from, to].every((bic) => bic.length === 11)).toBe(true);
       expect(Number(amount)).toBeGreaterThan(0);
     }
   }
 });
 
-test("a payment without a UETR has the one that the gateway derives, however the file writes its bank's BIC", () => {
+test("a payment that states no UETR is given none", () => {
   const sample = sampleFiles().find((file) => file.endsWith(".001.02.xml")) ?? "";
-  const uetrs = ["QSWADEFFXXX", "QSWADEFF"].map((bic) => {
-    const read = readCreditTransfer(Buffer.from(readFileSync(sample, "utf8").replaceAll("QSWADEFFXXX", bic)));
-    if (read.kind === "unreadable") throw new Error(read.reason);
-    return read.payments[0]?.uetr;
-  });
-  expect(uetrs[1]).toBe(uetrs[0]);
+  const read = readCreditTransfer(readFileSync(sample));
+  expect(read.kind === "file" && new Set(read.payments.map(({ uetr }) => uetr))).toEqual(new Set([undefined]));
 });
 
 test("a file that is not a pacs.008 is unreadable, with a reason", () => {

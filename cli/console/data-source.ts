@@ -81,7 +81,8 @@ export interface ConsoleStats {
 
 /** What one block did to a payment. */
 export interface ConsoleStep {
-  readonly state: "pending" | "settled" | "rejected";
+  /** `later`: a recall, an answer or a return has followed the payment. */
+  readonly state: "pending" | "settled" | "rejected" | "later";
   /** Such as `held`, or `AB05 timed out`. */
   readonly text: string;
   readonly height: number;
@@ -92,12 +93,13 @@ export interface ConsoleStep {
 export interface ConsolePayment {
   /** Names the attempt. A later event with the same id replaces this one. */
   readonly id: string;
-  /** For other types than customer transfers, the id that the gateway has derived. */
-  readonly uetr: string;
+  /** As in the gateway's API. */
+  readonly uetr?: string | undefined;
+  readonly paymentId?: string | undefined;
   readonly type: string;
   readonly from: string;
   readonly to: string;
-  /** Amount as decimal text in the currency's major unit. */
+  /** Amount as decimal text in the currency's major unit. Both are empty if only its bank may read them. */
   readonly amount: string;
   readonly currency: string;
   /** Oldest first. */
@@ -256,8 +258,8 @@ export interface ConsoleDesks {
 export interface ConsoleSource {
   readonly snapshot: () => ConsoleSnapshot;
   readonly watch: (listener: (event: ConsoleEvent) => void) => () => void;
-  /** Returns the proof of a payment; `uetr` has been checked and has 36 characters. */
-  readonly proof: (uetr: string) => Promise<ConsoleLookup>;
+  /** Returns the proof of a payment; `uetr` has been checked, and may be a `paymentId`. `type`: as in `ConsolePayment`. */
+  readonly proof: (uetr: string, type?: string) => Promise<ConsoleLookup>;
   /** Returns the proof's canonical bytes. */
-  readonly proofBytes: (uetr: string) => Promise<Uint8Array | undefined>;
+  readonly proofBytes: (uetr: string, type?: string) => Promise<Uint8Array | undefined>;
 }

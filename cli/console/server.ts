@@ -21,7 +21,7 @@ export interface ConsoleServer {
 const maxEventStreams = 32;
 /** A client with more unsent bytes is disconnected; it reconnects and gets a new snapshot. */
 const maxBacklogBytes = 4 * 1024 * 1024;
-const uetrPattern = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/;
+const uetrPattern = /^(?:[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|[0-9a-f]{32})$/;
 
 const decisionPath = /^\/desks\/(\w{11})\/([0-9a-f]{32})\/(release|reject)$/;
 
@@ -123,6 +123,7 @@ function checkFetchSite({ headers, url }: IncomingMessage): string | undefined {
 
 async function serveProof(source: ConsoleSource, { pathname, searchParams }: URL, response: ServerResponse) {
   const uetr = (searchParams.get("uetr") ?? "").trim().toLowerCase();
+  const type = searchParams.get("type") || undefined;
   if (pathname !== "/proof" && pathname !== "/proof.bin")
     return sendResponse(response, 404, "text/plain", "Not found.\n");
   if (!uetrPattern.test(uetr))
@@ -130,8 +131,8 @@ async function serveProof(source: ConsoleSource, { pathname, searchParams }: URL
       reason: "A UETR has 36 characters, such as 8a562c67-ca16-48ba-b074-65581be6f001.",
     });
   // A missing proof is answered with 200 too, since the request was valid.
-  if (pathname === "/proof") return sendJson(response, 200, await source.proof(uetr));
-  const bytes = await source.proofBytes(uetr);
+  if (pathname === "/proof") return sendJson(response, 200, await source.proof(uetr, type));
+  const bytes = await source.proofBytes(uetr, type);
   if (bytes === undefined) return sendResponse(response, 404, "text/plain", "No proof.\n");
   response.setHeader("content-disposition", `attachment; filename="${uetr}.proof"`);
   return sendResponse(response, 200, "application/octet-stream", bytes);

@@ -64,12 +64,16 @@ export function addBankCommands({ command, onGateway, withLazyCluster }: Command
       ),
     );
   onGateway(command("payments", "Find a bank's payments, with their recalls and returns."))
-    .argument("[reference]", "UETR, TxId, EndToEndId, InstrId, RtrId or MsgId")
+    .argument("[reference]", "any reference or id that was shown of it, or a whole name, account or remittance line")
     .option("--as <bic>", "the bank; default: the only one of the client certificate")
-    .option("--date <date>", "business date", parseDay)
+    .option("--date <date>", "its own business day", parseDay)
     .option("--counterparty <bic>", "the other bank")
     .option("--amount <decimal>", "amount, such as 1250.00")
     .option("--currency <code>", "currency, such as EUR")
+    .option("--status <code>", "status, such as RJCT or PDNG")
+    .option("--reason <code>", "reason of a rejection or a return, such as AM04")
+    .option("--type <message>", "message, such as pacs.009")
+    .option("--entered-by <name>", "the person who entered it")
     .addOption(new Option("--direction <direction>", "default: both").choices(["sent", "received"]))
     .option("--limit <count>", "how many to show", parseCount, 50)
     .option("--after <cursor>", "continue an earlier search")

@@ -16,6 +16,10 @@ export interface FindOptions extends GatewayOptions {
   readonly counterparty?: string;
   readonly amount?: string;
   readonly currency?: string;
+  readonly status?: string;
+  readonly reason?: string;
+  readonly type?: string;
+  readonly enteredBy?: string;
   readonly direction?: string;
   readonly after?: string;
   readonly limit: number;
@@ -35,19 +39,36 @@ export const findPayments = (open: OpenAccess, reference: string | undefined, op
     return exitCodes.ok;
   });
 
+function conditionsOf({
+  date,
+  counterparty,
+  amount,
+  currency,
+  status,
+  reason,
+  type,
+  enteredBy,
+  direction,
+}: FindOptions) {
+  // The table groups thousands. Any other comma may be a decimal one, which the gateway refuses.
+  const plain = /^\d{1,3}(,\d{3})+(\.\d+)?$/.test(amount ?? "") ? amount!.replaceAll(",", "") : amount;
+  return { date, counterparty, amount: plain, currency, status, reason, type, enteredBy, direction };
+}
+
 /** Follows `next` until it has enough payments, or its time is up. */
 async function readPages(
   gateway: GatewayAddress,
   reference: string | undefined,
-  { as, date, counterparty, amount, currency, direction, after, limit, timeout }: FindOptions,
+  options: FindOptions,
   output: Output,
 ): Promise<PaymentsResult | ExitCode> {
+  const { as, date, after, limit, timeout } = options;
   const endsAt = performance.now() + 1_000 * timeout;
   const headers: Readonly<Record<string, string>> = as === undefined ? {} : { "x-institution": as };
   const found: PaymentsResult = { payments: [], next: after };
   for (;;) {
     const left = String(Math.min(maxPage, limit - found.payments.length));
-    const filter = { reference, date, counterparty, amount, currency, direction, after: found.next, limit: left };
+    const filter = { reference, ...conditionsOf(options), after: found.next, limit: left };
     const query = new URLSearchParams(Object.entries(filter).filter((entry): entry is [string, string] => !!entry[1]));
     const request = { method: "GET", path: `/payments?${query}`, headers, timeoutMs: pageTimeoutMs } as const;
     const answer = await requestGateway(gateway, request).catch((error: Error) => error);
@@ -75,7 +96,7 @@ async function readPages(
 
 type Found = PaymentsResult["payments"][number];
 
-const money = ({ amount, currency }: Pick<Found, "amount" | "currency">) =>
+const money = ({ amount, currency = "" }: Pick<Found, "amount" | "currency">) =>
   amount === undefined ? "" : `${groupThousands(amount)} ${currency}`;
 const words = (...parts: readonly (string | undefined)[]) => parts.filter(Boolean).join(" ");
 
@@ -86,7 +107,7 @@ function recallStateText({ state, deadline }: NonNullable<Found["followUps"]>[nu
 
 function rowsOf(payment: Found): string[][] {
   const { direction, type, from, to = "–", status, reason, date = "–", followUps } = payment;
-  const party = direction === "sent" ? `to ${to}` : `from ${from}`;
+  const party = direction === "sent" ? `to ${to.replace(/\s/g, " ")}` : `from ${from}`;
   const detail = reason?.code ?? payment.creditorStatus ?? payment.returnReason ?? payment.cycle;
   // With a line end, the other bank could write rows of its own.
   const reference = (payment.transactionId ?? payment.endToEndId ?? payment.messageId ?? "–").replace(/\s/g, " ");

@@ -900,16 +900,6 @@ export interface components {
         } & {
             [key: string]: unknown;
         };
-        TimelineStep: {
-            /** @enum {string} */
-            event: "held" | "queued" | "scheduled" | "under-review" | "settled" | "delivered" | "rejected";
-            /** Format: int64 */
-            height?: number;
-            /** Format: date-time */
-            time?: string;
-        } & {
-            [key: string]: unknown;
-        };
         PendingPayment: {
             /**
              * @description `funds`, the release of a `reservation` that it may not use, or the `payment` in `blockedBy`; its `date` or time; a `review` by the sender's approvers or compliance desk; the `decision` of the creditor's bank. `queue`: it is queued, and the cause is not known here or has just gone
@@ -1021,11 +1011,6 @@ export interface components {
             deadline?: string;
             /** @description Names it for a status or a proof */
             paymentId: string;
-            /**
-             * Format: date-time
-             * @description Of its block
-             */
-            time?: string;
             /** @description The reason of a recall or return; the status in an answer or confirmation */
             code?: string;
             amount?: components["schemas"]["Amount"];
@@ -1040,6 +1025,43 @@ export interface components {
             height: number;
             /** @description With shards: the chain of these heights, `hub` or a shard. A proof comes from it, and needs its trust anchor */
             shard?: string;
+        } & {
+            [key: string]: unknown;
+        };
+        TimelineStep: {
+            /**
+             * @description Of a recall. `accepted`: its addressee has agreed, and no money has come back yet. `cancelled`: the payment has ended unpaid
+             * @enum {string}
+             */
+            state?: "open" | "overdue" | "accepted" | "refused" | "returned" | "cancelled";
+            /** @description The last business date on which the answer to a recall is in time */
+            deadline?: string;
+            /** @description Names it for a status or a proof */
+            paymentId?: string;
+            /** @description The reason of a rejection, recall or return; the status in an answer */
+            code?: string;
+            amount?: components["schemas"]["Amount"];
+            /** @description ISO 4217 */
+            currency?: string;
+            /** @enum {string} */
+            status?: "PDNG" | "ACSC" | "RJCT" | "RCVD";
+            reason?: components["schemas"]["Reason"];
+            /** @description Business date */
+            date?: string;
+            /** Format: int64 */
+            height?: number;
+            /** @description With shards: the chain of these heights, `hub` or a shard. A proof comes from it, and needs its trust anchor */
+            shard?: string;
+            /**
+             * @description From `recall` on, a step has the fields of its follow-up. `credited`: its receiver has confirmed ACCC
+             * @enum {string}
+             */
+            event: "received" | "held" | "queued" | "scheduled" | "under-review" | "awaits-funder" | "settled" | "delivered" | "rejected" | "cancelled" | "recall" | "answer" | "return" | "credited" | "confirmation";
+            /**
+             * Format: date-time
+             * @description Absent if its block is no longer kept, or no block records the step
+             */
+            time?: string;
         } & {
             [key: string]: unknown;
         };
@@ -1132,7 +1154,7 @@ export interface components {
             heights?: number[];
             /** @description With shards: the chain of these heights, `hub` or a shard. A proof comes from it, and needs its trust anchor */
             shard?: string;
-            /** @description Steps of one payment, as far as they are still known */
+            /** @description Steps of one payment, oldest first. Those after its settlement are missing if `followUps` is absent */
             timeline?: components["schemas"]["TimelineStep"][];
             /** @description What has followed a settled transfer, oldest first; with shards, by date and kind. Absent if that is not known */
             followUps?: components["schemas"]["FollowUp"][];
@@ -1404,12 +1426,12 @@ export interface components {
             deliveryId?: string;
             /** @description BIC */
             from: string;
-            /** @description BIC; absent if it was refused before it had a receiver */
+            /** @description BIC. A refused payment may name another agent, or none */
             to?: string;
             amount?: components["schemas"]["Amount"];
             /** @description ISO 4217 */
             currency?: string;
-            /** @description Business date of its status */
+            /** @description Its own business day: the one that booked it or, if none has, the one for which it was meant */
             date?: string;
             /** Format: int64 */
             height?: number;
@@ -2773,15 +2795,21 @@ export interface operations {
     findPayments: {
         parameters: {
             query?: {
-                /** @description UETR, TxId, EndToEndId, InstrId, RtrId or MsgId */
+                /** @description UETR, paymentId, TxId, EndToEndId, InstrId, RtrId, CxlId, MsgId, deliveryId, pendingId, requestId, cycle, a statement's AcctSvcrRef, or a whole name, account or remittance line */
                 reference?: string;
-                /** @description Business date */
+                /** @description Its own business day */
                 date?: string;
                 /** @description BIC of the other bank, or of an agent behind it */
                 counterparty?: string;
                 /** @description In major units */
                 amount?: string;
                 currency?: string;
+                status?: "ACSC" | "ACSP" | "ACWP" | "PDNG" | "RJCT" | "RCVD" | "CNCL";
+                /** @description Of a rejection or a return */
+                reason?: string;
+                type?: string;
+                /** @description The person of your bank who entered it */
+                enteredBy?: string;
                 direction?: "sent" | "received";
                 /** @description `next` of the previous page */
                 after?: string;

@@ -1,6 +1,7 @@
 /** The records of the bookings topic. `npm run generate` publishes their schema. */
 
 import { z } from "zod";
+import { typeOfId, uetrOrId } from "../../protocol/codec/stated-uetr.ts";
 import { type Booking, otherBookingKinds } from "../../protocol/ledger/bookings.ts";
 import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { midnightOf } from "../../protocol/ledger/state/business-days.ts";
@@ -45,8 +46,17 @@ const recordSchema = z
       .guid()
       .optional()
       .describe("Payments only: its UETR, or that of a return's original; absent without one. Not unique."),
-    paymentId: z.guid().optional().describe("Payments only: a key for joins, which is no UETR. Proofs take it too."),
+    paymentId: z
+      .guid()
+      .optional()
+      .describe("Payments only: its own UETR or, without one, an id that proofs take in its place."),
     originalId: z.guid().optional().describe("Returns only: the `paymentId` of the payment that is returned."),
+    originalKind: z
+      .string()
+      .optional()
+      .describe(
+        "Returns only: the `kind` of that payment, if it has a UETR. A cover shares its UETR with a customer transfer.",
+      ),
     returnReason: z.string().optional().describe("Returns only: ExternalReturnReason1Code."),
     cycle: z.string().optional().describe("Nets only: GROUP/NUMBER."),
   })
@@ -111,8 +121,9 @@ export function recordsOf(bookings: readonly Booking[], { chainId, accounts }: C
       exponent: currencyOf(currency)!.digits,
       valueDate,
       uetr: uetr && formatUetr(uetr),
-      paymentId: record && formatUetr(record.uetr),
-      originalId: original && formatUetr(original),
+      paymentId: record && formatUetr(uetrOrId(record.uetr)),
+      originalId: original && formatUetr(uetrOrId(original)),
+      originalKind: original && typeOfId(original),
       returnReason: booking.returnReason,
       cycle: booking.cycle,
     };

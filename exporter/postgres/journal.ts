@@ -1,5 +1,6 @@
 /** Appends to the table `bookings`. */
 
+import { statedUetrOf, typeOfId, uetrOrId } from "../../protocol/codec/stated-uetr.ts";
 import type { Booking } from "../../protocol/ledger/bookings.ts";
 import { midnightOf } from "../../protocol/ledger/state/business-days.ts";
 import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
@@ -22,6 +23,7 @@ interface Entry<Account = AccountRow> {
   readonly uetr: string;
   readonly payment_id: string;
   readonly original_id: string;
+  readonly original_kind: string;
   readonly return_reason: string;
   readonly cycle: string;
 }
@@ -39,12 +41,13 @@ const rowsPerStatement = 4_000;
 const insert = `
 insert into bookings (number, reversal, chain, height, index, booked_at, value_date, kind, debit_account,
   credit_account, amount_minor, uetr, debit_balance_minor, credit_balance_minor, payment_id, original_id,
-  return_reason, cycle)
+  return_reason, cycle, original_kind)
 select generate_series($1::text::bigint, $2::text::bigint), $3::text = 'true', unnest($4::text::int[]),
   unnest($5::text::bigint[]), unnest($6::text::int[]), timestamptz 'epoch' + unnest($7::text::bigint[]) * interval '1 ms',
   date 'epoch' + unnest($8::text::int[]), unnest($9::text::text[]), unnest($10::text::int[]), unnest($11::text::int[]),
   unnest($12::text::bigint[]), unnest($13::text::uuid[]), unnest($14::text::bigint[]), unnest($15::text::bigint[]),
-  unnest($16::text::uuid[]), unnest($17::text::uuid[]), unnest($18::text::text[]), unnest($19::text::text[])`;
+  unnest($16::text::uuid[]), unnest($17::text::uuid[]), unnest($18::text::text[]), unnest($19::text::text[]),
+  unnest($20::text::text[])`;
 
 function append(journal: Journal, entries: readonly Entry[], reversal: boolean): Promise<unknown> {
   const { database, accounts } = journal;
@@ -71,6 +74,7 @@ function append(journal: Journal, entries: readonly Entry[], reversal: boolean):
     entries.map(({ original_id }) => original_id),
     entries.map(({ return_reason }) => return_reason),
     entries.map(({ cycle }) => cycle),
+    entries.map(({ original_kind }) => original_kind),
   ].map((values) => `{${values.join()}}`);
   const first = journal.length + 1;
   journal.length += entries.length;
@@ -81,7 +85,7 @@ export async function appendBookings(journal: Journal, chain: number, bookings: 
   const buffer = Buffer.alloc(16);
   const hexOf = (id: Uint8Array | undefined) => (id ? buffer.fill(id).toString("hex") : "null");
   function entryOf(booking: Booking): Entry {
-    const { height, index, time, date, kind, debit, credit, amount, record, uetr } = booking;
+    const { height, index, time, date, kind, debit, credit, amount, record, uetr, original } = booking;
     return {
       chain,
       height,
@@ -93,8 +97,9 @@ export async function appendBookings(journal: Journal, chain: number, bookings: 
       credit: journal.accounts.at(credit, debit),
       amount,
       uetr: hexOf(uetr),
-      payment_id: record?.uetr === uetr ? "null" : hexOf(record?.uetr),
-      original_id: hexOf(booking.original),
+      payment_id: record && statedUetrOf(record.uetr) && !original ? "null" : hexOf(record?.uetr),
+      original_id: hexOf(original && uetrOrId(original)),
+      original_kind: (original && typeOfId(original)) ?? "null",
       return_reason: booking.returnReason ?? "null",
       cycle: booking.cycle ?? "null",
     };
@@ -111,7 +116,8 @@ export async function appendReversals(journal: Journal, above: number, time: num
     select chain, height::float8, index, value_date - date 'epoch' as day, kind, debit_account as debit,
       credit_account as credit, amount_minor::float8 as amount, coalesce(uetr::text, 'null') as uetr,
       coalesce(payment_id::text, 'null') as payment_id, coalesce(original_id::text, 'null') as original_id,
-      coalesce(return_reason, 'null') as return_reason, coalesce(cycle, 'null') as cycle
+      coalesce(return_reason, 'null') as return_reason, coalesce(cycle, 'null') as cycle,
+      coalesce(original_kind, 'null') as original_kind
     from bookings b
     where height > ${above} and not exists (
       select from bookings r

@@ -52,6 +52,7 @@ create table bookings (
   kind text not null,
   payment_id uuid,
   original_id uuid,
+  original_kind text,
   return_reason text,
   cycle text,
   unique (height, index, chain, reversal)
@@ -73,7 +74,7 @@ create view journal as
 select b.number, b.booked_at, b.value_date, b.kind, b.reversal,
   d.bic as debit_bic, d.name as debit_account, c.bic as credit_bic, c.name as credit_account,
   d.currency, b.amount_minor * d.minor_unit as amount, b.uetr, chains.chain_id, b.height, b.index,
-  coalesce(b.payment_id, b.uetr) as payment_id, b.original_id, b.return_reason, b.cycle
+  coalesce(b.payment_id, b.uetr) as payment_id, b.original_id, b.original_kind, b.return_reason, b.cycle
 from bookings b
 join accounts d on d.id = b.debit_account
 join accounts c on c.id = b.credit_account
@@ -93,7 +94,7 @@ create view account_statement as
 select a.bic, a.currency, a.name as account, b.number, b.booked_at, b.value_date, b.kind, b.reversal,
   other.bic as counterparty, side.debit * a.minor_unit as debit, side.credit * a.minor_unit as credit,
   side.balance * a.minor_unit as balance, b.uetr, b.height, b.index,
-  coalesce(b.payment_id, b.uetr) as payment_id, b.original_id, b.return_reason, b.cycle
+  coalesce(b.payment_id, b.uetr) as payment_id, b.original_id, b.original_kind, b.return_reason, b.cycle
 from bookings b
 cross join lateral (values
   (b.debit_account, b.credit_account, b.amount_minor, 0, b.debit_balance_minor),

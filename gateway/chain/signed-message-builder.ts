@@ -39,6 +39,7 @@ import type { PrivateFields } from "../iso20022/private-fields.ts";
 import {
   duties,
   type FirstItemFields,
+  intendedIn,
   MAX_TRACED_PAYMENTS,
   recalledIn,
   writePrivateFields,
@@ -273,6 +274,7 @@ function contentOf(
     messageId: group.messageId ?? "",
     creationTime: withCreationTime ? group.creationTime : undefined,
     reason: reasonOfFinding(payment.finding),
+    intended: intendedIn(transfer, payment.index),
     enteredBy,
     hiddenUetr: mayRepeatNetted(payment, options) ? idsAt(options.bank, transfer, payment.index).uetr : undefined,
     screening: verdict === "clear" ? undefined : { verdict, listVersion, caseReference },
@@ -339,7 +341,10 @@ interface Refusal {
   readonly lastDate: number | undefined;
   /** Of the file's only payment, by which the record can then be found. */
   readonly references?: RecordedReferences | undefined;
-  readonly fields: Pick<PrivateFields, "version" | "messageId" | "creationTime" | "findings" | "closed"> & {
+  readonly fields: Pick<
+    PrivateFields,
+    "version" | "messageId" | "creationTime" | "findings" | "closed" | "intended" | "enteredBy"
+  > & {
     readonly fingerprint: string;
   };
 }
@@ -385,6 +390,8 @@ export function buildFileRefusal(
     creationTime: options.bank.profile === undefined ? undefined : group.creationTime,
     fingerprint: fileFingerprint(transfer),
     findings: findings.slice(0, MAX_FINDINGS).map(reasonOfFinding),
+    intended: transactions.length === 1 ? intendedIn(transfer, 0) : undefined,
+    enteredBy: options.enteredBy,
   };
   const references =
     transactions.length === 1 ? referencesAt(transfer, 0, idsAt(options.bank, transfer, 0)) : undefined;

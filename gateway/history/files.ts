@@ -133,7 +133,7 @@ export async function reportOnPayment(
 ): Promise<Reported | Unknown | Unavailable> {
   const current = await bringUpToDate(view, [rowAt(message, index, view.directory)]);
   if (typeof current !== "object") return current ? ENDS_GONE : UNDECIDED;
-  const timeline = timelineInMessage(message, index, current.ends.get(index));
+  const timeline = timelineInMessage(message, index, current.rows[0]!.outcome, current.ends.get(index));
   return { ...(await describe(view, [message], current)), about: { id: current.rows[0]!.payment.uetr, timeline } };
 }
 

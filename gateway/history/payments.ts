@@ -27,8 +27,8 @@ import type { Answer, Reported } from "./answers.ts";
 import { absent, forgotten, isUnknown, UNDECIDED } from "./answers.ts";
 import { CONTENT_GONE, findFile, findMessage, reportOnFile, reportOnNetted, reportOnPayment } from "./files.ts";
 import { wasAnyAttemptSettled } from "./hidden-duplicates.ts";
-import { timelineOnLedger } from "./timeline.ts";
-import type { View } from "./views.ts";
+import { timelineInBooks, timelineOnLedger } from "./timeline.ts";
+import type { NettedOutcomes, View } from "./views.ts";
 
 /** One bank's question to one chain. */
 export interface PaymentQuery extends View {
@@ -58,7 +58,7 @@ export async function findPaymentStatus(scope: PaymentQuery, wanted: ReportedPay
   const mayBeBooked = query.books !== undefined && booked === undefined;
   const { state, references = {} } = booked?.payments[0] ?? {};
   const isWanted = state !== undefined && (uetr !== undefined || hasReferences(references, wanted));
-  const netted = async () => about(await reportOnNetted(query, booked!), uetr);
+  const netted = () => reportInBooks(query, booked!, uetr);
   if (isWanted && (state === "open" || state === "settled")) return netted();
   // A netted attempt that did not pay must not hide an ordinary one.
   const answer = query.isAway
@@ -67,8 +67,13 @@ export async function findPaymentStatus(scope: PaymentQuery, wanted: ReportedPay
   return isUnknown(answer) && isWanted && !(isOwn && state === "received") ? netted() : answer;
 }
 
-const about = (answer: Answer, uetr: string | undefined): Answer =>
-  answer.kind === "reported" ? { ...answer, about: { id: uetr } } : answer;
+async function reportInBooks(query: PaymentQuery, booked: NettedOutcomes, id: string | undefined): Promise<Answer> {
+  const answer = await reportOnNetted(query, booked);
+  if (answer.kind !== "reported") return answer;
+  const { report, heights: [height = 0] = [] } = answer;
+  const timeline = timelineInBooks({ height, time: report.time }, report.transactions[0]!, booked.file?.received);
+  return { ...answer, about: { id, timeline } };
+}
 
 async function findSent(
   query: PaymentQuery,
@@ -204,7 +209,7 @@ async function reportOnLedger(query: PaymentQuery, wanted: ReportedPayment, agre
     report: sender === institution ? report : { ...report, note },
     heights: [height],
     shard: shardOf(directory),
-    about: { id: uetr, from, timeline: timelineOnLedger(agreed, time) },
+    about: { id: uetr, from, timeline: timelineOnLedger(agreed, sender === institution, outcome, time) },
   };
 }
 

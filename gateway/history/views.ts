@@ -49,7 +49,12 @@ export interface Books extends SearchableBooks {
 /** Some or all payments of a file. A received payment has no file. */
 export interface NettedOutcomes {
   readonly file?:
-    | { readonly total: number; readonly content: string; readonly lastDate?: number | undefined }
+    | {
+        readonly total: number;
+        readonly content: string;
+        readonly lastDate?: number | undefined;
+        readonly received: number;
+      }
     | undefined;
   readonly payments: readonly {
     readonly state: "refused" | "open" | "settled" | "void" | "received";

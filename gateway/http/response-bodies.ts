@@ -16,10 +16,12 @@ export const foundPayment = paymentStatus
     enteredBy: text("The person of your bank who entered it; absent if a system sent it").optional(),
     deliveryId: text("MsgId under which you received it").optional(),
     from: text("BIC"),
-    to: text("BIC; absent if it was refused before it had a receiver").optional(),
+    to: text("BIC. A refused payment may name another agent, or none").optional(),
     amount: amount.optional(),
     currency: text("ISO 4217").optional(),
-    date: date.optional().describe("Business date of its status"),
+    date: date
+      .optional()
+      .describe("Its own business day: the one that booked it or, if none has, the one for which it was meant"),
     height: z.int().optional(),
     shard,
     originalId: text("For a return or notice whose original has no UETR: the `paymentId` of that").optional(),

@@ -72,17 +72,6 @@ const progress = {
   pendingId: pendingId.optional(),
   pending: waiting.optional(),
 };
-const timeline = z
-  .array(
-    z
-      .object({
-        event: z.enum(["held", "queued", "scheduled", "under-review", "settled", "delivered", "rejected"]),
-        height: z.int().optional(),
-        time: time.optional(),
-      })
-      .meta({ id: "TimelineStep" }),
-  )
-  .describe("Steps of one payment, as far as they are still known");
 
 export const pendingPayment = waiting
   .extend({
@@ -143,7 +132,6 @@ export const followUps = z
         state: recallState.optional(),
         deadline: recallDeadline.optional(),
         paymentId: text("Names it for a status or a proof"),
-        time: time.optional().describe("Of its block"),
         code: text("The reason of a recall or return; the status in an answer or confirmation").optional(),
         amount: amount.optional(),
         currency: text("ISO 4217").optional(),
@@ -159,6 +147,39 @@ export const followUps = z
   .describe(
     "What has followed a settled transfer, oldest first; with shards, by date and kind. Absent if that is not known",
   );
+
+const OWN_EVENTS = [
+  "received",
+  "held",
+  "queued",
+  "scheduled",
+  "under-review",
+  "awaits-funder",
+  "settled",
+  "delivered",
+  "rejected",
+  "cancelled",
+] as const;
+const LATER_EVENTS = ["recall", "answer", "return", "credited", "confirmation"] as const;
+
+export const timeline = z
+  .array(
+    followUps
+      .unwrap()
+      .element.omit({ kind: true })
+      .partial()
+      .extend({
+        event: z
+          .enum([...OWN_EVENTS, ...LATER_EVENTS])
+          .describe(
+            "From `recall` on, a step has the fields of its follow-up. `credited`: its receiver has confirmed ACCC",
+          ),
+        time: time.optional().describe("Absent if its block is no longer kept, or no block records the step"),
+        code: text("The reason of a rejection, recall or return; the status in an answer").optional(),
+      })
+      .meta({ id: "TimelineStep" }),
+  )
+  .describe("Steps of one payment, oldest first. Those after its settlement are missing if `followUps` is absent");
 
 export const paymentStatus = z
   .object({

@@ -1,4 +1,4 @@
-/** `GET /payments`, and the history in the status of one payment. */
+/** `GET /payments`. */
 
 import { checkCursorHeight } from "../api/cursor-height.ts";
 import type { Exchange } from "../api/exchange.ts";
@@ -6,18 +6,17 @@ import { searchScopeFor } from "../api/handler-context.ts";
 import { TOO_MANY_UNREAD } from "../api/status-handlers.ts";
 import { isUnavailable } from "../chain/chains.ts";
 import { joinPlaces, splitPlaces } from "../delivery/linked-cursor.ts";
-import { parseDate } from "../iso20022/field-validation.ts";
-import { ledgerIdsOf } from "../iso20022/shown-ids.ts";
+import { agentName, parseDate } from "../iso20022/field-validation.ts";
 import { lookUpAll } from "../runtime/concurrent-lookups.ts";
 import { type HttpResponse, jsonResponse, problem, refusalResponse, retryLater } from "../runtime/http-responses.ts";
 import { searchPayments } from "../search/desk-search.ts";
-import { dateOf, describeFollowUps, describePayment } from "../search/history.ts";
-import { isTransfer, mayHavePaid } from "../search/known-payment.ts";
+import { describePayment } from "../search/history.ts";
+import { mayHavePaid } from "../search/known-payment.ts";
 import { mergePages } from "../search/merge-pages.ts";
-import { findOnAnyRoute } from "../search/originals.ts";
 import { SEARCH_PLACE, type SearchQuery } from "./search-schemas.ts";
 
 const NO_SOURCE = retryLater(503, 1_000, "validators, the archive or your netting books do not answer; try again");
+const AGENT = /^[A-Z0-9]{11}$|\/./;
 const GAPS = "older blocks or references are no longer kept, so they were not searched";
 
 export async function getSearchResponse(exchange: Exchange, query: SearchQuery): Promise<HttpResponse> {
@@ -25,9 +24,11 @@ export async function getSearchResponse(exchange: Exchange, query: SearchQuery):
   const all = gateway.chains.all();
   if (isUnavailable(all)) return retryLater(503, 1_000, all.reason);
   const { directory } = gateway.scopeOf(caller.index);
-  const counterparty = query.counterparty === undefined ? undefined : directory.agent(query.counterparty);
-  if (query.counterparty !== undefined && counterparty === undefined)
-    return problem(400, "`counterparty`: not a participant, nor an agent behind one");
+  // A payment may have been refused because its receiver is no participant.
+  const named = query.counterparty && agentName(query.counterparty);
+  const counterparty = named && (directory.institutions.get(directory.agent(named) ?? -1)?.bic ?? named);
+  if (named !== undefined && !AGENT.test(named))
+    return problem(400, "`counterparty`: neither a BIC nor a number in a clearing system, such as USABA/021000021");
   if (query.date !== undefined && parseDate(query.date) === undefined) return problem(400, "`date`: too early");
   // A scan holds as many payloads as a file.
   if (!exchange.takeFile(Number.POSITIVE_INFINITY)) return TOO_MANY_UNREAD;
@@ -58,22 +59,4 @@ export async function getSearchResponse(exchange: Exchange, query: SearchQuery):
   );
   const note = pages.some(({ hasGaps }) => hasGaps) ? GAPS : undefined;
   return jsonResponse({ payments, next: open.length > 0 ? joinPlaces(new Map(open)) : undefined, note });
-}
-
-/** Adds to the JSON status of a settled transfer what has followed it. The status stands if that cannot be read. */
-export async function withFollowUps({ gateway, caller }: Exchange, status: HttpResponse): Promise<HttpResponse> {
-  if (status.status !== 200 || status.type !== "application/json") return status;
-  const body = JSON.parse(String(status.body));
-  if (body.status !== "ACSC") return status;
-  const chain = gateway.chains.named(body.shard ?? gateway.name);
-  if (isUnavailable(chain)) return status;
-  const scope = searchScopeFor(chain, caller);
-  const ids = ledgerIdsOf(body.paymentId ?? body.uetr, body.type ?? "pacs.008")[0]!;
-  const sent = await findOnAnyRoute(scope, "sent", ids);
-  const isSent = sent === undefined || (typeof sent === "object" && sent.code === 0);
-  const payment = isSent ? sent : await findOnAnyRoute(scope, "received", ids, scope.directory.institution(body.from));
-  if (typeof payment !== "object" || !isTransfer(payment.record)) return status;
-  // A status from the ledger's ids alone lacks the currency, and so the date.
-  body.payments[0].settlementDate ??= dateOf(scope, payment);
-  return jsonResponse({ ...body, followUps: await describeFollowUps(scope, payment) });
 }

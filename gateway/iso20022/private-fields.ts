@@ -74,6 +74,8 @@ const schema = documentFields.extend({
   findings: z.array(reason).optional(),
   /** Of a refused record, which has no `parties`. */
   debtorAgent: z.string().max(140).optional(),
+  /** Of a refused record, which names neither amount nor receiver: what its document says, valid or not. */
+  intended: z.object({ amount: text, currency: text, date: text, receivers: z.array(z.string()).max(3) }).optional(),
   /** The screening service's answer. Only in a refused record, whose item no receiver can fetch. */
   screening: z
     .object({ verdict: z.enum(["refuse", "hold", "outage"]), listVersion: text, caseReference: text })
@@ -95,6 +97,7 @@ export const MAX_TRACED_PAYMENTS = 100;
 export type PrivateFields = z.infer<typeof schema>;
 export type DocumentFields = z.infer<typeof documentFields>;
 export type FirstItemFields = Pick<PrivateFields, "filePayments" | "fileParts" | "fileDate" | "fingerprint">;
+export type Intended = NonNullable<PrivateFields["intended"]>;
 export type Recalled = NonNullable<PrivateFields["recalled"]>;
 
 type TypedDocument = ReadDocument & { readonly type: { readonly kind: string } };
@@ -143,6 +146,14 @@ export function recalledIn(group: GroupHeader, transaction: Transaction): Recall
   return { messageId, version, transactionId, instructionId, creationTime, caseId, assigner: group.instructingAgent };
 }
 
+/** Returns what a desk must see of a refused transaction. `receivers`: the agents after the sender, nearest first. */
+export function intendedIn({ group, transactions }: ReadDocument, at: number): Intended {
+  const { amount, currency, settlementDate: date = group.settlementDate, ...agents } = transactions[at]!;
+  const named = [agents.instructedAgent, agents.intermediary1, agents.creditorAgent];
+  const receivers = named.filter((name): name is string => name !== undefined && !name.startsWith(UNROUTABLE));
+  return { amount, currency, date, receivers };
+}
+
 /**
  * Writes the private fields of a refused record: its references and the reason, without names or accounts. The document
  * may break the schemas, so texts are cut to what can be read back.
@@ -165,9 +176,9 @@ const required = z.compile(
 );
 /** Only the whole schema drops the unknown fields of an object. */
 const scalars = new Map<string, z.ZodType>(
-  Object.entries(schema.omit({ reason: true, findings: true, screening: true, recalled: true }).shape).map(
-    ([key, field]) => [key, z.compile<z.ZodType>(field)],
-  ),
+  Object.entries(
+    schema.omit({ reason: true, findings: true, screening: true, recalled: true, intended: true }).shape,
+  ).map(([key, field]) => [key, z.compile<z.ZodType>(field)]),
 );
 
 /**

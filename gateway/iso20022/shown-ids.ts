@@ -6,7 +6,7 @@ import { originalIdOf } from "../../protocol/codec/follow-up.ts";
 import type { PaymentRecord } from "../../protocol/codec/payment-message.ts";
 import { statedUetrOf } from "../../protocol/codec/stated-uetr.ts";
 import { idOfStatedUetr } from "./payment-ids.ts";
-import { isUetr, normalizeUuid, uuidFromBytes, uuidToBytes } from "./uetr.ts";
+import { isUetr, uuidFromBytes, uuidToBytes } from "./uetr.ts";
 
 export interface ShownIds {
   /** The UETR that its document states. A return or a notice states that of its original. */
@@ -34,10 +34,10 @@ export function shownIdsOf(
 ): ShownIds {
   const hasId = hasOwnId(record);
   const id = hasId ? uuidFromBytes(record.uetr) : fields?.hiddenUetr;
+  if (id && record.type !== "return" && record.type !== "notice") return shownIds(id);
   const original = originalIdOf(record);
-  if (original) return { uetr: shownIds(uuidFromBytes(original)).uetr, paymentId: id?.replaceAll("-", "") };
-  const mayQuote = record.refused || !hasId || record.type === "return" || record.type === "notice";
-  return shownIds(id, mayQuote ? fields?.statedUetr : undefined);
+  const { uetr } = original ? shownIds(uuidFromBytes(original)) : shownIds(undefined, fields?.statedUetr);
+  return { uetr, paymentId: id?.replaceAll("-", "") };
 }
 
 /** Returns the one text by which a transaction is asked for again. */
@@ -53,10 +53,13 @@ export interface LedgerId {
   readonly kind?: UetrKind | undefined;
 }
 
+const ID = /^(?:[0-9a-f]{32}|[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})$/i;
+
 /** Returns the ledger's ids that a UETR or a `paymentId` may stand for; none if the text is neither. */
 export function ledgerIdsOf(text: string, type?: UetrKind): readonly LedgerId[] {
-  const uuid = /^[0-9a-f]{32}$/i.test(text) ? uuidFromBytes(Buffer.from(text, "hex")) : normalizeUuid(text);
-  if (uuid === undefined) return [];
+  // A refused record without an id has zeros in its place.
+  if (!ID.test(text) || !/[^0-]/.test(text)) return [];
+  const uuid = uuidFromBytes(Buffer.from(text.replaceAll("-", ""), "hex"));
   if (!isUetr(uuid)) return [{ uetr: uuid }];
   return (type ? [type] : UETR_KINDS).map((kind) =>
     kind === "pacs.008" ? { uetr: uuid } : { uetr: idOfStatedUetr(kind, uuid), kind },

@@ -1,10 +1,12 @@
 /** Decides which route may use a payment's ids, and which payments enter a journal. */
 
 import { randomBytes } from "node:crypto";
-import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
+import { currencyByNumber, currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { commitmentOf } from "../../protocol/netting/content.ts";
 import { maxCycleEntries } from "../../protocol/netting/journal.ts";
+import { formatMinorUnits } from "../iso20022/money.ts";
 import type { PaymentIds } from "../iso20022/payment-ids.ts";
+import type { Intended } from "../iso20022/private-fields.ts";
 import type { StatusReason } from "../iso20022/writers/pacs002-status.ts";
 import { OVERRIDING_REASONS } from "../outcomes/idempotency.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
@@ -138,6 +140,11 @@ export function admitFile(
   });
 }
 
+function intendedBy({ amount, creditor }: NonNullable<Offer["order"]>, currency: number): Intended {
+  const { code, digits } = currencyByNumber(currency)!;
+  return { amount: formatMinorUnits(BigInt(amount), digits), currency: code, receivers: [creditor] };
+}
+
 function* decideRows(
   journal: Journal,
   { file, offers }: Pick<FileOffer, "file" | "offers">,
@@ -158,7 +165,8 @@ function* decideRows(
     // A bank that reads "late" pays again by another route, so a copy is refused as that before anything else.
     const refused = duplicate ?? (order ? checkOffer(journal, { references, order }, left) : references.refused);
     if (refused || !order) {
-      rows.push({ ...row, state: "refused", refs: JSON.stringify({ ...references, refused }) });
+      const intended = order ? intendedBy(order, references.currency!) : references.intended;
+      rows.push({ ...row, state: "refused", refs: JSON.stringify({ ...references, refused, intended }) });
       continue;
     }
     const { amount, content } = order;

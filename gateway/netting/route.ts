@@ -9,9 +9,10 @@ import { calendarIn } from "../chain/participant-directory.ts";
 import { UNDECIDED } from "../history/answers.ts";
 import { TAKEN } from "../history/copies.ts";
 import type { Payment } from "../iso20022/file-validation.ts";
-import { writePrivateFields } from "../iso20022/private-fields.ts";
+import { intendedIn, writePrivateFields } from "../iso20022/private-fields.ts";
 import type { Finding } from "../iso20022/reason-codes.ts";
 import { type Verdict, wasSettled } from "../outcomes/idempotency.ts";
+import type { ReportedPayment } from "../outcomes/message-content.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { Route, SubmissionAttempt } from "../submission/attempt.ts";
 import { resultOfEarlier } from "../submission/attempt.ts";
@@ -132,7 +133,10 @@ function* buildOffers(attempt: SubmissionAttempt, checked: CheckedFile, verdicts
   const { content, version, group } = transfer;
   const payments = yield* listPayments(client, transfer, checked, screened);
   const entered = attempt.file.entry && { enteredBy: attempt.file.entry.by };
-  const offers = payments.map((references): Offer => ({ references }));
+  const offerRefused = (references: ReportedPayment, at: number): Offer => ({
+    references: { ...references, intended: intendedIn(transfer, at) },
+  });
+  const offers = payments.map(offerRefused);
   for (const [at, payment] of checked.payments.entries()) {
     const references = payments[payment.index]!;
     const verdict = verdicts[at];
@@ -143,7 +147,7 @@ function* buildOffers(attempt: SubmissionAttempt, checked: CheckedFile, verdicts
       amount: Number(payment.amount),
       content: encodeContent(payment.uetr, writePrivateFields(transfer, payment.transaction, false, entered)),
     };
-    offers[payment.index] = refused ? { references: { ...references, refused } } : { references, order };
+    offers[payment.index] = refused ? offerRefused({ ...references, refused }, payment.index) : { references, order };
     yield;
   }
   const file = { messageId, content, version, received: options.now(), creationTime: group.creationTime, lastDate };

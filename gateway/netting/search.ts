@@ -15,6 +15,9 @@ import { LISTED, type StoredPayment, toNettedPayment, type WriterTables } from "
 import type { FoundNetted } from "./writer-api.ts";
 
 const REFERENCES = ["transactionId", "endToEndId", "instructionId", "messageId", "deliveryId"];
+const CYCLE = /\/\d+$/;
+/** SQL for `GROUP/NUMBER`. A journal's name is its group's, a slash and a number. */
+const CYCLE_NAME = "(rtrim(journal, '0123456789') || cycle)";
 const UUID = /^[0-9a-f-]{36}$/;
 
 /** Returns SQL with its values. An id has an index; other references are compared in every row. */
@@ -29,6 +32,7 @@ function conditionsOf(journals: readonly Journal[], query: BooksQuery) {
       ? []
       : ["file", ...REFERENCES.map((name) => `refs ->> '${name}'`)];
     const columns = ["uetr", ...others];
+    if (texts.some((text) => CYCLE.test(text))) columns.push(CYCLE_NAME);
     conditions.push([
       columns.map((column) => `${column} IN ${LISTED}`).join(" OR "),
       ...columns.map(() => JSON.stringify(texts)),
@@ -38,9 +42,10 @@ function conditionsOf(journals: readonly Journal[], query: BooksQuery) {
   if (heights) conditions.push(["height BETWEEN ? AND ?", ...heights]);
   if (heights && lastPosition !== undefined)
     conditions.push(["height < ? OR id <= ?", heights[1], lastPosition - NETTED_POSITION]);
+  // A refused payment has its amount and its receiver only as its document wrote them, which the caller compares.
   if (amounts)
     conditions.push([
-      `(refs ->> 'currency') || '/' || amount IN ${LISTED}`,
+      `(refs ->> 'currency') || '/' || amount IN ${LISTED} OR state = 'refused'`,
       JSON.stringify(amounts.map((each) => each.join("/"))),
     ]);
   if (counterparty) {
@@ -48,7 +53,7 @@ function conditionsOf(journals: readonly Journal[], query: BooksQuery) {
       ({ name, group }) => `${name}/${group.members.findIndex(({ bic }) => bic === counterparty)}`,
     );
     conditions.push([
-      `journal || '/' || iif(state = 'received', debtor, creditor) IN ${LISTED}`,
+      `journal || '/' || iif(state = 'received', debtor, creditor) IN ${LISTED} OR state = 'refused'`,
       JSON.stringify(members),
     ]);
   }
@@ -75,12 +80,13 @@ export async function searchPayments(tables: WriterTables, journals: readonly Jo
 
 export function toKnownPayment({ directory, institution }: LookupScope, payment: FoundNetted): KnownPayment {
   const { state, references, amount, counterparty = "", content, height, position, time, messageId } = payment;
-  const { currency = 0, uetr = "", instructionId, endToEndId, transactionId, deliveryId } = references;
+  const { currency = 0, uetr = "", instructionId, endToEndId, transactionId, deliveryId, intended } = references;
   const other = directory.institution(counterparty);
   const [payer, payee] = state === "received" ? [other, institution] : [institution, other];
   const accountOf = (owner = -1) => directory.account(owner, currencyByNumber(currency)?.code ?? "") ?? accountMask;
   const record = {
     uetr: uetr ? uuidToBytes(uetr) : new Uint8Array(16),
+    refused: state === "refused" || undefined,
     debtor: accountOf(payer),
     creditor: accountOf(payee),
     amount,
@@ -91,6 +97,7 @@ export function toKnownPayment({ directory, institution }: LookupScope, payment:
   const known = { version: "pacs.008.001.08", messageId: messageId ?? "", instructionId, endToEndId, transactionId };
   const fields = readReceivedFields(Buffer.from(content ?? "")) ?? {
     ...known,
+    intended,
     paymentType: "",
     terms: "",
     parties: "",

@@ -8,7 +8,7 @@ import { readRecord } from "../../protocol/codec/payment-message.ts";
 import type { SettledMessage } from "../chain/message-lookup.ts";
 import type { MessageWithPayload } from "../chain/private-payload-fetcher.ts";
 import type { RecordedReferences } from "../iso20022/payment-ids.ts";
-import type { PrivateFields, Recalled } from "../iso20022/private-fields.ts";
+import type { Intended, PrivateFields, Recalled } from "../iso20022/private-fields.ts";
 import { debtorAgentIn, readPrivateFields, refusalIn } from "../iso20022/private-fields.ts";
 import type { ScreeningResult } from "../iso20022/screening-result.ts";
 import { hasOwnId } from "../iso20022/shown-ids.ts";
@@ -23,6 +23,8 @@ export interface ReportedPayment extends RecordedReferences {
   readonly valueDate?: number | undefined;
   /** Why a gateway refused it. In a message, that counts only if the receipt is `refused` too. */
   readonly refused?: StatusReason | undefined;
+  /** Only of a netted payment that was refused. */
+  readonly intended?: Intended | undefined;
   readonly screening?: ScreeningResult | undefined;
   /** What could not be checked before signing. */
   readonly note?: string | undefined;

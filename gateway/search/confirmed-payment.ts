@@ -8,6 +8,7 @@ import { lookUpAll } from "../runtime/concurrent-lookups.ts";
 import { type DeskQuery, searchPayments } from "./desk-search.ts";
 import { foundOn, isTransfer, type KnownPayment, type SearchScope } from "./known-payment.ts";
 import { contradicts, nameOfPayment } from "./originals.ts";
+import { bicOf } from "./shown.ts";
 
 /** Pages of a search that one confirmation may take on each chain. A UETR needs one. */
 const MAX_PAGES = 4;
@@ -50,7 +51,8 @@ async function searchChain(scope: SearchScope, quote: OriginalPayment, query: De
 export async function findConfirmed(scopes: readonly SearchScope[], quote: OriginalPayment, payer: number | undefined) {
   const reference = referenceIn(quote) ?? quote.messageId;
   if (reference === undefined) return "none";
-  const query = { reference, direction: "received", counterparty: payer, limit: 200 } as const;
+  const counterparty = payer === undefined ? undefined : bicOf(scopes[0]!, payer);
+  const query = { reference, direction: "received", counterparty, limit: 200 } as const;
   const results = await lookUpAll(scopes, (scope) => searchChain(scope, quote, query));
   if (results === undefined) return undefined;
   const type = orderTypeOf(quote.version)?.recordType ?? "customer-transfer";

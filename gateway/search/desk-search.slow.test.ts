@@ -48,7 +48,9 @@ const page = async (query: string, bic: string = payer) => (await it.get(`/payme
 /** Returns the numbers of the payments that all pages list. */
 async function find(query: string, bic?: string, after = ""): Promise<number[]> {
   const { payments, next } = await page(query + after, bic);
-  const found = payments.map(({ uetr }: { uetr: string }) => Number(uetr.slice(-12)));
+  const found = payments.map((one: { uetr: string; paymentId?: string }) =>
+    Number((one.paymentId ?? one.uetr).slice(-12)),
+  );
   return [...found, ...(next ? await find(query, bic, `&after=${next}`) : [])].sort();
 }
 

@@ -1,32 +1,30 @@
-/** Finds a bank's own payments by a reference, or by day, counterparty and amount, a page at a time. */
+/** Finds a bank's own payments by anything that was shown of them, a page at a time. */
 
-import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { currencyByNumber, currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
+import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import type { Booking } from "../../protocol/ledger/bookings.ts";
+import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
+import { isReceived } from "../../protocol/ledger/state/receipt-codes.ts";
+import { dayMs, maxScheduleMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { findOfEachSender } from "../chain/each-sender.ts";
 import { idHashOf } from "../chain/id-hash.ts";
+import { HELD } from "../chain/message-outcome.ts";
 import { idProfileOf } from "../chain/participant-directory.ts";
-import { isDeliveredAs } from "../delivery/delivery-id.ts";
+import { pendingIdIn, readPendingStates } from "../chain/pending-lookup.ts";
 import { parseDate } from "../iso20022/field-validation.ts";
 import { institutionTransferIds } from "../iso20022/messages/pacs009.ts";
 import { parseDecimal, toMinorUnits } from "../iso20022/money.ts";
 import { idsOf, type PaymentIds } from "../iso20022/payment-ids.ts";
-import { ledgerIdsOf, shownIdsOf } from "../iso20022/shown-ids.ts";
-import { normalizeUuid } from "../iso20022/uetr.ts";
+import { ledgerIdsOf } from "../iso20022/shown-ids.ts";
+import { isUetr, normalizeUuid, uuidFromBytes } from "../iso20022/uetr.ts";
+import { findEntry } from "../statements/find-entry.ts";
 import { findById, type Lookup } from "./by-id.ts";
-import { dateOf } from "./history.ts";
-import { counterpartyOf, type KnownPayment, movedBy, type SearchScope, type Side } from "./known-payment.ts";
+import { type DeskConditions, filterOf } from "./desk-filter.ts";
+import type { KnownPayment, SearchScope, Side } from "./known-payment.ts";
 import { awaitNewestBlock, heightsOfDay, scanPayments, withFields } from "./scan.ts";
+import type { ScanFilter } from "./scan-types.ts";
+import { dateAfter, pendingIdOf } from "./shown.ts";
 
-export interface DeskQuery {
-  readonly reference?: string | undefined;
-  readonly direction?: Side | undefined;
-  /** YYYY-MM-DD. */
-  readonly date?: string | undefined;
-  /** Index of an institution. */
-  readonly counterparty?: number | undefined;
-  /** Decimal, in major units. */
-  readonly amount?: string | undefined;
-  readonly currency?: string | undefined;
+export interface DeskQuery extends DeskConditions {
   /** The page begins at this place. Height 0, of payments that have no block, comes first. */
   readonly after?: { readonly height: number; readonly position?: number | undefined } | undefined;
   readonly limit: number;
@@ -52,36 +50,16 @@ function amountsOf({ directory, institution }: SearchScope, { amount, currency }
   });
 }
 
-function hasReference(payment: KnownPayment, text: string): boolean {
-  if (isDeliveredAs(payment, text)) return true;
-  const { record, fields } = payment;
-  const { messageId, instructionId, endToEndId, transactionId } = fields ?? {};
-  if ([messageId, instructionId, endToEndId, transactionId].includes(text)) return true;
-  const { uetr, paymentId } = shownIdsOf(record, fields);
-  return [uetr, paymentId].includes(text.toLowerCase());
-}
-
-function filterOf(scope: SearchScope, query: DeskQuery): (payment: KnownPayment) => boolean {
-  const { reference, date, counterparty, currency } = query;
-  const amounts = amountsOf(scope, query);
-  return (payment) => {
-    const { record } = payment;
-    if (reference !== undefined && !hasReference(payment, reference)) return false;
-    // A refused record names no bank and no amount, so only a reference can find it.
-    if (reference !== undefined && record.refused) return true;
-    if (counterparty !== undefined && counterpartyOf(scope, payment) !== counterparty) return false;
-    if (currency !== undefined && currencyByNumber(record.currency)?.code !== currency) return false;
-    if (amounts && !amounts.some(([numeric, minor]) => numeric === record.currency && minor === movedBy(record)))
-      return false;
-    return date === undefined || dateOf(scope, payment) === date;
-  };
-}
+/** Returns the index of the participant that the query names. */
+const participantIn = ({ directory }: SearchScope, { counterparty }: DeskQuery) =>
+  counterparty === undefined ? undefined : directory.institution(counterparty);
 
 /** A received payment's second reference is an id only with its sender. */
-function idsFor(scope: SearchScope, side: Side, { reference: text = "", counterparty }: DeskQuery): PaymentIds[] {
+function idsFor(scope: SearchScope, side: Side, query: DeskQuery): PaymentIds[] {
+  const { reference: text = "" } = query;
   const named = ledgerIdsOf(text);
   if (named.length > 0 && normalizeUuid(text)) return [...named];
-  const sender = side === "sent" ? scope.institution : counterparty;
+  const sender = side === "sent" ? scope.institution : participantIn(scope, query);
   if (sender === undefined) return [...named];
   const bank = idProfileOf(scope.directory, sender);
   const quoted = { transactionId: text, endToEndId: text };
@@ -98,22 +76,26 @@ async function findAllById(scope: SearchScope, side: Side, ids: PaymentIds, send
   return [...payments, end === "endless" ? undefined : end];
 }
 
+/** A bank learns of a payment to it once that has settled, or is held for it. A notice's sender may take any UETR as its id. */
+const hasReached = ({ code, pending, record }: KnownPayment): boolean =>
+  code === 0 || pending?.reason === HELD || (isReceived(code) && !isUetr(uuidFromBytes(record.uetr)));
+
 /** Finds what the ledger's ids lead to, at any age. Undefined if a source does not answer. */
 async function findByIds(scope: SearchScope, query: DeskQuery) {
   const sides = query.direction ? [query.direction] : (["sent", "received"] as const);
   const lookups = sides.flatMap((side) =>
     idsFor(scope, side, query).map(async (ids) => {
-      const ofSenders = await findAllById(scope, side, ids, query.counterparty);
-      // A bank learns of a payment to it only once that has settled.
-      const visible = ofSenders.filter((one) => typeof one !== "object" || side === "sent" || one.code === 0);
+      const ofSenders = await findAllById(scope, side, ids, participantIn(scope, query));
+      const visible = ofSenders.filter((one) => typeof one !== "object" || side === "sent" || hasReached(one));
       return Promise.all(visible.map(async (one) => (typeof one === "object" ? withFields(scope, one) : one)));
     }),
   );
   const found = (await Promise.all(lookups)).flat();
   const ofFile = sides.includes("sent") ? await findByMessageId(scope, query.reference ?? "") : [];
-  if (found.includes(undefined) || ofFile === undefined) return undefined;
+  const waited = await findByPendingId(scope, query);
+  if (found.includes(undefined) || ofFile === undefined || waited === undefined) return undefined;
   return {
-    payments: [...found.filter((one) => typeof one === "object"), ...ofFile],
+    payments: [...found.filter((one) => typeof one === "object"), ...ofFile, ...waited],
     hasGaps: found.includes("forgotten"),
   };
 }
@@ -127,9 +109,25 @@ async function findByMessageId(scope: SearchScope, messageId: string) {
   const scanned = await scanPayments(scope, [height, height], {
     side: "sent",
     messageIdHash: idHash,
+    isForDesk: true,
     isWanted: () => true,
   });
   return scanned && (scanned.payments.length === 1 ? scanned.payments : []);
+}
+
+/** Returns the bank's payments of one block that a test selects; undefined if a source does not answer. */
+const findInBlock = async (scope: SearchScope, height: number, query: DeskQuery, isWanted: ScanFilter["isWanted"]) =>
+  (await scanPayments(scope, [height, height], { side: query.direction, isForDesk: true, isWanted }))?.payments;
+
+/** Finds a payment by its pending id, or by the MsgId of the request that asked for its decision. */
+async function findByPendingId(scope: SearchScope, query: DeskQuery) {
+  const { reference = "" } = query;
+  const id = pendingIdIn(reference) ?? /^[0-9a-f]{32}$/.exec(reference.toLowerCase())?.[0];
+  if (id === undefined) return [];
+  const [state] = await readPendingStates(scope, [id]);
+  if (state?.kind === "unknown") return [];
+  const height = state?.kind === "resolved" ? state.height : state?.payment && Number(state.payment.height);
+  return height === undefined ? undefined : findInBlock(scope, height, query, (one) => pendingIdOf(scope, one) === id);
 }
 
 const nameOf = ({ sender, record, height }: KnownPayment) =>
@@ -138,11 +136,12 @@ const nameOf = ({ sender, record, height }: KnownPayment) =>
 /** Returns one more than fits a page, from the query's place on. */
 async function searchBooks(scope: SearchScope, query: DeskQuery, heights: readonly [number, number]) {
   if (scope.books === undefined) return [];
-  const { reference, direction, counterparty = -1, after, limit } = query;
+  const { reference, direction, counterparty, after, limit } = query;
+  const id = ledgerIdsOf(reference ?? "")[0]?.uetr;
   return scope.books.search({
-    texts: reference === undefined ? undefined : [normalizeUuid(reference) ?? reference],
+    texts: reference === undefined ? undefined : [...new Set([id ?? reference, normalizeUuid(reference) ?? reference])],
     side: direction,
-    counterparty: scope.directory.institutions.get(counterparty)?.bic,
+    counterparty,
     amounts: amountsOf(scope, query),
     heights,
     lastPosition: after?.height === heights[1] ? after.position : undefined,
@@ -151,10 +150,43 @@ async function searchBooks(scope: SearchScope, query: DeskQuery, heights: readon
 }
 
 /**
+ * Returns the heights at which a day's payments may have their newest receipt: one may be scheduled days before, and a
+ * late one is rejected on the next business day.
+ */
+function heightsAround(scope: SearchScope, date: number): readonly [number, number] {
+  return [
+    heightsOfDay(scope, dateAfter(date, -maxScheduleMs - dayMs))[0],
+    heightsOfDay(scope, dateAfter(date, dayMs))[1],
+  ];
+}
+
+/**
  * Returns a page, newest first; undefined while a source does not answer. The first page also has the older payments
  * that ids lead to. A page may be empty and still have a next one: a scan has a budget.
  */
 export async function searchPayments(scope: SearchScope, query: DeskQuery): Promise<DeskPage | undefined> {
+  const entry = await findEntry(scope, query.reference ?? "");
+  if (entry === undefined) return undefined;
+  if (typeof entry === "object") return searchEntry(scope, query, entry);
+  const page = await searchBlocksAndBooks(scope, query);
+  return page && entry === "forgotten" ? { ...page, hasGaps: true } : page;
+}
+
+/** Finds the payments behind a statement's entry: one or, for a netting cycle's net, all of that cycle. */
+async function searchEntry(scope: SearchScope, query: DeskQuery, { height, record, cycle }: Booking) {
+  if (cycle !== undefined) return searchBlocksAndBooks(scope, { ...query, reference: cycle });
+  const meetsOthers = filterOf(scope, { ...query, reference: undefined });
+  const isBooked = (one: KnownPayment) =>
+    one.code === 0 &&
+    bytesEqual(one.record.uetr, record!.uetr) &&
+    bytesEqual(one.record.commitment, record!.commitment);
+  const found = record && !query.after ? await findInBlock(scope, height, query, isBooked) : [];
+  if (found === undefined) return undefined;
+  const payments = found.filter(meetsOthers);
+  return { payments, foundById: payments.length, next: undefined, hasGaps: record !== undefined && found.length === 0 };
+}
+
+async function searchBlocksAndBooks(scope: SearchScope, query: DeskQuery): Promise<DeskPage | undefined> {
   const { reference, direction: side, date, counterparty, after, limit } = query;
   const isWanted = filterOf(scope, query);
   // These come first, so that one which settles meanwhile is found in its block.
@@ -164,9 +196,10 @@ export async function searchPayments(scope: SearchScope, query: DeskQuery): Prom
   if (unsettled === undefined || newest === undefined || foundById === undefined) return undefined;
   const direct = new Map(foundById.payments.filter(isWanted).map((one) => [nameOf(one), one]));
 
-  const [first, top] = date === undefined ? [1, newest] : heightsOfDay(scope, parseDate(date)!);
+  const bookedWithin = date === undefined ? ([1, newest] as const) : heightsOfDay(scope, parseDate(date)!);
+  const [first, top] = date === undefined ? bookedWithin : heightsAround(scope, parseDate(date)!);
   const last = Math.min(top, after?.height || top);
-  const booked = await searchBooks(scope, query, [first, last]);
+  const booked = await searchBooks(scope, query, [bookedWithin[0], Math.min(last, bookedWithin[1])]);
   const pruned = scope.books ? await scope.books.prunedHeight() : 0;
   if (booked === undefined || pruned === undefined) return undefined;
 
@@ -183,7 +216,13 @@ export async function searchPayments(scope: SearchScope, query: DeskQuery): Prom
   const scanned =
     isAnswered || unsettled.length > limit
       ? { payments: [], first, unreadUpTo: 0 }
-      : await scanPayments(scope, [first, last], { side, sender: counterparty, isWanted: isNew });
+      : await scanPayments(scope, [first, last], {
+          side,
+          sender: participantIn(scope, query),
+          isForDesk: true,
+          bookedWithin,
+          isWanted: isNew,
+        });
   if (scanned === undefined) return undefined;
 
   const inBlocks = [...scanned.payments, ...booked.filter(({ height }) => height >= scanned.first)];
@@ -193,6 +232,8 @@ export async function searchPayments(scope: SearchScope, query: DeskQuery): Prom
     payments: [...(after ? [] : direct.values()), ...all.slice(0, limit).filter(isWanted)],
     foundById: after ? 0 : direct.size,
     next: all[limit] ?? (scanned.first > first ? { height: scanned.first - 1 } : postponed),
-    hasGaps: isAnswered ? foundById.hasGaps : scanned.unreadUpTo > 0 || pruned >= scanned.first,
+    hasGaps: isAnswered
+      ? foundById.hasGaps
+      : scanned.unreadUpTo > 0 || pruned >= Math.max(scanned.first, bookedWithin[0]),
   };
 }

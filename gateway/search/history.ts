@@ -3,44 +3,16 @@
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { followUpCodeOf, noticeRoleOf } from "../../protocol/codec/follow-up.ts";
 import { identityOf } from "../../protocol/ledger/bookings.ts";
-import { currencyByNumber } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { isPending, isReceived } from "../../protocol/ledger/state/receipt-codes.ts";
-import { HELD, REFUSED } from "../chain/message-outcome.ts";
+import { HELD } from "../chain/message-outcome.ts";
 import { calendarIn, shardOf } from "../chain/participant-directory.ts";
 import { readPendingStates } from "../chain/pending-lookup.ts";
-import { settlementDateOf } from "../chain/settlement-date.ts";
-import { formatMinorUnits } from "../iso20022/money.ts";
-import { refusalIn } from "../iso20022/private-fields.ts";
-import { usualVersionOf } from "../iso20022/received-fields.ts";
 import { shownIds, shownIdsOf } from "../iso20022/shown-ids.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
-import {
-  type Outcome,
-  outcomeOfPending,
-  outcomeOfRefusal,
-  outcomeOfResolution,
-} from "../outcomes/status-report-builder.ts";
 import { readEveryKind } from "./follow-ups.ts";
-import { chainOf, isTransfer, type KnownPayment, movedBy, ownerOf, type SearchScope } from "./known-payment.ts";
+import { chainOf, isTransfer, type KnownPayment, type SearchScope } from "./known-payment.ts";
 import { casesOf, describeCase } from "./recall-case.ts";
-
-function outcomeOf({ directory }: SearchScope, payment: KnownPayment): Outcome {
-  const { outcome, code, pending, record, fields, height, time, reasonCode = "" } = payment;
-  if (outcome) return outcome;
-  if (isPending(code) && pending) return outcomeOfPending(pending, payment.waitState);
-  const reason = code === REFUSED ? refusalIn(fields) : undefined;
-  if (reason) return outcomeOfRefusal(reason);
-  return outcomeOfResolution(directory, { height, time, code, reasonCode }, record.currency);
-}
-
-function amountOf({ record }: KnownPayment) {
-  const currency = movedBy(record) > 0 ? currencyByNumber(record.currency) : undefined;
-  return currency && { amount: formatMinorUnits(BigInt(record.amount), currency.digits), currency: currency.code };
-}
-
-/** Returns the business date, YYYY-MM-DD, of the payment's newest receipt or, if it is netted, its last change. */
-export const dateOf = ({ directory }: SearchScope, payment: KnownPayment): string | undefined =>
-  settlementDateOf(directory, payment.record.currency, payment);
+import { amountOf, bicOf, dateOf, outcomeOf, pendingIdOf, receiverOf, typeOf } from "./shown.ts";
 
 /** Returns a transfer's follow-ups, oldest first; undefined unless all of them are known. */
 export async function describeFollowUps(scope: SearchScope, payment: KnownPayment) {
@@ -90,13 +62,12 @@ async function withWaitState(scope: SearchScope, payment: KnownPayment): Promise
 
 export async function describePayment(scope: SearchScope, payment: KnownPayment) {
   const { sender, record, fields, height, deliveryId, code, pending } = payment;
-  const bicOf = (institution = -1) => scope.directory.institutions.get(institution)?.bic;
   const { original, returnReason } = identityOf(record);
   // The recall of a payment that is held, or open in netting, is forwarded too.
   const mayHaveFollowUps = isTransfer(record) && (code === 0 || code === HELD || pending?.reason === HELD);
   return {
     direction: sender === scope.institution ? "sent" : "received",
-    type: (fields?.version ?? usualVersionOf(record.type ?? "customer-transfer")).slice(0, 8),
+    type: typeOf(payment),
     ...shownIdsOf(record, fields),
     messageId: fields?.messageId,
     enteredBy: sender === scope.institution ? fields?.enteredBy : undefined,
@@ -104,10 +75,11 @@ export async function describePayment(scope: SearchScope, payment: KnownPayment)
     instructionId: fields?.instructionId,
     endToEndId: fields?.endToEndId,
     transactionId: fields?.transactionId,
-    from: bicOf(sender),
-    to: bicOf(ownerOf(scope, record.creditor)),
+    from: bicOf(scope, sender),
+    to: receiverOf(scope, payment),
     ...amountOf(payment),
     ...outcomeOf(scope, await withWaitState(scope, payment)),
+    pendingId: pendingIdOf(scope, payment),
     date: dateOf(scope, payment),
     height: height || undefined,
     shard: shardOf(scope.directory),

@@ -34,6 +34,8 @@ export interface KnownPayment extends Delivered {
   readonly pending?: PendingPayment | undefined;
   /** Where it stands while it waits, if that has been read. */
   readonly waitState?: WaitState | undefined;
+  /** Hexadecimal. Present if a scan has found it by a pending receipt. */
+  readonly pendingId?: string | undefined;
   /** Absent until they are fetched, and once they are erased. */
   readonly fields?: PrivateFields | undefined;
   /** For a netted payment, whose receipt code only says whether it is paid, open or unpaid. */
@@ -104,13 +106,11 @@ export const foundOn = <Found extends KnownPayment | string | undefined>(scope: 
 export const ownerOf = ({ directory }: Pick<LookupScope, "directory">, account: number): number | undefined =>
   directory.accounts.get(account)?.institution;
 
-/** Returns the bank on the other side; undefined for a payment that was refused before it had one. */
-export const counterpartyOf = (scope: LookupScope, { sender, record }: KnownPayment): number | undefined =>
-  sender === scope.institution ? ownerOf(scope, record.creditor) : sender;
+/** A notice or a reorder moves nothing, whatever amount its record has. */
+export const movesMoney = ({ type }: PaymentRecord): boolean => type !== "notice" && type !== "reorder";
 
-/** Returns minor units. A notice or a reorder moves nothing, whatever amount its record has. */
-export const movedBy = ({ type, amount }: PaymentRecord): number =>
-  type === "notice" || type === "reorder" ? 0 : amount;
+/** Returns minor units. */
+export const movedBy = (record: PaymentRecord): number => (movesMoney(record) ? record.amount : 0);
 
 /** True for a transfer to another bank's account, which may be returned. */
 export const isTransfer = ({ type = "customer-transfer" }: PaymentRecord): boolean =>

@@ -2,7 +2,7 @@
 
 import { hash } from "node:crypto";
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { statedUetrOf } from "../../protocol/codec/stated-uetr.ts";
+import { uetrOrId } from "../../protocol/codec/stated-uetr.ts";
 import { midnightOf } from "../../protocol/ledger/state/business-days.ts";
 import { isRejection, receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
 import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
@@ -78,7 +78,7 @@ const isCertain = (quote: Quote, payment: KnownPayment): boolean =>
   (quote.uetr !== undefined ||
     (!isRejection(payment.code) && (quote.messageId === undefined || hasMessageId(quote, payment))));
 
-const uetrOf = ({ record }: KnownPayment): string => uuidFromBytes(statedUetrOf(record.uetr) ?? record.uetr);
+const uetrOf = ({ record }: KnownPayment): string => uuidFromBytes(uetrOrId(record.uetr));
 
 /** A MsgId decides only if nothing else is quoted: sender and receiver know a payment under different ones. */
 function matches(quote: Quote, payment: KnownPayment): boolean {

@@ -9,6 +9,10 @@ export interface ScanFilter {
   readonly messageIdHash?: Uint8Array | undefined;
   /** Only messages with this receipt code, which is not 0, are fetched. */
   readonly withCode?: number | undefined;
+  /** Adds what a bank was shown, but can neither return nor recall: files that were refused whole, and holds to it. */
+  readonly isForDesk?: boolean | undefined;
+  /** Outside these heights, what was booked is not wanted, and its messages are not fetched. */
+  readonly bookedWithin?: readonly [first: number, last: number] | undefined;
   readonly isWanted: (payment: KnownPayment) => boolean;
 }
 

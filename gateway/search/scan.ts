@@ -11,6 +11,7 @@ import { isDecisionId } from "../chain/decision-ids.ts";
 import type { FetchedMessage } from "../chain/message-fetcher.ts";
 import { fetchSettled, groupMessages } from "../chain/message-fetcher.ts";
 import { payloadSources } from "../chain/message-lookup.ts";
+import { HELD, NO_RECEIPT } from "../chain/message-outcome.ts";
 import { calendarIn } from "../chain/participant-directory.ts";
 import { readPendingPage, readPendingStates } from "../chain/pending-lookup.ts";
 import { fetchMessage, type MessageWithPayload } from "../chain/private-payload-fetcher.ts";
@@ -109,17 +110,31 @@ async function readWindow(scope: SearchScope, first: number, last: number, signa
   return { first, blocks, gapUpTo };
 }
 
-function placesIn({ institution }: SearchScope, block: SettledBlock, { side, sender, messageIdHash }: ScanFilter) {
+function placesIn({ institution }: SearchScope, block: SettledBlock, filter: ScanFilter) {
+  const {
+    side,
+    sender,
+    messageIdHash,
+    isForDesk,
+    bookedWithin: [first, last] = [0, Number.POSITIVE_INFINITY],
+  } = filter;
   const isOwn = (outcome: Placed["outcome"]) =>
     outcome.institution === institution && !isDecisionId(outcome.messageIdHash);
-  const sent = side === "received" ? [] : [...placeBlock(block, institution, "reports", isOwn)];
-  const received = side === "sent" ? [] : [...placeBlock(block, institution, "feed")];
+  const reported = [...placeBlock(block, institution, "reports", isOwn)];
+  const sent = side === "received" ? [] : reported.filter(({ role }) => role === "report");
+  const holds = isForDesk
+    ? [...placeBlock(block, institution, "requests"), ...reported.filter(({ role }) => role === "outcomes")]
+    : [];
+  const received = side === "sent" ? [] : [...placeBlock(block, institution, "feed"), ...holds];
   // A bank's payment to itself is listed once.
   const isFromOther = ({ outcome }: Placed) => side === "received" || outcome.institution !== institution;
+  const mayBeWanted = ({ height, role, outcome }: Placed) =>
+    (height >= first && height <= last) ||
+    (role !== "delivery" && outcome.reasons.some((code) => code !== NO_RECEIPT && !isReceived(code)));
   return [
-    ...sent.filter(({ role }) => role === "report"),
+    ...sent,
     ...received.filter((one) => isFromOther(one) && one.outcome.institution === (sender ?? one.outcome.institution)),
-  ].filter(({ outcome }) => messageIdHash === undefined || bytesEqual(outcome.messageIdHash, messageIdHash));
+  ].filter((one) => mayBeWanted(one) && (!messageIdHash || bytesEqual(one.outcome.messageIdHash, messageIdHash)));
 }
 
 async function fetchPlaces(scope: SearchScope, places: readonly Placed[], signal: AbortSignal) {
@@ -128,7 +143,7 @@ async function fetchPlaces(scope: SearchScope, places: readonly Placed[], signal
   for (const [role, some] of Map.groupBy(places, ({ role }) => role)) {
     const wanted = some.map(({ outcome, origin }) => ({ outcome, height: origin }));
     const fetch = (messages: typeof wanted, maxBytes: number) =>
-      fetchSettled(() => scope, messages, signal, { isRecipient: role === "delivery", maxBytes, oldBelow });
+      fetchSettled(() => scope, messages, signal, { isRecipient: role !== "report", maxBytes, oldBelow });
     const all = await fetch(wanted, MAX_GROUP_BYTES);
     for (const [name, message] of all ?? []) fetched.set(name, message);
     for (const one of all ? [] : wanted)
@@ -160,16 +175,20 @@ function* readReceived(scope: SearchScope, bookings: readonly Booking[], { messa
   return { fields, sizes, ids };
 }
 
-/** `id`: hexadecimal, of a payment with a pending receipt. */
-type Listed = KnownPayment & { readonly id?: string | undefined };
+/** Reports, deliveries, requests and outcomes each count their own positions. */
+const ROLES = ["report", "delivery", "requests", "outcomes"];
+
+/** True for a hold that the bank is asked about, or that has ended unpaid. One that has settled is among its deliveries. */
+const isOpenOrUnpaidHold = ({ place, code }: Booking): boolean =>
+  place.role === "requests" ? code === HELD : code !== 0;
 
 function* paymentsIn(
   scope: SearchScope,
   places: readonly Placed[],
   fetched: ReadonlyMap<string, FetchedMessage>,
-  { isWanted }: ScanFilter,
-): Generator<void, readonly Listed[]> {
-  const payments: Listed[] = [];
+  { isWanted, isForDesk }: ScanFilter,
+): Generator<void, readonly KnownPayment[]> {
+  const payments: KnownPayment[] = [];
   for (const place of places) {
     const opened = fetched.get(place.name);
     if (typeof opened !== "object") continue;
@@ -181,16 +200,24 @@ function* paymentsIn(
       const { index, code, height, time, resolution } = bookings[at]!;
       const record = readRecord(opened.message.records, index);
       if (received?.sizes[at] === 0) continue;
-      const fields = received ? received.fields[at] : fieldsAt(opened, index);
-      // It stands for a whole file, or only uses up an id.
-      if (record.refused && (fields?.closed || (fields?.findings && !record.uetr.some(Boolean)))) continue;
+      const isHold = place.role === "requests" || place.role === "outcomes";
+      if (isHold && !(isOpenOrUnpaidHold(bookings[at]!) && ownerOf(scope, record.creditor) === scope.institution))
+        continue;
+      const item = isHold ? opened.items?.[index] : undefined;
+      const fields = isHold
+        ? item && readReceivedFields(item.content, record.type)
+        : received
+          ? received.fields[at]
+          : fieldsAt(opened, index);
+      // It only uses up an id, or stands for a whole file.
+      if (record.refused && (fields?.closed || (!isForDesk && fields?.findings && !record.uetr.some(Boolean))))
+        continue;
       const { payment: pending, reasonCode } = resolution ?? {};
       const id = isPending(code) ? toHex(pendingId(message, index)) : undefined;
       const delivered = received && { deliveryId: received.ids[at], deliveryIndex: at };
-      // Reports and deliveries each count their own positions.
-      const position = 2 * bookings[at]!.position + (received ? 1 : 0);
+      const position = ROLES.length * bookings[at]!.position + ROLES.indexOf(place.role);
       const receipt = { code, reasonCode, height, position, time };
-      const payment = { sender, record, ...receipt, messageIdHash, pending, fields, ...delivered, id };
+      const payment = { sender, record, ...receipt, messageIdHash, pending, fields, ...delivered, pendingId: id };
       if (isWanted(payment)) payments.push(payment);
     }
   }
@@ -198,11 +225,11 @@ function* paymentsIn(
 }
 
 /** Keeps a pending receipt only while its payment waits: the block that ended it lists it again. */
-async function withoutEnded(scope: SearchScope, listed: readonly Listed[]) {
-  const open = listed.filter(({ id }) => id !== undefined);
+async function withoutEnded(scope: SearchScope, listed: readonly KnownPayment[]) {
+  const open = listed.filter((one) => one.pendingId !== undefined);
   const states = await readPendingStates(
     { ...scope, archives: [] },
-    open.map(({ id }) => id!),
+    open.map((one) => one.pendingId!),
   );
   if (states.some((state) => state === undefined || (state.kind === "pending" && !state.payment))) return undefined;
   const stateOf = new Map(open.map((one, at) => [one, states[at]!]));
@@ -224,7 +251,13 @@ export async function withFields(asker: SearchScope, payment: KnownPayment): Pro
   const side = sender === scope.institution ? "sent" : "received";
   if (side === "sent" && pending) return { ...payment, fields: (await withPayloads(scope, [pending]))[0]?.fields };
   const isWanted = (one: KnownPayment) => bytesEqual(one.record.commitment, record.commitment);
-  const scanned = await scanPayments(scope, [height, height], { side, sender, messageIdHash, isWanted });
+  const scanned = await scanPayments(scope, [height, height], {
+    side,
+    sender,
+    messageIdHash,
+    isWanted,
+    isForDesk: true,
+  });
   return scanned && foundOn(scope, scanned.payments[0] ?? payment);
 }
 

@@ -17,5 +17,13 @@ export function statedUetrOf(id: Uint8Array): Uint8Array | undefined {
   return version === 4 ? id : Uint8Array.from(id).with(6, (id[6]! & 0x0f) | 0x40);
 }
 
-/** Returns how audit reports name the payment with an id: by its UETR or, without one, by the id. Both are hexadecimal. */
-export const auditNameOf = (id: string): string => toHex(statedUetrOf(hexToBytes(id)) ?? hexToBytes(id));
+/** Returns how audit reports and exports name the payment with an id: by its UETR or, without one, by the id. */
+export const uetrOrId = (id: Uint8Array): Uint8Array => statedUetrOf(id) ?? id;
+
+/** The same, hexadecimal. */
+export const auditNameOf = (id: string): string => toHex(uetrOrId(hexToBytes(id)));
+
+const types = Object.keys(idVersions) as (keyof typeof idVersions)[];
+
+/** Returns the type of the record with an id; undefined if the id was derived from other references. */
+export const typeOfId = (id: Uint8Array) => statedUetrOf(id) && types.find((type) => idVersions[type] === id[6]! >> 4);

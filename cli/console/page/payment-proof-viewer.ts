@@ -5,10 +5,10 @@ import { formatCount, formatMoney } from "./format.ts";
 import { renderTimeline } from "./payment-timeline.ts";
 import { withToken } from "./token.ts";
 
-const uetrPattern = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/;
+const uetrPattern = /^(?:[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|[0-9a-f]{32})$/;
 
 export interface ProofView {
-  readonly request: (uetr: string) => void;
+  readonly request: (uetr: string, type?: string) => void;
 }
 
 export function createProof(): ProofView {
@@ -24,7 +24,7 @@ export function createProof(): ProofView {
     setText(message, text);
   };
 
-  const show = async (uetr: string) => {
+  const show = async (uetr: string, type = "") => {
     const requestId = ++latestRequestId;
     steps.replaceChildren();
     attempts.replaceChildren();
@@ -34,12 +34,13 @@ export function createProof(): ProofView {
       return setStatus("A UETR has 36 characters, such as 8a562c67-ca16-48ba-b074-65581be6f001.", "bad");
     }
     setStatus("Asking a validator for the proof", "wait");
-    const proof = await fetchProof(uetr);
+    const query = new URLSearchParams({ uetr, ...(type && { type }) });
+    const proof = await fetchProof(query);
     if (requestId !== latestRequestId) return;
     attempts.replaceChildren(...(proof.attempts ?? []).flatMap(renderAttempt));
     if (proof.kind === "none") return setStatus(proof.reason, "bad");
     setStatus("", proof.verified ? "good" : "bad");
-    const target = { href: withToken(`/proof.bin?uetr=${encodeURIComponent(uetr)}`), download: `${uetr}.proof` };
+    const target = { href: withToken(`/proof.bin?${query}`), download: `${uetr}.proof` };
     const link = html("a", target, `Download the proof (${formatCount(proof.bytes)} bytes)`);
     message.replaceChildren(html("strong", {}, proof.verdict), " ", link);
     steps.replaceChildren(...proof.steps.map(renderStep));
@@ -51,18 +52,18 @@ export function createProof(): ProofView {
   });
 
   return {
-    request: (uetr) => {
+    request: (uetr, type) => {
       input.value = uetr;
       byId("proof-title", HTMLElement).scrollIntoView({ block: "start" });
       input.focus({ preventScroll: true });
-      void show(uetr);
+      void show(uetr, type);
     },
   };
 }
 
-async function fetchProof(uetr: string): Promise<ConsoleLookup> {
+async function fetchProof(query: URLSearchParams): Promise<ConsoleLookup> {
   try {
-    const response = await fetch(withToken(`/proof?uetr=${encodeURIComponent(uetr)}`));
+    const response = await fetch(withToken(`/proof?${query}`));
     return await response.json();
   } catch {
     return { kind: "none", reason: "The swarm does not answer. Is it still running?" };
@@ -71,7 +72,8 @@ async function fetchProof(uetr: string): Promise<ConsoleLookup> {
 
 function renderAttempt(payment: ConsolePayment): readonly HTMLElement[] {
   const { amount, currency, from, to } = payment;
-  const summary = html("p", { class: "message" }, `${formatMoney(amount)} ${currency} from ${from} to ${to}`);
+  const money = amount ? `${formatMoney(amount)} ${currency}` : "A payment";
+  const summary = html("p", { class: "message" }, `${money} from ${from} to ${to}`);
   return [summary, renderTimeline(payment)];
 }
 

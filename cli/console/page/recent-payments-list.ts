@@ -11,8 +11,8 @@ export interface PaymentsView {
   readonly show: (payment: ConsolePayment) => void;
 }
 
-/** `prove` is called with the UETR of the payment whose proof was requested. */
-export function createPayments(prove: (uetr: string) => void): PaymentsView {
+/** `prove` is called with the UETR, or else the id, and the type of the payment whose proof was requested. */
+export function createPayments(prove: (uetr: string, type: string) => void): PaymentsView {
   const body = byId("payments", HTMLTableSectionElement);
   const empty = byId("no-payments", HTMLElement);
   body.replaceChildren();
@@ -26,21 +26,22 @@ export function createPayments(prove: (uetr: string) => void): PaymentsView {
   };
 }
 
-function renderRow(payment: ConsolePayment, prove: (uetr: string) => void): HTMLTableRowElement {
+function renderRow(payment: ConsolePayment, prove: (uetr: string, type: string) => void): HTMLTableRowElement {
   const unit = html("span", { class: "unit" }, payment.currency);
   const cells = [
-    html("th", { scope: "row" }, html("code", {}, payment.uetr)),
+    html("th", { scope: "row" }, html("code", {}, payment.uetr ?? "–")),
     html("td", {}, payment.type),
     html("td", {}, payment.from),
     html("td", {}, payment.to),
-    html("td", { class: "number" }, `${formatMoney(payment.amount)} `, unit),
+    html("td", { class: "number" }, payment.amount ? `${formatMoney(payment.amount)} ` : "–", unit),
     html("td", {}, renderTimeline(payment)),
   ];
   const last = html("td", {});
-  if (payment.timeline.at(-1)?.state === "settled") {
-    const label = `Proof of ${payment.uetr}`;
+  const handle = payment.paymentId ?? payment.uetr;
+  if (handle && payment.timeline.some(({ state }) => state === "settled")) {
+    const label = `Proof of ${handle}`;
     const button = html("button", { type: "button", class: "quiet", "aria-label": label }, "Proof");
-    button.addEventListener("click", () => prove(payment.uetr));
+    button.addEventListener("click", () => prove(handle, payment.type));
     last.append(button);
   }
   return html("tr", { "data-id": payment.id }, ...cells, last);

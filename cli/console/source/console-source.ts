@@ -12,6 +12,7 @@ import type {
   ConsoleBlock,
   ConsoleEvent,
   ConsoleLiquidity,
+  ConsolePayment,
   ConsoleRollout,
   ConsoleSeat,
   ConsoleSites,
@@ -131,8 +132,8 @@ export function createConsoleSource(
       listeners.add(listener);
       return () => listeners.delete(listener);
     },
-    proof: (uetr) => lookUp(swarmView, payments, uetr),
-    proofBytes: (uetr) => fetchProofBytes(swarmView, uetr),
+    proof: (uetr, type) => lookUp(swarmView, payments, uetr, type),
+    proofBytes: (uetr, type) => fetchProofBytes(swarmView, uetr, type),
     close: () => {
       clearInterval(timer);
       for (const stop of stops) stop();
@@ -158,9 +159,10 @@ function throttleSeats({ state }: LiveSwarm, send: (seat: ConsoleSeat) => void) 
   };
 }
 
-async function lookUp(swarmView: LiveSwarm, payments: PaymentHistory, uetr: string) {
-  const proof = await explainProof(swarmView, uetr);
-  return { ...proof, attempts: payments.all().filter((payment) => payment.uetr === uetr) };
+async function lookUp(swarmView: LiveSwarm, payments: PaymentHistory, uetr: string, type?: string) {
+  const proof = await explainProof(swarmView, uetr, type);
+  const isMeant = (one: ConsolePayment) => (one.paymentId ?? one.uetr) === uetr && one.type === (type ?? one.type);
+  return { ...proof, attempts: payments.all().filter(isMeant) };
 }
 
 function pushBounded<Item>(list: Item[], item: Item, max: number): void {

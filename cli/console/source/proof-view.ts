@@ -1,5 +1,6 @@
 import { type TrustedChain, trustAnchorFile, verifyOffline } from "../../../client/trusted-chain.ts";
 import { formatMinorUnits } from "../../../gateway/iso20022/money.ts";
+import type { UetrKind } from "../../../gateway/iso20022/shown-ids.ts";
 import { readRecord } from "../../../protocol/codec/payment-message.ts";
 import { bicsOf, decodeProof, type Proof } from "../../../protocol/ledger/proofs/settlement-proof.ts";
 import { parseHandoverSet } from "../../../protocol/ledger/proofs/validator-set-handover.ts";
@@ -10,21 +11,34 @@ import { hex } from "../../live/seat-status.ts";
 import { groupThousands } from "../../output/terminal-formatting.ts";
 import type { ConsoleProof, ConsoleProofStep } from "../data-source.ts";
 
-const requestProof = ({ links }: LiveSwarm, uetr: string) =>
+/** The message of each of the console's types that has a UETR of its own. */
+const kinds: Readonly<Record<string, UetrKind>> = {
+  transfer: "pacs.008",
+  instant: "pacs.008",
+  interbank: "pacs.009",
+  liquidity: "camt.050",
+};
+
+const requestProof = ({ links }: LiveSwarm, uetr: string, type = "") =>
   fetchProof(
     links.map(({ settlement }) => settlement),
     uetr,
+    { type: Object.hasOwn(kinds, type) ? kinds[type] : undefined },
   );
 
 /** Returns the proof's canonical bytes; `undefined` when there is none. */
-export async function fetchProofBytes(swarmView: LiveSwarm, uetr: string): Promise<Uint8Array | undefined> {
-  const proof = await requestProof(swarmView, uetr);
+export async function fetchProofBytes(
+  swarmView: LiveSwarm,
+  uetr: string,
+  type?: string,
+): Promise<Uint8Array | undefined> {
+  const proof = await requestProof(swarmView, uetr, type);
   return proof.kind === "proof" ? proof.bytes : undefined;
 }
 
 /** Returns the explanation that the page shows. */
-export async function explainProof(swarmView: LiveSwarm, uetr: string): Promise<ConsoleProof> {
-  const proof = await requestProof(swarmView, uetr);
+export async function explainProof(swarmView: LiveSwarm, uetr: string, type?: string): Promise<ConsoleProof> {
+  const proof = await requestProof(swarmView, uetr, type);
   switch (proof.kind) {
     case "unreachable":
       return { kind: "none", reason: "Too few validators answer. Try again." };

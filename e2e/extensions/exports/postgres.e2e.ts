@@ -1,6 +1,8 @@
 /** The life of a SwarmExport, with Secrets as CloudNativePG writes them. */
+
 import { randomUUID } from "node:crypto";
 import { beforeAll, expect } from "vitest";
+import { uuidFromBytes } from "../../../gateway/iso20022/uetr.ts";
 import { contentOf } from "../../../gateway/iso20022/writers/statement.ts";
 import { newId, writeReturn } from "../../../gateway/testing/follow-up-documents.ts";
 import { writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
@@ -103,7 +105,7 @@ scenario("the journal joins statement and feeds, for a payment that names anothe
   }));
   expect(paid?.day).not.toBe(payment.date);
   const [paidId] = (await payee.feed("feed")).at(-1)!.uetrs;
-  const [returnId] = (await payer.feed("feed")).at(-1)!.uetrs;
+  const [returnId] = (await payer.feed("feed")).at(-1)!.ids!.map((id) => uuidFromBytes(Buffer.from(id, "hex")));
   const journal = `select height || '-' || index as reference, value_date::text as day, amount, payment_id, original_id
     from swarm.journal where uetr = '${payment.uetr}' order by number`;
   await eventually(async () =>

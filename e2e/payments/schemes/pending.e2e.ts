@@ -94,7 +94,7 @@ test("a held payment is pending everywhere, and settles on the bank's yes at any
   const { xml, height } = await payee.entry("feed", uetr);
   expect(xml).toContain("Erika Mustermann");
   expect(await Promise.all([payer, payerElsewhere, payee].map((bank) => eventsAt(bank, uetr)))).toEqual(
-    Array(3).fill("held settled"),
+    Array(3).fill("received held settled"),
   );
   const { header, records } = await eventually(async () => {
     const { range } = await swarm.validator(0).settlement.getBlockRange({ fromHeight: BigInt(height) });

@@ -18,6 +18,16 @@ export const entryReference = (
 /** Returns the `NtryRef` of an account's entry with this running number. Each shard has a series of its own. */
 export const entryNumber = (chain: string, number: number) => `${prefixOf(chain)}${number}`;
 
+const FORM = /^((?:[0-9a-f]{12}-)?)([1-9]\d{0,14})-(\d{1,9})([CD])$/;
+
+/** Reads an `entryReference`; undefined if the text is none of this chain. */
+export function parseEntryReference(chain: string, text: string) {
+  const [, prefix, height, index, side] = FORM.exec(text) ?? [];
+  return prefix === prefixOf(chain)
+    ? { height: Number(height), index: Number(index), isCredit: side === "C" }
+    : undefined;
+}
+
 /**
  * Returns what an entry says of a booking by governance. Its reference may be too long for `EndToEndId`, so the note,
  * which is XML, always has all of it.

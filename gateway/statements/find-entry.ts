@@ -1,0 +1,33 @@
+/** Finds the booking behind the reference of a statement's entry (`AcctSvcrRef`). */
+
+import type { Booking } from "../../protocol/ledger/bookings.ts";
+import { archiveScope, type LookupScope } from "../chain/message-lookup.ts";
+import { parseEntryReference } from "../iso20022/writers/booking-references.ts";
+import { openAccountHistory, StatementError } from "./account-history.ts";
+
+/**
+ * Returns the bank's booking that a text is the reference of on this chain. `forgotten`: the archive no longer keeps its
+ * block. Undefined: the archive does not answer.
+ */
+export async function findEntry(scope: LookupScope, text: string): Promise<Booking | "none" | "forgotten" | undefined> {
+  const { directory, institution } = scope;
+  const entry = parseEntryReference(directory.name, text);
+  if (entry === undefined || archiveScope(scope) === undefined) return "none";
+  const { height, index, isCredit } = entry;
+  const accounts = [...directory.accounts].filter(([, account]) => account.institution === institution);
+  const isMeant = (booking: Booking) => booking.height === height && booking.index === index;
+  try {
+    for (const [account] of accounts) {
+      const read = openAccountHistory(scope, account, AbortSignal.timeout(scope.timeoutMs));
+      for await (const { blocks } of read(height)) {
+        const booking = blocks.flatMap(({ bookings }) => bookings).find(isMeant);
+        if (booking && (isCredit ? booking.credit : booking.debit) === account) return booking;
+        break;
+      }
+    }
+    return "none";
+  } catch (error) {
+    if (!(error instanceof StatementError)) throw error;
+    return error.status === 410 ? "forgotten" : undefined;
+  }
+}

@@ -208,6 +208,13 @@ export interface SubmittedMessage {
   readonly deadline: number;
   readonly payments: readonly SubmittedPayment[];
   readonly order?: LiquidityOrder | undefined;
+  /** What decides when its payments may settle. `notBefore`: seconds since the Unix epoch. */
+  readonly timing?: {
+    readonly valueDate: number;
+    readonly hours: "customer" | "interbank" | "all";
+    readonly atomic?: boolean | undefined;
+    readonly notBefore?: number | undefined;
+  };
 }
 
 export interface History {

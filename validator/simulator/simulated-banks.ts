@@ -122,6 +122,7 @@ function createMessageSigner({ swarm, tip, keys, records: { dates } }: ClientsOp
       deadline: now - simEpochMs + life,
       payments: paymentsOf(options),
       order: first.type === "liquidity-order" ? readLiquidityOrder(first) : undefined,
+      timing: timingOf(options, valueDate),
     };
     return { bytes, described };
   }
@@ -140,6 +141,13 @@ export const idOf = ({ institution = 0, id }: MessageOptions): string => `${inst
 
 /** Where workloads send different payments under one id, the amounts differ. */
 const attemptOf = ({ institution = 0, id, amount = 1 }: MessageOptions) => `${institution} ${id} ${amount}`;
+
+function timingOf({ terms = {}, atomic }: MessageOptions, date: number): NonNullable<SubmittedMessage["timing"]> {
+  const { type = "customer-transfer", instant, notBefore, valueDate = date } = terms;
+  if (instant) return { valueDate, hours: "all" };
+  if (type === "customer-transfer") return { valueDate, hours: "customer", atomic, notBefore };
+  return { valueDate, hours: type === "institution-transfer" || type === "return" ? "interbank" : "all", notBefore };
+}
 
 function paymentsOf(options: MessageOptions): SubmittedMessage["payments"] {
   const { id, institution = 0, amount = 1, payments = 1, uetrsOf = id, referencesOf = id } = options;

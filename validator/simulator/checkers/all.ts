@@ -2,6 +2,7 @@
 
 import type { History, Violation } from "../run-history-types.ts";
 import { checkAgreement } from "./agreement.ts";
+import { checkBusinessDays } from "./business-days.ts";
 import { checkDeadlines } from "./deadlines.ts";
 import { checkControls, checkUndoing } from "./decisions-hold.ts";
 import { checkDurability } from "./durability.ts";
@@ -60,6 +61,7 @@ export function checkAll(history: History, livenessBoundMs: number): readonly Vi
     ...checkNumberedOnce(history),
     ...checkPendingPayments(history),
     ...checkReservations(history),
+    ...checkBusinessDays(history),
     ...checkConservation(history),
     ...checkLinks(history),
     ...checkConvictions(history),

@@ -1,6 +1,7 @@
 import { admission } from "./admission.ts";
 import { aggregators } from "./aggregators.ts";
 import { copies } from "./copies.ts";
+import { cutOffs } from "./cut-offs.ts";
 import { days } from "./days.ts";
 import { expulsion } from "./expulsion.ts";
 import type { Feature } from "./feature.ts";
@@ -46,6 +47,7 @@ export const features: readonly Feature[] = [
   followUps,
   volumes,
   upgrade,
+  cutOffs,
   days,
   overload,
   restore,

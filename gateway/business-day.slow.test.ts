@@ -13,12 +13,13 @@ const close = new Date().setUTCHours(17, 0, 0, 0);
 const time = close + 3_600_000;
 const date = utcDayOf(close + 3 * dayMs);
 const euro = { perPaymentLimit: 500_00, perDayLimit: 1_000_00 };
-const it = harness({ time: close - 60_000, euro, startsGateway: false });
 const [payer, , , payee] = BANKS;
+const controls = { [payer]: { latePayments: "reject" as const } };
+const it = harness({ time: close - 60_000, euro, controls, startsGateway: false });
 
 beforeEach(async () => {
   const exceptions = [1, 2].map((after) => ({ date: utcDayOf(close + after * dayMs), open: false as const }));
-  const calendar = { ...closingDailyAt("17:00"), exceptions };
+  const calendar = { ...closingDailyAt("17:00", "16:00"), exceptions };
   const account = { institution: payer, currency: "EUR", name: "reserve", openingBalance: 0 };
   await it.swarm.validator.govern({ kind: "set-calendar", currency: "EUR", calendar });
   await it.swarm.validator.govern({ kind: "open-account", account });
@@ -46,8 +47,33 @@ test("each type of document that is dated the open day settles at once, and a la
   expect(await pay({ ...transfer(4), date: utcDayOf(close + 4 * dayMs) })).toMatchObject({ status: "PDNG" });
 });
 
+test("the accounts tell the open day, its cut-off and its close", async () => {
+  const { accounts } = await (await it.get("/accounts")).json();
+  expect(accounts[0]).toMatchObject({
+    businessDate: date,
+    customerCutOff: `${date}T16:00:00.000Z`,
+    closesAt: `${date}T17:00:00.000Z`,
+    nextBusinessDate: utcDayOf(close + 4 * dayMs),
+  });
+  expect(accounts[1]).toMatchObject({ currency: "USD", businessDate: utcDayOf(time) });
+  expect(accounts[1]).not.toHaveProperty("customerCutOff");
+});
+
+test("a payment for the closed day or for a holiday is rejected, but neither a copy nor a liquidity transfer", async () => {
+  const today = utcDayOf(time);
+  const rejected = (code: string) => ({ status: "RJCT", reason: { code } });
+  expect(await pay({ ...transfer(1), date: today })).toMatchObject(rejected("DT05"));
+  expect(await send(writeInstitutionTransfer(transfer(2), { time, date: today }))).toMatchObject(rejected("DT05"));
+  expect(await pay({ ...transfer(3), date: utcDayOf(time + dayMs) })).toMatchObject(rejected("DT03"));
+  expect(await send(writeLiquidityTransfer(transfer(4), { time, date: today }))).toMatchObject(settled);
+  expect(await pay(transfer(5))).toMatchObject(settled);
+  const copy = writeFile({ messageId: "COPY", payments: [{ ...transfer(5), date: today }] });
+  expect(await send(copy)).toMatchObject({ reason: { code: "DU03" } });
+});
+
 test("a late payment that takes the next day has that day in report, delivery, status and search", async () => {
   await it.swarm.validator.govern(chooseNextDay);
+  await it.swarm.pass(time);
   expect(await pay({ ...transfer(1), date: utcDayOf(time) })).toMatchObject(settled);
   expect((await it.feedOf(payee))[0]!.xml).toContain(`<IntrBkSttlmDt>${date}<`);
   expect(await (await it.get(`/payments/${uetrAt(1)}`, payee)).json()).toMatchObject({ payments: [settled] });

@@ -81,7 +81,7 @@ async function runScenario({ payer, payee, requests }: Banks, scenario: Scenario
     if (name === "returned" && report.status === "ACSC") {
       const request = requests.get(uetr);
       if (!request) throw new Error(`${uetr} settled without a request to the sample bank.`);
-      report = await payee.send(paymentReturn(payee.bic, request, "MD06"));
+      report = await payee.send(paymentReturn(payee.bic, request, "MD06", await payee.businessDate(request.currency)));
     }
     const outcome = `${report.status} ${report.reason?.code ?? ""}`.trim();
     if (outcome === expected) return { ...scenario, uetr, attempts };

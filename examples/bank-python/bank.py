@@ -119,7 +119,7 @@ def main(bic="", *command):
             found = [credit for credit in read_credits(bic) if credit.uetr == uetr]
             if len(found) != 1:
                 sys.exit(f"{len(found)} booked payments have this UETR.")
-            send(gateway, uetr, payment_return(bic, found[0], reason))
+            send(gateway, uetr, payment_return(bic, found[0], reason, gateway.business_date(found[0].currency)))
         case "resend", uetr:
             conclude(gateway, uetr, gateway.send)
         case "withdraw", uetr:

@@ -80,6 +80,11 @@ class Gateway:
                 yield entry
             cursor = page.next
 
+    def business_date(self, currency: str) -> str:
+        """Returns the open business day. A return with the clock's date would be late after the day's close."""
+        accounts = with_retries(self.accounts.list_accounts).accounts
+        return next(str(account.business_date) for account in accounts if account.currency == currency)
+
     def statement(self, kind: str, currency: str) -> bytes:
         """Returns the camt.053 of the last closed business day, or for `report` the camt.052 of the open one."""
         fetch = self.accounts.get_intraday_report if kind == "report" else self.accounts.get_statement

@@ -48,7 +48,7 @@ def decision(payment: Incoming, verdict: str) -> str:
     return document("pacs.002.001.10", "FIToFIPmtStsRpt", "", f"<TxInfAndSts>{original(payment)}{status}</TxInfAndSts>")
 
 
-def payment_return(bic: str, payment: Incoming, reason: str) -> str:
+def payment_return(bic: str, payment: Incoming, reason: str, business_date: str) -> str:
     """Returns the whole amount. The RtrId is derived from the payment, so a second return is a duplicate."""
     return_id = sha256((payment.sender + payment.uetr).encode()).hexdigest()[:32]
     # A payment without a UETR is known by its paymentId, which has no dashes.
@@ -56,7 +56,7 @@ def payment_return(bic: str, payment: Incoming, reason: str) -> str:
     return document("pacs.004.001.09", "PmtRtr", SETTLEMENT, f"""<TxInf>
       <RtrId>{return_id}</RtrId>{original(payment)}{reference}
       <RtrdIntrBkSttlmAmt Ccy="{payment.currency}">{payment.amount}</RtrdIntrBkSttlmAmt>
-      <IntrBkSttlmDt>{now()[:10]}</IntrBkSttlmDt>{agent("InstgAgt", bic)}{agent("InstdAgt", payment.sender)}
+      <IntrBkSttlmDt>{business_date}</IntrBkSttlmDt>{agent("InstgAgt", bic)}{agent("InstdAgt", payment.sender)}
       <RtrRsnInf><Rsn><Cd>{escape(reason)}</Cd></Rsn></RtrRsnInf></TxInf>""")
 
 

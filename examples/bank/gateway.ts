@@ -77,6 +77,12 @@ export function connect({ url, bic, tls, log, signal }: Connection) {
     }
   }
 
+  /** Returns the open business day, YYYY-MM-DD. A return with the clock's date would be late after the day's close. */
+  async function businessDate(currency: string): Promise<string> {
+    const { accounts } = resultOf(await api.GET("/accounts"));
+    return accounts.find((account) => account.currency === currency)!.businessDate;
+  }
+
   /** Returns the camt.053 of the last closed business day, or the camt.052 of the open one. */
   async function statement(kind: "statement" | "report", currency: string): Promise<string> {
     const params = { path: { currency } };
@@ -86,7 +92,7 @@ export function connect({ url, bic, tls, log, signal }: Connection) {
     return xml;
   }
 
-  return { bic, log, send, withdraw, follow, statement };
+  return { bic, log, send, withdraw, follow, businessDate, statement };
 }
 
 /** Only 422 is a rejection. Any other error says nothing about the payment. */

@@ -50,7 +50,7 @@ const commands: Record<string, (...args: string[]) => Promise<unknown>> = {
   async return(uetr, reason) {
     const found = readCredits(books()).filter((credit) => credit.uetr === uetr);
     if (found.length !== 1) throw new Error(`${found.length} booked payments have this UETR.`);
-    await send(uetr, paymentReturn(bic, found[0]!, reason));
+    await send(uetr, paymentReturn(bic, found[0]!, reason, await gateway.businessDate(found[0]!.currency)));
   },
   resend: (uetr) => conclude(uetr, gateway.send),
   withdraw: (uetr) => conclude(uetr, gateway.withdraw),

@@ -37,7 +37,7 @@ const party = (role: string, { name, iban }: Party) =>
   `<${role}><Nm>${text(name)}</Nm></${role}><${role}Acct><Id><IBAN>${text(iban)}</IBAN></Id></${role}Acct>`;
 const original = ({ messageId, message }: Incoming) =>
   `<OrgnlGrpInf><OrgnlMsgId>${text(messageId)}</OrgnlMsgId><OrgnlMsgNmId>${message}</OrgnlMsgNmId></OrgnlGrpInf>`;
-const today = () => `<IntrBkSttlmDt>${new Date().toISOString().slice(0, 10)}</IntrBkSttlmDt>`;
+const dated = (date: string) => `<IntrBkSttlmDt>${date}</IntrBkSttlmDt>`;
 const settlement = "<NbOfTxs>1</NbOfTxs><SttlmInf><SttlmMtd>CLRG</SttlmMtd></SttlmInf>";
 const document = (name: string, root: string, header: string, body: string) =>
   `<Document xmlns="urn:iso:std:iso:20022:tech:xsd:${name}"><${root}><GrpHdr><MsgId>${randomUUID().slice(4)}</MsgId>
@@ -48,7 +48,7 @@ export function instantPayment(uetr: string, debtor: Party, creditor: Party, amo
   const id = text(uetr.replaceAll("-", ""));
   const body = `<CdtTrfTxInf><PmtId><EndToEndId>${id}</EndToEndId><TxId>${id}</TxId><UETR>${text(uetr)}</UETR></PmtId>
     <PmtTpInf><SvcLvl><Cd>SEPA</Cd></SvcLvl><LclInstrm><Cd>INST</Cd></LclInstrm></PmtTpInf>
-    <IntrBkSttlmAmt Ccy="EUR">${text(amount)}</IntrBkSttlmAmt>${today()}
+    <IntrBkSttlmAmt Ccy="EUR">${text(amount)}</IntrBkSttlmAmt>${dated(new Date().toISOString().slice(0, 10))}
     <AccptncDtTm>${accepted.toISOString()}</AccptncDtTm><ChrgBr>SLEV</ChrgBr>
     ${party("Dbtr", debtor)}${agent("DbtrAgt", debtor.bic)}
     ${agent("CdtrAgt", creditor.bic)}${party("Cdtr", creditor)}</CdtTrfTxInf>`;
@@ -63,12 +63,12 @@ export function decision(payment: Incoming, verdict: string) {
 }
 
 /** Returns the whole amount. The RtrId is derived from the payment, so a second return is a duplicate. */
-export function paymentReturn(bic: string, payment: Incoming, reason: string) {
+export function paymentReturn(bic: string, payment: Incoming, reason: string, businessDate: string) {
   const { sender, uetr, amount, currency } = payment;
   // A payment without a UETR is known by its paymentId, which has no dashes.
   const reference = uetr.includes("-") ? `<OrgnlUETR>${uetr}</OrgnlUETR>` : "";
   const body = `<TxInf><RtrId>${hash("sha256", sender + uetr).slice(0, 32)}</RtrId>${original(payment)}${reference}
-    <RtrdIntrBkSttlmAmt Ccy="${currency}">${amount}</RtrdIntrBkSttlmAmt>${today()}
+    <RtrdIntrBkSttlmAmt Ccy="${currency}">${amount}</RtrdIntrBkSttlmAmt>${dated(businessDate)}
     ${agent("InstgAgt", bic)}${agent("InstdAgt", sender)}<RtrRsnInf><Rsn><Cd>${text(reason)}</Cd></Rsn></RtrRsnInf></TxInf>`;
   return document("pacs.004.001.09", "PmtRtr", settlement, body);
 }

@@ -2,18 +2,14 @@
 
 import { hash } from "node:crypto";
 import { fromBinary } from "@bufbuild/protobuf";
+import { readCalendar } from "../../client/read-calendar.ts";
 import { believedReplies, isBelieved, statedTrust, type Trust } from "../../client/trust.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { LeaderSchedule } from "../../protocol/consensus/leader-election.ts";
 import { type Digest, digest, epoch, seatIndex, power as toPower } from "../../protocol/consensus/types.ts";
 import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { type FlagName, mapFlags } from "../../protocol/ledger/state/accounts/settings.ts";
-import {
-  businessDayAt,
-  type Calendar,
-  calendarPlanSchema,
-  noCalendar,
-} from "../../protocol/ledger/state/business-days.ts";
+import { businessDayAt, type Calendar, noCalendar } from "../../protocol/ledger/state/business-days.ts";
 import { decodePolicy, type Policy } from "../../protocol/ledger/state/institutions/policy.ts";
 import {
   type FormerReference,
@@ -253,7 +249,9 @@ export function readDirectory(response: GetDirectoryResponse, before?: Directory
   }
   const funding = [...accounts].filter(([, account]) => account.funding);
   const accountsOf = Map.groupBy(accounts.values(), ({ institution }) => institution);
-  const calendars = new Map(response.calendars.map(readCalendar));
+  const calendars = new Map(
+    response.calendars.map((each) => [currencyOf(each.currency)?.numeric ?? 0, readCalendar(each)]),
+  );
   return {
     chainId: response.chainId,
     chainDigest: toHex(response.chainId) as Digest,
@@ -324,14 +322,6 @@ const readLinks = ({ shard, shards, awaitsHub }: GetDirectoryResponse) => ({
   isLinked: hasLinks({ shard, shards }),
   awaitsHub,
 });
-
-const readCalendar = ({ currency, closed, plan }: GetDirectoryResponse["calendars"][number]): [number, Calendar] => [
-  currencyOf(currency)?.numeric ?? 0,
-  {
-    ...calendarPlanSchema.parse(JSON.parse(plan)),
-    closed: closed.map(({ date, closesAt, height }) => ({ date, closesAt: Number(closesAt), height: Number(height) })),
-  },
-];
 
 /** Finds a bank by BIC. A branch without an entry of its own belongs to its head office, whose BIC ends in `XXX`. */
 function findBank(parties: ReadonlyMap<string, number>, name: string): number | undefined {

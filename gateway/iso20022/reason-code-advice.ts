@@ -26,7 +26,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   AM12: "write the amount with a point and no separators, such as 1250.00",
   AM14: "split the amount, or ask the operator for a higher limit",
   AM18: `${AGREE}, or split the file`,
-  AM21: "send the payment tomorrow (UTC), or ask the operator for a higher limit",
+  AM21: "send the payment on the next business day, or ask the operator for a higher limit",
   BE09: "use the country's code of ISO 3166, such as GB for Britain",
   BE15: "correct the LEI, whose last two digits check the others",
   CH16: SCHEMA,

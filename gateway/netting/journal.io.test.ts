@@ -133,6 +133,15 @@ test("admits covered payments once, and cuts segments within the cycle limit", a
   await expect(pay("G", [5, 1])).rejects.toThrow("too many netted payments");
 });
 
+test("a late copy of an accepted payment is a duplicate, and not late", async () => {
+  const { pay, journal, clock } = await openWriter();
+  await pay("first", [1, 10]);
+  const offers = [1, 2].map((at) => ({ references: { ...idsAt(at), refused: { code: "DT05", message: "" } } }));
+  const file = { messageId: "late", content: "late", version: "", received: clock.time, total: 2 } as never;
+  const result = await admitFile(journal, { group: "g", file, offers, checkedAt: clock.time, isDryRun: true }, 1_000);
+  expect(result).toMatchObject({ payments: ["DUPL", "DT05"].map((code) => ({ references: { refused: { code } } })) });
+});
+
 test("a bank whose profile takes one payment at a time gets a report for each", async () => {
   const { pay, cut, settle, tables } = await openWriter("A", undefined, "T2");
   await pay("F", [1, 20], [2, 10]);

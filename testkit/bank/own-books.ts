@@ -82,6 +82,18 @@ export class OwnBooks {
     });
   }
 
+  /** Returns `NAMED on BOOKED` for each payment that the bank has paid on another day than it named. Instant ones may be. */
+  paidOnAnotherDay(feeds: readonly FeedEntry[]): string[] {
+    return feeds.flatMap(({ xml }) => {
+      const document = this.#sent.get(textIn(xml, "OrgnlMsgId") ?? "") ?? "";
+      if (!xml.includes("<OrgnlGrpInfAndSts>") || document.includes("<Cd>INST</Cd>")) return [];
+      // A netted payment is booked with its cycle, which may come after the close.
+      if (document.includes("<ClrSys>")) return [];
+      const named = textIn(document, "IntrBkSttlmDt");
+      return this.#debited(xml).flatMap(({ date }) => (date === named ? [] : `${named} on ${date}`));
+    });
+  }
+
   #debited(report: string): Entry[] {
     const document = this.#sent.get(textIn(report, "OrgnlMsgId")!);
     const movements = movementsIn(document ?? "");

@@ -1,5 +1,6 @@
 /** Numbered messages of payments. A number always stands for the same payments, also on a restored chain. */
 import { createHash, randomBytes } from "node:crypto";
+import { readCalendar } from "../../../client/read-calendar.ts";
 import { keyFileSigner } from "../../../lib/keys/hybrid.ts";
 import {
   buildMessage,
@@ -9,7 +10,7 @@ import {
   writeRecord,
 } from "../../../protocol/codec/payment-message.ts";
 import { digest } from "../../../protocol/consensus/types.ts";
-import { dateAt } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
+import { businessDayAt } from "../../../protocol/ledger/state/business-days.ts";
 import { chooseLink, type LoadTarget, loadAmount, type Payer } from "./payer.ts";
 
 /** The payer pays each of its creditors in turn. */
@@ -34,7 +35,7 @@ export function createPaymentSeries(payer: Payer, paymentsPerMessage: number): P
     return (payment) => ids.subarray(payment * idBytes, (payment + 1) * idBytes);
   }
 
-  function buildRecords(message: number): Uint8Array {
+  function buildRecords(message: number, valueDate: number): Uint8Array {
     const uetrOf = deriveIds("uetr", message);
     const referenceOf = deriveIds("reference", message);
     const records = new Uint8Array(paymentsPerMessage * recordLength);
@@ -46,7 +47,7 @@ export function createPaymentSeries(payer: Payer, paymentsPerMessage: number): P
         creditor: creditors[(message + i) % creditors.length]!,
         amount: loadAmount,
         currency: currency.numeric,
-        valueDate: dateAt(Date.now()),
+        valueDate,
         commitment: new Uint8Array(24),
       });
     return records;
@@ -55,7 +56,8 @@ export function createPaymentSeries(payer: Payer, paymentsPerMessage: number): P
   return {
     uetr: (message, payment) => deriveIds("uetr", message)(payment),
     async signerFor({ view, seeds }) {
-      const { chainId, expiryWindow } = await chooseLink(view).settlement.getDirectory({});
+      const { chainId, expiryWindow, calendars } = await chooseLink(view).settlement.getDirectory({});
+      const [calendar] = calendars.filter((each) => each.currency === currency.code).map(readCalendar);
       const seed = (await seeds()).get(bic);
       if (seed === undefined) throw new Error(`the key of ${bic}, the payer, is not available`);
       const signer = keyFileSigner(seed);
@@ -71,7 +73,8 @@ export function createPaymentSeries(payer: Payer, paymentsPerMessage: number): P
           expiry: Date.now() + Number(expiryWindow) / 2,
           privateRoot: new Uint8Array(32),
         };
-        return { idHash, bytes: buildMessage(fields, buildRecords(message), signer.sign) };
+        const records = buildRecords(message, businessDayAt(calendar, Date.now()).date);
+        return { idHash, bytes: buildMessage(fields, records, signer.sign) };
       };
     },
   };

@@ -27,7 +27,7 @@ const dateAfter = (days: number) => utcDayOf(friday + days * dayMs);
 const businessDays = [0, 3, 4].map(dateAfter);
 const own = new Map<string, Entry[]>();
 
-const traded = step("2,000 operations through kills, a suspension, a weekend and three closes", async () => {
+const traded = step("2,200 operations through kills, a suspension, a cut-off, a weekend and three closes", async () => {
   const desk = await shared();
   const { swarm } = desk;
   const operations = new Operations(desk);
@@ -38,9 +38,15 @@ const traded = step("2,000 operations through kills, a suspension, a weekend and
     operations.days = [dateAfter(open), dateAfter(next)];
   }
   void operations.decide();
-  await govern(swarm, (await swarm.cli(..."governance calendar EUR --days weekdays --closes 17:00".split(" "))).stdout);
+  const calendar = await swarm.cli(
+    ..."governance calendar EUR --days weekdays --closes 17:00 --cut-off 16:00".split(" "),
+  );
+  await govern(swarm, calendar.stdout);
+  await govern(swarm, { kind: "set-controls", bic: stockholm, controls: { latePayments: "reject" } });
   await moveTo(9, 0, 3);
   await run(500, () => swarm.gateway(0).kill());
+  await moveTo(16, 0, 3);
+  await run(200);
   await moveTo(18, 3, 4);
   await run(400, () => swarm.leader().then((leader) => leader.kill()));
   await moveTo(36, 3, 4);
@@ -63,11 +69,26 @@ const traded = step("2,000 operations through kills, a suspension, a weekend and
     const feeds = await Promise.all(["feed", "reports", "netting"].map((name) => swarm.bank(bic).feed(name)));
     own.set(bic, operations.books.get(bic)!.entries(feeds.flat()));
     reports.push(...feeds.flat().map(({ xml }) => xml));
+    const moved = operations.books.get(bic)!.paidOnAnotherDay(feeds.flat());
+    if (bic === stockholm) expect(moved, "a bank that rejects late payments").toEqual([]);
+    if (bic === frankfurt) expect(new Set(moved)).toEqual(new Set([`${dateAfter(0)} on ${dateAfter(3)}`]));
   }
   const seen = new Set(reports.join().match(/(?<=<(?:TxSts|Cd|Conf)>)\w+|(?<=xsd:)\w+\.\d+/g));
   const messages = ["pacs.002", "pacs.004", "pacs.008", "pacs.009", "camt.025", "camt.029", "camt.052", "camt.056"];
   expect([...seen]).toEqual(
-    expect.arrayContaining([...messages, "PDNG", "ACWP", "ACCC", "AM09", "AG09", "DS02", "AG10", "CNCL", "ARDT"]),
+    expect.arrayContaining([
+      ...messages,
+      "PDNG",
+      "ACWP",
+      "ACCC",
+      "AM09",
+      "AG09",
+      "DS02",
+      "AG10",
+      "CNCL",
+      "ARDT",
+      "DT05",
+    ]),
   );
   expect(seen, "the open day is no future date").not.toContain("DT04");
   return `${[...own.values()].flat().length} entries`;

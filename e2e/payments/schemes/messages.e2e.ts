@@ -158,16 +158,16 @@ scenario("pacs.028 reports on returns and recalls, which never answer for their 
   }
 });
 
-scenario("a payment dated another day is reported with the day that booked it", async () => {
-  // Yesterday is still today somewhere until noon UTC, and tomorrow has begun somewhere from 10:00.
-  const [before, date] = [day(0), day(new Date().getUTCHours() < 11 ? -1 : 1)];
-  expect(await banks.send(frankfurt, writeFile({ messageId: "DATED", payments: [{ uetr: randomUUID(), date }] }))).toBe(
-    "ACSC",
-  );
+scenario("a payment dated ahead waits, and one for today is reported with the day that booked it", async () => {
+  const dated = (messageId: string, date: string) => writeFile({ messageId, payments: [{ uetr: randomUUID(), date }] });
+  const before = day(0);
+  expect(await banks.send(frankfurt, dated("DATED", before))).toBe("ACSC");
   for (const at of [0, 1])
     await expect
       .poll(() => banks.call(frankfurt, "/messages/DATED", at), patience)
       .toMatch(new RegExp(`<FctvIntrBkSttlmDt><Dt>(${before}|${day(0)})<`));
+  // Two days stay ahead even if midnight passes now.
+  expect(await banks.send(frankfurt, dated("AHEAD", day(2)))).toBe("PDNG");
 });
 
 scenario("a payment waits for its FrTm", async () => {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { type ReceiptName, receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { everyUtcDate } from "../../../protocol/ledger/state/calendar-rule.ts";
+import { type ReceiptName, receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { punctualBank } from "../../driver/testing/swarm.ts";
 import { checkBusinessDays } from "./business-days.ts";
 import { type Event, history, sent } from "./testing/histories.ts";

@@ -56,7 +56,13 @@ async function spendEvening(world: HostileWorld): Promise<void> {
       }),
     );
     const copies = sent.map((first) => resendOf(first, `${first.id}, again ${when}`, dice.random));
-    const answers = await world.decide([...fresh, ...copies.filter(() => dice.chance(0.3))]);
+    const all = [...fresh, ...copies.filter(() => dice.chance(0.3))];
+    // The punctual bank may be suspended or robbed, so nobody waits for its answers.
+    const { awaited = [], others = [] } = Object.groupBy(all, (each) =>
+      each.institution === 0 ? "awaited" : "others",
+    );
+    for (const message of others) world.submit(dice.pick(world.running()), message);
+    const answers = await world.decide(awaited);
     if (answers.includes(undefined)) world.report("liveness", `a payment ${when} gets no answer`);
     world.log(`payments ${when} end as [${answers.map((each) => receiptOf(each?.code ?? -1)?.name)}]`);
     sent.push(...fresh);
@@ -72,4 +78,5 @@ async function spendEvening(world: HostileWorld): Promise<void> {
   await world.start(restarted);
   await reach(midnight + dayMs + 1_000);
   await pay("after the close");
+  await world.until(world.progress.isAnswered);
 }

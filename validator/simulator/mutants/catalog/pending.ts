@@ -14,6 +14,14 @@ export const pendingMutants: readonly Mutant[] = [
     test: { file, title: "twenty business days" },
   },
   {
+    name: "customers pay after the cut-off",
+    breaks: "no customer transfer settles after its day's cut-off",
+    edits: [
+      { file: "protocol/ledger/payments/rules.ts", search: " && time < days.customerCutOff[currency]!", replace: "" },
+    ],
+    test: { file: "protocol/ledger/payments/settlement-day.test.ts", title: "late from the cut-off on" },
+  },
+  {
     name: "late accept settles",
     breaks: "no hold settles at or after its deadline",
     edits: [

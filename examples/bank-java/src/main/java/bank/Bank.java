@@ -139,7 +139,8 @@ public record Bank(Gateway gateway) {
       case "return" -> {
         var found = readCredits().stream().filter(credit -> credit.uetr().equals(args[0])).toList();
         if (found.size() != 1) exit(1, found.size() + " booked payments have this UETR.");
-        send(args[0], Messages.paymentReturn(gateway.bic(), found.get(0), args[1]));
+        var date = gateway.businessDate(found.get(0).currency());
+        send(args[0], Messages.paymentReturn(gateway.bic(), found.get(0), args[1], date));
       }
       case "resend", "withdraw" -> conclude(args[0], command.equals("withdraw"));
       default -> System.out.write(gateway.statement(command, args[0]));

@@ -75,6 +75,12 @@ record Gateway(String bic, PaymentsApi payments, FeedsApi feeds, AccountsApi acc
     }
   }
 
+  /** Returns the open business day. A return with the clock's date would be late after the day's close. */
+  String businessDate(String currency) throws Exception {
+    var own = withRetries(() -> accounts.listAccounts()).getAccounts().stream();
+    return own.filter(one -> one.getCurrency().equals(currency)).findFirst().orElseThrow().getBusinessDate().toString();
+  }
+
   /** Returns the camt.053 of the last closed business day, or for `report` the camt.052 of the open one. */
   byte[] statement(String kind, String currency) throws Exception {
     File download = withRetries(() -> kind.equals("report")

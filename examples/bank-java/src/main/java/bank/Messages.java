@@ -80,7 +80,7 @@ class Messages {
   }
 
   /** Returns the whole amount. The RtrId is derived from the payment, so a second return is a duplicate. */
-  static String paymentReturn(String bic, Incoming payment, String reason) throws Exception {
+  static String paymentReturn(String bic, Incoming payment, String reason, String businessDate) throws Exception {
     var digest = MessageDigest.getInstance("SHA-256").digest((payment.sender + payment.uetr).getBytes(UTF_8));
     // A payment without a UETR is known by its paymentId, which has no dashes.
     var uetr = payment.uetr.contains("-") ? "<OrgnlUETR>" + payment.uetr + "</OrgnlUETR>" : "";
@@ -88,7 +88,7 @@ class Messages {
         <TxInf><RtrId>%s</RtrId>%s<RtrdIntrBkSttlmAmt Ccy="%s">%s</RtrdIntrBkSttlmAmt>
         <IntrBkSttlmDt>%s</IntrBkSttlmDt>%s<RtrRsnInf><Rsn><Cd>%s</Cd></Rsn></RtrRsnInf></TxInf>
         """.formatted(HexFormat.of().formatHex(digest, 0, 16), original(payment) + uetr, payment.currency, payment.amount,
-            LocalDate.now(CLOCK), agent("InstgAgt", bic) + agent("InstdAgt", payment.sender), escape(reason)));
+            businessDate, agent("InstgAgt", bic) + agent("InstdAgt", payment.sender), escape(reason)));
   }
 
   private static String document(String name, String root, String header, String body) {

@@ -81,8 +81,16 @@ shards
   --rate N          documents a second for each shard (default 100)
   --seats N         of every chain (default 1, which fits two cores); from 4 on, the fault model is Byzantine
 
+statements
+  The bytes and time of a statement for a bank with 1 % of a day's payments, and the CPU time of archiving that day.
+  3 runs, each with a new archiver.
+  --payments N      default 500000
+  --banks N         default 50
+  --rounds N        in which the day is archived (default 96; an archiver's default interval gives 1440)
+  --peer COMMIT     as above
+
 All figures
-  --runs N          each on a new chain, except in documents, start, age, join, hub and shards
+  --runs N          each on a new chain, except in documents, start, age, join, hub, shards and statements
   --seconds S       measured time
   --warmup S        time before it
   --json FILE       writes everything that was measured
@@ -123,6 +131,7 @@ const settings: Readonly<Record<FigureName, Settings>> = {
   operator: { seconds: 60, warmup: 0, takes: ["swarms"] },
   hub: { seconds: 4, warmup: 8, takes: ["shards"] },
   shards: { seconds: 10, warmup: 15, takes: ["counts", "rate", "seats", "profile"] },
+  statements: { seconds: 0, warmup: 0, takes: ["payments", "banks", "rounds", "peer", "profile"] },
 };
 
 export type ParsedOptions =

@@ -15,6 +15,7 @@ import type { Context, FigureName, Options } from "./options.ts";
 import { measureScale } from "./scale/figure.ts";
 import { measureShards } from "./shards/figure.ts";
 import { measureStart } from "./start/figure.ts";
+import { measureStatements } from "./statements/figure.ts";
 import { measureWan } from "./wan/figure.ts";
 import { measureRoles } from "./wan/roles-figure.ts";
 
@@ -34,6 +35,7 @@ const figures: Readonly<Record<FigureName, (context: Context) => Promise<void>>>
   operator: measureOperator,
   hub: measureHub,
   shards: measureShards,
+  statements: measureStatements,
 };
 
 const parsed = parseOptions(process.argv.slice(2));

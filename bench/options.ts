@@ -30,6 +30,7 @@ const figureName = z.enum([
   "operator",
   "hub",
   "shards",
+  "statements",
 ]);
 export type FigureName = z.infer<typeof figureName>;
 
@@ -61,6 +62,9 @@ export const schema = z.object({
   shards: count.min(2).max(maxLinks).default(200),
   counts: list.pipe(z.array(z.string().transform(Number).pipe(z.int().min(1).max(8)))).prefault("1,2,4"),
   seats: count.max(7).default(1),
+  payments: count.max(2_000_000).default(500_000),
+  banks: count.min(3).max(1_000).default(50),
+  rounds: count.default(96),
 });
 
 /** Paths are absolute. `age` is in seconds, and `soak` in minutes. */

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
 import { expect, test } from "vitest";
 import { utcDayOf } from "../lib/utc-day.ts";
+import { Excerpt_Payload } from "../protocol/proto/validator/v1/validator_pb.js";
 import { failWith } from "../testkit/virtual-time/lying-proxy.ts";
 import { unfunded } from "../testkit/virtual-time/stepped-swarm.ts";
 import { asSender, harness, statusesIn } from "./testing/harness.ts";
@@ -87,6 +88,61 @@ test.each([false, true])(
   },
 );
 
+test("statements, old feed pages and searches need neither whole blocks nor whole messages", async () => {
+  const toSeveral = [{ creditorAgent: "QSWCSGSGXXX" }, {}, unfunded, {}];
+  await it.submit(writeFile({ payments: toSeveral }));
+  await it.settle();
+  const today = utcDayOf(Date.now());
+  const search = async (bic: string) => (await (await it.get(`/payments?date=${today}`, bic)).json()).payments;
+  const readOwn = async () => ({
+    feeds: [await it.feedOf(receiver), await it.feedOf("QSWCSGSGXXX"), await it.feedOf(sender, "", "reports")],
+    found: [await search(sender), await search(receiver)],
+  });
+  const first = await readOwn();
+  expect(first.found.map(({ length }) => length)).toEqual([4, 2]);
+  const archive = await age(1);
+  const ofAllBanks = failWith("that reads other banks' payments", Code.Internal);
+  archive.script = { getBlockRange: ofAllBanks, getPrivate: ofAllBanks };
+  expect(await readOwn()).toEqual(first);
+  const report = await (await it.get("/accounts/EUR/report", receiver)).text();
+  expect(report.match(/<EndToEndId>/g)).toHaveLength(2);
+});
+
+test("entries and statements are numbered without gaps, alike in all three documents", async () => {
+  const began = Date.now();
+  const dayAfter = (days: number) => began + days * 24 * HOUR;
+  await it.submit(writeFile({ payments: [{}, unfunded, {}] }));
+  await it.settle();
+  const creationTime = new Date(dayAfter(1)).toISOString();
+  const later = {
+    messageId: "LATER",
+    creationTime,
+    payments: [{ uetr: uetrAt(7), transactionId: "TX-7", date: utcDayOf(dayAfter(1)) }],
+  };
+  await it.swarm.pass(dayAfter(1));
+  await it.restart({}, undefined, () => dayAfter(1));
+  await it.submit(writeFile(later));
+  await it.settle(dayAfter(1));
+  async function numbersIn(path: string) {
+    const xml = await (await it.get(`/accounts/EUR/${path}`, receiver)).text();
+    return Array.from(xml.matchAll(/<(ElctrncSeqNb|NtryRef)>(\d+)/g), ([, name, number]) => `${name} ${number}`);
+  }
+  await it.restart((await it.swarm.startArchive()).settings, undefined, () => dayAfter(1));
+  expect(await numbersIn("report")).toEqual(["ElctrncSeqNb 2", "NtryRef 3"]);
+  expect(await numbersIn("notifications")).toEqual(["NtryRef 3"]);
+
+  // Days without a block have no statement, and take no number.
+  for (const days of [4, 5]) await it.swarm.pass(dayAfter(days));
+  await it.restart((await it.swarm.startArchive()).settings, undefined, () => dayAfter(5));
+  const statements = [];
+  for (const days of [0, 1, 4]) statements.push(await numbersIn(`statement?date=${utcDayOf(dayAfter(days))}`));
+  expect(statements).toEqual([
+    ["ElctrncSeqNb 1", "NtryRef 1", "NtryRef 2"],
+    ["ElctrncSeqNb 2", "NtryRef 3"],
+    ["ElctrncSeqNb 3"],
+  ]);
+});
+
 test("after the duplicate window, the same ids in a new document are a new payment", async () => {
   await pay();
   await age(30 * 24);
@@ -108,19 +164,25 @@ test.each([Code.Unavailable, Code.DataLoss])("an archive that fails with code %i
     ["findMessages", () => it.post(file)],
     ["findPayments", () => it.post(file.replace("FILE-1", "COPY"))],
     ["report", () => it.get(...feed)],
-    ["getPrivate", () => it.get(...feed)],
+    ["readBankList", () => it.get("/accounts/EUR/report")],
   ] as const) {
     archive.script = { [method]: failWith("not now", code) };
     expect((await ask()).status, method).toBe(503);
     archive.script = {};
   }
+  archive.script = { readExcerpts: failWith("not now", code), getPrivate: failWith("not now", code) };
+  expect((await it.get(...feed)).status).toBe(503);
+  archive.script = {};
   expect(await it.feedOf(receiver, "?wait=30")).toHaveLength(1);
 });
 
 test("after an erasure a payment is still settled, its entry is a notice, and no partly refused file reads as settled", async () => {
   await pay();
   const [entry] = await it.feedOf(receiver);
-  (await age(30 * 24)).script = { getPrivate: failWith("erased", Code.FailedPrecondition) };
+  (await age(30 * 24)).script = {
+    getPrivate: failWith("erased", Code.FailedPrecondition),
+    readExcerpts: ({ messages }) => ({ excerpts: messages.map(() => ({ payload: Excerpt_Payload.ERASED })) }),
+  };
   expect(await it.feedOf(receiver)).toMatchObject([{ kind: "erased", cursor: entry?.cursor, xml: "" }]);
   expect(await (await it.get(...queries[1])).json()).toMatchObject({ status: "ACSC" });
   expect((await it.get("/messages/PART")).status).toBe(410);

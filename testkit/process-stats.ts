@@ -29,6 +29,12 @@ export function peakResidentBytes(pid: number): number {
   return parseProcField(readFileSync(`/proc/${pid}/status`, "utf8"), "VmHWM") * 1024;
 }
 
+/** Bytes that the process has read and written since it began: files, whether cached or not, and sockets. */
+export function transferredBytes(pid: number): { readonly read: number; readonly written: number } {
+  const counters = readFileSync(`/proc/${pid}/io`, "utf8");
+  return { read: parseProcField(counters, "rchar"), written: parseProcField(counters, "wchar") };
+}
+
 function parseProcField(text: string, name: string): number {
   const found = new RegExp(`^${name}:\\s+(\\d+)`, "m").exec(text)?.[1];
   if (found === undefined) throw new Error(`the kernel does not report ${name}`);

@@ -38,3 +38,18 @@ test("each owner's items come back in order, from chunks of at most 256 KiB unle
   const of = (all: readonly OwnedItem[]) => owners.map((name) => all.filter(({ owner }) => owner === name).map(textOf));
   expect(of(read)).toEqual(of(items));
 });
+
+test("a bank with few of a sender's items shares at most 4 KiB with others", async () => {
+  const store = openDirectoryStore(temporaryFolder());
+  const keys = openDataKeys(store, { origin: "ab".repeat(32) });
+  const writer = createPrivateWriter(store, keys, randomUUID);
+  const items = Array.from({ length: 1_000 }, (_, position): OwnedItem => {
+    const counterparty = position % 50 === 1 ? position : position % 2;
+    return { owner: owners[0]!, height: 1, position, counterparty, salt: randomBytes(16), content: randomBytes(990) };
+  });
+  await writer.add(items);
+  const chunks = await writer.flush();
+  const shared = chunks.filter(({ counterparties }) => counterparties.some((each) => each > 1));
+  expect(shared.map(({ counterparties }) => counterparties.length)).toEqual([4, 4, 4, 4, 3]);
+  expect(shared.flatMap(({ counterparties }) => counterparties).every((each) => each > 1)).toBe(true);
+});

@@ -18,8 +18,8 @@ const mebibyte = 2 ** 20;
 const gibibyte = 2 ** 30;
 /** Bytes on disk, for single payments with names and accounts. */
 const bytesOf = { id: 40, payment: 1_124, block: 683 } as const;
-/** Bytes of a payment in the archive: measured for blocks and index, and its private payload before compression. */
-const archivedPaymentBytes = 135 + 48 + 876;
+/** Bytes of a payment in the archive: measured for blocks, index and lists, and its private payload before compression. */
+const archivedPaymentBytes = 135 + 48 + 340 + 876;
 /** The oldest run of ids stays until all are forgotten, and a merge keeps its inputs for two more checkpoints. */
 const keyFileOverhead = 1.15;
 /** The log and the checkpoints of the state. */

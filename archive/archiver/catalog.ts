@@ -1,6 +1,6 @@
 /** Finds segments by height, time or institution: an append-only tree, whose right edge is in the head. */
 
-import type { BlobReader, BlobRef, Pack } from "./blobs.ts";
+import type { BlobPlace, BlobReader, BlobRef, Pack } from "./blobs.ts";
 
 /** Consecutive heights, and where their content is. */
 export interface HeightSpan {
@@ -31,7 +31,7 @@ export interface PrivateChunk extends Omit<HeightSpan, "institutions"> {
 }
 
 /** What is needed to read a chunk whose owner is known. Its encryption authenticates it, so no digest is. */
-export type LocatedChunk = Omit<PrivateChunk, "owner" | "ref"> & { readonly ref: Omit<BlobRef, "digest"> };
+export type LocatedChunk = Omit<PrivateChunk, "owner" | "ref"> & { readonly ref: BlobPlace };
 
 /** What one commit added. A segment never crosses the end of an era. */
 export interface Segment {

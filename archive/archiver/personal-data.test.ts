@@ -2,8 +2,8 @@ import { randomBytes, randomUUID } from "node:crypto";
 import { expect, test } from "vitest";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { openDirectoryStore } from "../stores/directory-store.ts";
-import { createBlobReader } from "./blobs.ts";
-import { createPrivateWriter, type OwnedItem, openDataKeys, readPrivateChunk } from "./personal-data.ts";
+import { createBlobReader, joinAdjacent } from "./blobs.ts";
+import { createPrivateWriter, type OwnedItem, openDataKeys, readPrivateChunks } from "./personal-data.ts";
 
 const owners = ["2026-01-01/QSWADEFFXXX", "2026-01-01/QSWBUS33XXX"];
 
@@ -27,7 +27,8 @@ test("each owner's items come back in order, from chunks of at most 256 KiB unle
 
   const read: OwnedItem[] = [];
   for (const chunk of await writer.flush()) {
-    const own = await readPrivateChunk(createBlobReader(store), (await keys.open(chunk.owner))!, chunk);
+    const [vault, [run]] = [await keys.open(chunk.owner), joinAdjacent([chunk.ref])];
+    const own = await readPrivateChunks(createBlobReader(store), vault!, chunk.owner, run!);
     const bytes = own.reduce((sum, { content }) => sum + 34 + content.length, 0);
     expect(own.length === 1 || bytes <= 256 << 10).toBe(true);
     expect([chunk.first, chunk.last]).toEqual([own[0]!.height, own.at(-1)!.height]);

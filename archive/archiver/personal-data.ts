@@ -12,9 +12,17 @@ import type { PrivateItem } from "../../protocol/codec/private-payload.ts";
 import type { RangeBlock } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import type { ProvenDirectory } from "../../protocol/ledger/proofs/proven-directory.ts";
 import { mapConcurrently, type ObjectStore } from "../stores/object-store.ts";
-import { ArchiveDamageError, type BlobReader, compressBlob, createPack, expandBlob, requireLength } from "./blobs.ts";
+import {
+  ArchiveDamageError,
+  type BlobReader,
+  type BlobRun,
+  compressBlob,
+  createPack,
+  expandBlob,
+  readAdjacent,
+} from "./blobs.ts";
 import { counterpartyOf, type DecidedPayment } from "./block-contents.ts";
-import type { LocatedChunk, PrivateChunk } from "./catalog.ts";
+import type { PrivateChunk } from "./catalog.ts";
 import { dataKeysFolder } from "./key-ring.ts";
 import { type ExpiredBefore, hasExpired, latestExpiry } from "./retention.ts";
 import { createSecret, type KeyStore, readSecret } from "./stored-secrets.ts";
@@ -229,25 +237,22 @@ export function ownedItems(
   });
 }
 
-/** Decrypts a chunk. Rejects with `ArchiveDamageError` or `StoreError`. */
-export async function readPrivateChunk(
-  { store }: BlobReader,
-  vault: Vault,
-  { owner, ref }: Pick<PrivateChunk, "owner"> & Pick<LocatedChunk, "ref">,
-) {
-  const sealed = requireLength(ref, await store.getPart(ref.key, ref.offset, ref.length));
-  const plain = vault.open(contextOf(owner), sealed);
-  if (!plain) throw new ArchiveDamageError(ref.key, `was changed, or is not encrypted with the data key of ${owner}`);
-  const input = createReader(expandBlob(plain));
+/** Reads and decrypts adjacent chunks of one owner. Rejects with `ArchiveDamageError` or `StoreError`. */
+export async function readPrivateChunks({ store }: BlobReader, vault: Vault, owner: string, run: BlobRun) {
   const items: OwnedItem[] = [];
-  while (input.remaining > 0 && !input.failed)
-    items.push({
-      owner,
-      height: input.u64(),
-      position: input.u32(),
-      counterparty: input.u16(),
-      salt: input.bytes(16),
-      content: input.bytes(input.u32()),
-    });
+  for (const sealed of await readAdjacent(store, run)) {
+    const plain = vault.open(contextOf(owner), sealed);
+    if (!plain) throw new ArchiveDamageError(run.key, `was changed, or is not encrypted with the data key of ${owner}`);
+    const input = createReader(expandBlob(plain));
+    while (input.remaining > 0 && !input.failed)
+      items.push({
+        owner,
+        height: input.u64(),
+        position: input.u32(),
+        counterparty: input.u16(),
+        salt: input.bytes(16),
+        content: input.bytes(input.u32()),
+      });
+  }
   return items;
 }

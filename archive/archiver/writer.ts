@@ -118,7 +118,7 @@ interface Origin {
   /** Returns undefined if there is none yet. */
   nextRange(state: FollowerState): Promise<FetchedRange | undefined>;
   /** Returns the payments whose private payload it lacks. */
-  storePayloads(fetched: FetchedRange, writer: PrivateWriter): Promise<readonly Place[]>;
+  storePayloads(fetched: readonly FetchedRange[], writer: PrivateWriter): Promise<readonly Place[]>;
   nextSeal(snapshot: ArchiveSnapshot): Promise<ArchiveHead["seal"]>;
   /** The archive whose numbers of entries the segment continues; absent: this one. */
   readonly continues?: ArchiveSnapshot;
@@ -135,7 +135,9 @@ async function appendNext(context: WriterContext, head: ArchiveHead): Promise<Ap
   try {
     return await appendSegment(context, head, {
       nextRange: (state) => copyNextRange(theirs, chain, state),
-      storePayloads: ({ range }, writer) => copyPrivatePayloads(theirs, other.keys, range, writer),
+      // A chunk may span all of the ranges, so they are copied together.
+      storePayloads: (fetched, writer) =>
+        copyPrivatePayloads(theirs, other.keys, { first: head.height + 1, last: fetched.at(-1)!.height }, writer),
       nextSeal: (snapshot) => copySeal(chain, theirs, snapshot),
       // A new destination lacks the blocks that have expired, but must not count from 1 again.
       ...(head.catalog.length === 0 && { continues: theirs }),
@@ -152,7 +154,11 @@ async function appendFromValidators(context: WriterContext, head: ArchiveHead): 
   try {
     return await appendSegment(context, head, {
       nextRange: (state) => fetchNextRange(sources, state, chain.anchor),
-      storePayloads: (fetched, writer) => fetchPrivatePayloads(context, fetched, writer),
+      async storePayloads(fetched, writer) {
+        const missing: (readonly Place[])[] = [];
+        for (const each of fetched) missing.push(await fetchPrivatePayloads(context, each, writer));
+        return missing.flat();
+      },
       nextSeal: (snapshot) => archiveSeal(chain, sources, snapshot),
     });
   } catch (error) {
@@ -281,9 +287,8 @@ async function storePrivatePayloads(
   const writer = createPrivateWriter(blobs.store, keys(head), () =>
     uniqueKey(`${archiveFolder(chain.chainId)}/private`, fetched.at(-1)!.height),
   );
-  const missing: (readonly Place[])[] = [];
-  for (const each of fetched) missing.push(await origin.storePayloads(each, writer));
-  return { privates: await writer.flush(), missing: missing.flat() };
+  const missing = await origin.storePayloads(fetched, writer);
+  return { privates: await writer.flush(), missing };
 }
 
 /**

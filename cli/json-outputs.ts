@@ -4,6 +4,7 @@
  */
 
 import { z } from "zod";
+import { fundingDecision, fundingRequests } from "../gateway/http/funding-bodies.ts";
 import { orderOutcome, policy } from "../gateway/http/policy-bodies.ts";
 import { governance } from "../operator/api/governance-status.ts";
 import {
@@ -66,6 +67,9 @@ export const outputSchemas = {
   "bank approvals decision": holdDecisionSchema,
   "bank approvals approve-file": fileDecisionsSchema,
   "bank approvals reject-file": fileDecisionsSchema,
+  "bank funding list": fundingRequests,
+  "bank funding confirm": fundingDecision,
+  "bank funding refuse": fundingDecision,
   "bank holds list": holdsSchema,
   "bank holds release": holdDecisionSchema,
   "bank holds reject": holdDecisionSchema,

@@ -28,6 +28,7 @@ import {
 import {
   addApprovalCommands,
   addBankCommands,
+  addFunderCommands,
   addHoldCommands,
   addPaymentCommands,
   addPolicyCommands,
@@ -161,6 +162,7 @@ function addCommands(program: Command, options: BuilderOptions): void {
   addBankCommands(bank);
   addApprovalCommands(group("approvals", "List, approve and reject payments that people have entered.", bank.noun));
   addHoldCommands(group("holds", "List, release and reject payments that screening has held.", bank.noun));
+  addFunderCommands(group("funding", "As a funder: list, confirm and refuse what banks ask for.", bank.noun));
   addPolicyCommands(group("policy", "Show and change who acts for a bank, and its controls.", bank.noun));
   addWebhookCommands(group("webhook", "Inspect and replay a bank's webhook.", bank.noun));
   const proof = group("proof", "Fetch, verify and refresh proofs of settlement, and keep a trust anchor for them.");

@@ -142,6 +142,27 @@ export function addApprovalCommands({ command, onGateway, withLazyCluster }: Com
       );
 }
 
+/** Adds the commands of `swarm bank funding`. */
+export function addFunderCommands({ command, onGateway, withLazyCluster }: CommandBuilder): void {
+  const asFunder = (name: string, description: string) =>
+    onGateway(command(name, description)).option("--as <bic>", "the funder; default: the only one of your certificate");
+  const load = () => import("./funding.ts");
+  asFunder("list", "Show the requests to fund or defund that wait for you.").action(
+    (options: ClusterCommandOptions<DeskOptions>) =>
+      withLazyCluster(options, async (open, output) => (await load()).listRequests(open, options, output)),
+  );
+  const verbs = {
+    confirm: "Confirm a request. Once no second person is needed, it is booked, unless it is above your limit.",
+    refuse: "Refuse a request.",
+  };
+  for (const [verb, description] of Object.entries(verbs))
+    asFunder(verb, description)
+      .argument("<id>", "id of the request, from `swarm bank funding list`")
+      .action((id: string, options: ClusterCommandOptions<DeskOptions>) =>
+        withLazyCluster(options, async (open, output) => (await load()).decideRequest(open, id, verb, options, output)),
+      );
+}
+
 /** Adds the commands of `swarm bank holds`. */
 export function addHoldCommands({ command, onGateway, withLazyCluster }: CommandBuilder): void {
   const onDesk = (name: string, description: string) =>

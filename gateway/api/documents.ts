@@ -11,7 +11,7 @@ import { isUnavailable } from "../chain/chains.ts";
 import { recipientOf } from "../chain/participant-directory.ts";
 import { pendingIdIn } from "../chain/pending-lookup.ts";
 import type { Reported } from "../history/answers.ts";
-import { asksForFunding } from "../iso20022/messages/camt050.ts";
+import { asksForFunding } from "../iso20022/funding-request.ts";
 import type { ParseResult } from "../iso20022/reader/message-from-xml-events.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type HttpResponse, problem, refusalResponse, rejectResponse, retryLater } from "../runtime/http-responses.ts";

@@ -27,7 +27,7 @@ import { MAX_STEPS, readDecision, readSteps, writeDecision, writeStep } from "..
 import type { ReviewDecision, ReviewStep } from "../review/schema.ts";
 import { forEachConcurrently } from "../runtime/concurrent-lookups.ts";
 import { type HttpResponse, jsonResponse, problem, retryLater } from "../runtime/http-responses.ts";
-import type { FundingDecision, FundingRequest } from "./funding-schemas.ts";
+import type { FundingDecision, FundingRequest } from "./funding-bodies.ts";
 import { deskOf } from "./review-handlers.ts";
 
 type Site = Pick<Exchange, "gateway" | "caller">;

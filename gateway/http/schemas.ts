@@ -52,7 +52,7 @@ const waiting = z.object({
   waitsFor: z
     .enum(["funds", "reservation", "payment", "queue", "date", "review", "decision", "funder"])
     .describe(
-      "`funds`, the release of a `reservation` that it may not use, or the `payment` in `blockedBy`; its `date` or time; a `review` by the sender's approvers or compliance desk; the `decision` of the creditor's bank. `queue`: it is queued, and the cause is not known here or has just gone",
+      "`funds`, the release of a `reservation` that it may not use, or the `payment` in `blockedBy`; its `date` or time; a `review` by the sender's approvers or compliance desk; the `decision` of the creditor's bank, or that of a `funder`. `queue`: it is queued, and the cause is not known here or has just gone",
     ),
   text: text("The same for a person"),
   deadline: time.optional().describe("Block time at which it is rejected or, if it is scheduled, executed"),

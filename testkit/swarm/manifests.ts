@@ -9,6 +9,7 @@ export const frankfurt = "QSWADEFFXXX";
 export const newYork = "QSWBUS33XXX";
 export const singapore = "QSWCSGSGXXX";
 export const stockholm = "QSWDSESSXXX";
+const centralBank = "CBNKDEFFXXX";
 
 export const manifestPath = (name: string) => join(import.meta.dirname, `../../manifests/${name}.yaml`);
 
@@ -22,9 +23,16 @@ export const readManifest = (name: string) => parse(readFileSync(manifestPath(na
 export function deriveManifest(manifest: string | object, spec: object) {
   const copy = (value: object) => JSON.parse(JSON.stringify(value));
   const derived = typeof manifest === "string" ? readManifest(manifest) : copy(manifest);
+  if (manifest === "quickstart") removeFunder(derived.spec.genesis);
   derived.spec = mergePatch(derived.spec, copy(spec));
   for (const bank of derived.spec.genesis?.institutions ?? []) bank.latePayments ??= "next-day";
   return derived;
+}
+
+/** Scenarios count the banks that pay each other and add up their money. One that needs a funder names its own. */
+function removeFunder(genesis: { institutions: { bic: string }[]; accounts: { institution: string }[] }): void {
+  genesis.institutions = genesis.institutions.filter(({ bic }) => bic !== centralBank);
+  genesis.accounts = genesis.accounts.filter(({ institution }) => institution !== centralBank);
 }
 
 /** Returns the spec of the production sample with four seats instead of eight, two of them in its zone. */

@@ -56,6 +56,8 @@ export function createChainObserver({ genesis, chainId }: Chain, recorder: Recor
       recordGovernance(recorder, block, result);
       recordUnjudged(recorder, result);
       if (result.sweeps?.length) recorder.record({ kind: "swept", height: result.height, sweeps: result.sweeps });
+      for (const { kind: about, institution, account, amount } of result.notifications)
+        recorder.record({ kind: "notified", height: result.height, about, institution, account, amount });
       advance(ledger, block.header.time);
       return result;
     };

@@ -15,6 +15,10 @@ export const ownerOf = (account: number): number => account % banks.length;
 /** Banks that may be robbed, suspended or limited, or may flood. Whatever happens to them, bank 0 can pay bank 1. */
 export const troubledBanks = [2, 3];
 
+/** The second account of bank 0, which governance may make a funding account with this debit cap. */
+export const funderAccount = banks.length;
+export const funderLimit = 1_500;
+
 /** Returns how governance names an account. */
 export const accountNamed = (account: number) => ({
   institution: bicOf(ownerOf(account)),

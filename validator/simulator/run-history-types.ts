@@ -3,10 +3,11 @@
  * evidence is recorded: a vote that its signer never signed is no fact.
  */
 import type { LiquidityOrder } from "../../protocol/codec/liquidity-order.ts";
-import type { Priority } from "../../protocol/codec/record-types.ts";
+import type { Priority, RecordType } from "../../protocol/codec/record-types.ts";
 import type { Ballot, Block, Digest, SeatIndex } from "../../protocol/consensus/types.ts";
 import type { Action, Authority } from "../../protocol/ledger/state/governance/action.ts";
 import type { ReceiptName } from "../../protocol/ledger/state/receipt-codes.ts";
+import type { NotificationKind } from "../../protocol/ledger/trees/notifications.ts";
 import type { Electorate } from "./epoch-voting-power.ts";
 import type { SimClockOptions } from "./ports/sim-clock.ts";
 
@@ -129,6 +130,15 @@ export type Fact = { readonly at: number } & (
     }
   /** The block moved money between these accounts and links: minor units, negative if it left. */
   | { readonly kind: "swept"; readonly height: number; readonly sweeps: readonly (readonly [number, number])[] }
+  /** The block told an institution of its account. `amount`: minor units, negative for a debit. */
+  | {
+      readonly kind: "notified";
+      readonly height: number;
+      readonly about: NotificationKind;
+      readonly institution: number;
+      readonly account: number;
+      readonly amount: number;
+    }
   /** The chain is `here` among linked ones. By account: the hub's `openings`, and the credits that a restore has `undone`. */
   | {
       readonly kind: "linked";
@@ -194,6 +204,9 @@ export interface SubmittedPayment {
   readonly priority?: Priority | undefined;
   /** What it may spend a reservation on, if its priority does not decide that. */
   readonly purpose?: "instant" | "other" | undefined;
+  readonly type?: RecordType | undefined;
+  /** The pending id that it names as a decision, hexadecimal. */
+  readonly decides?: string | undefined;
 }
 
 export interface SubmittedMessage {
@@ -204,6 +217,8 @@ export interface SubmittedMessage {
   readonly attempt: string;
   /** Public key, hexadecimal. */
   readonly signer: string;
+  /** It is an entry of a delegate's bundle. */
+  readonly isBundled?: boolean;
   /** When it expires: ms since the world began, with the time that machines slept. */
   readonly deadline: number;
   readonly payments: readonly SubmittedPayment[];

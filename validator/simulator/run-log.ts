@@ -129,6 +129,8 @@ function describePartyFact(
       return `the chain is ${fact.here}, and bank ${fact.move.bank} may move to ${fact.move.to}`;
     case "swept":
       return `block ${fact.height} sweeps ${JSON.stringify(fact.sweeps)}`;
+    case "notified":
+      return `block ${fact.height} tells bank ${fact.institution}: ${fact.about} of ${fact.amount} on account ${fact.account}`;
     case "paid-elsewhere":
       return `account ${fact.debtor} pays ${fact.amount} to ${fact.creditor} in ${fact.chain}`;
     case "at-rest":

@@ -45,7 +45,9 @@ export function probabilityOf(feature: Feature, options: ScenarioOptions): numbe
 }
 
 /** One for each feature, chosen so that every pair spreads well (`scenario-generator.test.ts`). */
-const primes = [1039, 617, 3, 2, 13, 17, 101, 5, 7, 61, 29, 181, 191, 307, 47, 11, 83, 823, 953, 71, 521, 1973, 677];
+const primes = [
+  1039, 617, 3, 2, 13, 17, 101, 5, 7, 61, 37, 29, 181, 487, 191, 307, 47, 11, 83, 823, 953, 30697, 71, 521, 1973, 677,
+];
 
 /**
  * Returns a point in [0, 1) of a Kronecker sequence. Its dimensions are independent in the long run, and with good primes

@@ -4,6 +4,7 @@ import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readLiquidityOrder } from "../../protocol/codec/liquidity-order.ts";
 import { hashEntry } from "../../protocol/codec/payment-bundle.ts";
 import { entryLength, messageHash, messageHeaderLength, readRecord } from "../../protocol/codec/payment-message.ts";
+import { isVerdict } from "../../protocol/codec/record-types.ts";
 import { dateAt } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { newestWriters, tokenOf } from "../../protocol/netting/fence.ts";
 import type { SubmitResult } from "../driver/service-interfaces.ts";
@@ -91,7 +92,7 @@ export function createClients(options: ClientsOptions) {
       const names = signed.flatMap(({ described }, i) => {
         const start = messageHeaderLength + i * entryLength;
         const name = toHex(hashEntry(bundle.message.subarray(start, start + entryLength)));
-        records.submitted.set(name, { ...described, signer });
+        records.submitted.set(name, { ...described, signer, isBundled: true });
         return mustExecute(described.options) ? [name] : [];
       });
       void send(node, bundle.message, bundle.private, names);
@@ -159,6 +160,8 @@ function paymentsOf(options: MessageOptions): SubmittedMessage["payments"] {
     priority: options.terms?.priority,
     purpose: options.terms?.type === "liquidity-transfer" ? "other" : options.terms?.instant ? "instant" : undefined,
     number: options.terms?.number ? toHex(options.terms.reference!) : undefined,
+    type: options.terms?.type,
+    decides: isVerdict(options.terms?.type) ? toHex(options.terms.uetr!) : undefined,
     ids: [`UETR ${institution} ${uetrsOf} ${i}`, `reference ${institution} ${referencesOf} ${i}`],
   }));
 }

@@ -64,5 +64,8 @@ function holdsSeed(keyFile: string): boolean {
 
 function listCreditors({ institutions, accounts }: GetDirectoryResponse, payer: number, code: string): number[] {
   const mayReceive = (institution: number) => institution !== payer && !institutions[institution]?.suspended;
-  return accounts.filter((each) => each.currency === code && mayReceive(each.institution)).map(({ index }) => index);
+  // Money on a funding account has left the banks, and raises what its funder may confirm.
+  return accounts
+    .filter((each) => each.currency === code && !each.funding && mayReceive(each.institution))
+    .map(({ index }) => index);
 }

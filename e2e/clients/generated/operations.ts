@@ -82,6 +82,10 @@ export async function prepareCalls(swarm: Swarm): Promise<readonly Row[]> {
     [stockholm, "readFeed", { bic: frankfurt }, 403],
     [stockholm, "readFeed", { bic: stockholm, from: "00000000-1" }, 410],
     [stockholm, "getStatement", { currency: "EUR", date: "2999-01-01" }, 409],
+    // This swarm has no funder.
+    [stockholm, "listFundingRequests", {}, 200],
+    [stockholm, "confirmFunding", { id: "0".repeat(32) }, 404],
+    [stockholm, "refuseFunding", { id: "0".repeat(32) }, 404],
     // This swarm has no netting. A proof is a map, like the result of `getOpenApi`.
     [frankfurt, "getNettedProof", { uetr }, 404],
   ];

@@ -6,7 +6,6 @@ import { optionalXml } from "../escape.ts";
 import { accountId, agent, group, PAYMENT_ID, text, UNSUPPORTED, within } from "../field-mapping.ts";
 import { formatDate, formatTime } from "../field-validation.ts";
 import type { OrderType } from "../message-type.ts";
-import type { ParseResult } from "../parse-result.ts";
 import { idByReference, idOfStatedUetr } from "../payment-ids.ts";
 import { type AccountName, amountXml, referencesXml, type SettledPayment } from "../writers/delivery.ts";
 
@@ -16,13 +15,6 @@ const kind = "camt.050";
 function accountXml(element: string, account: AccountName | undefined): string {
   if (account?.iban) return `<${element}><Id>${optionalXml("IBAN", account.iban)}</Id></${element}>`;
   return account?.name ? `<${element}><Id><Othr>${optionalXml("Id", account.name)}</Othr></Id></${element}>` : "";
-}
-
-/** Returns whether a document asks for money from another institution. Such a request is executed at the hub. */
-export function asksForFunding(participants: Participants, sender: number, parsed: ParseResult): boolean {
-  if (parsed.kind !== "parsed" || parsed.transfer.type !== camt050) return false;
-  const debtor = parsed.transfer.transactions[0]?.instructingAgent;
-  return debtor !== undefined && participants.agent(debtor) !== sender;
 }
 
 /** Returns the sender's own account or, if the agent is another institution, that one's funding account. */

@@ -9,6 +9,7 @@ import { checkDurability } from "./durability.ts";
 import { checkConvictions } from "./equivocator-conviction.ts";
 import { checkPayments } from "./exactly-once-settlement.ts";
 import { checkFinalRejections } from "./final-rejections.ts";
+import { checkFunding } from "./funding.ts";
 import { checkGovernanceCanAct } from "./governance-can-act.ts";
 import { checkLinks } from "./links.ts";
 import { checkLiveness } from "./liveness.ts";
@@ -63,6 +64,7 @@ export function checkAll(history: History, livenessBoundMs: number): readonly Vi
     ...checkReservations(history),
     ...checkBusinessDays(history),
     ...checkConservation(history),
+    ...checkFunding(history),
     ...checkLinks(history),
     ...checkConvictions(history),
     ...checkRevokedKeys(history),

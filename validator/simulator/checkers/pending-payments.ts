@@ -1,7 +1,9 @@
 /** Checks the life of held, queued and scheduled payments. */
+
 import { isPending, receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { simEpochMs } from "../ports/sim-clock.ts";
 import { type History, settledBlocks, shortHash, type Violation } from "../run-history-types.ts";
+import { listDebitCaps } from "./funding.ts";
 import { listBookingsWithSweeps } from "./governed-money.ts";
 
 const held = receiptCode("held");
@@ -10,7 +12,7 @@ const voiding = [receiptCode("key-revoked"), receiptCode("chain-restored"), rece
 
 /**
  * Only a pending payment is resolved, and only once. A hold times out in the first block that is dated at or after its
- * deadline, and in no other. No account of the simulated banks, which have no debit cap, holds more than it has.
+ * deadline, and in no other. No account holds more than it has. Only a funder's has a debit cap, which is its limit.
  */
 export function checkPendingPayments({
   facts,
@@ -20,7 +22,7 @@ export function checkPendingPayments({
   const violations: Violation[] = [];
   /** The deadline of a hold; infinite for other payments. */
   const open = new Map<string, number>();
-  const free = openings.map(Number);
+  const free = listDebitCaps({ facts, submitted, openings }).map((cap, account) => cap + Number(openings[account]));
   const bookings = Map.groupBy(listBookingsWithSweeps(facts), ({ height }) => height);
   function apply(hash: string, index: number, debit: number, credit: number): void {
     const { debtor = 0, creditor = 0, amount = 0 } = submitted.get(hash)?.payments[index] ?? {};

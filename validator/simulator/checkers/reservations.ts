@@ -1,8 +1,10 @@
 /** Checks reservations, floors and ceilings against the banks' own books: what they have ordered, paid and received. */
+
 import { type LiquidityOrder, liquiditySettings } from "../../../protocol/codec/liquidity-order.ts";
 import { receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { ownerOf } from "../parties.ts";
 import { type FactOf, type History, settledBlocks, type Violation } from "../run-history-types.ts";
+import { listDebitCaps } from "./funding.ts";
 import { listBookingsWithSweeps } from "./governed-money.ts";
 
 const applied = receiptCode("applied");
@@ -80,6 +82,7 @@ export function checkReservations({
 }: Pick<History, "facts" | "submitted" | "openings">): readonly Violation[] {
   const violations: Violation[] = [];
   const books = openings.map((balance) => new Books(Number(balance)));
+  const caps = listDebitCaps({ facts, submitted, openings });
   const bookings = Map.groupBy(listBookingsWithSweeps(facts), ({ height }) => height);
   // A move ends the bank's orders, in a block that only the chain knows.
   const moving = facts.find((fact) => fact.kind === "linked")?.move.bank;
@@ -101,7 +104,12 @@ export function checkReservations({
       const { balance, reserved } = books[debtor]!;
       const kept = reserved.urgent + reserved.instant;
       // The payment may have come before the block's order.
-      if (mustLeaveReserved && kept > 0 && balance < kept && !orders.some(({ account }) => account === debtor))
+      if (
+        mustLeaveReserved &&
+        kept > 0 &&
+        balance + caps[debtor]! < kept &&
+        !orders.some(({ account }) => account === debtor)
+      )
         report("reservation", `account ${debtor} pays, and keeps ${balance} of the ${kept} reserved`);
     }
     for (const { account, amount } of bookings.get(height) ?? []) books[account]!.balance += amount;

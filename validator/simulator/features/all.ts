@@ -6,6 +6,7 @@ import { days } from "./days.ts";
 import { expulsion } from "./expulsion.ts";
 import type { Feature } from "./feature.ts";
 import { followUps } from "./follow-ups.ts";
+import { funder } from "./funder.ts";
 import { funding } from "./funding.ts";
 import { limits } from "./limits.ts";
 import { links } from "./links.ts";
@@ -40,6 +41,7 @@ export const features: readonly Feature[] = [
   reservations,
   netting,
   funding,
+  funder,
   limits,
   theft,
   suspension,

@@ -25,7 +25,7 @@ const mover = troubledBanks[0]!;
 const relayMs = 400;
 
 /** Their workloads govern banks, money or governors, which a shard leaves to its hub. */
-const needHub = ["proposals", "admission", "funding", "limits", "theft", "suspension", "volumes"];
+const needHub = ["proposals", "admission", "funding", "funder", "limits", "theft", "suspension", "volumes"];
 
 export const links: Feature = {
   name: "links",

@@ -2,7 +2,7 @@
 import { writeFileSync } from "node:fs";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { testAccounts } from "../../gateway/testing/directory-fixture.ts";
 import { accessFrom, startTlsGateway, type TlsGateway } from "../../gateway/testing/tls-gateway.ts";
 import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
@@ -181,6 +181,20 @@ test("balance shows the accounts of the client certificate's bank", async () => 
     code: 4,
     err: "The gateway refuses: this certificate does not act for this institution.\n",
   });
+});
+
+test("balance adds lines for an account's reservations, notices and due payments", async () => {
+  const [euro, ...others] = testAccounts().accounts!;
+  const ordered = { urgentReservation: 6_000n, urgentRemaining: 3_500n, floor: -1_000n, dueScheduled: 123_456n };
+  swarm.scriptAll({ getAccounts: () => ({ accounts: [{ ...euro, ...ordered }, ...others] }) });
+  onTestFinished(() => swarm.scriptAll({ getAccounts: () => testAccounts() }));
+  const { out } = await home.run(["balance", "--gateway", gateway, ...tls]);
+  expect(out.split("\n").filter((line) => line.includes(": "))).toEqual([
+    "EUR reserved: urgent 35.00 of 60.00",
+    "EUR available for: urgent 98.50, instant 63.50, other 63.50",
+    "EUR notices at: floor -10.00",
+    "EUR due today: queued 0.00, scheduled 1,234.56, under review 0.00, incoming 0.00",
+  ]);
 });
 
 describe("proof --validator", () => {

@@ -48,6 +48,15 @@ describe("on one chain", () => {
     });
   });
 
+  test("a payment that waits for a reservation says so, and settles when that ends", async () => {
+    await order({ id: "R-1", instantReservation: "900" });
+    await it.post(fresh(payment("150.00")));
+    const { payments } = await (await it.get("/pending")).json();
+    expect(payments).toMatchObject([{ waitsFor: "reservation", missing: "50.00" }]);
+    await order({ id: "R-2", instantReservation: "0" });
+    expect(await account()).toMatchObject({ balance: "850.00", queuedPayments: 0 });
+  });
+
   test("a resend gets the first answer at any gateway, and neither it nor a late order undoes a newer one", async () => {
     const first = { id: "R-1", instantReservation: "100.00" };
     const answer = await order(first);

@@ -8,6 +8,8 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { orderTypeOf } from "../../../gateway/iso20022/message-table.ts";
 import { parseCreditTransfer } from "../../../gateway/iso20022/reader/parser.ts";
+import { writeBalanceNotice } from "../../../gateway/iso20022/writers/balance-notice.ts";
+import { currencyOf } from "../../../protocol/ledger/state/accounts/currencies.ts";
 import { expectNoFaults, scenario } from "../../../testkit/scenario.ts";
 import { sized } from "../../../testkit/size.ts";
 import { generateDocument } from "./document-generator.ts";
@@ -118,3 +120,13 @@ test.each(supportedMessages.filter((name) => /^pacs\.00[489]/.test(name)))(
     expect(validateWithXmllint("camt.053.001.08", statements).filter(Boolean)).toEqual([]);
   },
 );
+
+test("the notice of a floor or ceiling is a valid camt.052", () => {
+  const account = { iban: undefined, id: "QSWADEFFXXXEUR0", owner: "QSWADEFFXXX" };
+  const header = { id: "N-1", time: Date.now(), account, currency: currencyOf("EUR")! };
+  const notices = [
+    writeBalanceNotice({ ...header, kind: "floor", balance: -150n, threshold: -100n }),
+    writeBalanceNotice({ ...header, kind: "ceiling", balance: BigInt(Number.MAX_SAFE_INTEGER), threshold: 0n }),
+  ];
+  expect(validateGatewayOutput("camt.052.001.08", notices)).toEqual([]);
+});

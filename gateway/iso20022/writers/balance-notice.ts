@@ -1,7 +1,7 @@
 /** Writes the notice that a balance has crossed a floor or ceiling: a camt.052 with the two amounts, and no entries. */
 import { formatTime } from "../field-validation.ts";
 import { formatMinorUnits } from "../money.ts";
-import { type StatementHeader, writeStatementFrame } from "./statement.ts";
+import { type StatementHeader, signedXml, writeStatementFrame } from "./statement.ts";
 
 export interface BalanceNotice extends Pick<StatementHeader, "id" | "time" | "account" | "currency"> {
   readonly kind: "floor" | "ceiling";
@@ -13,9 +13,8 @@ export interface BalanceNotice extends Pick<StatementHeader, "id" | "time" | "ac
 export function writeBalanceNotice({ kind, balance, threshold, ...header }: BalanceNotice): string {
   const { code, digits } = header.currency;
   const balanceXml = (type: string, amount: bigint) =>
-    `<Bal><Tp><CdOrPrtry>${type}</CdOrPrtry></Tp>` +
-    `<Amt Ccy="${code}">${formatMinorUnits(amount < 0n ? -amount : amount, digits)}</Amt>` +
-    `<CdtDbtInd>${amount < 0n ? "DBIT" : "CRDT"}</CdtDbtInd><Dt><DtTm>${formatTime(header.time)}</DtTm></Dt></Bal>\n`;
+    `<Bal><Tp><CdOrPrtry>${type}</CdOrPrtry></Tp>${signedXml(amount, header.currency)}` +
+    `<Dt><DtTm>${formatTime(header.time)}</DtTm></Dt></Bal>\n`;
   const side = kind === "floor" ? "below" : "above";
   const text = `The balance of ${formatMinorUnits(balance, digits)} ${code} is ${side} the ${kind} of ${formatMinorUnits(threshold, digits)}.`;
   const [head, tail] = writeStatementFrame({ name: "camt.052", ...header });

@@ -64,7 +64,8 @@ export interface StatementEntry {
 
 const amountXml = (amount: bigint, { code, digits }: Currency) =>
   `<Amt Ccy="${code}">${formatMinorUnits(amount < 0n ? -amount : amount, digits)}</Amt>`;
-const signedXml = (amount: bigint, currency: Currency) =>
+/** Writes `Amt` and `CdtDbtInd` of an amount in minor units, which is negative for a debit. */
+export const signedXml = (amount: bigint, currency: Currency) =>
   amountXml(amount, currency) + element("CdtDbtInd", amount < 0n ? "DBIT" : "CRDT");
 const dateXml = (name: string, date: number) => element(name, element("Dt", formatDate(date)));
 

@@ -6,7 +6,7 @@ import type { ActionDocument } from "../state/governance/action.ts";
 import { receiptOf } from "../state/receipt-codes.ts";
 import { batchOf, bundle, delegate, message, type PaymentFields, signAction, testChain } from "../testing/chain.ts";
 import { banksAt, bicOf, LinkedChains } from "../testing/linked-chains.ts";
-import { decisionOn } from "../testing/pending-samples.ts";
+import { decisionOn, orderOf } from "../testing/pending-samples.ts";
 import type { ExecutedBlock } from "../types.ts";
 import { maxOpenRequests, maxRequestMs } from "./funding.ts";
 
@@ -59,6 +59,12 @@ function open(limits = {}) {
     held: () => [...chain.ledger.accounts.columns.held.subarray(0, 3)],
   };
 }
+
+test("a defunding leaves what its bank has reserved", () => {
+  const it = open();
+  it.ask(orderOf({ changes: { urgentReservation: 90 }, createdAt: it.chain.genesis.time }));
+  expect([61, 60].map((amount) => it.ask(defunding(amount)).results)).toEqual(["funds-reserved", "awaits-funder"]);
+});
 
 test("a funding moves nothing until its funder confirms, and then both are notified", () => {
   const it = open();

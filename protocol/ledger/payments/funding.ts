@@ -9,7 +9,7 @@ import type { PendingTable } from "../state/pending/table.ts";
 import { receiptCode } from "../state/receipt-codes.ts";
 import { dayMs } from "../state/remembered-ids/duplicate-window.ts";
 import { checkControls, spentOn } from "./controls.ts";
-import { availableFor, reservesOf } from "./reservations.ts";
+import { availableFor, needsReserved, reservesOf } from "./reservations.ts";
 
 /** How long a request waits for its funder, ms. It knows no calendar, because instant payments need money at night. */
 export const maxRequestMs = dayMs;
@@ -59,8 +59,9 @@ export function checkFunder({ columns, suspended, paysHere }: FundingInputs, tra
 export function judgeRequest({ columns, table }: FundingInputs, transfer: Transfer, amount: number): number {
   const { sender, debtor } = transfer;
   if (table.requestsBy(sender) >= maxOpenRequests) return receiptCode("too-many-requests");
-  const isShort = columns.institution[debtor] === sender && columns.balance[debtor]! - columns.held[debtor]! < amount;
-  return receiptCode(isShort ? "insufficient-funds" : "awaits-funder");
+  if (columns.institution[debtor] !== sender) return receiptCode("awaits-funder");
+  if (columns.balance[debtor]! - columns.held[debtor]! < amount) return receiptCode("insufficient-funds");
+  return receiptCode(needsReserved(columns, debtor, amount, "other") ? "funds-reserved" : "awaits-funder");
 }
 
 /** Returns whether the funding account's debit cap, and its limits for a payment and for the business day `day`, allow the amount. */

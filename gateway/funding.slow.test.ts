@@ -1,9 +1,11 @@
 /** A bank asks, a funder decides, and both are notified: on one chain, and with the bank in a shard. */
+
 import { describe, expect, test } from "vitest";
 import { BANKS } from "./testing/directory-fixture.ts";
 import { writeFundingRequest } from "./testing/follow-up-documents.ts";
 import { asPrincipal, asSender, type Harness, harness, principal } from "./testing/harness.ts";
 import { fetchChecked } from "./testing/openapi-client.ts";
+import { uetrAt } from "./testing/pacs008-fixtures.ts";
 
 const [bank, funder, , stranger] = BANKS;
 const access = {
@@ -18,7 +20,8 @@ const access = {
   },
 };
 const asFunder = { "x-institution": funder };
-const entriesIn = (xml: string) => xml.match(/<Ntry>.*?<\/Ntry>/gs) ?? [];
+/** Only statements number their entries. */
+const entriesIn = (xml: string) => xml.replaceAll(/<NtryRef>[^<]*<\/NtryRef>/g, "").match(/<Ntry>.*?<\/Ntry>/gs) ?? [];
 
 function useFunder(it: Harness) {
   async function call(method: string, path: string, headers: Record<string, string> = asFunder) {
@@ -35,7 +38,12 @@ function useFunder(it: Harness) {
   // A resend has the same bytes.
   const time = Date.now();
   const requestOf = (direction: "fund" | "defund", amount: string, reference: string, to: string = funder) =>
-    writeFundingRequest(direction, to, { amount, reference }, { id: `M-${reference}`, time });
+    writeFundingRequest(
+      direction,
+      to,
+      { amount, reference, uetr: reference === "T2-0008" ? uetrAt(8) : "" },
+      { id: `M-${reference}`, time },
+    );
   return {
     call,
     send,
@@ -135,7 +143,9 @@ describe.each([
     expect([(await call("GET", "/funding-requests")).requests, (await confirm("carl")).http]).toEqual([[], 404]);
     const first = await call("GET", "/approvals", asPrincipal("ben"));
     const second = first.next ? await call("GET", `/approvals?after=${first.next}`, asPrincipal("ben")) : { holds: [] };
-    expect([...first.holds, ...second.holds]).toMatchObject([{ pendingId: id }]);
+    expect([...first.holds, ...second.holds]).toMatchObject([
+      { pendingId: id, funding: direction, [direction === "fund" ? "fromAccount" : "toAccount"]: `funder ${funder}` },
+    ]);
     expect(await call("POST", `/approvals/${id}/approve`, asPrincipal("ben"))).toMatchObject({
       outcome: "awaits-funder",
     });

@@ -116,6 +116,7 @@ const hold = z.object({
   ...fieldsOf(bodies.hold, {
     details: true,
     originalDetails: true,
+    funding: true,
     fromAccount: true,
     toAccount: "The same of the credited account.",
     entry: "Who entered it; absent if a system sent it.",

@@ -60,6 +60,7 @@ export const listApprovals = (open: OpenAccess, options: ApprovalOptions, output
         type,
         to,
         toAccount,
+        funding,
         amount,
         currency,
         awaits,
@@ -70,8 +71,8 @@ export const listApprovals = (open: OpenAccess, options: ApprovalOptions, output
         messageId?.replaceAll(/\s+/g, " ") ?? "unknown",
         String(height),
         uetrCell({ uetr, paymentId }),
-        type,
-        toAccount === undefined ? to : `own account ${toAccount || "(main)"}`,
+        funding ?? type,
+        toAccount === undefined || funding === "defund" ? to : `own account ${toAccount || "(main)"}`,
         `${groupThousands(amount)} ${currency}`,
         // An enterer is not told of officers.
         awaits?.length === 0 ? "another person" : describeAwaited(awaits),

@@ -11,6 +11,7 @@ import { businessDateAt } from "../chain/settlement-date.ts";
 import { deriveMessageId } from "../iso20022/envelope.ts";
 import { formatTime } from "../iso20022/field-validation.ts";
 import { writeDelivery } from "../iso20022/output.ts";
+import { shownIdsOf } from "../iso20022/shown-ids.ts";
 import { writeBalanceNotice } from "../iso20022/writers/balance-notice.ts";
 import { entryReference, governedMovement } from "../iso20022/writers/booking-references.ts";
 import { writeStatementEntry, writeStatementFrame } from "../iso20022/writers/statement.ts";
@@ -96,7 +97,7 @@ function writeBooking(source: Source): Content {
     amount,
     date: businessDateAt(directory, currency.numeric, at.time) ?? dateAt(at.time),
     time: at.time,
-    uetr: undefined,
+    uetr: record && shownIdsOf(record).uetr,
     ...cause,
   };
   const [head, tail] = writeStatementFrame({ name: "camt.054", ...header });

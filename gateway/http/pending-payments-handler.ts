@@ -121,14 +121,17 @@ async function readReferences(scope: LookupScope, payments: readonly PendingPaym
   });
 }
 
-export function describePending({ institutions }: Directory, payment: PendingPayment, waitState?: WaitState) {
+export function describePending({ institutions, accounts }: Directory, payment: PendingPayment, waitState?: WaitState) {
   const record = readRecord(payment.record, 0);
   const { amount, currency, valueDate, type = "customer-transfer" } = record;
   const { code = "XXX", digits = 0 } = currencyByNumber(currency) ?? {};
+  const isRequest = type === "liquidity-transfer" && payment.sender !== payment.receiver;
+  const direction = accounts.get(record.debtor)?.institution === payment.sender ? "defund" : "fund";
   return {
     pendingId: toHex(payment.id),
     ...describeWaiting(payment, waitState),
     type,
+    funding: isRequest ? direction : undefined,
     ...shownIdsOf(record),
     from: institutions.get(payment.sender)?.bic ?? "",
     to: institutions.get(payment.receiver)?.bic ?? "",

@@ -95,7 +95,9 @@ export const hold = pendingPayment
       .describe("XML of references, parties and remittance; absent while no validator serves it"),
     originalDetails: z.string().optional().describe("The same of the payment that a return sends back"),
     screening: screeningResult.optional().describe("What the service answers now. Only the desk gets it"),
-    fromAccount: text("Of a liquidity transfer: the account's name, which is empty for the main one").optional(),
+    fromAccount: text(
+      "Of a liquidity transfer: the account's name, which is empty for the main one, or `funder` and its BIC",
+    ).optional(),
     toAccount: z.string().optional(),
     entry: reviewDecision.shape.entry,
     steps: z.array(reviewStep).optional().describe("The approval and releases so far"),

@@ -127,10 +127,14 @@ export async function listReviews(exchange: Exchange, duty: Duty, query: Page): 
 }
 
 /** A liquidity transfer has its accounts only in its record. A main account has no name. */
-function accountsOf({ accounts }: Directory, { payment }: Case) {
+function accountsOf({ accounts, institutions }: Directory, { payment }: Case) {
   const { type, debtor, creditor } = readRecord(payment.record, 0);
   if (type !== "liquidity-transfer") return undefined;
-  return { fromAccount: accounts.get(debtor)?.name, toAccount: accounts.get(creditor)?.name };
+  function nameOf(index: number): string | undefined {
+    const account = accounts.get(index);
+    return account?.institution === payment.sender ? account.name : `funder ${institutions.get(payment.receiver)?.bic}`;
+  }
+  return { fromAccount: nameOf(debtor), toAccount: nameOf(creditor) };
 }
 
 /** The state is undefined while it is not known. */

@@ -88,6 +88,10 @@ export const pendingPayment = waiting
     endToEndId: z.string().optional(),
     transactionId: z.string().optional(),
     since: time,
+    funding: z
+      .enum(["fund", "defund"])
+      .optional()
+      .describe("For a request of `from` to its funder `to`: which way the money goes"),
     requestId: text("For a held payment: the OrgnlMsgId with which the creditor's bank decides it").optional(),
   })
   .meta({ id: "PendingPayment" });

@@ -155,12 +155,15 @@ export function writeLiquidityTransfer(transfer: Transfer, envelope: Envelope = 
 export function writeFundingRequest(
   direction: "fund" | "defund",
   funder: string,
-  transfer: { readonly amount: string; readonly reference: string },
+  transfer: { readonly amount: string; readonly reference: string; readonly uetr?: string },
   envelope: Envelope = {},
 ): string {
   const amount = tag("TrfdAmt", euros("AmtWthCcy", transfer.amount));
   const sides = direction === "fund" ? amount + agent("Dbtr", funder) : agent("Cdtr", funder) + amount;
-  const details = tag("LqdtyTrfId", tag("EndToEndId", transfer.reference)) + sides + tag("SttlmDt", dateOf(envelope));
+  const details =
+    tag("LqdtyTrfId", tag("EndToEndId", transfer.reference) + tag("UETR", transfer.uetr)) +
+    sides +
+    tag("SttlmDt", dateOf(envelope));
   return documentOf(
     "camt.050.001.05",
     "LqdtyCdtTrf",

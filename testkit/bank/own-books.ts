@@ -58,6 +58,8 @@ export function linesOf(entries: readonly Entry[]): string[] {
 
 export const sumOf = (entries: readonly Entry[]): number => entries.reduce((sum, { cents }) => sum + cents, 0);
 
+const isFundingRequest = (document: string): boolean => /<(Dbtr|Cdtr)>/.test(document);
+
 export class OwnBooks {
   /** By MsgId. */
   readonly #sent = new Map<string, string>();
@@ -75,6 +77,7 @@ export class OwnBooks {
   /** Takes the entries of the feeds `feed`, `reports` and `netting`. */
   entries(feeds: readonly FeedEntry[]): Entry[] {
     return feeds.flatMap((entry) => {
+      if (entry.kind === "notification") return this.#funded(entry);
       if (entry.xml.includes("<Rct>")) return this.#transferred(entry);
       if (!entry.xml.includes("<FIToFIPmtStsRpt>")) return credited(entry);
       // The pacs.002 of a creditor's bank books nothing, although its ACWP looks like that of the swarm's report.
@@ -107,10 +110,20 @@ export class OwnBooks {
     });
   }
 
+  /** A bank books what it has asked for, under the reference that is also its MsgId. Its funder pays from `reserve`. */
+  #funded({ xml }: FeedEntry): Entry[] {
+    const request = this.#sent.get(textIn(xml, "EndToEndId")!);
+    if (request === undefined) return xml.includes("<SubFmlyCd>BOOK<") ? entriesIn(xml, "reserve") : entriesIn(xml, "");
+    const cents = centsOf(textIn(request, "AmtWthCcy")!) * (request.includes("<Dbtr>") ? 1 : -1);
+    return [{ account: "", date: entriesIn(xml, "")[0]!.date, cents, identity: textIn(request, "UETR")! }];
+  }
+
   /** A camt.025 has no date. The test dates each liquidity transfer the open day. */
   #transferred({ xml }: FeedEntry): Entry[] {
     const document = this.#sent.get(textIn(textIn(xml, "OrgnlMsgId")!, "MsgId")!) ?? "";
     if (!document.includes("<LqdtyCdtTrf>") || textIn(xml, "StsCd") !== "ACSC") return [];
+    // A request to a funder is booked by its notification, which has the date.
+    if (isFundingRequest(document)) return [];
     const cents = centsOf(textIn(document, "AmtWthCcy")!) * (document.includes("<DbtrAcct>") ? -1 : 1);
     const both = { date: textIn(document, "SttlmDt")!, identity: textIn(document, "UETR")! };
     return [

@@ -43,6 +43,10 @@ const traded = step("2,200 operations through kills, a suspension, a cut-off, a 
   );
   await govern(swarm, calendar.stdout);
   await govern(swarm, { kind: "set-controls", bic: stockholm, controls: { latePayments: "reject" } });
+  const funding = { institution: stockholm, currency: "EUR", name: "reserve" };
+  await govern(swarm, { kind: "relimit", ...funding, debitCap: "3000.00" });
+  await govern(swarm, { kind: "configure-account", ...funding, funding: true });
+  operations.funder = stockholm;
   await moveTo(9, 0, 3);
   await run(500, () => swarm.gateway(0).kill());
   await moveTo(16, 0, 3);
@@ -74,7 +78,17 @@ const traded = step("2,200 operations through kills, a suspension, a cut-off, a 
     if (bic === frankfurt) expect(new Set(moved)).toEqual(new Set([`${dateAfter(0)} on ${dateAfter(3)}`]));
   }
   const seen = new Set(reports.join().match(/(?<=<(?:TxSts|Cd|Conf)>)\w+|(?<=xsd:)\w+\.\d+/g));
-  const messages = ["pacs.002", "pacs.004", "pacs.008", "pacs.009", "camt.025", "camt.029", "camt.052", "camt.056"];
+  const messages = [
+    "pacs.002",
+    "pacs.004",
+    "pacs.008",
+    "pacs.009",
+    "camt.025",
+    "camt.029",
+    "camt.052",
+    "camt.054",
+    "camt.056",
+  ];
   expect([...seen]).toEqual(
     expect.arrayContaining([
       ...messages,

@@ -5,6 +5,7 @@ import {
   newId,
   type Original,
   writeConfirmation,
+  writeFundingRequest,
   writeInstitutionTransfer,
   writeLiquidityTransfer,
   writeRecall,
@@ -69,6 +70,8 @@ export class Operations {
   days: readonly [string, string] = ["", ""];
   /** It only recalls. */
   suspended: string | undefined;
+  /** Its account `reserve` funds the others. Undefined: there is no funder. */
+  funder: string | undefined;
   readonly #desk: Desk;
   readonly #documents: { readonly from: string; readonly document: string }[] = [];
 
@@ -111,6 +114,21 @@ export class Operations {
       void answer(first)
         .then(() => Promise.all(later.map(answer)))
         .catch(() => undefined);
+    }
+  }
+
+  /** Asks the funder, who then confirms or refuses all that waits, also while another of its desks does. */
+  async #askFunder({ from, cents, uetr }: Transfer, time: number, date: string): Promise<void> {
+    const { funder } = this;
+    if (funder === undefined || funder === from) return;
+    const id = newId();
+    const terms = { amount: euros(cents), reference: id, uetr };
+    await this.#send(from, writeFundingRequest(pick(["fund", "fund", "defund"]), funder, terms, { id, time, date }));
+    const desk = this.#desk.swarm.bank(funder);
+    for (const request of (await desk.get("/funding-requests")).requests) {
+      const path = `/funding-requests/${request.id}/${pick(["confirm", "confirm", "confirm", "refuse"])}`;
+      const { status, body } = await desk.send(path, { method: "POST" });
+      if (![200, 404, 409].includes(status)) throw new Error(`${status} ${body} for ${path}`);
     }
   }
 
@@ -158,6 +176,7 @@ export class Operations {
       () => pay(writeInstitutionTransfer(terms, envelope), { ...transfer, version: "pacs.009.001.08" }),
       () => this.#send(from, writeLiquidityTransfer(terms, envelope, random(2) === 0)),
       () => this.#orderLiquidity(from),
+      () => this.#askFunder(transfer, time, date),
       giveBack,
       giveBack,
       giveBack,

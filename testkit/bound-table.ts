@@ -69,6 +69,13 @@ export const bounds: Readonly<Record<string, Bound>> = {
   "payments/beside-stalled-sender": atMost(3_000, "scaled ms", "20 payments are delivered while a sender stalls", {
     titles: /delays no other sender's entries/,
   }),
+  "payments/long-queue-delay": atMost(
+    250,
+    "scaled ms",
+    "another bank's delay while 10,000 queued payments are reordered",
+  ),
+  // A desk's page has two seconds, and reads more than this.
+  "payments/long-queue-page": atMost(1_000, "scaled ms", "the first page of a queue of 10,000"),
   "payments/resend-delay": atMost(2_000, "ms", "a new payment's delay by 10,000 resends"),
   "payments/gateway-failover": atMost(120_000, "scaled ms", "a scenario in which a gateway fails"),
   "payments/instant-progress": below(60_000, "ms", "40 instant payments are delivered after a kill"),

@@ -16,7 +16,7 @@ const IN_QUEUE: Waiting = { waitsFor: "queue", text: "waits in the queue of its 
 const BY_RECEIPT: Partial<Record<ReceiptName, Waiting>> = {
   held: { waitsFor: "decision", text: "waits for the decision of the creditor's bank" },
   scheduled: { waitsFor: "date", text: "waits for its date or time" },
-  "under-review": { waitsFor: "review", text: "waits for a review at its own bank" },
+  "under-review": { waitsFor: "review", text: "waits for review" },
   "awaits-funder": { waitsFor: "funder", text: "waits for the confirmation of its funder" },
 };
 

@@ -207,6 +207,10 @@ export interface SubmittedPayment {
   readonly type?: RecordType | undefined;
   /** The pending id that it names as a decision, hexadecimal. */
   readonly decides?: string | undefined;
+  /** False for a record that passes any queue, such as an instant payment. */
+  readonly mayQueue?: boolean | undefined;
+  /** Present if it is a reorder: the pending id of its payment, hexadecimal, and a priority, `INCR` or `DECR`. */
+  readonly reorders?: { readonly of: string; readonly change: string } | undefined;
 }
 
 export interface SubmittedMessage {

@@ -2,6 +2,7 @@
 
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readLiquidityOrder } from "../../protocol/codec/liquidity-order.ts";
+import { readReasonCode } from "../../protocol/codec/decision-record.ts";
 import { hashEntry } from "../../protocol/codec/payment-bundle.ts";
 import { entryLength, messageHash, messageHeaderLength, readRecord } from "../../protocol/codec/payment-message.ts";
 import { isVerdict } from "../../protocol/codec/record-types.ts";
@@ -153,12 +154,16 @@ function timingOf({ terms = {}, atomic }: MessageOptions, date: number): NonNull
 function paymentsOf(options: MessageOptions): SubmittedMessage["payments"] {
   const { id, institution = 0, amount = 1, payments = 1, uetrsOf = id, referencesOf = id } = options;
   const { debtor = institution, creditor = (institution + 1) % 4 } = options;
+  const { type = "customer-transfer", instant, uetr, reference } = options.terms ?? {};
+  const mayQueue = !options.atomic && !instant && (type === "customer-transfer" || type === "return");
   return Array.from({ length: payments }, (_, i) => ({
     debtor,
     creditor,
     amount,
     priority: options.terms?.priority,
     purpose: options.terms?.type === "liquidity-transfer" ? "other" : options.terms?.instant ? "instant" : undefined,
+    mayQueue,
+    reorders: type === "reorder" ? { of: toHex(uetr!), change: readReasonCode(reference) } : undefined,
     number: options.terms?.number ? toHex(options.terms.reference!) : undefined,
     type: options.terms?.type,
     decides: isVerdict(options.terms?.type) ? toHex(options.terms.uetr!) : undefined,

@@ -123,7 +123,7 @@ describe("the quickstart", () => {
     const instant = pay().replace("</PmtId>", "$&<PmtTpInf><LclInstrm><Cd>INST</Cd></LclInstrm></PmtTpInf>");
     expect(await submit(instant)).toMatchObject({ code: 1, stdout: expect.stringContaining("AB05") });
     await connectAs(from.bic).send(pay());
-    expect(await submit(pay())).toMatchObject({ code: 5, stdout: expect.stringContaining("waits for funds until") });
+    expect(await submit(pay())).toMatchObject({ code: 5, stdout: expect.stringContaining("waits for funds: ") });
     expect((await swarm("balance", from.bic)).stdout).toMatch(/^EUR +\S+ +0\.00 +99,000,000\.00 /m);
   });
 });

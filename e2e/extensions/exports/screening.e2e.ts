@@ -141,7 +141,7 @@ scenario("only the debtor's desk decides, and the creditor is not notified", asy
   expect((await Promise.all(tries)).map(({ status }) => status)).toEqual([403, 403, 404]);
   expect((await officer.at(0).post(order([unlisted]).xml)).status).toBe(403);
   expect((await payer.at(0).post(writeRecall({ uetr }))).body).toContain("only your compliance desk");
-  expect(await payee.at(0).get("/pending")).toEqual({ payments: [] });
+  expect(await payee.at(0).get("/pending")).toMatchObject({ payments: [], total: 0 });
   expect((await payee.at(0).send(`/payments/${uetr}`)).status).toBe(404);
 });
 

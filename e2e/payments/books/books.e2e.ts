@@ -104,6 +104,8 @@ const traded = step("2,200 operations through kills, a suspension, a cut-off, a 
       "DT05",
     ]),
   );
+  const reordered = operations.answers.filter(({ body }) => /camt\.007.*<StsCd>ACSC/s.test(body));
+  expect(reordered.length, "queued payments were reordered").toBeGreaterThan(0);
   expect(seen, "the open day is no future date").not.toContain("DT04");
   return `${[...own.values()].flat().length} entries`;
 });

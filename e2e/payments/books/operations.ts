@@ -10,6 +10,7 @@ import {
   writeLiquidityTransfer,
   writeRecall,
   writeRecallAnswer,
+  writeReorder,
   writeReturn,
 } from "../../../gateway/testing/follow-up-documents.ts";
 import { writeDecision, writeStatusRequest } from "../../../gateway/testing/instant-fixtures.ts";
@@ -162,6 +163,12 @@ export class Operations {
       return unlessSuspended(earlier.to, writeReturn(one, back));
     };
     const instant = "$&<PmtTpInf><LclInstrm><Cd>INST</Cd></LclInstrm></PmtTpInf>";
+    const priority = `<SttlmPrty>${pick(["HIGH", "URGT"])}</SttlmPrty>$&`;
+    const reorder = async () => {
+      const { payments } = await this.#desk.swarm.bank(from).get("/pending?queue=EUR");
+      const id = pick<{ pendingId: string }>(payments)?.pendingId ?? earlier.transactionId;
+      return this.#send(from, writeReorder(id, pick(["NORM", "HIGH", "URGT", "INCR", "DECR"]), envelope));
+    };
     const resent = pick(this.#documents);
     const withdraw = (sender: string, document: string) => this.#send(sender, document, "/iso20022/withdrawals");
     const race = (document: string, ...transfers: Transfer[]) =>
@@ -173,6 +180,8 @@ export class Operations {
       () => pay(writeTransfers([transfer], time, tomorrow), transfer),
       () => pay(writeTransfers([transfer], time, date).replace("</PmtId>", instant), transfer),
       () => pay(writeTransfers(file, time, date, true), ...file),
+      () => pay(writeTransfers([transfer], time, date).replace("<ChrgBr>", priority), transfer),
+      reorder,
       () => pay(writeInstitutionTransfer(terms, envelope), { ...transfer, version: "pacs.009.001.08" }),
       () => this.#send(from, writeLiquidityTransfer(terms, envelope, random(2) === 0)),
       () => this.#orderLiquidity(from),

@@ -144,7 +144,7 @@ async function audit(): Promise<string> {
   const accepted: string[] = [];
   for (const [uetr, { response }] of sent) if ((await response).status === 200) accepted.push(uetr);
   for (const uetr of accepted) await payer.entry("reports", uetr);
-  expect(await payer.get("/pending")).toEqual({ payments: [] });
+  expect(await payer.get("/pending")).toMatchObject({ payments: [], total: 0 });
   const { height, accounts } = await payer.get("/accounts");
   const ends = (await readBlocks(height)).flatMap(({ height, time, resolutions = [] }) =>
     resolutions.map(({ payment, code, reasonCode }) => {

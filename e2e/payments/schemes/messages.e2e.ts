@@ -85,6 +85,9 @@ scenario("swarm bank check and swarm submit take each sample", async () => {
   );
   for (const where of [["--offline"], []])
     expect(await swarm("bank", "check", ...files, ...where)).toMatchObject({ code: 0 });
+  const change = `${root}/manifests/samples/camt.007.xml`;
+  expect(await swarm("bank", "check", change, "--offline")).toMatchObject({ code: 0 });
+  expect((await swarm("submit", change)).stdout, "its payment has settled").toContain("AG09");
   for (const file of files.slice(1, -1))
     expect(await swarm("submit", file), file).toMatchObject({
       code: 0,

@@ -198,7 +198,7 @@ test("a camt.056 cancels a queued or scheduled payment, and its copy spares the 
   const second = await payer.get(`/pending?after=${encodeURIComponent(first.next)}`);
   expect([...first.payments, ...second.payments]).toMatchObject([{ waitsFor: "funds" }, { waitsFor: "date" }]);
   for (const { uetr } of [...first.payments, ...second.payments]) await payer.post(writeRecall({ uetr }));
-  expect(await payer.get("/pending")).toEqual({ payments: [] });
+  expect(await payer.get("/pending")).toMatchObject({ payments: [], total: 0 });
 });
 
 test("CNCL is said only of the file that a recall names, and an outdated recall cancels nothing", async () => {

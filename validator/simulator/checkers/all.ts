@@ -20,6 +20,7 @@ import { checkCheckpoints } from "./no-needless-checkpoint-sync.ts";
 import { checkRetries, checkStarvation } from "./no-starvation.ts";
 import { checkNumberedOnce, checkPaidOnce } from "./paid-once.ts";
 import { checkPendingPayments } from "./pending-payments.ts";
+import { checkQueueOrder } from "./queue-order.ts";
 import { checkQuiet } from "./quiet.ts";
 import { checkReadiness } from "./readiness.ts";
 import { checkCoverage, checkPrivates } from "./region-coverage.ts";
@@ -63,6 +64,7 @@ export function checkAll(history: History, livenessBoundMs: number): readonly Vi
     ...checkPendingPayments(history),
     ...checkReservations(history),
     ...checkBusinessDays(history),
+    ...checkQueueOrder(history),
     ...checkConservation(history),
     ...checkFunding(history),
     ...checkLinks(history),

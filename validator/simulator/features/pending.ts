@@ -1,6 +1,8 @@
-/** Banks whose payments are held, queued and scheduled, and which decide about them at any time, also too late or twice. */
-import { hexToBytes } from "@noble/hashes/utils.js";
+/** Banks whose payments are held, queued and scheduled, and which decide about them and reorder them at any time, also too late or twice. */
+import { hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { pendingId } from "../../../protocol/codec/pending-payment.ts";
+import { priorities } from "../../../protocol/codec/record-types.ts";
+import { moves } from "../../../protocol/ledger/payments/pending/reordering.ts";
 import { isPending } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { dateAt, dayMs } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import type { MessageOptions } from "../../driver/testing/payment-messages.ts";
@@ -22,6 +24,9 @@ export const pending: Feature = {
           const decision = drawDecision(world, `decision ${round} ${i}`, hash, options);
           if (dice.chance(1 / 6)) submit(anyMember(), decision);
           else if (dice.chance(1 / 5)) submitBundle(anyMember(), [decision]);
+          const reorder = drawReorder(world, `reorder ${round} ${i}`, hash, options);
+          if (dice.chance(1 / 2)) submit(anyMember(), reorder);
+          else if (dice.chance(1 / 2)) submitBundle(anyMember(), [reorder]);
           if (dice.chance(0.1)) submit(anyMember(), resendOf(options, `again ${round} ${i}`, dice.random));
         }
         for (const i of [0, 1]) {
@@ -51,12 +56,22 @@ export function drawWaitingPayment({ swarm, dice }: HostileWorld, id: string, in
     ...dice.pick([
       instant,
       instant,
-      { terms: { priority: dice.pick(["HIGH", "URGT"] as const) } },
+      { terms: { priority: "HIGH" } },
+      { terms: { priority: "URGT" } },
       { terms: { notBefore: soon } },
       { terms: { rejectAt: soon } },
       { valueDate: dateAt(now + (1 + dice.below(9)) * dayMs) },
     ]),
   };
+}
+
+/** Draws a new priority or place for a payment of the message with this hash. Now and then another bank asks for it. */
+function drawReorder({ dice }: HostileWorld, id: string, hash: string, sent: MessageOptions): MessageOptions {
+  const { institution = 0, debtor = institution, creditor = 0, amount = 1, payments = 1 } = sent;
+  const reference = new Uint8Array(16);
+  reference.set(utf8ToBytes(dice.pick([...priorities, moves.front, moves.end])));
+  const terms = { type: "reorder", uetr: pendingId(hexToBytes(hash), dice.below(payments)), reference } as const;
+  return { id, institution: dice.chance(0.1) ? dice.pick(banks) : institution, debtor, creditor, amount, terms };
 }
 
 /** Draws the receiver's answer to a hold, or else the sender's cancellation, for a payment of the message with this hash. */

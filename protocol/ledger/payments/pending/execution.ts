@@ -205,7 +205,7 @@ export function applyDecision(
   const entry = findDecided(context.rules, institution, decision, byDelegate);
   if (typeof entry === "number") return entry;
   if (decision.type === "reorder") {
-    reorder(context.rules.table, entry, decision);
+    reorder(context.rules.table, entry, readReasonCode(decision.reference));
     return receiptCode("applied");
   }
   const { time } = context.rules;

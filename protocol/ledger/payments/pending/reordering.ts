@@ -1,7 +1,5 @@
 /** Changes the priority of a waiting payment, or its place in its queue (docs/reference/pending-payments.md#queues). */
 
-import { readReasonCode } from "../../../codec/decision-record.ts";
-import type { PaymentRecord } from "../../../codec/payment-message.ts";
 import { priorities } from "../../../codec/record-types.ts";
 import type { PendingEntry, PendingTable } from "../../state/pending/table.ts";
 import { receiptCode } from "../../state/receipt-codes.ts";
@@ -19,9 +17,8 @@ export function mayReorder(reason: number, change: string): boolean {
   return reasonsWithPriority.includes(reason) && priorities.some((each) => each === change);
 }
 
-/** Applies a record of type `reorder` for which `mayReorder` holds. Its work is logarithmic in the queue's length. */
-export function reorder(table: PendingTable, entry: PendingEntry, { reference }: PaymentRecord): void {
-  const change = readReasonCode(reference);
+/** Applies a change for which `mayReorder` holds. Its work is logarithmic in the queue's length. */
+export function reorder(table: PendingTable, entry: PendingEntry, change: string): void {
   if (change === moves.front) table.reorder(entry, entry.priority, table.placeAtFront(entry.debtor));
   else if (change === moves.end) table.reorder(entry, entry.priority, table.placeAtEnd(entry.debtor));
   else table.reorder(entry, (priorities as readonly string[]).indexOf(change), entry.place);

@@ -226,7 +226,7 @@ const kinds: readonly Fields[] = [
   { review: true, amount: 600 },
   later,
 ];
-const decision = fc.record({ on: fc.nat(), verdict: fc.constantFrom("accept", "reject", "cancel") });
+const decision = fc.record({ on: fc.nat(), verdict: fc.constantFrom("accept", "reject", "cancel", "reorder") });
 const step = fc.record({
   bank: fc.nat(1),
   records: fc.array(fc.oneof(fc.constantFrom(...kinds), decision), { minLength: 1, maxLength: 3 }),
@@ -249,7 +249,7 @@ test("whatever banks send, every id is charged and the shares bound all that the
     for (const steps of plan) {
       const messages = steps.map(({ bank, records, route }) => {
         const fields = records.map((each) =>
-          "on" in each ? decisionOn(sent[each.on % sent.length]!, 0, each.verdict) : each,
+          "on" in each ? decisionOn(sent[each.on % sent.length]!, 0, each.verdict, "INCR") : each,
         );
         if (route === "bundle") return signBundle(fields.map((each) => [bank, each]));
         sent.push(sign(bank, fields, { atomic: route === "atomic" }));

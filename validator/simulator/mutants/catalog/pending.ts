@@ -99,11 +99,29 @@ export const pendingMutants: readonly Mutant[] = [
     edits: [
       {
         file: "protocol/ledger/payments/rules.ts",
-        search: " || isBehindAnother(table, debtor, priority)",
+        search: " || isBehindAnother(table, debtor, priorityAt(record, at))",
         replace: "",
       },
     ],
     test: { file, title: "twenty business days" },
+  },
+  {
+    name: "reorders are free",
+    breaks: "endless reordering costs only its own bank's share",
+    edits: [{ file: "protocol/ledger/payments/shares/demand.ts", search: " || isReorderAt(words, at)", replace: "" }],
+    test: { file: "protocol/ledger/payments/pending/reordering.test.ts", title: "each reorder uses an id" },
+  },
+  {
+    name: "a changed priority is lost",
+    breaks: "a scheduled payment is judged with the priority that its bank has given it",
+    edits: [
+      {
+        file: "protocol/ledger/payments/pending/execution.ts",
+        search: "writePriority(viewOf(record), 0, entry.priority);",
+        replace: "",
+      },
+    ],
+    test: { file: "protocol/ledger/payments/pending/reordering.test.ts", title: "a scheduled payment is judged" },
   },
   {
     name: "queue window stands still",

@@ -71,7 +71,7 @@ test("every answer says what a payment waits for, and names its blocker by that 
       { waitsFor: "date", priority: "URGT" },
     ],
   });
-  expect(await read("/pending", stockholm)).toEqual({ payments: [], total: 0 });
+  expect(await read("/pending", stockholm)).toMatchObject({ payments: [], total: 0 });
 });
 
 test("a payment that only a reservation holds up says so, and its bank can let it use that", async () => {

@@ -69,6 +69,15 @@ export async function readPendingStates(
   return states;
 }
 
+/** Says where a payment stands that a lookup by its ids has found. Undefined for another bank's, and without a quorum. */
+export async function readWaitState(
+  scope: LookupScope & { readonly recent: RecentBlocks },
+  { id, sender }: PendingPayment,
+): Promise<WaitState | undefined> {
+  const [state] = sender === scope.institution ? await readPendingStates({ ...scope, archives: [] }, [toHex(id)]) : [];
+  return state?.kind === "pending" ? state.waitState : undefined;
+}
+
 function resolvedIn(status: PendingStatus | undefined): Resolved | undefined {
   if (status?.state !== State.RESOLVED) return undefined;
   return { kind: "resolved", height: Number(status.height), code: status.code, reasonCode: status.reasonCode };

@@ -9,6 +9,7 @@ import { HELD, receiptAt } from "../chain/message-outcome.ts";
 import { shardOf } from "../chain/participant-directory.ts";
 import type { AgreedPayment } from "../chain/payment-lookup.ts";
 import { readPayment } from "../chain/payment-lookup.ts";
+import { readWaitState } from "../chain/pending-lookup.ts";
 import { deriveMessageId } from "../iso20022/envelope.ts";
 import { hasReferences } from "../iso20022/payment-ids.ts";
 import { askOtherHomes, isLive, OVERRIDING_REASONS, wasSettled } from "../outcomes/idempotency.ts";
@@ -193,7 +194,7 @@ async function reportOnLedger(query: PaymentQuery, wanted: ReportedPayment, agre
   const time = found === "gone" ? undefined : found;
   const outcome =
     pending && isPending(code)
-      ? outcomeOfPending(pending)
+      ? outcomeOfPending(pending, await readWaitState(query, pending))
       : outcomeOfResolution(
           directory,
           { height, time, code, reasonCode },
@@ -217,7 +218,10 @@ async function reportOnLedger(query: PaymentQuery, wanted: ReportedPayment, agre
 function reportOnIds({ recent }: View, payment: ReportedPayment, outcome: Outcome, time = recent.time): Reported {
   const { uetr, reference, kind } = payment;
   const report = {
-    messageId: deriveMessageId("L", `${uetr ?? reference}/${outcome.status}/${outcome.reason?.code}/${time}`),
+    messageId: deriveMessageId(
+      "L",
+      `${uetr ?? reference}/${outcome.status}/${outcome.reason?.code ?? outcome.pending?.text}/${time}`,
+    ),
     time,
     version: kind && `${kind}.001`,
     original: { messageId: undefined },

@@ -6,7 +6,7 @@ import { identityOf } from "../../protocol/ledger/bookings.ts";
 import { isPending, isReceived } from "../../protocol/ledger/state/receipt-codes.ts";
 import { HELD } from "../chain/message-outcome.ts";
 import { calendarIn, shardOf } from "../chain/participant-directory.ts";
-import { readPendingStates } from "../chain/pending-lookup.ts";
+import { readWaitState } from "../chain/pending-lookup.ts";
 import { shownIds, shownIdsOf } from "../iso20022/shown-ids.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
 import { readEveryKind } from "./follow-ups.ts";
@@ -54,10 +54,9 @@ export async function describeFollowUps(scope: SearchScope, payment: KnownPaymen
 
 /** A lookup by a payment's id does not say why it is queued. */
 async function withWaitState(scope: SearchScope, payment: KnownPayment): Promise<KnownPayment> {
-  const { code, pending, sender, waitState } = payment;
-  if (!isPending(code) || !pending || waitState || sender !== scope.institution) return payment;
-  const [state] = await readPendingStates({ ...scope, archives: [] }, [toHex(pending.id)]);
-  return state?.kind === "pending" ? { ...payment, waitState: state.waitState } : payment;
+  const { code, pending, waitState } = payment;
+  if (!isPending(code) || !pending || waitState) return payment;
+  return { ...payment, waitState: await readWaitState(scope, pending) };
 }
 
 export async function describePayment(scope: SearchScope, payment: KnownPayment) {

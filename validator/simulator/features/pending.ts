@@ -26,7 +26,7 @@ export const pending: Feature = {
           else if (dice.chance(1 / 5)) submitBundle(anyMember(), [decision]);
           const reorder = drawReorder(world, `reorder ${round} ${i}`, hash, options);
           if (dice.chance(1 / 2)) submit(anyMember(), reorder);
-          else if (dice.chance(1 / 2)) submitBundle(anyMember(), [reorder]);
+          else if (dice.chance(1 / 3)) submitBundle(anyMember(), [reorder]);
           if (dice.chance(0.1)) submit(anyMember(), resendOf(options, `again ${round} ${i}`, dice.random));
         }
         for (const i of [0, 1]) {

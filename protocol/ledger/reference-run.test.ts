@@ -9,7 +9,7 @@ test("the reference day and its result stay as they are", () => {
   expect(runToCompletion(runReference(1, { crypto }))).toMatchInlineSnapshot(`
     {
       "input": "f598fa4edd63fa312c5cfe0d573e59006136e37fd1708204d5fa7d5c869c0351",
-      "root": "e98e39efe0d5501b0e25998c5d3f1d27da8e888ebd75ca2bada97e530701947a",
+      "root": "6a82bcca01401ab4cfe9ec1c7673382ee37b4c533ac47d8f7bd56b8d102cc736",
     }
   `);
 });

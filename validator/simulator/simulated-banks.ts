@@ -1,8 +1,8 @@
 /** Simulated banks that submit payments, often repeatedly, and remember what was submitted and acknowledged. */
 
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { readLiquidityOrder } from "../../protocol/codec/liquidity-order.ts";
 import { readReasonCode } from "../../protocol/codec/decision-record.ts";
+import { readLiquidityOrder } from "../../protocol/codec/liquidity-order.ts";
 import { hashEntry } from "../../protocol/codec/payment-bundle.ts";
 import { entryLength, messageHash, messageHeaderLength, readRecord } from "../../protocol/codec/payment-message.ts";
 import { isVerdict } from "../../protocol/codec/record-types.ts";

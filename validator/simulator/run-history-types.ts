@@ -209,8 +209,8 @@ export interface SubmittedPayment {
   readonly decides?: string | undefined;
   /** False for a record that passes any queue, such as an instant payment. */
   readonly mayQueue?: boolean | undefined;
-  /** Present if it is a reorder: the pending id of its payment, hexadecimal, and a priority, `INCR` or `DECR`. */
-  readonly reorders?: { readonly of: string; readonly change: string } | undefined;
+  /** Present if it is a reorder: a priority, `INCR` or `DECR`. */
+  readonly change?: string | undefined;
 }
 
 export interface SubmittedMessage {

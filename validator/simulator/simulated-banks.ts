@@ -154,7 +154,7 @@ function timingOf({ terms = {}, atomic }: MessageOptions, date: number): NonNull
 function paymentsOf(options: MessageOptions): SubmittedMessage["payments"] {
   const { id, institution = 0, amount = 1, payments = 1, uetrsOf = id, referencesOf = id } = options;
   const { debtor = institution, creditor = (institution + 1) % 4 } = options;
-  const { type = "customer-transfer", instant, uetr, reference } = options.terms ?? {};
+  const { type = "customer-transfer", instant, reference } = options.terms ?? {};
   const mayQueue = !options.atomic && !instant && (type === "customer-transfer" || type === "return");
   return Array.from({ length: payments }, (_, i) => ({
     debtor,
@@ -163,7 +163,7 @@ function paymentsOf(options: MessageOptions): SubmittedMessage["payments"] {
     priority: options.terms?.priority,
     purpose: options.terms?.type === "liquidity-transfer" ? "other" : options.terms?.instant ? "instant" : undefined,
     mayQueue,
-    reorders: type === "reorder" ? { of: toHex(uetr!), change: readReasonCode(reference) } : undefined,
+    change: type === "reorder" ? readReasonCode(reference) : undefined,
     number: options.terms?.number ? toHex(options.terms.reference!) : undefined,
     type: options.terms?.type,
     decides: isVerdict(options.terms?.type) ? toHex(options.terms.uetr!) : undefined,

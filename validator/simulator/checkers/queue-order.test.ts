@@ -17,7 +17,7 @@ function check(priorities: readonly Priority[], code?: string, institution = 0, 
   const submitted = new Map([
     [first, message({ priority: priorities[0] })],
     [second, message({ priority: priorities[1] })],
-    [change, message({ reorders: { of: first.slice(0, 32), change: code ?? "" } }, institution)],
+    [change, message({ decides: first.slice(0, 32), change: code }, institution)],
   ]);
   const events = [
     settled(1, first, [receiptCode("queued")]),

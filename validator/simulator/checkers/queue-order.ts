@@ -37,8 +37,8 @@ export function checkQueueOrder({ facts, submitted }: Pick<History, "facts" | "s
     return line.filter((other, at) => other.debtor === payment.debtor && other.rank > 0 && isBefore(other, at));
   }
 
-  function reorder({ of, change }: { readonly of: string; readonly change: string }): void {
-    const payment = line.find(({ id }) => id === of);
+  function reorder(decides: string, change: string): void {
+    const payment = line.find(({ id }) => id === decides);
     if (payment === undefined) return;
     const others = line.filter((other) => other !== payment);
     if (change === "INCR") line = [payment, ...others];
@@ -52,16 +52,15 @@ export function checkQueueOrder({ facts, submitted }: Pick<History, "facts" | "s
     const passings: Passing[] = [];
     for (const { hash, codes } of messages) {
       const { institution = -1, payments = [] } = submitted.get(hash) ?? {};
-      for (const [i, { debtor, creditor, priority, mayQueue, reorders }] of payments.entries()) {
+      for (const [i, { debtor, creditor, priority, mayQueue, decides = "", change }] of payments.entries()) {
         const code = codes[i]!;
         const payment = { id: idOf(hash, i), debtor, rank: RANKS[priority ?? "NORM"]! };
         if (isPending(code)) senders.set(payment.id, institution);
         if (code === receiptCode("queued")) line.push(payment);
         if (code === 0 && mayQueue && debtor !== creditor) passings.push({ ...payment, blockers: blockersOf(payment) });
-        if (!reorders || code !== receiptCode("applied")) continue;
-        if (senders.get(reorders.of) !== institution)
-          report("own queue", `bank ${institution} reorders ${reorders.of}`);
-        reorder(reorders);
+        if (!change || code !== receiptCode("applied")) continue;
+        if (senders.get(decides) !== institution) report("own queue", `bank ${institution} reorders ${decides}`);
+        reorder(decides, change);
       }
     }
     const ended = new Map(resolutions.map(({ hash, index, code }) => [idOf(hash, index), code]));

@@ -48,7 +48,7 @@ spec:
         reachableParties: [INFSC/QSWC0*]
       - bic: QSWDSESSXXX
         name: Quickstart Bank Stockholm
-      - bic: CBNKDEFFXXX
+      - bic: QSWZDEFFXXX
         name: Quickstart Central Bank
     # The gateway signs single payments of all banks with its own key, up to these amounts. Larger payments, and other
     # currencies, need the bank's key.
@@ -78,8 +78,8 @@ spec:
       - { institution: QSWDSESSXXX, currency: USD, balance: "100000000.00", perPaymentLimit: "100000000.00", perDayLimit: "2000000000.00",
           iban: DE88999000000000004840 }
       # The central bank is the funder of euros. Banks ask it for money, and it confirms up to its debit cap:
-      # `npx swarm bank funding list --as CBNKDEFFXXX`.
-      - { institution: CBNKDEFFXXX, currency: EUR, balance: "0.00", debitCap: "1000000000.00", funding: true }
+      # `npx swarm bank funding list --as QSWZDEFFXXX`.
+      - { institution: QSWZDEFFXXX, currency: EUR, balance: "0.00", debitCap: "1000000000.00", funding: true }
     governance:
       threshold: 1
 

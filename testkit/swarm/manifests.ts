@@ -9,7 +9,7 @@ export const frankfurt = "QSWADEFFXXX";
 export const newYork = "QSWBUS33XXX";
 export const singapore = "QSWCSGSGXXX";
 export const stockholm = "QSWDSESSXXX";
-const centralBank = "CBNKDEFFXXX";
+const centralBank = "QSWZDEFFXXX";
 
 export const manifestPath = (name: string) => join(import.meta.dirname, `../../manifests/${name}.yaml`);
 

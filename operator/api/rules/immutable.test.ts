@@ -45,6 +45,7 @@ const full = withEdits(
       name: "a",
       confirmInstant: true,
       queue: true,
+      funding: true,
     },
     "spec.genesis.delegate.decides": true,
     "spec.storage.wrappingKeySecretName": "wrapping",

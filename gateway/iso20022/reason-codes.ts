@@ -11,7 +11,7 @@ export const REASONS = {
   AC03: "creditor account is unknown",
   AG01: "transaction is forbidden on this account",
   AG03: "transaction is not supported on these accounts",
-  AG09: "original of a return is unknown, still pending or rejected, or a decision names no pending payment",
+  AG09: "original of a return is unknown, still pending or rejected, an answer has no open recall, or a decision names no pending payment",
   AG10: "agent is suspended",
   AGNT: "agent may not instruct this payment, or is not the one to get it",
   AM01: "amount is zero",

@@ -135,6 +135,24 @@ test("a UETR names the one of a customer transfer and its cover that waits with 
   expect((await read("/pending")).payments).toMatchObject([{ transactionId: "COVER", priority: "HIGH" }]);
 });
 
+test("a validator lists no queue of another bank's account", async () => {
+  await pay(1, "5000.00");
+  const totalFor = (bank: number) =>
+    it.swarm.validator.services.listQueue(bank, { account: 0, start: 0, count: 1 }).total;
+  expect([totalFor(0), totalFor(3)]).toEqual([1, 0]);
+});
+
+test("a bank with a shard reorders its payments there", async () => {
+  await it.startOver({ euro, shards: { p1: [frankfurt] } });
+  await it.swarm.relayAll();
+  await it.allCaughtUp();
+  for (const number of [1, 2]) await pay(number, "5000.00");
+  expect(await reorder({ uetr: uetrAt(2), amount: "5000.00" }, "INCR")).toBe("ACSC");
+  const first = await read("/pending?queue=EUR&limit=1");
+  const second = await read(`/pending?queue=EUR&after=${first.next}`);
+  expect([first, second]).toMatchObject([2, 1].map((number) => ({ total: 2, payments: [{ uetr: uetrAt(number) }] })));
+});
+
 test("only the sender changes a payment, and only while it waits", async () => {
   const { pendingId } = await pay(1, "5000.00");
   await pay(2, "10.00");

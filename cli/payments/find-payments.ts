@@ -122,7 +122,7 @@ function rowsOf(payment: Found): string[][] {
   ]);
   const id = payment.pending?.waitsFor === "review" && payment.pendingId ? `id ${payment.pendingId}` : undefined;
   return [
-    [date, type, party, money(payment), words(status, detail, payment.pending?.text, id), reference, uetrCell(payment)],
+    [date, type, party, money(payment), words(status, detail, id, payment.pending?.text), reference, uetrCell(payment)],
     ...(later ?? [["", "  history unknown", "", "", "", "", ""]]),
   ];
 }

@@ -12,6 +12,8 @@ import {
   issueCertificate,
   makeAuthority,
 } from "../../../lib/testing/certificates.ts";
+import { resolutionLength } from "../../../protocol/codec/payment-message.ts";
+import { readPending } from "../../../protocol/codec/pending-payment.ts";
 import { type Site, subjectEntry } from "../../../protocol/ledger/state/membership/site.ts";
 import { AdminService, SettlementService } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { allInstitutions } from "../services/settlement.ts";
@@ -55,7 +57,7 @@ async function serve(ca = own.cert) {
   }
   const as = async (authority: Authority, subject = "CN=operator") =>
     presenting(await issueCertificate(authority, subject));
-  return { ...server, sites, presenting, as };
+  return { ...server, services, sites, presenting, as };
 }
 
 const first = <T>(stream: AsyncIterable<T>) => stream[Symbol.asyncIterator]().next();
@@ -240,4 +242,21 @@ test("another site's seats call nothing, its archivers submit nothing, and its o
   expect(await rightsOf("CN=seat")).toEqual({ status: false, submit: false, payload: false });
   expect(await rightsOf("CN=archiver")).toEqual({ status: false, submit: false, payload: true });
   expect(await rightsOf("CN=controller")).toEqual({ status: true, submit: false, payload: false });
+});
+
+test("only the site of a payment's sender learns what the payment waits for", async () => {
+  const { services, as } = await serve();
+  const payment = { ...readPending(new Uint8Array(resolutionLength)), sender: 0, receiver: 2 };
+  const waitState = { priority: "HIGH", rank: 7, missing: 5n, isReserved: false } as const;
+  vi.spyOn(services, "findPending").mockResolvedValue([{ kind: "pending", payment, waitState }]);
+  vi.spyOn(services, "listPending").mockReturnValue([payment]);
+  vi.spyOn(services, "waitStateOf").mockReturnValue(waitState);
+  async function ranksAt(authority: Authority, institution: number) {
+    const client = await as(authority);
+    const [found] = (await client.findPending({ ids: [new Uint8Array(16)] })).statuses;
+    const { waitStates } = await client.listPending({ institution, withWaitStates: true });
+    return [found?.payment?.receiver, found?.waitState?.rank, waitStates[0]?.rank];
+  }
+  expect(await ranksAt(payer, 0)).toEqual([2, 7, 7]);
+  expect(await ranksAt(third, 2)).toEqual([2, undefined, 0]);
 });

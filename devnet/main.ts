@@ -7,7 +7,8 @@ import { applyManifest } from "../cli/client/apply-manifest.ts";
 import { makeAuditorKeys } from "../cli/client/auditor-key-folder.ts";
 import { developmentAuditorDirectory, swarmDirectory } from "../cli/client/devnet-directory-layout.ts";
 import { paymentTable } from "../cli/client/payment-table.ts";
-import { consoleUrl, newConsoleToken, startConsole } from "../cli/console/server.ts";
+import { newPageToken, pageUrl } from "../cli/console/page-server.ts";
+import { startConsole } from "../cli/console/server.ts";
 import { createConsoleSource } from "../cli/console/source/console-source.ts";
 import { followLinkAges, type LinkAge } from "../cli/live/link-ages.ts";
 import { type LiveStats, startLiveStats } from "../cli/live/live-stats.ts";
@@ -147,8 +148,8 @@ async function runSwarm(
   if (problems.length > 0) return usageError(problems.join("\n"));
 
   const port = cluster.ports.port("page");
-  const token = newConsoleToken();
-  const opened = openSwarmView({ api, namespace, swarm, directory, console: consoleUrl(port, token) });
+  const token = newPageToken();
+  const opened = openSwarmView({ api, namespace, swarm, directory, console: pageUrl(port, token) });
   const { view } = opened;
   const logs = `Logs: ${view.layout.logs}`;
   const crashes = reportCrashes(opened);

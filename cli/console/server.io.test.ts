@@ -3,7 +3,8 @@ import { request } from "node:http";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { consoleRoute } from "../../testkit/console-route.ts";
 import type { ConsoleEvent, ConsoleSnapshot, ConsoleSource } from "./data-source.ts";
-import { type ConsoleServer, newConsoleToken, startConsole } from "./server.ts";
+import { newPageToken, type PageServer } from "./page-server.ts";
+import { startConsole } from "./server.ts";
 
 const snapshot: ConsoleSnapshot = {
   swarm: {
@@ -38,7 +39,7 @@ const source: ConsoleSource = {
   proofBytes: async (requested) => (requested === uetr ? Uint8Array.of(1, 2, 3) : undefined),
 };
 
-let server: ConsoleServer;
+let server: PageServer;
 beforeEach(async () => {
   server = await startConsole(source, 0, { list: async () => [], decide: async () => "" });
 });
@@ -58,7 +59,7 @@ test("without its token no route gives data or takes a decision, and the page sa
   const { origin, searchParams } = new URL(server.url);
   const token = searchParams.get("token")!;
   expect(token).toMatch(/^[\w-]{32}$/);
-  for (const query of ["", "token=", `token=${token.slice(1)}`, `token=${token}0`, `token=${newConsoleToken()}`]) {
+  for (const query of ["", "token=", `token=${token.slice(1)}`, `token=${token}0`, `token=${newPageToken()}`]) {
     for (const path of ["/", "/events", "/desks", "/proof", "/proof.bin", "/a-route-of-tomorrow"])
       expect((await fetch(`${origin}${path}?uetr=${uetr}&${query}`)).status, `${path} ${query}`).toBe(401);
     expect((await fetch(`${origin}${release}?${query}`, { method: "POST" })).status).toBe(401);

@@ -3,7 +3,8 @@ import { once } from "node:events";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { swarmDirectory } from "../../cli/client/devnet-directory-layout.ts";
-import { consoleUrl, newConsoleToken, startConsole } from "../../cli/console/server.ts";
+import { newPageToken, pageUrl } from "../../cli/console/page-server.ts";
+import { startConsole } from "../../cli/console/server.ts";
 import { createConsoleSource } from "../../cli/console/source/console-source.ts";
 import { startLiveStats } from "../../cli/live/live-stats.ts";
 import { cyan, dim, green, red } from "../../cli/output/terminal-formatting.ts";
@@ -49,10 +50,10 @@ export async function runBanks(options: BanksOptions): Promise<void> {
     progress(`${name} runs its own operator and certificate authority ${dim(`in ${place.directory}`)}`);
   }
   writeFileSync(file, wanted);
-  const token = newConsoleToken();
+  const token = newPageToken();
   const all = combineObservers(
     chainName,
-    sites.map((site) => site.observe(consoleUrl(portBase + 1, token))),
+    sites.map((site) => site.observe(pageUrl(portBase + 1, token))),
   );
   running.defer(all.close);
   const crashed: string[] = [];

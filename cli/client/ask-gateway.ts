@@ -2,7 +2,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { z } from "zod";
 import { problemOf } from "./gateway-client.ts";
-import { type GatewayAddress, requestGateway } from "./gateway-http.ts";
+import { callerHeaders, type GatewayAddress, requestGateway } from "./gateway-http.ts";
 
 export class GatewayError extends Error {
   /** False if the request may have had its effect; repeating it is safe. */
@@ -17,23 +17,26 @@ export class GatewayError extends Error {
 export interface Caller {
   readonly gateway: GatewayAddress;
   readonly bic: string | undefined;
+  /** See `callerHeaders`. */
+  readonly person?: string | undefined;
 }
 
 const maxAttempts = 5;
 
-/** `text`: the body. Retries after 429 and 5xx. Rejects with `GatewayError`. */
+/** `content`: the body, as text or as JSON. Retries after 429 and 5xx. Rejects with `GatewayError`. */
 export async function askGateway<Body>(
-  { gateway, bic }: Caller,
+  { gateway, bic, person }: Caller,
   method: "GET" | "POST",
   path: string,
   schema: z.ZodType<Body>,
-  text?: string,
+  content?: string | object,
 ) {
+  const isJson = typeof content === "object";
   const request = {
     method,
     path,
-    headers: { ...(bic && { "x-institution": bic }), ...(text && { "content-type": "text/plain" }) },
-    ...(text && { body: Buffer.from(text) }),
+    headers: { ...callerHeaders(bic, person), ...(content && { "content-type": isJson ? "application/json" : "text/plain" }) },
+    ...(content && { body: Buffer.from(isJson ? JSON.stringify(content) : content) }),
     timeoutMs: 60_000,
   };
   for (let attempt = 1; ; attempt++) {

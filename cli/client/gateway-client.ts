@@ -7,7 +7,7 @@ import type { OrderType } from "../../gateway/iso20022/message-type.ts";
 import { UNROUTABLE } from "../../gateway/iso20022/private-fields.ts";
 import { parseCreditTransfer } from "../../gateway/iso20022/reader/parser.ts";
 import { utcDayOf } from "../../lib/utc-day.ts";
-import { type GatewayAddress, type GatewayResponse, requestGateway } from "./gateway-http.ts";
+import { callerHeaders, type GatewayAddress, type GatewayResponse, requestGateway } from "./gateway-http.ts";
 
 /** One payment of a file, as written by its sender. */
 export interface FilePayment {
@@ -119,7 +119,8 @@ export type Submission =
   | { readonly kind: "not-found" | "forgotten"; readonly reason: string }
   /** There was no answer that can be read. The file may settle nevertheless, and sending it again is safe. */
   | { readonly kind: "unreachable"; readonly reason: string }
-  | { readonly kind: "failed"; readonly reason: string };
+  /** `followsFailure`: an earlier request got a 5xx, and may have been executed. */
+  | { readonly kind: "failed"; readonly reason: string; readonly followsFailure?: boolean };
 
 /** Base response timeout. Large files get extra upload time, assuming a slow link of 500 bytes per ms. */
 const responseTimeoutMs = 30_000;
@@ -133,9 +134,10 @@ async function postFile(
   institution: string,
   content: Uint8Array,
   waitMs = responseTimeoutMs,
+  person?: string,
 ): Promise<(GatewayResponse & { readonly kind: "answer" }) | Unreachable> {
   try {
-    const headers = { "content-type": "application/xml", "x-institution": institution };
+    const headers = { "content-type": "application/xml", ...callerHeaders(institution, person) };
     const timeoutMs = Math.ceil(waitMs + content.length / bytesPerMs);
     const request = { method: "POST", path, headers, body: content, timeoutMs } as const;
     return { kind: "answer", ...(await requestGateway(gateway, request)) };
@@ -190,6 +192,8 @@ interface SubmitOptions {
   readonly isWithdrawal?: boolean;
   /** How long to wait and to resend for an outcome. */
   readonly timeoutMs?: number;
+  /** See `callerHeaders`. */
+  readonly person?: string | undefined;
 }
 
 /** A decision, a status request and a recall that cancels have no file of their own to follow. */
@@ -200,16 +204,18 @@ export async function submitDocument(
   gateway: GatewayAddress,
   institution: string,
   content: Uint8Array,
-  { isWithdrawal = false, timeoutMs = responseTimeoutMs }: SubmitOptions = {},
+  { isWithdrawal = false, timeoutMs = responseTimeoutMs, person }: SubmitOptions = {},
 ): Promise<Submission | Answered> {
   const path = isWithdrawal ? "/iso20022/withdrawals" : "/iso20022";
   const deadline = performance.now() + timeoutMs;
   const leftMs = () => Math.max(0, deadline - performance.now());
   let busy: Submission = { kind: "busy", retryAfterSeconds: 0, reason: "the gateway has not answered" };
-  for (;;) {
-    const answer = await postFile(gateway, path, institution, content, leftMs() + 1);
+  for (let followsFailure = false; ; ) {
+    const answer = await postFile(gateway, path, institution, content, leftMs() + 1, person);
     if (answer.kind === "unreachable") return leftMs() > 0 ? answer : busy;
     const result = readSubmission(answer);
+    if (result.kind === "failed") return { ...result, followsFailure };
+    followsFailure ||= answer.status >= 500;
     if (result.kind !== "busy" || result.retryAfterSeconds * 1_000 >= leftMs()) return result;
     busy = result;
     await delay(result.retryAfterSeconds * 1_000);
@@ -250,23 +256,25 @@ export async function awaitSettlement(
   institution: string,
   { messageId, status }: Submission & { readonly kind: "accepted" },
   timeoutMs: number,
+  person?: string,
 ): Promise<SettlementResult> {
+  const caller = callerHeaders(institution, person);
   const deadline = performance.now() + timeoutMs;
   // The first report is built from receipts, which do not say until when a payment waits.
-  if (isDeferred(status)) status = (await fetchStatus(gateway, institution, messageId, responseTimeoutMs)) ?? status;
+  if (isDeferred(status)) status = (await fetchStatus(gateway, caller, messageId, responseTimeoutMs)) ?? status;
   for (let wait = pollDelayMs.first; ; wait = Math.min(pollDelayMs.max, wait * 1.5)) {
     if (isFinal(status)) return { kind: "final", status };
     if (isDeferred(status)) return { kind: "pending", status };
     const left = Math.ceil(deadline - performance.now());
     if (left <= 0) return { kind: "late", status };
     await delay(wait);
-    status = (await fetchStatus(gateway, institution, messageId, Math.min(responseTimeoutMs, left))) ?? status;
+    status = (await fetchStatus(gateway, caller, messageId, Math.min(responseTimeoutMs, left))) ?? status;
   }
 }
 
 async function fetchStatus(
   gateway: GatewayAddress,
-  institution: string,
+  headers: Readonly<Record<string, string>>,
   messageId: string,
   timeoutMs: number,
 ): Promise<FileStatus | undefined> {
@@ -274,7 +282,7 @@ async function fetchStatus(
     const { status, body } = await requestGateway(gateway, {
       method: "GET",
       path: `/messages/${encodeURIComponent(messageId)}`,
-      headers: { "x-institution": institution },
+      headers,
       timeoutMs,
     });
     return status === 200 ? statusSchema.safeParse(body).data : undefined;

@@ -22,6 +22,12 @@ export function gatewayWithTls(
   return { url, agent, host: "localhost" };
 }
 
+/** Names the caller. `person` counts only at a gateway that asks for no certificate, such as the devnet's. */
+export const callerHeaders = (bic: string | undefined, person?: string): Record<string, string> => ({
+  ...(bic && { "x-institution": bic }),
+  ...(person && { "x-principal": person }),
+});
+
 export interface GatewayRequest {
   readonly method: "GET" | "POST";
   /** Encoded path with a leading slash. */

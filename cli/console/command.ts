@@ -1,11 +1,6 @@
-import { InvalidArgumentError } from "commander";
+import { parsePort } from "../parsing/arguments.ts";
 import type { ClusterCommandOptions, CommandBuilder } from "../parsing/command-builder.ts";
 import type { ConsoleOptions } from "./serve-cluster.ts";
-
-function parsePort(text: string): number {
-  if (!/^\d+$/.test(text) || Number(text) > 65_535) throw new InvalidArgumentError("Use a port up to 65535.");
-  return Number(text);
-}
 
 export function addConsoleCommand({ command, onSwarm, inCluster }: CommandBuilder): void {
   onSwarm(command("console", "Show a swarm's seats, blocks, payments and proofs in a browser, read-only."))

@@ -62,6 +62,16 @@ export function parseName(text: string): string {
   return text;
 }
 
+export function parsePerson(text: string): string {
+  if (!/^[\w.-]{1,63}$/.test(text)) throw new InvalidArgumentError("Use a name from `swarm bank policy show`.");
+  return text;
+}
+
+export function parsePort(text: string): number {
+  if (!/^\d+$/.test(text) || Number(text) > 65_535) throw new InvalidArgumentError("Use a port up to 65535.");
+  return Number(text);
+}
+
 /** Returns the duration in ms. */
 function parseDays(text: string): number {
   const days = Number(text);

@@ -1,6 +1,16 @@
-/** Options that the commands on proofs and on netting share. */
+/** Options that the commands of several folders share. */
 import { type Command, Option } from "commander";
-import { collectUrls, trustingPeriodOption } from "./arguments.ts";
+import { collectUrls, parsePerson, trustingPeriodOption } from "./arguments.ts";
+
+/** Adds the options that say who acts at a gateway. */
+export const withPerson = (target: Command) =>
+  target
+    .option("--as <bic>", "your bank; default: the only one of your certificate")
+    .addOption(
+      new Option("--person <name>", "on the devnet, which asks for no certificate: your name in the bank's policy")
+        .argParser(parsePerson)
+        .conflicts("cert"),
+    );
 
 /** Adds the options with which a command reaches validators without the API server. */
 export const onValidators = (target: Command) =>

@@ -41,7 +41,7 @@ const describeEntry = ({ details = "", originalDetails, fromAccount, toAccount }
 
 export const listApprovals = (open: OpenAccess, options: ApprovalOptions, output: Output) =>
   runOnGateway(open, options, output, async (gateway) => {
-    const all = await readHolds({ gateway, bic: options.as }, "/approvals");
+    const all = await readHolds({ gateway, bic: options.as, person: options.person }, "/approvals");
     // What cannot be read may be of this file, and `approve-file` could include it later.
     const entries = all.filter(
       ({ messageId }) => messageId === undefined || (options.messageId ?? messageId) === messageId,
@@ -93,7 +93,7 @@ export const listApprovals = (open: OpenAccess, options: ApprovalOptions, output
 
 export const actOnEntry = (open: OpenAccess, id: string, action: string, options: DeskOptions, output: Output) =>
   runOnGateway(open, options, output, async (gateway) => {
-    const decision = await requestDecision({ gateway, bic: options.as }, "/approvals", id, action);
+    const decision = await requestDecision({ gateway, bic: options.as, person: options.person }, "/approvals", id, action);
     if (output.json) writeJson(output, decision);
     else for (const line of describeDecision(decision)) output.line(line);
   });
@@ -102,7 +102,7 @@ export const actOnEntry = (open: OpenAccess, id: string, action: string, options
 export async function actOnFile(open: OpenAccess, id: string, action: string, options: FileOptions, output: Output) {
   let isComplete = true;
   const code = await runOnGateway(open, options, output, async (gateway) => {
-    const { results, unreadable } = await decideFile({ gateway, bic: options.as }, id, action, options.upToBlock);
+    const { results, unreadable } = await decideFile({ gateway, bic: options.as, person: options.person }, id, action, options.upToBlock);
     if (results.length + unreadable === 0) throw new GatewayError(`No entry of the file ${id} waits.`, true);
     isComplete = unreadable === 0 && results.every(({ status }) => status < 300);
     if (output.json) return writeJson(output, { results, unreadable });

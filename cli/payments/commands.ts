@@ -4,6 +4,7 @@ import { Option } from "commander";
 import type { GatewayOptions } from "../cluster/find-swarm-endpoints.ts";
 import { parseCount, parseDay, parseSeconds } from "../parsing/arguments.ts";
 import type { ClusterCommandOptions, CommandBuilder } from "../parsing/command-builder.ts";
+import { withPerson } from "../parsing/shared-options.ts";
 import type { ApprovalOptions, FileOptions } from "./approvals.ts";
 import type { BalanceOptions } from "./balance.ts";
 import type { FindOptions } from "./find-payments.ts";
@@ -108,7 +109,7 @@ export function addBankCommands({ command, onGateway, withLazyCluster }: Command
 /** Adds the commands of `swarm bank approvals`. */
 export function addApprovalCommands({ command, onGateway, withLazyCluster }: CommandBuilder): void {
   const asPerson = (name: string, description: string) =>
-    onGateway(command(name, description)).option("--as <bic>", "your bank; default: the only one of your certificate");
+    withPerson(onGateway(command(name, description)));
   const load = () => import("./approvals.ts");
   asPerson("list", "Show the entries that wait for approval.")
     .option("--message-id <id>", "only those of the file with this MsgId")

@@ -13,7 +13,7 @@ import { type Output, writeJson } from "../output/output.ts";
 import { groupThousands, table } from "../output/terminal-formatting.ts";
 import { runOnGateway } from "./run-on-gateway.ts";
 
-export type DeskOptions = GatewayOptions & { readonly as?: string };
+export type DeskOptions = GatewayOptions & { readonly as?: string; readonly person?: string };
 
 export const listHolds = (open: OpenAccess, options: DeskOptions, output: Output) =>
   runOnGateway(open, options, output, async (gateway) => {

@@ -59,6 +59,7 @@ export const permissions: Readonly<Record<string, Needed>> = {
   "POST /institutions/:bic/webhook/replay": pay,
   "gRPC WatchFeed": read,
 
+  "GET /caller": bankRoles,
   // Whoever holds the bank's key must be able to revoke with any certificate that is left.
   "GET /institutions/:bic/policy": bankRoles,
   "POST /institutions/:bic/policy": bankRoles,

@@ -47,4 +47,13 @@ export const policy = z
   })
   .meta({ id: "Policy" });
 
+export const caller = z
+  .object({
+    bic: text("The bank for which you act"),
+    name: principal.shape.name,
+    roles: principal.shape.roles,
+    needsApproval: z.boolean().describe("True if the payments that you enter wait for a second person"),
+  })
+  .meta({ id: "Caller" });
+
 export const orderOutcome = z.object({ outcome: text("`granted`") }).meta({ id: "OrderOutcome" });

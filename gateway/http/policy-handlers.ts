@@ -17,10 +17,20 @@ const MAX_ORDER_BYTES = 80 * 1024;
 /** Pause between two questions about an order's outcome, ms. */
 const POLL_MS = 250;
 
+const NO_POLICY = retryLater(503, 1000, "the gateway does not know your policy yet; try again");
+
+export async function getCaller({ gateway, caller }: Exchange): Promise<HttpResponse> {
+  const policy = gateway.chains.directory()?.institutions.get(caller.index)?.policy;
+  if (!policy) return NO_POLICY;
+  const { name, roles } = caller.principal;
+  const needsApproval = roles.includes("enter") && policy.controls.approveEntries === true;
+  return jsonResponse({ bic: caller.institution.bic, name, roles, needsApproval });
+}
+
 export async function getPolicy({ gateway, caller }: Exchange): Promise<HttpResponse> {
   const directory = gateway.chains.directory();
   const policy = directory?.institutions.get(caller.index)?.policy;
-  if (!directory || !policy) return retryLater(503, 1000, "the gateway does not know your policy yet; try again");
+  if (!directory || !policy) return NO_POLICY;
   const { authorities = [], principals = [] } = policy.access;
   const announced = policy.announced.map((each) => ({
     control: controlOf(each),

@@ -1,9 +1,16 @@
 /** Parameters and responses of the operations on a bank's policy. */
 import { z } from "zod";
-import { orderOutcome, policy } from "./policy-bodies.ts";
+import { caller, orderOutcome, policy } from "./policy-bodies.ts";
 import { describeProblem, describeResponse, lookupErrors, text } from "./schemas.ts";
 
 const operation = { tags: ["Policy"], params: z.object({ bic: text("The caller's BIC") }) };
+
+export const getCaller = {
+  tags: operation.tags,
+  operationId: "getCaller",
+  summary: "Whom the gateway takes you for, and your roles",
+  response: { ...lookupErrors, 200: describeResponse("The caller", { "application/json": caller }) },
+};
 
 export const getPolicy = {
   ...operation,

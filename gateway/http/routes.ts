@@ -51,7 +51,7 @@ import { OPENAPI_OPTIONS } from "./openapi.ts";
 import { getInstitutionsResponse } from "./participant-directory-handler.ts";
 import { withFollowUps } from "./payment-timeline.ts";
 import { getPendingResponse } from "./pending-payments-handler.ts";
-import { getPolicy, relayOrder } from "./policy-handlers.ts";
+import { getCaller, getPolicy, relayOrder } from "./policy-handlers.ts";
 import * as policy from "./policy-schemas.ts";
 import { probesForBanks } from "./probes.ts";
 import { listRecalls } from "./recall-schemas.ts";
@@ -265,6 +265,7 @@ function addInstitutionRoutes(
 }
 
 function addPolicyRoutes(scope: FastifyInstance, serve: Serve): void {
+  scope.get("/caller", { schema: policy.getCaller }, (_, reply) => serve(reply, getCaller));
   scope.get("/institutions/:bic/policy", { schema: policy.getPolicy }, (_, reply) => serve(reply, getPolicy));
   scope.post("/institutions/:bic/policy", { schema: policy.relayOrder }, ({ raw }, reply) =>
     serve(reply, (exchange) => relayOrder(exchange, raw)),

@@ -85,6 +85,7 @@ const gateway: readonly OperationRow[] = [
   },
   { calls: ["GET /institutions"], does: "Lists the participants.", may: ["read"] },
   { calls: ["POST /institutions/:bic/webhook/replay"], does: "Moves its webhook's cursor.", may: ["pay"] },
+  { calls: ["GET /caller"], does: "Reads its own name and roles.", may: bankRoles },
   {
     calls: ["{GET,POST} /institutions/:bic/policy"],
     does: "Reads its access and controls, and relays an order that the bank's key has signed.",

@@ -54,6 +54,7 @@ export async function prepareCalls(swarm: Swarm): Promise<readonly Row[]> {
     [stockholm, "getNotifications", { currency: "USD", from: "0" }, 200],
     [stockholm, "getNotifications", { currency: "USD" }, 204],
     [stockholm, "listInstitutions", {}, 200],
+    [stockholm, "getCaller", {}, 200],
     [stockholm, "getPolicy", { bic: stockholm }, 200],
     ["officer", "listHolds", {}, 200],
     ["officer", "listVerdicts", { messageId: released.messageId }, 200],

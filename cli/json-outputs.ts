@@ -24,6 +24,9 @@ import {
   webhookReplaySchema,
   webhookStatusSchema,
 } from "./client/gateway-responses.ts";
+import { outcomeSchema } from "./desk/actions/orders.ts";
+import { queueSchema, recallsSchema } from "./desk/commands/json-output-schemas.ts";
+import { reconciliationSchema } from "./desk/statement/checks.ts";
 import { filledKeysSchema, governResultSchema, publicKeyResultSchema } from "./governance/json-output-schemas.ts";
 import { linkAuditSchema, linkChangeSchema, linkStatusSchema } from "./links/json-output-schemas.ts";
 import { text } from "./output/schema-fields.ts";
@@ -48,9 +51,27 @@ import {
 } from "./swarms/json-output-schemas.ts";
 import { statusOutputSchema } from "./swarms/status-schema.ts";
 
+const pageAddress = z.object({ url: text("Address of the page.") });
+
 /** The schema of each command's JSON; of each line for commands that write NDJSON. */
 export const outputSchemas = {
   submit: submitResultSchema,
+  desk: pageAddress,
+  "bank pay": outcomeSchema,
+  "bank move": outcomeSchema,
+  "bank cancel": outcomeSchema,
+  "bank return": outcomeSchema,
+  "bank recall": outcomeSchema,
+  "bank answer": outcomeSchema,
+  "bank confirm": outcomeSchema,
+  "bank liquidity transfer": outcomeSchema,
+  "bank liquidity fund": outcomeSchema,
+  "bank liquidity defund": outcomeSchema,
+  "bank liquidity reserve": outcomeSchema,
+  "bank liquidity watch": outcomeSchema,
+  "bank queue": queueSchema,
+  "bank recalls": recallsSchema,
+  "bank reconcile": reconciliationSchema,
   "bank check": checkResultSchema,
   "bank withdraw": submitResultSchema,
   balance: balanceResultSchema,
@@ -122,7 +143,7 @@ export const outputSchemas = {
   explain: explainResultSchema,
   logs: logLine,
   report: reportResultSchema,
-  console: z.object({ url: z.string().meta({ description: "Address of the page." }) }),
+  console: pageAddress,
   delete: deleteResultSchema,
   status: statusOutputSchema,
 } as const;

@@ -4,6 +4,12 @@ import { Argument, Command, CommanderError } from "commander";
 import { addAuditCommands } from "./audit/commands.ts";
 import { addChaosCommand } from "./chaos/command.ts";
 import { addConsoleCommand } from "./console/command.ts";
+import {
+  addDeskCommand,
+  addFollowUpCommands,
+  addLiquidityCommands,
+  addQueueCommands,
+} from "./desk/commands/commands.ts";
 import { addGovernanceCommands, addKeyCommands } from "./governance/commands.ts";
 import { addLinkCommands } from "./links/commands.ts";
 import { addNettingCommands } from "./netting/commands.ts";
@@ -155,11 +161,15 @@ function addCommands(program: Command, options: BuilderOptions): void {
 
   program.commandsGroup("Payments:");
   addPaymentCommands(top);
+  addDeskCommand(top);
   const bank = group(
     "bank",
-    "Check a bank's files, find its payments, and reach its statements, holds, policy and webhook.",
+    "Act for a bank: pay, manage its queue, recalls and liquidity, and reach its statements, holds, policy and webhook.",
   );
+  addQueueCommands(bank);
+  addFollowUpCommands(bank);
   addBankCommands(bank);
+  addLiquidityCommands(group("liquidity", "Move, fund and reserve money, and set a floor or a ceiling.", bank.noun));
   addApprovalCommands(group("approvals", "List, approve and reject payments that people have entered.", bank.noun));
   addHoldCommands(group("holds", "List, release and reject payments that screening has held.", bank.noun));
   addFunderCommands(group("funding", "As a funder: list, confirm and refuse what banks ask for.", bank.noun));

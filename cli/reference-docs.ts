@@ -31,6 +31,8 @@ ${renderOverview(program)}
 
 **The console.** \`console\` serves the devnet's page on 127.0.0.1 until Ctrl-C. It has no route that changes anything, so held payments are left to \`bank holds\`. The address that it prints ends in a token, which is new at each start. Without it, neither another web site nor another user of your machine can read the page.
 
+**The desk.** \`desk\` serves [one bank's page](../integration/desk.md) in the same way, and can move money with your certificate. It and the commands of \`bank\` that give an order fix the order's id before they send it. Those commands exit with 0 once the order is accepted, even if it still waits, and with 7 if its outcome is unknown: then repeat them with \`--id\`.
+
 **Has the chain forked?** \`chain verify\` asks every validator of the swarm for its newest final block, and validators that are ahead for their blocks at the others' heights; in a fork it finds the first blocks that differ. It verifies each certificate against the validator set that handovers lead to, from the swarm's published anchor or from genesis; blocks without proof do not count. In a cluster it asks validators through the API server, like \`status\`. With \`--genesis\` and \`--checkpoint\`, and without a name, it works offline.
 
 **Rollouts.** \`rollout promote\`, \`pause\`, \`resume\` and \`rollback\` write an order into the annotation \`validatorswarm.io/rollout\`: \`<word> <revision> <moment>\`. Only the last order counts, and only for the current rollout.
@@ -58,7 +60,7 @@ Each command needs these RBAC permissions in the namespace:
 | \`governance proposals\` | \`get\` on \`validatorswarms\`; to show what a proposal changes, here and below, \`get\` on \`configmaps\` |
 | \`governance propose\`, \`governance approve\`, \`governance approve-keys\`, \`governance relay\`, \`governance order\` | \`get\`, \`list\`, \`watch\`, \`patch\` on \`validatorswarms\` |
 | \`proof fetch\` | \`get\` (without \`--swarm\`: \`list\`) on \`validatorswarms\`, \`list\` on \`pods\`, \`get\` and \`create\` on \`pods/portforward\`, \`get\` on the Secret \`NAME-reader-tls\`; none with \`--validator\` |
-| \`submit\`, \`bank check\`, \`bank withdraw\`, \`balance\`, \`bank payments\`, \`bank statement\`, \`bank approvals\`, \`bank holds\`, \`bank webhook\` | those of \`proof fetch\`, and without \`--cert\` also the Secret \`NAME-institutions\`; none with \`--gateway\`, \`--offline\` |
+| \`submit\`, \`balance\`, \`desk\`, \`bank\` | those of \`proof fetch\`, and without \`--cert\` also the Secret \`NAME-institutions\`; none with \`--gateway\`, \`--offline\` |
 | \`netting prefund\`, \`netting notice\` | those of \`proof fetch\`, but without \`--cert\` the Secret is \`NAME-agent-tls\` |
 | \`console\` | those of \`proof fetch\`; \`list\`, \`watch\` on \`validatorswarms\`, \`pods\` and \`configmaps\` |
 | \`chaos\` | those of \`console\`, with the Secret \`NAME-gateway-tls\` in place of the reader's; \`get\` on \`pods/log\` and on the Secret with the banks' keys; \`create\`, \`list\`, \`watch\`, \`delete\` on the experiments' kinds in \`chaos-mesh.org\`; for \`nodeSelectors\`, \`list\` on \`nodes\`; for the symptoms \`cpu\` and \`memory\`, \`list\` on \`pods.metrics.k8s.io\`. If it may also list and execute in Chaos Mesh's daemons, it checks their kernels first |

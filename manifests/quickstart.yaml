@@ -39,6 +39,12 @@ spec:
         name: Quickstart Bank Frankfurt
         # Banks that are paid through this one: a small bank without an account, and its own office in Boston, by its US number.
         reachableParties: [KLNBDE33XXX, USABA/011000015]
+        # Two people at its desk: `npx swarm desk --as QSWADEFFXXX --person anna`. What one enters, the other approves.
+        approveEntries: true
+        access:
+          principals:
+            - { name: anna, roles: [read, enter], subjects: ["CN=anna,O=Quickstart Bank Frankfurt"] }
+            - { name: ben, roles: [read, approve], subjects: ["CN=ben,O=Quickstart Bank Frankfurt"] }
       - bic: QSWBUS33XXX
         name: Quickstart Bank New York
         reachableParties: [USABA/091000019]

@@ -162,4 +162,10 @@ export const bounds: Readonly<Record<string, Bound>> = {
   "kubernetes/lease-handover": below(1, "× the lease, scaled", "the next operator leads after a SIGTERM", {
     titles: /SIGTERM to the leader/,
   }),
+
+  "docs/desk-opens": atMost(
+    2_000,
+    "scaled ms",
+    "a desk's page shows its balances and queue, with 10,000 waiting payments",
+  ),
 };

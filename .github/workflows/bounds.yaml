@@ -18,7 +18,7 @@ jobs:
       fail-fast: false
       matrix:
         # The beginnings of the bounds' names.
-        suite: [components, integration, payments, faults, sites, retention, extensions, kubernetes]
+        suite: [components, integration, payments, faults, sites, retention, extensions, kubernetes, docs]
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ inputs.long && 360 || 180 }}
     steps:

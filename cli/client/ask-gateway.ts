@@ -35,10 +35,14 @@ export async function askGateway<Body>(
   const request = {
     method,
     path,
-    headers: { ...callerHeaders(bic, person), ...(content && { "content-type": isJson ? "application/json" : "text/plain" }) },
+    headers: {
+      ...callerHeaders(bic, person),
+      ...(content && { "content-type": isJson ? "application/json" : "text/plain" }),
+    },
     ...(content && { body: Buffer.from(isJson ? JSON.stringify(content) : content) }),
     timeoutMs: 60_000,
   };
+  let mayHaveActed = false;
   for (let attempt = 1; ; attempt++) {
     const { status, body } = await requestGateway(gateway, request).catch((error: Error) => {
       throw new GatewayError(`The gateway does not answer (${error.message}).`);
@@ -49,8 +53,9 @@ export async function askGateway<Body>(
     if (isRefusal || attempt === maxAttempts) {
       const problem = problemOf(body) ?? `HTTP ${status}`;
       const advice = bic === undefined && problem.includes("x-institution") ? " Name the bank with --as BIC." : "";
-      throw new GatewayError(`The gateway answers: ${problem}.${advice}`, isRefusal);
+      throw new GatewayError(`The gateway answers: ${problem}.${advice}`, isRefusal && !mayHaveActed);
     }
+    mayHaveActed ||= method === "POST" && status >= 500;
     await delay(250 * attempt);
   }
 }

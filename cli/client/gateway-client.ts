@@ -210,7 +210,7 @@ export async function submitDocument(
   const deadline = performance.now() + timeoutMs;
   const leftMs = () => Math.max(0, deadline - performance.now());
   let busy: Submission = { kind: "busy", retryAfterSeconds: 0, reason: "the gateway has not answered" };
-  for (let followsFailure = false; ; ) {
+  for (let followsFailure = false; ;) {
     const answer = await postFile(gateway, path, institution, content, leftMs() + 1, person);
     if (answer.kind === "unreachable") return leftMs() > 0 ? answer : busy;
     const result = readSubmission(answer);

@@ -1,4 +1,4 @@
-/** The page's files, bundled at its first visit from the sources in this folder. The plugin's build does it in advance. */
+/** A page's files, bundled from their sources at its first visit. The plugin's build does it in advance. */
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
@@ -12,27 +12,31 @@ export interface Asset {
 export const pagePackages = ["node_modules/uplot"];
 
 const pageDirectory = join(import.meta.dirname, "page");
+const directories = { console: pageDirectory, desk: join(import.meta.dirname, "../desk/page") };
+export type PageName = keyof typeof directories;
 /** Finds packages from the sources, wherever the bundle of this program is. */
 const packages = createRequire(pageDirectory);
 
 /** Returns the assets by path. They come only from this package and its dependencies; the page loads nothing else. */
-export function buildAssets(): ReadonlyMap<string, Asset> {
+export function buildAssets(page: PageName): ReadonlyMap<string, Asset> {
   const plotStyle = packages.resolve("uplot/dist/uPlot.min.css");
-  const read = (name: string) => readFileSync(join(pageDirectory, name), "utf8");
-  const style = `${readFileSync(plotStyle, "utf8")}\n${read("style.css")}`;
+  const read = (name: string, from: PageName = page) => readFileSync(join(directories[from], name), "utf8");
+  // The desk adds to the console's style.
+  const below = page === "console" ? readFileSync(plotStyle, "utf8") : read("style.css", "console");
+  const style = `${below}\n${read("style.css")}`;
   return new Map<string, Asset>([
     ["/", { type: "text/html; charset=utf-8", content: read("index.html") }],
     ["/locked.html", { type: "text/html; charset=utf-8", content: read("locked.html") }],
     ["/style.css", { type: "text/css; charset=utf-8", content: style }],
-    ["/main.js", { type: "text/javascript; charset=utf-8", content: bundleScript() }],
-    ["/icon.svg", { type: "image/svg+xml", content: read("icon.svg") }],
+    ["/main.js", { type: "text/javascript; charset=utf-8", content: bundleScript(directories[page]) }],
+    ["/icon.svg", { type: "image/svg+xml", content: read("icon.svg", "console") }],
   ]);
 }
 
-function bundleScript(): string {
+function bundleScript(directory: string): string {
   const { buildSync, stop }: typeof import("esbuild") = packages("esbuild");
   const { outputFiles } = buildSync({
-    entryPoints: [join(pageDirectory, "main.ts")],
+    entryPoints: [join(directory, "main.ts")],
     bundle: true,
     format: "esm",
     target: "es2023",

@@ -98,7 +98,12 @@ export function sendJson(response: ServerResponse, status: number, value: unknow
   sendResponse(response, status, "application/json", JSON.stringify(value));
 }
 
-export function sendResponse(response: ServerResponse, status: number, type: string, content: string | Uint8Array): void {
+export function sendResponse(
+  response: ServerResponse,
+  status: number,
+  type: string,
+  content: string | Uint8Array,
+): void {
   response.writeHead(status, { ...pageHeaders, "content-type": type });
   response.end(content);
 }

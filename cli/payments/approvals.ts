@@ -1,8 +1,8 @@
 /** `swarm bank approvals` */
 
-import { unescapeXml } from "../../gateway/iso20022/escape.ts";
 import { GatewayError } from "../client/ask-gateway.ts";
 import { decideFile, describeAwaited, describeDecision, readHolds, requestDecision } from "../client/desk-client.ts";
+import { readDetails } from "../client/entry-details.ts";
 import { uetrCell } from "../client/payment-table.ts";
 import type { OpenAccess } from "../cluster/find-swarm-endpoints.ts";
 import { exitCodes } from "../output/exit-codes.ts";
@@ -14,19 +14,7 @@ import { runOnGateway } from "./run-on-gateway.ts";
 export type FileOptions = DeskOptions & { readonly upToBlock?: string };
 export type ApprovalOptions = DeskOptions & { readonly messageId?: string; readonly details?: boolean };
 
-/** Returns a line for each text, with the path of its element. Line breaks in a text could imitate further lines. */
-function describeDetails(xml: string): readonly string[] {
-  const path: string[] = [];
-  const lines: string[] = [];
-  for (const [, closes, name, attributes, text] of xml.matchAll(/<(\/?)([^\s/>]+)([^>]*)>([^<]*)/g)) {
-    if (closes) path.pop();
-    else path.push(name!);
-    const value = unescapeXml(`${text}${attributes}`).replaceAll(/\s+/g, " ").trim();
-    if (value !== "") lines.push(`  ${path.join("/")}: ${value}`);
-    if (attributes!.endsWith("/")) path.pop();
-  }
-  return lines;
-}
+const describeDetails = (xml: string) => readDetails(xml).map(([path, text]) => `  ${path}: ${text}`);
 
 type Entry = Awaited<ReturnType<typeof readHolds>>[number];
 
@@ -93,7 +81,12 @@ export const listApprovals = (open: OpenAccess, options: ApprovalOptions, output
 
 export const actOnEntry = (open: OpenAccess, id: string, action: string, options: DeskOptions, output: Output) =>
   runOnGateway(open, options, output, async (gateway) => {
-    const decision = await requestDecision({ gateway, bic: options.as, person: options.person }, "/approvals", id, action);
+    const decision = await requestDecision(
+      { gateway, bic: options.as, person: options.person },
+      "/approvals",
+      id,
+      action,
+    );
     if (output.json) writeJson(output, decision);
     else for (const line of describeDecision(decision)) output.line(line);
   });
@@ -102,7 +95,12 @@ export const actOnEntry = (open: OpenAccess, id: string, action: string, options
 export async function actOnFile(open: OpenAccess, id: string, action: string, options: FileOptions, output: Output) {
   let isComplete = true;
   const code = await runOnGateway(open, options, output, async (gateway) => {
-    const { results, unreadable } = await decideFile({ gateway, bic: options.as, person: options.person }, id, action, options.upToBlock);
+    const { results, unreadable } = await decideFile(
+      { gateway, bic: options.as, person: options.person },
+      id,
+      action,
+      options.upToBlock,
+    );
     if (results.length + unreadable === 0) throw new GatewayError(`No entry of the file ${id} waits.`, true);
     isComplete = unreadable === 0 && results.every(({ status }) => status < 300);
     if (output.json) return writeJson(output, { results, unreadable });

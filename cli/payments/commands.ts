@@ -108,8 +108,7 @@ export function addBankCommands({ command, onGateway, withLazyCluster }: Command
 
 /** Adds the commands of `swarm bank approvals`. */
 export function addApprovalCommands({ command, onGateway, withLazyCluster }: CommandBuilder): void {
-  const asPerson = (name: string, description: string) =>
-    withPerson(onGateway(command(name, description)));
+  const asPerson = (name: string, description: string) => withPerson(onGateway(command(name, description)));
   const load = () => import("./approvals.ts");
   asPerson("list", "Show the entries that wait for approval.")
     .option("--message-id <id>", "only those of the file with this MsgId")

@@ -199,7 +199,7 @@ export const paymentStatus = z
   })
   .meta({ id: "PaymentStatus" });
 
-const statusReport = z
+export const statusReport = z
   .object({
     messageId: text("MsgId of the file; absent if it could not be read, or is another bank's").optional(),
     type,
@@ -265,7 +265,7 @@ export const shareUse = z
   .object({ resource: z.enum(resources), used: z.int(), share: z.int() })
   .meta({ id: "ShareUse", description: "What the bank uses of the ledger. At its share, it is told to retry" });
 
-const institution = z
+export const institution = z
   .object({
     bic: z.string(),
     lei: z.string().optional(),

@@ -3,18 +3,19 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { mergePatch } from "../../devnet/api-server/json.ts";
+import { readQuickstartDocument } from "../../operator/api/testing/quickstart.ts";
 
 /** The quickstart's banks. */
 export const frankfurt = "QSWADEFFXXX";
 export const newYork = "QSWBUS33XXX";
 export const singapore = "QSWCSGSGXXX";
 export const stockholm = "QSWDSESSXXX";
-const centralBank = "QSWZDEFFXXX";
 
 export const manifestPath = (name: string) => join(import.meta.dirname, `../../manifests/${name}.yaml`);
 
-/** Returns the document of `manifests/NAME.yaml`, unchecked. */
-export const readManifest = (name: string) => parse(readFileSync(manifestPath(name), "utf8"));
+/** Returns the document of `manifests/NAME.yaml`, unchecked. That of the quickstart is its fixture. */
+export const readManifest = (name: string) =>
+  name === "quickstart" ? readQuickstartDocument() : parse(readFileSync(manifestPath(name), "utf8"));
 
 /**
  * Returns a copy of the manifest, with a merge patch applied to its spec. Unless that says otherwise, its banks choose
@@ -23,16 +24,9 @@ export const readManifest = (name: string) => parse(readFileSync(manifestPath(na
 export function deriveManifest(manifest: string | object, spec: object) {
   const copy = (value: object) => JSON.parse(JSON.stringify(value));
   const derived = typeof manifest === "string" ? readManifest(manifest) : copy(manifest);
-  if (manifest === "quickstart") removeFunder(derived.spec.genesis);
   derived.spec = mergePatch(derived.spec, copy(spec));
   for (const bank of derived.spec.genesis?.institutions ?? []) bank.latePayments ??= "next-day";
   return derived;
-}
-
-/** Scenarios count the banks that pay each other and add up their money. One that needs a funder names its own. */
-function removeFunder(genesis: { institutions: { bic: string }[]; accounts: { institution: string }[] }): void {
-  genesis.institutions = genesis.institutions.filter(({ bic }) => bic !== centralBank);
-  genesis.accounts = genesis.accounts.filter(({ institution }) => institution !== centralBank);
 }
 
 /** Returns the spec of the production sample with four seats instead of eight, two of them in its zone. */

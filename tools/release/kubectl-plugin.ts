@@ -11,7 +11,7 @@ import { gzipSync } from "node:zlib";
 import { build, type Plugin } from "esbuild";
 import { stringify } from "yaml";
 import { readShippedExperiments } from "../../cli/chaos/experiment/shipped-experiments.ts";
-import { type Asset, buildAssets, pagePackages } from "../../cli/console/assets.ts";
+import { type Asset, buildAssets, type PageName, pagePackages } from "../../cli/console/assets.ts";
 import { readCommit } from "../../cli/version.ts";
 import { deviceSubcommand } from "../../lib/keys/device-process-client.ts";
 import { buildTar } from "../../lib/tar.ts";
@@ -50,14 +50,14 @@ const nativeModulesPlugin = (assets: Map<string, string>): Plugin => ({
 });
 
 /** Replaces the modules that read files of the repository by what they return. */
-const repositoryFiles = (pageFiles: readonly (readonly [string, Asset])[]): Plugin => ({
+const repositoryFiles = (pageFiles: Record<PageName, readonly (readonly [string, Asset])[]>): Plugin => ({
   name: "repository files",
   setup({ onLoad }) {
     onLoad({ filter: /\/cli\/chaos\/experiment\/shipped-experiments\.ts$/ }, () => ({
       contents: `export const readShippedExperiments = () => new Map(${JSON.stringify([...readShippedExperiments()])});`,
     }));
     onLoad({ filter: /\/cli\/console\/assets\.ts$/ }, () => ({
-      contents: `export const buildAssets = () => new Map(${JSON.stringify(pageFiles)});`,
+      contents: `export const buildAssets = (page) => new Map((${JSON.stringify(pageFiles)})[page]);`,
     }));
   },
 });
@@ -74,7 +74,7 @@ export interface PluginFiles {
 
 export async function buildKubectlPlugin(): Promise<PluginFiles> {
   const assets = new Map<string, string>();
-  const pageFiles = [...buildAssets()];
+  const pageFiles = { console: [...buildAssets("console")], desk: [...buildAssets("desk")] };
   const { outputFiles, metafile } = await build({
     absWorkingDir: root,
     stdin: { contents: start, resolveDir: root },

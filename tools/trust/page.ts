@@ -72,6 +72,7 @@ const parts: Readonly<Record<string, () => string>> = {
     ),
   writer: () => operationTable(operations.writer),
   console: () => operationTable(operations.console),
+  desk: () => operationTable(operations.desk),
   ports: () =>
     table(
       ["component", "port", "with TLS, for", "without TLS, to anyone"],

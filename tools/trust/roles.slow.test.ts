@@ -4,6 +4,7 @@ import { randomBytes } from "node:crypto";
 import { expect, onTestFinished, test } from "vitest";
 import type { ConsoleSource } from "../../cli/console/data-source.ts";
 import { startConsole } from "../../cli/console/server.ts";
+import { startDesk } from "../../cli/desk/server.ts";
 import { permissions } from "../../gateway/api/permissions.ts";
 import { secretOf } from "../../gateway/netting/bank-writer.ts";
 import { writeRecall, writeReturn } from "../../gateway/testing/follow-up-documents.ts";
@@ -211,10 +212,12 @@ test("the netting writer answers the roles in the table", async () => {
   expect(await findDifferences(operations.writer, await certificatesOf(site), ask)).toEqual([]);
 });
 
-test("the console answers the roles in the table", async () => {
+test.for(["console", "desk"] as const)("the %s answers the roles in the table", async (page) => {
   const nothing = { snapshot: () => ({}), watch: () => () => {}, proof: async () => ({}), proofBytes: async () => {} };
   const desks = { list: async () => [], decide: async () => "" };
-  const server = await startConsole(nothing as unknown as ConsoleSource, 0, desks);
+  const server = await (page === "console"
+    ? startConsole(nothing as unknown as ConsoleSource, 0, desks)
+    : startDesk({ gateway: "http://127.0.0.1:1", bic: frankfurt }, 0, () => {}));
   onTestFinished(server.close);
   const { origin, search } = new URL(server.url);
   const ask: Asks = async (_, operation, role) => {
@@ -227,5 +230,5 @@ test("the console answers the roles in the table", async () => {
   };
   // It has no TLS, so no certificate tells its callers apart.
   const certificates = Object.fromEntries(allRoles.map((role) => [role, [{}]])) as Record<Role, object[]>;
-  expect(await findDifferences(operations.console, certificates, ask)).toEqual([]);
+  expect(await findDifferences(operations[page], certificates, ask)).toEqual([]);
 });

@@ -24,7 +24,7 @@ export const roles = {
   relayer: "A shard's relayer.",
   operator: "The operator.",
   reader: "The certificate that people use, through the plugin and the console.",
-  "console user": "Whoever has the address with the token that the console has printed.",
+  "console user": "Whoever has the address with the token that the console or the desk has printed.",
 } as const;
 export type Role = keyof typeof roles;
 
@@ -215,6 +215,18 @@ export const operations = {
     {
       calls: ["GET /{,events,proof,proof.bin,desks}", "POST /desks/:bic/:id/:action"],
       does: "Shows balances and proofs. Decides holds if it was started with an officer's certificate.",
+      may: ["console user"],
+    },
+  ],
+  desk: [
+    {
+      calls: ["GET /{style.css,main.js,icon.svg,locked.html}"],
+      does: "Loads the page's own files, which hold no data.",
+      may: "anyone",
+    },
+    {
+      calls: ["GET /{,session,statement,gateway/:path}", "POST /orders"],
+      does: "Reads and acts at the gateway for one bank, with the certificate and roles of whoever has started it.",
       may: ["console user"],
     },
   ],

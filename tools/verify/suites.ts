@@ -12,7 +12,7 @@ export const suites: Readonly<Record<string, string>> = {
   retention: "an old chain, the audit trail, object stores",
   extensions: "exports, netting, post-quantum, hardware keys, large swarms",
   kubernetes: "a real control plane and nodes, the chart, monitoring",
-  docs: "documented commands, the console, the hosted workflows",
+  docs: "documented commands, the console, the desk, the hosted workflows",
 };
 
 export const isEndToEnd = (path: string): boolean => path.endsWith(".e2e.ts");

@@ -2,14 +2,13 @@
 import { randomUUID } from "node:crypto";
 import { mkdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { AxeBuilder } from "@axe-core/playwright";
 import type { Browser, Page } from "playwright-core";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { creditor, debtor } from "../../../devnet/view/send-instant-payments.ts";
 import { decideRequests } from "../../../examples/bank/bank.ts";
 import { connect } from "../../../examples/bank/gateway.ts";
 import { instantPayment } from "../../../examples/bank/messages.ts";
-import { browserTimeoutMs, openBrowser } from "../../../testkit/browser.ts";
+import { assertAccessible, browserTimeoutMs, type OpenPage, openBrowser, openPage } from "../../../testkit/browser.ts";
 import { type DevnetProcess, startDevnetProcess } from "../../../testkit/docs/devnet-process.ts";
 import { useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { reservePorts } from "../../../testkit/swarm/ports.ts";
@@ -20,15 +19,6 @@ const output = join(import.meta.dirname, "../../output");
 const texts = (page: Page, selector: string) => page.locator(selector).allTextContents();
 const newestHeight = (page: Page) =>
   page.evaluate(() => Number(document.querySelector("#blocks li")?.getAttribute("data-height") ?? 0));
-
-async function assertAccessible(page: Page): Promise<void> {
-  const { violations } = await new AxeBuilder({ page })
-    .withTags(["wcag2a", "wcag2aa", "wcag21aa", "best-practice"])
-    .analyze();
-  expect(violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ target }) => target.join(" ")).join(", ")}`)).toEqual(
-    [],
-  );
-}
 
 mkdirSync(output, { recursive: true });
 const directory = useLogDirectory("swarm-console-");
@@ -52,7 +42,7 @@ beforeAll(async () => {
 describe("a rollout", () => {
   beforeAll(async () => {
     rollout = await startRolloutPage(devnet.url);
-    ({ page, errors } = await openPage(browser, rollout.url));
+    ({ page, errors } = await openConsole(browser, rollout.url));
     return () => rollout.close();
   });
 
@@ -70,7 +60,7 @@ test("a swarm of 256 seats shows every seat, and details only of what is broken"
     })),
   }));
   onTestFinished(() => large.close());
-  const { page, errors } = await openPage(browser, large.url);
+  const { page, errors } = await openConsole(browser, large.url);
   const shown = [".seat", "#topology .node", ".seat dl:visible", "#topology line"];
   expect(await Promise.all(shown.map((selector) => page.locator(selector).count()))).toEqual([256, 256, 1, 1]);
   await page.screenshot({ path: join(output, "console-256-seats.png"), fullPage: true });
@@ -80,7 +70,7 @@ test("a swarm of 256 seats shows every seat, and details only of what is broken"
 
 describe("a running swarm", () => {
   beforeAll(async () => {
-    ({ page, errors } = await openPage(browser, devnet.url));
+    ({ page, errors } = await openConsole(browser, devnet.url));
   });
 
   inspectTrails();
@@ -90,27 +80,10 @@ describe("a running swarm", () => {
   inspectOutages();
 });
 
-interface OpenPage {
-  readonly page: Page;
-  /** Messages of the browser's console, and requests to other hosts. */
-  readonly errors: readonly string[];
-}
-
-async function openPage(browser: Browser, url: string): Promise<OpenPage> {
-  const context = await browser.newContext({ viewport: { width: 1440, height: 1000 }, colorScheme: "light" });
-  context.setDefaultTimeout(browserTimeoutMs);
-  const page = await context.newPage();
-  const errors: string[] = [];
-  page.on("console", (message) => {
-    if (message.type() === "error" || message.type() === "warning") errors.push(message.text());
-  });
-  page.on("pageerror", (error) => errors.push(error.message));
-  page.on("request", (request) => {
-    if (!request.url().startsWith(new URL(url).origin)) errors.push(`external request: ${request.url()}`);
-  });
-  await page.goto(url);
-  await page.locator("#blocks li").first().waitFor();
-  return { page, errors };
+async function openConsole(browser: Browser, url: string): Promise<OpenPage> {
+  const opened = await openPage(browser, url);
+  await opened.page.locator("#blocks li").first().waitFor();
+  return opened;
 }
 
 /** Shows a rollout from a prepared status; the suite `faults` has real rollouts. */

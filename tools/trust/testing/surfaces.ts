@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { DescService } from "@bufbuild/protobuf";
 import type { FastifyInstance } from "fastify";
 import { parseAllDocuments } from "yaml";
-import { buildAssets } from "../../../cli/console/assets.ts";
+import { buildAssets, type PageName } from "../../../cli/console/assets.ts";
 import { describeApi } from "../../../gateway/http/routes.ts";
 import { WRITER_METHODS } from "../../../gateway/netting/writer-api.ts";
 import { spec as specSchema } from "../../../operator/api/spec/spec.ts";
@@ -42,11 +42,11 @@ export async function servicesOf(name: string): Promise<DescService[]> {
 
 const methodsOf = async (name: string) => (await servicesOf(name)).flatMap(({ methods }) => methods.map((m) => m.name));
 
-/** The console has no router, so its paths are those of its files and those that its source compares with. */
-function consolePaths(): string[] {
-  const source = readFileSync(join(root, "cli/console/server.ts"), "utf8");
+/** A page has no router, so its paths are those of its files and those that its source compares with. */
+function pagePaths(page: PageName): string[] {
+  const source = readFileSync(join(root, "cli", page, "server.ts"), "utf8");
   const compared = Array.from(source.matchAll(/pathname [!=]== "([^"]+)"/g), ([, path]) => path!);
-  return [...new Set([...buildAssets().keys(), ...compared])].map((path) => `GET ${path}`);
+  return [...new Set([...buildAssets(page).keys(), ...compared])].map((path) => `GET ${path}`);
 }
 
 /** Returns every operation by its server. An archiver is asked for all that a validator serves. */
@@ -55,7 +55,8 @@ export async function operationsByServer(plant?: Parameters<typeof httpRoutes>[0
     gateway: [...(await httpRoutes(plant)), ...(await methodsOf("gateway")).map((name) => `gRPC ${name}`)],
     validator: await methodsOf("validator"),
     writer: [...WRITER_METHODS],
-    console: [...consolePaths(), "POST /desks/:bic/:id/:action"],
+    console: [...pagePaths("console"), "POST /desks/:bic/:id/:action"],
+    desk: [...pagePaths("desk"), "GET /gateway/:path", "POST /orders"],
   };
 }
 

@@ -1,0 +1,21 @@
+/** JSON output of the desk's lists. */
+import { z } from "zod";
+import { openRecall, pendingPayment } from "../../../gateway/http/schemas.ts";
+import { tolerant } from "../../output/derived-fields.ts";
+import { text } from "../../output/schema-fields.ts";
+
+const next = text("Value for `--after`, if there may be more.").optional();
+
+export const queueSchema = z.object({
+  payments: z
+    .array(tolerant(pendingPayment))
+    .describe("In the order of the queue or, without a currency, oldest first."),
+  total: z.int().describe("How many wait, also beyond this list."),
+  next,
+});
+
+export const recallsSchema = z.object({
+  recalls: z.array(tolerant(openRecall)).describe("Newest first."),
+  note: text("Why the list may be incomplete.").optional(),
+  next,
+});

@@ -354,7 +354,7 @@ export enum Outcome {
 
   /**
    * pacs.002 ACSC, PDNG or PART, from the block that has executed the document. The reports feed has it too, and later
-   * the end of each pending payment.
+   * the end of each pending payment. For a notice: camt.025 RCVD, or the camt.029 of a cancellation.
    *
    * @generated from enum value: OUTCOME_ACCEPTED = 1;
    */
@@ -368,7 +368,7 @@ export enum Outcome {
   REJECTED = 2,
 
   /**
-   * The pacs.002 for a pacs.028 or a dry run, the final pacs.002 for a decision, or the camt.029 of a cancellation.
+   * The pacs.002 for a pacs.028 or a dry run, or the final pacs.002 for a decision or a confirmation.
    *
    * @generated from enum value: OUTCOME_REPORTED = 3;
    */

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { BANKS } from "./testing/directory-fixture.ts";
-import { writeFundingRequest } from "./testing/follow-up-documents.ts";
+import { writeFundingRequest, writeRecall } from "./testing/follow-up-documents.ts";
 import { asPrincipal, asSender, type Harness, harness, principal } from "./testing/harness.ts";
 import { fetchChecked } from "./testing/openapi-client.ts";
 import { uetrAt } from "./testing/pacs008-fixtures.ts";
@@ -111,7 +111,10 @@ describe.each([
     await it.allCaughtUp();
     expect(await balance()).toBe(opening + change);
     expect((await it.statusOf("M-T2-1")).status).toBe("ACSC");
-    expect((await call("GET", "/payments?reference=T2-1", asSender)).payments).toMatchObject([{ status: "ACSC" }]);
+    for (const party of [asSender, asFunder])
+      expect((await call("GET", "/payments?reference=T2-1", party)).payments).toMatchObject([
+        { status: "ACSC", from: bank, to: funder, funding: direction },
+      ]);
     for (const [at, bic] of [bank, funder].entries()) {
       const entries = (await notified(bic)).filter(({ xml }) => xml.includes("<EndToEndId>T2-1<"));
       expect(entries.map(({ xml }) => /600\.00<\/Amt><CdtDbtInd>(\w+)/.exec(xml)?.[1])).toEqual([sides[at]]);
@@ -127,6 +130,9 @@ describe.each([
       http: 409,
       detail: expect.stringContaining("above the funder's limit"),
     });
+    await ask("fund", "1.00", "T2-0008");
+    const recall = writeRecall({ uetr: uetrAt(8), messageId: "M-T2-0008", version: "camt.050.001.05" }, { to: funder });
+    expect(await send(recall)).toMatchObject({ status: 404, detail: expect.stringContaining("NOOR") });
     await ask("fund", "1.00", "C", stranger);
     await ask("defund", "1.00", "D", stranger);
     const reports = await Promise.all([..."ABCD"].map((reference) => it.statusOf(`M-${reference}`)));
@@ -168,7 +174,7 @@ describe("notifications", () => {
     await it.swarm.govern({ kind: "withdraw", ...account, amount: 900_00, reference: "T2-0007" });
     await it.swarm.govern({ kind: "fund", ...account, amount: 1_00, reference: long });
     await call("POST", `/funding-requests/${(await ask("fund", "5.00", "T2-0008")).pendingId}/confirm`);
-    const entries = await notified(bank);
+    const [entries, atFunder] = [await notified(bank), await it.feedOf(funder, "", "reports")];
     expect(entries.map(({ name, xml }) => [name, /<EndToEndId>(.*?)</.exec(xml)?.[1]])).toEqual([
       ["camt.054.001.08", "T2-0007"],
       ["camt.054.001.08", undefined],
@@ -181,7 +187,7 @@ describe("notifications", () => {
     it.swarm.validator.keptFrom = archived.height + 1;
     await it.swarm.pass();
     await it.restart(archive.settings);
-    expect(await notified(bank)).toEqual(entries);
+    expect([await notified(bank), await it.feedOf(funder, "", "reports")]).toEqual([entries, atFunder]);
     const report = await (await it.get("/accounts/EUR/report")).text();
     expect(entriesIn(report)).toEqual(entries.flatMap(({ xml }) => entriesIn(xml)));
     const rest = await it.feedOf(bank, `?from=${entries[0]!.cursor}`, "reports");

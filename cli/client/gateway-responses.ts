@@ -60,6 +60,7 @@ const followUp = fieldsOf(followUps.unwrap().element, {
 const payment = z.object({
   ...fieldsOf(bodies.foundPayment, {
     direction: true,
+    funding: true,
     type: true,
     uetr: true,
     paymentId: true,

@@ -144,8 +144,7 @@ export function addApprovalCommands({ command, onGateway, withLazyCluster }: Com
 
 /** Adds the commands of `swarm bank funding`. */
 export function addFunderCommands({ command, onGateway, withLazyCluster }: CommandBuilder): void {
-  const asFunder = (name: string, description: string) =>
-    onGateway(command(name, description)).option("--as <bic>", "the funder; default: the only one of your certificate");
+  const asFunder = (name: string, description: string) => withPerson(onGateway(command(name, description)));
   const load = () => import("./funding.ts");
   asFunder("list", "Show the requests to fund or defund that wait for you.").action(
     (options: ClusterCommandOptions<DeskOptions>) =>

@@ -107,7 +107,9 @@ function recallStateText({ state, deadline }: NonNullable<Found["followUps"]>[nu
 
 function rowsOf(payment: Found): string[][] {
   const { direction, type, from, to = "–", status, reason, date = "–", followUps } = payment;
-  const party = direction === "sent" ? `to ${to.replace(/\s/g, " ")}` : `from ${from}`;
+  const other = direction === "sent" ? to.replace(/\s/g, " ") : from;
+  // A funding credits the bank that has sent it.
+  const party = `${(direction === "sent") === (payment.funding !== "fund") ? "to" : "from"} ${other}`;
   const detail = reason?.code ?? payment.creditorStatus ?? payment.returnReason ?? payment.cycle;
   // With a line end, the other bank could write rows of its own.
   const reference = (payment.transactionId ?? payment.endToEndId ?? payment.messageId ?? "–").replace(/\s/g, " ");

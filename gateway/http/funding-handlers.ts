@@ -13,6 +13,7 @@ import type { Exchange } from "../api/exchange.ts";
 import { type GatewayContext, searchScopeFor } from "../api/handler-context.ts";
 import { TOO_MANY_UNREAD } from "../api/status-handlers.ts";
 import { isUnavailable } from "../chain/chains.ts";
+import { requestIn } from "../chain/funding-requests.ts";
 import { type LookupScope, payloadSources } from "../chain/message-lookup.ts";
 import { AWAITS_FUNDER } from "../chain/message-outcome.ts";
 import { pendingIdIn, readPendingPage } from "../chain/pending-lookup.ts";
@@ -76,16 +77,19 @@ async function describeRequests(scope: LookupScope, payments: readonly PendingPa
   const { institutions, accounts } = scope.directory;
   const options = { recipient: scope, maxBytes: MAX_PAYLOAD_BYTES };
   const { opened } = await fetchMessages(payloadSources(scope), payments, scope.timeoutMs, options);
-  return payments.map((payment) => {
-    const { debtor, creditor, amount, currency } = readRecord(payment.record, 0);
-    const isFunding = accounts.get(debtor)?.institution !== payment.sender;
+  return payments.flatMap((payment) => {
+    const record = readRecord(payment.record, 0);
+    const { debtor, creditor, amount, currency } = record;
+    const direction = requestIn(scope.directory, payment.sender, record)?.direction;
+    // The directory is polled, so it may lack an account that was just opened.
+    if (direction === undefined) return [];
     const { code = "XXX", digits = 0 } = currencyByNumber(currency) ?? {};
     const item = opened.get(toHex(payment.message))?.items?.[payment.index];
     return {
       id: toHex(payment.id),
-      direction: isFunding ? "fund" : "defund",
+      direction,
       bank: institutions.get(payment.sender)?.bic ?? "",
-      account: accounts.get(isFunding ? creditor : debtor)?.name || undefined,
+      account: accounts.get(direction === "fund" ? creditor : debtor)?.name || undefined,
       amount: formatMinorUnits(BigInt(amount), digits),
       currency: code,
       reference: item && readReceivedFields(item.content, "liquidity-transfer")?.endToEndId,

@@ -9,6 +9,7 @@ import { checkPageToken } from "../api/cursor-height.ts";
 import type { Exchange } from "../api/exchange.ts";
 import { TOO_MANY_UNREAD } from "../api/status-handlers.ts";
 import { isUnavailable } from "../chain/chains.ts";
+import { requestIn } from "../chain/funding-requests.ts";
 import { type LookupScope, payloadSources } from "../chain/message-lookup.ts";
 import { HELD } from "../chain/message-outcome.ts";
 import type { Directory } from "../chain/participant-directory.ts";
@@ -125,13 +126,11 @@ export function describePending({ institutions, accounts }: Directory, payment: 
   const record = readRecord(payment.record, 0);
   const { amount, currency, valueDate, type = "customer-transfer" } = record;
   const { code = "XXX", digits = 0 } = currencyByNumber(currency) ?? {};
-  const isRequest = type === "liquidity-transfer" && payment.sender !== payment.receiver;
-  const direction = accounts.get(record.debtor)?.institution === payment.sender ? "defund" : "fund";
   return {
     pendingId: toHex(payment.id),
     ...describeWaiting(payment, waitState),
     type,
-    funding: isRequest ? direction : undefined,
+    funding: requestIn({ accounts }, payment.sender, record)?.direction,
     ...shownIdsOf(record),
     from: institutions.get(payment.sender)?.bic ?? "",
     to: institutions.get(payment.receiver)?.bic ?? "",

@@ -17,6 +17,10 @@ export const foundPayment = paymentStatus
     deliveryId: text("MsgId under which you received it").optional(),
     from: text("BIC"),
     to: text("BIC. A refused payment may name another agent, or none").optional(),
+    funding: z
+      .enum(["fund", "defund"])
+      .optional()
+      .describe("For a request of `from` to its funder `to`: which way the money goes"),
     amount: amount.optional(),
     currency: text("ISO 4217").optional(),
     date: date

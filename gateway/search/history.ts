@@ -4,6 +4,7 @@ import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { followUpCodeOf, noticeRoleOf } from "../../protocol/codec/follow-up.ts";
 import { identityOf } from "../../protocol/ledger/bookings.ts";
 import { isPending, isReceived } from "../../protocol/ledger/state/receipt-codes.ts";
+import { requestIn } from "../chain/funding-requests.ts";
 import { HELD } from "../chain/message-outcome.ts";
 import { calendarIn, shardOf } from "../chain/participant-directory.ts";
 import { readWaitState } from "../chain/pending-lookup.ts";
@@ -76,6 +77,7 @@ export async function describePayment(scope: SearchScope, payment: KnownPayment)
     transactionId: fields?.transactionId,
     from: bicOf(scope, sender),
     to: receiverOf(scope, payment),
+    funding: requestIn(scope.directory, sender, record)?.direction,
     ...amountOf(payment),
     ...outcomeOf(scope, await withWaitState(scope, payment)),
     pendingId: pendingIdOf(scope, payment),

@@ -8,6 +8,7 @@ import { isPending, isReceived } from "../../protocol/ledger/state/receipt-codes
 import type { PendingPayment, SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { readHistory, readSettledHeight } from "../chain/block-history.ts";
 import { isDecisionId } from "../chain/decision-ids.ts";
+import { requestIn } from "../chain/funding-requests.ts";
 import type { FetchedMessage } from "../chain/message-fetcher.ts";
 import { fetchSettled, groupMessages } from "../chain/message-fetcher.ts";
 import { payloadSources } from "../chain/message-lookup.ts";
@@ -199,22 +200,26 @@ function* paymentsIn(
       yield;
       const { index, code, height, time, resolution } = bookings[at]!;
       const record = readRecord(opened.message.records, index);
-      if (received?.sizes[at] === 0) continue;
+      // A funding is not delivered to its funder, whom it debits.
+      const isFunded =
+        received?.sizes[at] === 0 && requestIn(scope.directory, sender, record)?.funder === scope.institution;
+      if (received?.sizes[at] === 0 && !isFunded) continue;
       const isHold = place.role === "requests" || place.role === "outcomes";
       if (isHold && !(isOpenOrUnpaidHold(bookings[at]!) && ownerOf(scope, record.creditor) === scope.institution))
         continue;
-      const item = isHold ? opened.items?.[index] : undefined;
-      const fields = isHold
-        ? item && readReceivedFields(item.content, record.type)
-        : received
-          ? received.fields[at]
-          : fieldsAt(opened, index);
+      const item = isHold || isFunded ? opened.items?.[index] : undefined;
+      const fields =
+        isHold || isFunded
+          ? item && readReceivedFields(item.content, record.type)
+          : received
+            ? received.fields[at]
+            : fieldsAt(opened, index);
       // It only uses up an id, or stands for a whole file.
       if (record.refused && (fields?.closed || (!isForDesk && fields?.findings && !record.uetr.some(Boolean))))
         continue;
       const { payment: pending, reasonCode } = resolution ?? {};
       const id = isPending(code) ? toHex(pendingId(message, index)) : undefined;
-      const delivered = received && { deliveryId: received.ids[at], deliveryIndex: at };
+      const delivered = received && !isFunded && { deliveryId: received.ids[at], deliveryIndex: at };
       const position = ROLES.length * bookings[at]!.position + ROLES.indexOf(place.role);
       const receipt = { code, reasonCode, height, position, time };
       const payment = { sender, record, ...receipt, messageIdHash, pending, fields, ...delivered, pendingId: id };

@@ -5,6 +5,7 @@ import { currencyByNumber, currencyOf } from "../../protocol/ledger/state/accoun
 import { midnightOf } from "../../protocol/ledger/state/business-days.ts";
 import { isPending, isReceived, receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
 import { dateAt, dayMs, maxScheduleMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
+import { requestIn } from "../chain/funding-requests.ts";
 import { HELD, REFUSED } from "../chain/message-outcome.ts";
 import { calendarIn } from "../chain/participant-directory.ts";
 import { businessDateAt, settlementDateOf } from "../chain/settlement-date.ts";
@@ -64,6 +65,8 @@ export const bicOf = ({ directory }: Scope, institution = -1) => directory.insti
 /** Returns the receiver's BIC. A refused payment may name an agent that is no participant, or none. */
 export function receiverOf(scope: Scope, payment: KnownPayment): string | undefined {
   const named = intendedOf(payment)?.receivers;
+  const request = requestIn(scope.directory, payment.sender, payment.record);
+  if (request) return bicOf(scope, request.funder);
   if (named === undefined) return bicOf(scope, ownerOf(scope, payment.record.creditor));
   const owners = named.map((name) => scope.directory.agent(name));
   const other = owners.find((owner) => owner !== undefined && owner !== payment.sender);

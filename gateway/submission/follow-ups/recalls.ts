@@ -166,6 +166,8 @@ async function confirmUnpaid(
   const isNamed = (one: ReportedPayment) =>
     quote.uetr === undefined ? hasReferences(one, quoted) : quote.uetr === (one.statedUetr ?? one.uetr);
   const places = [...payments.keys().filter((at) => isNamed(payments[at]!))];
+  // No lookup of an original finds a liquidity transfer, so asking again would never end.
+  if (places.some((at) => payments[at]!.kind === "camt.050")) return "none";
   // The recall was looked up before the file's block.
   if (places.some((at) => outcomeAt(at).status !== "RJCT")) return found === "forgotten" ? found : undefined;
   if (places.some((at) => contradicts(quote, payments[at]!))) return CONTRADICTION;

@@ -12,9 +12,9 @@ import { deriveMessageId } from "../iso20022/envelope.ts";
 import { formatTime } from "../iso20022/field-validation.ts";
 import { writeDelivery } from "../iso20022/output.ts";
 import { shownIdsOf } from "../iso20022/shown-ids.ts";
-import { writeBalanceNotice } from "../iso20022/writers/balance-notice.ts";
+import { writeBalanceNotice } from "../iso20022/statement/balance-notice.ts";
+import { writeStatementEntry, writeStatementFrame } from "../iso20022/statement/writer.ts";
 import { entryReference, governedMovement } from "../iso20022/writers/booking-references.ts";
-import { writeStatementEntry, writeStatementFrame } from "../iso20022/writers/statement.ts";
 import type { ChainPosition, Placed } from "./block-places.ts";
 import { type Bank, buildNotice, type FeedEntry, toSettledPayment } from "./feed-entry-builder.ts";
 

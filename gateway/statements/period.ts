@@ -10,7 +10,7 @@ import {
 import { unwrapTotal } from "../../protocol/ledger/state/links/totals.ts";
 import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { formatDate } from "../iso20022/field-validation.ts";
-import type { StatementHeader } from "../iso20022/writers/statement.ts";
+import type { StatementHeader } from "../iso20022/statement/writer.ts";
 import { type ReadHistory, StatementError } from "./account-history.ts";
 
 /** The blocks from height `first` to `last`, which have this many bookings of the account. */

@@ -2,7 +2,7 @@
 import type { PaymentRecord } from "../../protocol/codec/payment-message.ts";
 import type { RecordType } from "../../protocol/codec/record-types.ts";
 import { isSepa } from "../iso20022/market-profiles.ts";
-import { contentOf, type StatementEntry } from "../iso20022/writers/statement.ts";
+import { contentOf, type StatementEntry } from "../iso20022/statement/writer.ts";
 
 type Details = Pick<StatementEntry, "fields" | "agents">;
 

@@ -401,7 +401,7 @@ export const fields: readonly FieldRow[] = [
     fields: [
       "gateway.institutions[].{profile,maxEntryBytes,screening.{deadlineMs,onOutage},signedHeaders.form,webhook.maxOpenRequests}",
       `gateway.schemeReleases.payments[].${release}`,
-      "gateway.schemeReleases.payments[].rules.{timeLimitMs,maxPayments,currency,chargeBearer,requiredElements,ibanCountries}",
+      "gateway.schemeReleases.payments[].rules.{timeLimitMs,maxPayments,currencies,maxAmount,chargeBearer,requiredElements,ibanCountries}",
       "gateway.schemeReleases.payments[].rules.{maxNameLength,maxAddressLines,addresses}",
       `gateway.schemeReleases.profiles[].${release}`,
       "gateway.schemeReleases.profiles[].rules.{headerVersion,receiptVersion,settledStatus,returns,reasonCodes[].{code,replaces}}",

@@ -2,8 +2,8 @@
 
 import { randomUUID } from "node:crypto";
 import { beforeAll, expect } from "vitest";
+import { contentOf } from "../../../gateway/iso20022/statement/writer.ts";
 import { uuidFromBytes } from "../../../gateway/iso20022/uetr.ts";
-import { contentOf } from "../../../gateway/iso20022/writers/statement.ts";
 import { newId, writeReturn } from "../../../gateway/testing/follow-up-documents.ts";
 import { writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
 import { utcDayOf } from "../../../lib/utc-day.ts";

@@ -4,7 +4,7 @@ import { toSettledPayment } from "../../../gateway/delivery/feed-entry-builder.t
 import { writeDelivery } from "../../../gateway/iso20022/output.ts";
 import { documentFieldsOf, writePrivateFields } from "../../../gateway/iso20022/private-fields.ts";
 import { parseCreditTransfer } from "../../../gateway/iso20022/reader/parser.ts";
-import { writeStatementEntry, writeStatementFrame } from "../../../gateway/iso20022/writers/statement.ts";
+import { writeStatementEntry, writeStatementFrame } from "../../../gateway/iso20022/statement/writer.ts";
 import { testDirectory } from "../../../gateway/testing/directory-fixture.ts";
 import { currencyOf } from "../../../protocol/ledger/state/accounts/currencies.ts";
 import { generateDocument } from "./document-generator.ts";

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { orderTypeOf } from "../../../gateway/iso20022/message-table.ts";
 import { parseCreditTransfer } from "../../../gateway/iso20022/reader/parser.ts";
-import { writeBalanceNotice } from "../../../gateway/iso20022/writers/balance-notice.ts";
+import { writeBalanceNotice } from "../../../gateway/iso20022/statement/balance-notice.ts";
 import { currencyOf } from "../../../protocol/ledger/state/accounts/currencies.ts";
 import { expectNoFaults, scenario } from "../../../testkit/scenario.ts";
 import { sized } from "../../../testkit/size.ts";

@@ -3,8 +3,8 @@ import { SaxesParser } from "saxes";
 import { expect, test } from "vitest";
 import { currencyOf } from "../../../protocol/ledger/state/accounts/currencies.ts";
 import type { PrivateFields } from "../private-fields.ts";
-import { amountXml } from "./delivery.ts";
-import { writeStatementEntry, writeStatementFrame } from "./statement.ts";
+import { amountXml } from "../writers/delivery.ts";
+import { writeStatementEntry, writeStatementFrame } from "./writer.ts";
 
 test("nothing in a sender's payload adds an element to the receiver's statement, or breaks it", async () => {
   const pieces = fc.constantFrom(

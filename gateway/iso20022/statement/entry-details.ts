@@ -3,10 +3,10 @@
  * (docs/integration/statements.md). Version 08 of a statement has the same types for these as that of the payments.
  */
 import { memoize } from "../../../lib/memoize.ts";
-import { childOf, conform, readFragment, type Written } from "../conform.ts";
 import { namespaceOf } from "../document.ts";
 import type { PrivateFields } from "../private-fields.ts";
 import { type Element, treeOf } from "../schema-element-tree.ts";
+import { childOf, conform, readFragment, type Written } from "./conform.ts";
 
 /** Each is XML for its place in `TxDtls`, or "". */
 export interface EntryDetails {

@@ -2,8 +2,8 @@
  * Copies parts of a payment's XML into a document of another message or version. The sender wrote that XML, perhaps
  * with a program of its own, so only what the target's schema admits is copied, and the result is always valid.
  */
-import { unescapeXml, xmlText } from "./escape.ts";
-import type { Element } from "./schema-element-tree.ts";
+import { unescapeXml, xmlText } from "../escape.ts";
+import type { Element } from "../schema-element-tree.ts";
 
 /** An element as its sender wrote it. `text` is still escaped. */
 export interface Written {

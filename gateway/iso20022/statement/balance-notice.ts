@@ -1,7 +1,7 @@
 /** Writes the notice that a balance has crossed a floor or ceiling: a camt.052 with the two amounts, and no entries. */
 import { formatTime } from "../field-validation.ts";
 import { formatMinorUnits } from "../money.ts";
-import { type StatementHeader, signedXml, writeStatementFrame } from "./statement.ts";
+import { type StatementHeader, signedXml, writeStatementFrame } from "./writer.ts";
 
 export interface BalanceNotice extends Pick<StatementHeader, "id" | "time" | "account" | "currency"> {
   readonly kind: "floor" | "ceiling";

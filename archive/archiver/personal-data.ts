@@ -32,6 +32,16 @@ export const dataOwner = (time: number, sender: number, { institutions }: Proven
 
 export type DataKeys = ReturnType<typeof openDataKeys>;
 
+let nonces = new Uint8Array(0);
+
+/** Asking the system for each chunk's nonce would cost as much as encrypting the chunk. */
+function takeNonce(length: number): Uint8Array {
+  if (nonces.length < length) nonces = randomBytes(256 * length);
+  const taken = nonces.subarray(0, length);
+  nonces = nonces.subarray(length);
+  return taken;
+}
+
 const ownerPattern = /^\d{4}-\d\d-\d\d\/[A-Z0-9]{11}$/;
 
 /**
@@ -55,7 +65,7 @@ export function openDataKeys(store: KeyStore, { origin }: { readonly origin: str
     const secret = await readSecret(store, keyOf(owner)).catch((error: Error) => error);
     if (await store.get(markerOf(owner), 1)) return undefined;
     if (secret instanceof Error) throw secret;
-    return createVault(secret, randomBytes);
+    return createVault(secret, takeNonce);
   }
 
   async function destroy(key: string): Promise<void> {
@@ -66,10 +76,13 @@ export function openDataKeys(store: KeyStore, { origin }: { readonly origin: str
   const listErased = () => Array.fromAsync(ownersIn(markerOf("")));
   return {
     open,
-    async openOrCreate(owner: string): Promise<Vault | undefined> {
-      if (!(await store.get(markerOf(owner), 1))) await createSecret(store, keyOf(owner));
-      return open(owner);
-    },
+    /** Nearly every round finds the key of an earlier one. */
+    openOrCreate: (owner: string): Promise<Vault | undefined> =>
+      open(owner).catch(async (error: unknown) => {
+        if (!(error instanceof ArchiveDamageError)) throw error;
+        await createSecret(store, keyOf(owner));
+        return open(owner);
+      }),
     has: async (owner: string): Promise<boolean> => (await store.get(keyOf(owner), 1)) !== undefined,
     /** Returns the owners that have a tombstone, ascending. */
     listErased,

@@ -1,7 +1,9 @@
 /** A store in a directory, such as a mounted volume. */
 import { randomUUID } from "node:crypto";
-import { link, open, readdir, rename, rm, rmdir, stat, utimes, writeFile } from "node:fs/promises";
+import fs from "node:fs";
+import { link, readdir, rename, rm, rmdir, stat, utimes, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { promisify } from "node:util";
 import { makeFolder, syncFolder } from "../../lib/fs/durable-files.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { sha256Hex } from "../../protocol/checkpoint/manifest.ts";
@@ -83,20 +85,31 @@ async function touch(path: string): Promise<void> {
   await utimes(path, now, now);
 }
 
+/** A statement reads thousands of small parts, and a `FileHandle` for each would cost more than reading it. */
+const byDescriptor = {
+  open: promisify(fs.open),
+  stat: promisify(fs.fstat),
+  read: promisify(fs.read),
+  close: promisify(fs.close),
+};
+
+/** Up to this many bytes are allocated without asking for the file's size. */
+const smallReadBytes = 16 << 10;
+
 async function readUpTo(path: string, maxBytes: number, offset = 0): Promise<Uint8Array> {
-  const file = await open(path, "r");
+  const file = await byDescriptor.open(path, "r");
   try {
-    const { size } = await file.stat();
-    const into = new Uint8Array(Math.max(0, Math.min(size - offset, maxBytes)));
+    const left = maxBytes > smallReadBytes ? (await byDescriptor.stat(file)).size - offset : maxBytes;
+    const into = new Uint8Array(Math.max(0, Math.min(left, maxBytes)));
     let done = 0;
     while (done < into.length) {
-      const { bytesRead } = await file.read(into, done, into.length - done, offset + done);
+      const { bytesRead } = await byDescriptor.read(file, into, done, into.length - done, offset + done);
       if (bytesRead === 0) break;
       done += bytesRead;
     }
     return into.subarray(0, done);
   } finally {
-    await file.close();
+    await byDescriptor.close(file);
   }
 }
 

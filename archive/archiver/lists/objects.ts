@@ -147,7 +147,7 @@ export const walkLists = (
 ) => walkEntries(blobs, [...catalog, ...tail], matches, onError);
 
 /** The tail is merged once it has this many objects or bytes. */
-const maxTail = { objects: 32, bytes: 4 << 20 };
+const maxTail = { objects: 32, bytes: 1 << 20 };
 
 interface ListStores {
   readonly blobs: BlobReader;

@@ -7,10 +7,10 @@ import type { FollowedChain } from "../../protocol/crypto/followed-chain.ts";
 import { rangeLeaves } from "../../protocol/ledger/proofs/block-range.ts";
 import { decodeRange } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import { parseHandoverSet, trustedSetOf } from "../../protocol/ledger/proofs/validator-set-handover.ts";
-import { ArchiveDamageError, type BlobReader, joinAdjacent } from "./blobs.ts";
+import { ArchiveDamageError, type BlobReader } from "./blobs.ts";
 import { type HeightSpan, type Place, readMissing, readPrivates, walkCatalog } from "./catalog.ts";
 import type { ArchiveHead, Heads } from "./head.ts";
-import { type DataKeys, type PrivateWriter, readPrivateChunks } from "./personal-data.ts";
+import { type DataKeys, type PrivateWriter, readPrivateChunk } from "./personal-data.ts";
 import { readArchivedRange } from "./queries.ts";
 import { hasExpired } from "./retention.ts";
 import type { ArchiveSnapshot } from "./snapshot.ts";
@@ -64,8 +64,8 @@ export async function copyPrivatePayloads(
     for (const [owner, chunks] of Map.groupBy(privates, (chunk) => chunk.owner)) {
       const vault = !hasExpired(head.expiredBefore, owner) && (await keys(head).open(owner));
       if (!vault) continue;
-      for (const run of joinAdjacent(chunks.map(({ ref }) => ref)))
-        await writer.add((await readPrivateChunks(blobs, vault, owner, run)).filter(({ height }) => isWanted(height)));
+      for (const chunk of chunks)
+        await writer.add((await readPrivateChunk(blobs, vault, chunk)).filter(({ height }) => isWanted(height)));
     }
   }
   return missing.flat();

@@ -17,6 +17,9 @@ export interface BlobRef {
   readonly digest: string;
 }
 
+/** Where a blob, or a part of one, is. */
+export type BlobPlace = Omit<BlobRef, "digest">;
+
 /** An object of the archive is not what was written. */
 export class ArchiveDamageError extends Error {
   readonly key: string;
@@ -68,7 +71,7 @@ export function createPack(key: string) {
 export type Pack = ReturnType<typeof createPack>;
 
 /** Returns the bytes. Throws `ArchiveDamageError` if the store has given none, or too few. */
-function requireLength({ key, length }: BlobPlace, bytes: Uint8Array | undefined): Uint8Array {
+export function requireLength({ key, length }: BlobPlace, bytes: Uint8Array | undefined): Uint8Array {
   if (!bytes) throw new ArchiveDamageError(key, "is missing");
   if (bytes.length < length) throw new ArchiveDamageError(key, "is truncated");
   return bytes;
@@ -79,36 +82,6 @@ export function checkBlob(ref: BlobRef, found: Uint8Array | undefined): Uint8Arr
   const bytes = requireLength(ref, found);
   if (blobDigest(bytes) !== ref.digest) throw new ArchiveDamageError(ref.key, "was changed");
   return bytes;
-}
-
-/** Where a blob is. */
-export type BlobPlace = Omit<BlobRef, "digest">;
-
-/** Blobs that follow each other in one object, and the place of all of them. */
-export interface BlobRun<Place extends BlobPlace = BlobPlace> extends BlobPlace {
-  readonly places: readonly Place[];
-}
-
-const maxRunBytes = 256 << 10;
-
-/** Joins neighbours into runs, in the given order. A request to a bucket costs more than many small blobs do. */
-export function joinAdjacent<Place extends BlobPlace>(places: readonly Place[]): BlobRun<Place>[] {
-  const runs: { key: string; offset: number; length: number; places: Place[] }[] = [];
-  for (const place of places) {
-    const { key, offset, length } = place;
-    const open = runs.at(-1);
-    if (open?.key === key && open.offset + open.length === offset && open.length + length <= maxRunBytes) {
-      open.length += length;
-      open.places.push(place);
-    } else runs.push({ key, offset, length, places: [place] });
-  }
-  return runs;
-}
-
-/** Returns the bytes of each blob of a run, unchecked. Rejects with `ArchiveDamageError` or `StoreError`. */
-export async function readAdjacent(store: ObjectStore, run: BlobRun): Promise<Uint8Array[]> {
-  const bytes = requireLength(run, await store.getPart(run.key, run.offset, run.length));
-  return run.places.map(({ offset, length }) => bytes.subarray(offset - run.offset, offset - run.offset + length));
 }
 
 /** Returns a function that loads each key once while it is cached, also for concurrent callers. Failures are not kept. */

@@ -26,12 +26,19 @@ export type Place = readonly [height: number, position: number];
 export interface PrivateChunk extends Omit<HeightSpan, "institutions"> {
   /** `YYYY-MM-DD/BIC`. */
   readonly owner: string;
-  /** The banks on the other side of its payments, as `counterpartyOf` gives them. */
+  /** The nonce of its encryption, base64url. */
+  readonly nonce: string;
+  /** It has a run for each bank on the other side of its payments (`counterpartyOf`). These are their bytes, in order. */
   readonly counterparties: readonly number[];
+  readonly lengths: readonly number[];
 }
 
-/** What is needed to read a chunk whose owner is known. Its encryption authenticates it, so no digest is. */
-export type LocatedChunk = Omit<PrivateChunk, "owner" | "ref"> & { readonly ref: BlobPlace };
+/** A whole chunk, or one run of it, whose owner is known. */
+export interface LocatedChunk extends Pick<PrivateChunk, "first" | "last"> {
+  readonly ref: BlobPlace;
+  /** For a run: the chunk's nonce, and where the run begins in the chunk, bytes. */
+  readonly within?: { readonly nonce: string; readonly start: number };
+}
 
 /** What one commit added. A segment never crosses the end of an era. */
 export interface Segment {

@@ -4,7 +4,7 @@
  */
 
 import { randomBytes } from "node:crypto";
-import { createVault, type Vault } from "../../lib/keys/vault.ts";
+import { createVault, nonceBytes, type Vault } from "../../lib/keys/vault.ts";
 import { utcDayOf } from "../../lib/utc-day.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { createReader, viewOf, writeU64 } from "../../protocol/codec/binary-reader-writer.ts";
@@ -12,35 +12,18 @@ import type { PrivateItem } from "../../protocol/codec/private-payload.ts";
 import type { RangeBlock } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import type { ProvenDirectory } from "../../protocol/ledger/proofs/proven-directory.ts";
 import { mapConcurrently, type ObjectStore } from "../stores/object-store.ts";
-import {
-  ArchiveDamageError,
-  type BlobReader,
-  type BlobRun,
-  compressBlob,
-  createPack,
-  expandBlob,
-  readAdjacent,
-} from "./blobs.ts";
+import { ArchiveDamageError, type BlobReader, compressBlob, createPack, expandBlob, requireLength } from "./blobs.ts";
 import { counterpartyOf, type DecidedPayment } from "./block-contents.ts";
-import type { PrivateChunk } from "./catalog.ts";
+import type { LocatedChunk, PrivateChunk } from "./catalog.ts";
 import { dataKeysFolder } from "./key-ring.ts";
 import { type ExpiredBefore, hasExpired, latestExpiry } from "./retention.ts";
+import { readShortened, writeShortened } from "./short-tags.ts";
 import { createSecret, type KeyStore, readSecret } from "./stored-secrets.ts";
 
 export const dataOwner = (time: number, sender: number, { institutions }: ProvenDirectory): string =>
   `${utcDayOf(time)}/${institutions[sender]?.bic}`;
 
 export type DataKeys = ReturnType<typeof openDataKeys>;
-
-let nonces = new Uint8Array(0);
-
-/** Asking the system for each chunk's nonce would cost as much as encrypting the chunk. */
-function takeNonce(length: number): Uint8Array {
-  if (nonces.length < length) nonces = randomBytes(256 * length);
-  const taken = nonces.subarray(0, length);
-  nonces = nonces.subarray(length);
-  return taken;
-}
 
 const ownerPattern = /^\d{4}-\d\d-\d\d\/[A-Z0-9]{11}$/;
 
@@ -65,7 +48,7 @@ export function openDataKeys(store: KeyStore, { origin }: { readonly origin: str
     const secret = await readSecret(store, keyOf(owner)).catch((error: Error) => error);
     if (await store.get(markerOf(owner), 1)) return undefined;
     if (secret instanceof Error) throw secret;
-    return createVault(secret, takeNonce);
+    return createVault(secret, randomBytes);
   }
 
   async function destroy(key: string): Promise<void> {
@@ -103,10 +86,10 @@ export function openDataKeys(store: KeyStore, { origin }: { readonly origin: str
 }
 
 /**
- * Plaintext bytes. A `window` of one sender's items is sorted by counterparty, so that each bank reads its own. Those
- * with few items share a chunk, because a chunk costs as much CPU time as ten items. A `chunk` is read for one payment.
+ * Plaintext bytes. A `chunk` of one sender's items has a run for each counterparty, which reads only that. A run is
+ * compressed from the size `compressed` on: for less, starting Zstandard would cost more than all else in the archiver.
  */
-const limits = { shared: 4 << 10, chunk: 256 << 10, window: 1 << 20, object: 16 << 20 };
+const limits = { compressed: 8 << 10, chunk: 1 << 20, object: 16 << 20 };
 const contextOf = (owner: string) => Buffer.from(owner).toString("hex");
 
 /** The private payload of the payment at this position of a block. */
@@ -118,100 +101,89 @@ export interface OwnedItem extends PrivateItem {
   readonly counterparty: number;
 }
 
-/** An item is: height u64, position u32, counterparty u16, salt 16, length u32, content. */
-const itemHeaderBytes = 34;
+/** A run is: counterparty u16, 1 if it is compressed u8, length u32, its items. */
+const runHeaderBytes = 7;
+/** An item is: height u64, position u32, salt 16, length u32, content with short tags. */
+const itemHeaderBytes = 32;
 const sizeOf = ({ content }: OwnedItem) => itemHeaderBytes + content.length;
 
-/** Divides items into chunks, so that a bank with few of them never has to read the many of another. */
-function groupIntoChunks(items: readonly OwnedItem[]): OwnedItem[][] {
-  const chunks: OwnedItem[][] = [];
-  let room = 0;
-  for (const run of Map.groupBy(items, ({ counterparty }) => counterparty).values()) {
-    const bytes = run.reduce((sum, item) => sum + sizeOf(item), 0);
-    if (bytes <= limits.shared) {
-      if (bytes > room) room = limits.shared;
-      if (room === limits.shared) chunks.push([]);
-      chunks.at(-1)!.push(...run);
-      room -= bytes;
-      continue;
-    }
-    room = 0;
-    for (const item of run) {
-      if (sizeOf(item) > room) room = limits.chunk;
-      if (room === limits.chunk) chunks.push([]);
-      chunks.at(-1)!.push(item);
-      room -= sizeOf(item);
-    }
-    room = 0;
+/** Writes the items from byte `start` on, and returns where they end. */
+function writeItems(plain: Uint8Array, view: DataView, start: number, items: readonly OwnedItem[]): number {
+  let at = start;
+  for (const { height, position, salt, content } of items) {
+    writeU64(view, at, height);
+    view.setUint32(at + 8, position, true);
+    plain.set(salt, at + 12);
+    const end = writeShortened(content, plain, at + itemHeaderBytes);
+    view.setUint32(at + 28, end - at - itemHeaderBytes, true);
+    at = end;
   }
-  return chunks;
+  return at;
 }
 
-/** Memory in which each chunk is put together. No other code runs between filling and compressing it. */
-const scratch = new Uint8Array(limits.chunk);
+/** Memory in which each chunk is put together. No other code runs between filling and encrypting it. */
+let scratch = new Uint8Array(0);
 
-/** A compressed chunk that is not encrypted yet. */
-type PackedChunk = Omit<PrivateChunk, "owner" | "ref"> & { readonly compressed: Uint8Array };
-
-function packChunk(items: readonly OwnedItem[]): PackedChunk {
-  const length = items.reduce((sum, item) => sum + sizeOf(item), 0);
-  const plain = length > scratch.length ? new Uint8Array(length) : scratch.subarray(0, length);
-  const view = viewOf(plain);
-  const counterparties: number[] = [];
-  let [first, last, start] = [Number.POSITIVE_INFINITY, 0, 0];
-  for (const item of items) {
-    const { height, position, counterparty, salt, content } = item;
-    writeU64(view, start, height);
-    view.setUint32(start + 8, position, true);
-    view.setUint16(start + 12, counterparty, true);
-    plain.set(salt, start + 14);
-    view.setUint32(start + 30, content.length, true);
-    plain.set(content, start + itemHeaderBytes);
-    start += sizeOf(item);
-    first = Math.min(first, height);
-    last = Math.max(last, height);
-    if (counterparty !== counterparties.at(-1)) counterparties.push(counterparty);
+/** Returns a chunk's plaintext, which is valid until the next call, with what the catalog says about it. */
+function packChunk(items: readonly OwnedItem[]) {
+  const runs = Map.groupBy(items, ({ counterparty }) => counterparty);
+  const capacity = items.reduce((sum, item) => sum + 2 * sizeOf(item), runHeaderBytes * runs.size);
+  if (scratch.length < capacity) scratch = new Uint8Array(Math.max(capacity, 3 * limits.chunk));
+  const view = viewOf(scratch);
+  const lengths: number[] = [];
+  let end = 0;
+  for (const [counterparty, run] of runs) {
+    const start = end + runHeaderBytes;
+    let length = writeItems(scratch, view, start, run) - start;
+    const compressed = length >= limits.compressed && compressBlob(scratch.subarray(start, start + length));
+    const isSmaller = compressed && compressed.length < length;
+    if (isSmaller) {
+      scratch.set(compressed, start);
+      length = compressed.length;
+    }
+    view.setUint16(end, counterparty, true);
+    view.setUint8(end + 2, isSmaller ? 1 : 0);
+    view.setUint32(end + 3, length, true);
+    lengths.push(runHeaderBytes + length);
+    end = start + length;
   }
-  return { first, last, counterparties, compressed: compressBlob(plain) };
+  const first = items.reduce((least, { height }) => Math.min(least, height), Number.POSITIVE_INFINITY);
+  const last = items.reduce((most, { height }) => Math.max(most, height), 0);
+  return { plain: scratch.subarray(0, end), first, last, counterparties: [...runs.keys()], lengths };
 }
 
-/** Packs one owner's items into compressed chunks. */
-class ChunkPacker {
-  readonly #packed: PackedChunk[] = [];
-  #window: OwnedItem[] = [];
-  #bytes = 0;
-
-  add(item: OwnedItem): void {
-    this.#window.push(item);
-    this.#bytes += sizeOf(item);
-    if (this.#bytes >= limits.window) this.close();
+/** Cuts one owner's items into chunks. One that exceeds a chunk has a chunk of its own. */
+function* cutIntoChunks(items: readonly OwnedItem[]): Generator<readonly OwnedItem[]> {
+  let [start, bytes] = [0, 0];
+  for (const [at, item] of items.entries()) {
+    if (at > start && bytes + sizeOf(item) > limits.chunk) {
+      yield items.slice(start, at);
+      [start, bytes] = [at, 0];
+    }
+    bytes += sizeOf(item);
   }
-
-  /** Packs the items that wait, and returns all chunks. */
-  close(): readonly PackedChunk[] {
-    for (const items of groupIntoChunks(this.#window)) this.#packed.push(packChunk(items));
-    this.#window = [];
-    this.#bytes = 0;
-    return this.#packed;
-  }
+  yield items.slice(start);
 }
 
 /** Collects the payloads of one segment. */
 export function createPrivateWriter(store: ObjectStore, keys: DataKeys, newKey: () => string) {
   const written: PrivateChunk[] = [];
-  const waiting = new Map<string, ChunkPacker>();
+  const waiting = new Map<string, OwnedItem[]>();
   let waitingBytes = 0;
 
   /** Stores what waits, and returns all chunks. */
   async function flush(): Promise<readonly PrivateChunk[]> {
     const pack = createPack(newKey());
     const before = written.length;
-    await mapConcurrently([...waiting], async ([owner, packer]) => {
+    await mapConcurrently([...waiting], async ([owner, items]) => {
       const vault = await keys.openOrCreate(owner);
       if (!vault) return;
-      const context = contextOf(owner);
-      for (const { first, last, counterparties, compressed } of packer.close())
-        written.push({ owner, first, last, counterparties, ref: pack.addRaw(vault.seal(context, compressed)) });
+      for (const some of cutIntoChunks(items)) {
+        const { plain, ...chunk } = packChunk(some);
+        const sealed = vault.seal(contextOf(owner), plain);
+        const nonce = Buffer.from(sealed.subarray(0, nonceBytes)).toString("base64url");
+        written.push({ owner, ...chunk, nonce, ref: pack.addRaw(sealed) });
+      }
     });
     waiting.clear();
     waitingBytes = 0;
@@ -222,8 +194,8 @@ export function createPrivateWriter(store: ObjectStore, keys: DataKeys, newKey: 
   /** Takes the items of a message or a chunk. Await it before the next call. */
   async function add(items: readonly OwnedItem[]): Promise<void> {
     for (const item of items) {
-      if (!waiting.has(item.owner)) waiting.set(item.owner, new ChunkPacker());
-      waiting.get(item.owner)!.add(item);
+      if (!waiting.has(item.owner)) waiting.set(item.owner, []);
+      waiting.get(item.owner)!.push(item);
       waitingBytes += sizeOf(item);
     }
     if (waitingBytes >= limits.object) await flush();
@@ -250,22 +222,46 @@ export function ownedItems(
   });
 }
 
-/** Reads and decrypts adjacent chunks of one owner. Rejects with `ArchiveDamageError` or `StoreError`. */
-export async function readPrivateChunks({ store }: BlobReader, vault: Vault, owner: string, run: BlobRun) {
+/**
+ * Reads and decrypts a chunk, or one run of it. Nothing authenticates a run, so check its items against their
+ * commitments. Rejects with `ArchiveDamageError` or `StoreError`.
+ */
+export async function readPrivateChunk(
+  { store }: BlobReader,
+  vault: Vault,
+  { owner, ref, within }: Pick<PrivateChunk, "owner"> & Pick<LocatedChunk, "ref" | "within">,
+): Promise<OwnedItem[]> {
+  const sealed = requireLength(ref, await store.getPart(ref.key, ref.offset, ref.length));
+  const plain = within
+    ? vault.openPart(Buffer.from(within.nonce, "base64url"), within.start, sealed)
+    : vault.open(contextOf(owner), sealed);
+  const items = plain && readRuns(owner, plain);
+  if (!items) throw new ArchiveDamageError(ref.key, `was changed, or is not encrypted with the data key of ${owner}`);
+  return items;
+}
+
+/** Returns undefined for bytes that `packChunk` would not write. */
+function readRuns(owner: string, plain: Uint8Array): OwnedItem[] | undefined {
+  const runs = createReader(plain);
   const items: OwnedItem[] = [];
-  for (const sealed of await readAdjacent(store, run)) {
-    const plain = vault.open(contextOf(owner), sealed);
-    if (!plain) throw new ArchiveDamageError(run.key, `was changed, or is not encrypted with the data key of ${owner}`);
-    const input = createReader(expandBlob(plain));
-    while (input.remaining > 0 && !input.failed)
-      items.push({
-        owner,
-        height: input.u64(),
-        position: input.u32(),
-        counterparty: input.u16(),
-        salt: input.bytes(16),
-        content: input.bytes(input.u32()),
-      });
+  while (runs.remaining > 0) {
+    const [counterparty, isCompressed, stored] = [runs.u16(), runs.u8(), runs.bytes(runs.u32())];
+    const run = isCompressed ? tryToExpand(stored) : stored;
+    if (runs.failed || !run) return undefined;
+    const input = createReader(run);
+    while (input.remaining > 0) {
+      const [height, position, salt] = [input.u64(), input.u32(), input.bytes(16)];
+      items.push({ owner, height, position, counterparty, salt, content: readShortened(input.bytes(input.u32())) });
+      if (input.failed) return undefined;
+    }
   }
   return items;
+}
+
+function tryToExpand(compressed: Uint8Array): Uint8Array | undefined {
+  try {
+    return expandBlob(compressed);
+  } catch {
+    return undefined;
+  }
 }

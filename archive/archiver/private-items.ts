@@ -6,9 +6,9 @@ import { type PrivateItem, privateLeaf } from "../../protocol/codec/private-payl
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import { withheld } from "../../validator/rpc/access/payload-redaction.ts";
 import { mapConcurrently, storeConcurrency } from "../stores/object-store.ts";
-import { ArchiveDamageError, createLoader, joinAdjacent } from "./blobs.ts";
+import { ArchiveDamageError, createLoader } from "./blobs.ts";
 import { type FoundSegment, type LocatedChunk, type PrivateChunk, readPrivates } from "./catalog.ts";
-import { type DataKeys, type OwnedItem, readPrivateChunks } from "./personal-data.ts";
+import { type DataKeys, type OwnedItem, readPrivateChunk } from "./personal-data.ts";
 import { type ArchiveSnapshot, segmentAt } from "./snapshot.ts";
 
 const cachedSegments = 16;
@@ -37,8 +37,8 @@ export interface ItemQuery {
   /** `YYYY-MM-DD/BIC`. */
   readonly owner: string;
   readonly height: number;
-  /** `position`: in the block. `record`: 80 bytes. `counterparty`: as `counterpartyOf` gives it. */
-  readonly wanted: readonly { readonly position: number; readonly record: Uint8Array; readonly counterparty: number }[];
+  /** `position`: in the block. `record`: 80 bytes. */
+  readonly wanted: readonly { readonly position: number; readonly record: Uint8Array }[];
 }
 
 /**
@@ -52,24 +52,19 @@ export async function readItems(
   { owner, height, wanted }: ItemQuery,
 ): Promise<PrivateItem[] | "erased" | "absent"> {
   const { loadItems } = loaders.getOrInsertComputed(snapshot, createLoaders);
-  const parties = new Set(wanted.map(({ counterparty }) => counterparty));
-  const matching = chunks.filter(
-    ({ first, last, counterparties }) =>
-      first <= height && height <= last && counterparties.some((each) => parties.has(each)),
-  );
-  if (matching.length === 0) return "absent";
+  const left = chunks.filter(({ first, last }) => first <= height && height <= last);
+  if (left.length === 0) return "absent";
   const vault = await openKey(owner);
   if (!vault) return "erased";
   const records = new Map(wanted.map(({ position, record }) => [position, record]));
   const found = new Map<number, PrivateItem>();
-  const left = joinAdjacent(matching.map(({ ref }) => ref));
   while (left.length > 0 && found.size < wanted.length)
-    await mapConcurrently(left.splice(0, storeConcurrency), async (run) => {
-      const read = () => readPrivateChunks(snapshot.blobs, vault, owner, run);
-      for (const item of await loadItems(`${run.key} ${run.offset} ${run.length}`, read)) {
+    await mapConcurrently(left.splice(0, storeConcurrency), async ({ ref, within }) => {
+      const read = () => readPrivateChunk(snapshot.blobs, vault, { owner, ref, ...(within && { within }) });
+      for (const item of await loadItems(`${ref.key} ${ref.offset} ${ref.length}`, read)) {
         const record = item.height === height && records.get(item.position);
         if (!record) continue;
-        if (!belongsTo(record, item)) throw new ArchiveDamageError(run.key, "does not match its payment's commitment");
+        if (!belongsTo(record, item)) throw new ArchiveDamageError(ref.key, "does not match its payment's commitment");
         found.set(item.position, item);
       }
     });

@@ -1,7 +1,7 @@
 /** Answers the read calls of the settlement service from a snapshot. */
 
 import { Code } from "@connectrpc/connect";
-import { bytesEqual, matchesAt, viewOf } from "../../protocol/codec/binary-reader-writer.ts";
+import { bytesEqual, matchesAt } from "../../protocol/codec/binary-reader-writer.ts";
 import {
   entryLength,
   multipleInstitutions,
@@ -43,7 +43,7 @@ import {
 } from "../../validator/driver/service-interfaces.ts";
 import { retryLater } from "../../validator/rpc/errors.ts";
 import { mapConcurrently } from "../stores/object-store.ts";
-import { blockOutcomes, counterpartyOf, type PaymentReceipt, paymentReceipts, supersedes } from "./block-contents.ts";
+import { blockOutcomes, type PaymentReceipt, paymentReceipts, supersedes } from "./block-contents.ts";
 import { type HeightSpan, mayInvolve, walkCatalog } from "./catalog.ts";
 import { indexHash, searchIndex } from "./id-index.ts";
 import { type DataKeys, dataOwner } from "./personal-data.ts";
@@ -306,11 +306,9 @@ export async function readArchivedPrivate(
   const signed = found.entry === undefined ? whole.bytes : records.subarray(0, entryLength);
   if (!hasPrivatePayload(whole)) return { kind: "found", content: new Uint8Array(0), signed, institution, creditors };
   const first = outcomes.slice(0, at).reduce((sum, each) => sum + each.payments, offset);
-  const view = viewOf(records);
   const wanted = Array.from({ length: payments }, (_, index) => ({
     position: first + index,
     record: records.subarray(index * recordLength, (index + 1) * recordLength),
-    counterparty: counterpartyOf(view, index * recordLength, institution, codes[index]!, snapshot.directory),
   }));
   const chunks = await chunksOfSegment(snapshot, owner, height);
   const items = await readItems(snapshot, openKey, chunks, { owner, height, wanted });

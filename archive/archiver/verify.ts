@@ -6,16 +6,7 @@ import type { TrustAnchor } from "../../protocol/ledger/proofs/settlement-proof.
 import type { VerifierClock } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import { countUnsettled } from "../../protocol/ledger/trees/receipt-tree.ts";
 import { mapConcurrently, type ObjectStore, storeConcurrency } from "../stores/object-store.ts";
-import {
-  ArchiveDamageError,
-  type BlobReader,
-  type BlobRef,
-  type BlobRun,
-  checkBlob,
-  createBlobReader,
-  joinAdjacent,
-  readAdjacent,
-} from "./blobs.ts";
+import { ArchiveDamageError, type BlobReader, createBlobReader } from "./blobs.ts";
 import { type Place, readMissing, readPrivates, walkCatalog } from "./catalog.ts";
 import { loadHead, requireSigner } from "./head.ts";
 import { checkIndex } from "./id-index.ts";
@@ -107,9 +98,9 @@ export async function verifyArchive(options: ArchiveVerification): Promise<Archi
     listed.push(...places.slice(0, maxFaults - listed.length));
     await checkLists(segment).catch(note);
     const privates = (await readPrivates(blobs, segment).catch(note)) ?? [];
-    const left = joinAdjacent([segment.leaves, segment.proof, segment.counters, ...privates.map(({ ref }) => ref)]);
-    while (left.length > 0)
-      await mapConcurrently(left.splice(0, storeConcurrency), (run) => checkRun(store, run).catch(note));
+    const others = [segment.leaves, segment.proof, segment.counters, ...privates.map(({ ref }) => ref)];
+    while (others.length > 0)
+      await mapConcurrently(others.splice(0, storeConcurrency), (ref) => blobs.raw(ref).catch(note));
     onProgress?.(segment.last, head.height);
   }
   for (const error of await findIndexDamage(blobs, chainId)) note(error);
@@ -123,10 +114,6 @@ export async function verifyArchive(options: ArchiveVerification): Promise<Archi
     missing,
     faults: [...faults],
   };
-}
-
-async function checkRun(store: ObjectStore, run: BlobRun<BlobRef>): Promise<void> {
-  for (const [at, bytes] of (await readAdjacent(store, run)).entries()) checkBlob(run.places[at]!, bytes);
 }
 
 /** An object that a merge deleted during the scan is no damage: only what a later head still names is. */

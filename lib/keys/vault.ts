@@ -9,10 +9,18 @@ export interface Vault {
   sealInPieces(context: string, content: Uint8Array): readonly [head: Uint8Array, body: Uint8Array];
   /** Returns undefined if it was not sealed with this key and context. */
   open(context: string, sealed: Uint8Array): Uint8Array | undefined;
+  /**
+   * Decrypts the part of a sealed content that begins at byte `start` of the sealed form. Nothing authenticates the
+   * result, so the caller must check it against a hash that it trusts.
+   */
+  openPart(nonce: Uint8Array, start: number, part: Uint8Array): Uint8Array;
 }
 
-const nonceBytes = 12;
+export const nonceBytes = 12;
 const tagBytes = 16;
+/** Where the ciphertext begins in what `seal` returns. */
+export const sealedHeadBytes = nonceBytes + tagBytes;
+const blockBytes = 16;
 
 /** `secret`: 32 bytes. `random` makes the nonces. */
 export function createVault(secret: Uint8Array, random: (bytes: number) => Uint8Array): Vault {
@@ -29,6 +37,15 @@ export function createVault(secret: Uint8Array, random: (bytes: number) => Uint8
   return {
     sealInPieces,
     seal: (context, content) => Buffer.concat(sealInPieces(context, content)),
+    openPart(nonce, start, part) {
+      // GCM encrypts in counter mode, and its content begins with the counter 2 (NIST SP 800-38D, section 7.1).
+      const offset = start - sealedHeadBytes;
+      const counter = Buffer.concat([nonce], blockBytes);
+      counter.writeUInt32BE(2 + Math.floor(offset / blockBytes), nonceBytes);
+      const skipped = offset % blockBytes;
+      const aligned = Buffer.concat([new Uint8Array(skipped), part]);
+      return createDecipheriv("aes-256-ctr", key, counter).update(aligned).subarray(skipped);
+    },
     open: (context, sealed) => {
       if (sealed.length < nonceBytes + tagBytes) return undefined;
       const decipher = createDecipheriv("aes-256-gcm", key, sealed.subarray(0, nonceBytes));

@@ -3,6 +3,7 @@
  * an object, and small ones are merged: a quiet day has a segment every minute, and would cost a read for each.
  */
 
+import { sealedHeadBytes } from "../../../lib/keys/vault.ts";
 import { createReader, createWriter } from "../../../protocol/codec/binary-reader-writer.ts";
 import { readListPart } from "../../../protocol/ledger/bank-list.ts";
 import { mapConcurrently, type ObjectStore } from "../../stores/object-store.ts";
@@ -48,7 +49,7 @@ export interface StoredPart extends Pick<HeightSpan, "first" | "last"> {
 /** Parts in ascending order, by the index of their institution, or `commonList`. */
 export type PartsByList = ReadonlyMap<number, readonly StoredPart[]>;
 
-/** Where the private payloads of a part are. A chunk's digest is left out, because its encryption authenticates it. */
+/** Where the private payloads of a part are. A sender has whole chunks, and any other bank its run of each. */
 interface Whereabouts {
   readonly keys: readonly string[];
   readonly chunks: readonly (readonly [
@@ -58,7 +59,8 @@ interface Whereabouts {
     key: number,
     offset: number,
     length: number,
-    ...counterparties: number[],
+    start?: number,
+    nonce?: string,
   ])[];
   /** True if the segment lacked payloads, which it may have got since. */
   readonly hasGaps: boolean;
@@ -68,22 +70,30 @@ interface Whereabouts {
 export function locateChunks(chunks: readonly PrivateChunk[], senderOf: (owner: string) => number, hasGaps: boolean) {
   const keys = [...new Set(chunks.map(({ ref }) => ref.key))];
   const byList = new Map<number, Whereabouts["chunks"][number][]>();
-  for (const { owner, first, last, ref, counterparties } of chunks) {
+  for (const { owner, first, last, ref, nonce, counterparties, lengths } of chunks) {
     const sender = senderOf(owner);
-    const place = [sender, first, last, keys.indexOf(ref.key), ref.offset, ref.length] as const;
-    byList.getOrInsert(sender, []).push([...place, ...counterparties]);
-    for (const other of counterparties) if (other !== sender) byList.getOrInsert(other, []).push([...place, other]);
+    const key = keys.indexOf(ref.key);
+    byList.getOrInsert(sender, []).push([sender, first, last, key, ref.offset, ref.length]);
+    let start = sealedHeadBytes;
+    for (const [at, other] of counterparties.entries()) {
+      const length = lengths[at]!;
+      if (other !== sender)
+        byList.getOrInsert(other, []).push([sender, first, last, key, ref.offset + start, length, start, nonce]);
+      start += length;
+    }
   }
   return (list: number): Uint8Array =>
     Buffer.from(JSON.stringify({ keys, chunks: byList.get(list) ?? [], hasGaps } satisfies Whereabouts));
 }
 
 /** Returns the chunks by sender. */
-export function readWhereabouts({ whereabouts }: StoredPart) {
+export function readWhereabouts({ whereabouts }: Pick<StoredPart, "whereabouts">) {
   const { keys, chunks, hasGaps }: Whereabouts = JSON.parse(new TextDecoder().decode(whereabouts));
   const bySender = new Map<number, LocatedChunk[]>();
-  for (const [sender, first, last, key, offset, length, ...counterparties] of chunks)
-    bySender.getOrInsert(sender, []).push({ first, last, counterparties, ref: { key: keys[key]!, offset, length } });
+  for (const [sender, first, last, key, offset, length, start = 0, nonce] of chunks) {
+    const ref = { key: keys[key]!, offset, length };
+    bySender.getOrInsert(sender, []).push({ first, last, ref, ...(nonce && { within: { nonce, start } }) });
+  }
   return { bySender, hasGaps };
 }
 

@@ -18,7 +18,6 @@ import { isReceived, noReceipt, receiptCode } from "../../../protocol/ledger/sta
 import { BlockPrunedError, type SettledBlock } from "../../../validator/driver/service-interfaces.ts";
 import { retryLater } from "../../../validator/rpc/errors.ts";
 import { createLoader } from "../blobs.ts";
-import { counterpartyOf } from "../block-contents.ts";
 import { type HeightSpan, mayInvolve } from "../catalog.ts";
 import { type DataKeys, dataOwner } from "../personal-data.ts";
 import { chunksOfSegment, readItems } from "../private-items.ts";
@@ -189,10 +188,7 @@ export function createExcerptReader({ snapshot, openKey, isErased }: ReadContext
     if (hasExpired(head.expiredBefore, owner) || (message.hasPayload && isErased(owner)))
       return { message, items: "erased" };
     if (!message.hasPayload) return { message, items: undefined };
-    const wanted = message.records.map(({ position, code, record }) => {
-      return { position, record, counterparty: counterpartyOf(viewOf(record), 0, sender, code, directory) };
-    });
-    const query = { owner, height, wanted };
+    const query = { owner, height, wanted: message.records };
     const items = await readItems(snapshot, openKey, part.bySender.get(sender) ?? [], query);
     if (items !== "absent" || !part.hasGaps) return { message, items };
     return {

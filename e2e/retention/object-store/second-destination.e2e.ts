@@ -92,7 +92,7 @@ scenario(
       const verdict = await verifyArchive({ store, anchor: chain.anchor, clock: timelessClock });
       expect(verdict).toMatchObject({ from: 1, payments: 5, missingPayloads: 0, faults: [] });
       const versions = await versionsOf(bucket, `archive/v1/${chain.chainId}/`);
-      for (const { Key = "" } of versions.filter(({ Key }) => !Key?.includes("/index/")))
+      for (const { Key = "" } of versions.filter(({ Key }) => !/\/(index|lists)\//.test(Key ?? "")))
         expect([Key, (await lockOf(bucket, Key)).mode]).toEqual([Key, "GOVERNANCE"]);
       expect(await keysOfFirstDay(stores)).toEqual([]);
       const alone = await runArchiver({ ...common, ...stores, validators: [] });

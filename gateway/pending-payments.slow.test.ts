@@ -239,7 +239,7 @@ test("the payment of a forgotten request is no longer known, rather than not fou
     expect((await it.post(writeStatusRequest(original), { "x-institution": payee })).status).toBe(410);
 });
 
-/** At any hour, the date at UTC+14 is open for settlement, and its 11:00 UTC is at least an hour away. */
+/** At any hour, 11:00 UTC of the date at UTC+14 is at least an hour away. */
 const timed = (name: string, time: string, index: number) => ({
   uetr: uetrAt(index),
   date: utcDayOf(Date.now() + 14 * 3_600_000),
@@ -253,12 +253,14 @@ test("a report on some of a file's payments has no group status, at any gateway"
   await it.post(writeTimed({ ...timed("RjctTm", "11:00:00Z", 1), ...unfunded }, timed("RjctTm", "12:00:00Z", 2)));
   await it.settle();
   await fundOnePayment();
-  await it.swarm.pass();
-  await it.settle();
+  const onItsDay = Math.max(Date.now(), Date.parse(timed("", "", 0).date));
+  await it.swarm.pass(onItsDay);
+  await it.settle(onItsDay + 1);
   const reports = await it.feedOf(payer, "", "reports");
-  expect(reports.map(({ xml }) => xml.match(/<(GrpSts|TxSts)>\w+/g))).toEqual([
+  expect(reports.map(({ kind, xml }) => xml.match(/<(GrpSts|TxSts)>\w+/g) ?? kind)).toEqual([
     ["<TxSts>RJCT"],
     ["<TxSts>PDNG"],
+    "notification",
     ["<TxSts>ACSC"],
   ]);
   await it.restart();

@@ -122,7 +122,7 @@ test("SQL and Kafka give a return its business day, its reason, and the UETR and
   const back = { type: "return", debtor: 2, creditor: 0, occurrence: 0 } as const;
   const reference = referenceOfNumber({ ...back, original }, 1);
   const terms = { ...back, reference, number: 1, codeIndex: codeIndexOf("AC04") };
-  served.pay("back", { institution: 1, signer: signerNamed("payee"), terms });
+  served.pay("back", { institution: 1, signer: signerNamed("payee"), valueDate: 2026_01_05, terms });
   const sink = sinkOf("tied");
   const commit = vi.spyOn(sink, "commit");
   await exportOf(sink, [served]).catchUp();

@@ -28,7 +28,13 @@ export function createLoadTarget(...banks: readonly Bank[]): LoadTarget & { read
     .map((account, index) => ({ ...account, index }));
   const messages: PaymentMessage[] = [];
   const settlement = {
-    getDirectory: async () => ({ institutions, accounts, chainId: new Uint8Array(32), expiryWindow: 60_000n }),
+    getDirectory: async () => ({
+      institutions,
+      accounts,
+      chainId: new Uint8Array(32),
+      expiryWindow: 60_000n,
+      calendars: [],
+    }),
     getAccounts: async ({ institution }: { institution: number }) => ({
       accounts: accounts.filter((each) => each.institution === institution),
     }),

@@ -9,6 +9,7 @@ import { type BlockRange, encodeRange } from "../../../protocol/ledger/proofs/bl
 import { decodeProof, verifyProof } from "../../../protocol/ledger/proofs/settlement-proof.ts";
 import type { Genesis } from "../../../protocol/ledger/state/genesis.ts";
 import type { SomeControls } from "../../../protocol/ledger/state/institutions/controls.ts";
+import { dateAt } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { delegating, testGenesis } from "../../../protocol/ledger/testing/chain.ts";
 import { createSignedChain, membersNamed, type SignedChain } from "../../../protocol/ledger/testing/signed-chain.ts";
 import { GetMessageResponse_State as State } from "../../../protocol/proto/validator/v1/validator_pb.js";
@@ -96,7 +97,9 @@ export async function serveChain(chain = createSignedChain()) {
 
   /** Executes a message of institution 0 to institution 1 in a block of its own. */
   function pay(id: string, changes: Partial<MessageOptions> = {}) {
-    const options = { id, private: `IBAN of ${id}`, creditor: 2, ...changes };
+    // Its block comes a second from now, which may be on the next day.
+    const valueDate = dateAt(chain.now() + 1_000);
+    const options = { id, private: `IBAN of ${id}`, creditor: 2, valueDate, ...changes };
     const signed = made.message(options);
     const [name, content] = [messageHash(signed), made.privateOf(options)!];
     payloads.set(toHex(name), content);

@@ -30,6 +30,7 @@ const full = withEdits(
         approveEntries: true,
         approveReleases: true,
         allowUnknownOriginals: true,
+        latePayments: "next-day",
         key,
         access: {
           authorities: [{ name: "ca", certificate: "-----BEGIN CERTIFICATE-----AAAA-----END CERTIFICATE-----" }],

@@ -48,10 +48,10 @@ function calendarFrom(start: number, days: number): ModelDays {
   return open.map((at) => ({ date: dateAt(at), closesAt: at + 17 * hourMs, cutOff: at + 14 * hourMs }));
 }
 
-/** The same as a rule, for the 200 days from `time` on. */
+/** The same as a rule, for 200 days from shortly before `time` on. */
 function ruleFrom(start: number, time: number): CalendarRule {
   const today = Math.floor((time - start) / dayMs);
-  const holidays = Array.from({ length: 200 }, (_, i) => today + i).filter((i) => i % 20 === 19);
+  const holidays = Array.from({ length: 200 }, (_, i) => today + i - 20).filter((i) => i % 20 === 19);
   const dates = holidays.map((i) => new Date(start + i * dayMs).toISOString().slice(0, 10));
   return { ...closingOnWeekdaysAt("17:00", "14:00"), exceptions: dates.map((date) => ({ date, open: false })) };
 }
@@ -133,8 +133,15 @@ class BusinessDayRun {
     );
     // Every fourth review is left to expire.
     const reviews = this.model.pending.filter((each) => each.review && each.sender === sender && each.id % 4 > 0);
+    const queued = this.model.pending.filter((each) => each.reason === "queued" && each.sender === sender);
     const target = this.pick(
-      this.pick([asked, asked, asked, reviews, this.draw(2) ? this.model.pending : this.recent]),
+      this.pick([
+        asked,
+        asked,
+        this.draw(3) ? asked : queued,
+        reviews,
+        this.draw(2) ? this.model.pending : this.recent,
+      ]),
     );
     if (target) {
       const type = this.pick(["accept", "accept", "reject", "cancel"] as const);
@@ -145,7 +152,10 @@ class BusinessDayRun {
       ];
     }
     const fields = this.drawPayment(sender);
-    const pay = (attempt: string) => {
+    const pay = (attempt: string, isBundle: boolean) => {
+      // A liquidity transfer to another bank asks a funder, which only the bank's own key may do.
+      const isRequest = fields.type === "liquidity-transfer" && Math.floor(fields.creditor / 3) !== sender;
+      if (isRequest && isBundle) return "delegate-limit";
       const payment = { ...fields, sender, expiry, attempt };
       this.recent.push(payment);
       return this.model.pay(payment);

@@ -92,20 +92,19 @@ export class PendingModel {
   }
 
   today(currency: number) {
-    return this.daysFrom(currency, this.time)[0]!;
+    return this.daysFrom(currency, this.time, 1)[0]!;
   }
 
-  /** Returns the day that is open at a time, and enough of those after it. */
-  private daysFrom(currency: number, time: number): ModelDays {
-    const inUtc = Array.from({ length: 15 }, (_, i) => {
-      const end = (Math.floor(time / day) + i + 1) * day;
-      return {
-        date: Number(new Date(end - 1).toISOString().slice(0, 10).replaceAll("-", "")),
-        closesAt: end,
-        cutOff: end,
-      };
+  /** Returns so many days, from the one that is open at a time. */
+  private daysFrom(currency: number, time: number, length: number): ModelDays {
+    const calendar = this.calendars.get(currency);
+    const first = calendar?.findIndex(({ closesAt }) => closesAt > time) ?? Math.floor(time / day);
+    if (calendar) return calendar.slice(first, first + length);
+    return Array.from({ length }, (_, i) => {
+      const [start, closesAt] = [new Date((first + i) * day), (first + i + 1) * day];
+      const date = 10_000 * start.getUTCFullYear() + 100 * (start.getUTCMonth() + 1) + start.getUTCDate();
+      return { date, closesAt, cutOff: closesAt };
     });
-    return this.calendars.get(currency)?.filter(({ closesAt }) => closesAt > time) ?? inUtc;
   }
 
   held(account: number): number {
@@ -191,7 +190,7 @@ export class PendingModel {
   private turn(payment: ModelPayment) {
     const { valueDate, currency, notBefore = 0, type } = payment;
     const earliest = Math.max(this.time, 1_000 * notBefore);
-    const days = this.daysFrom(currency, earliest);
+    const days = this.daysFrom(currency, earliest, 15);
     if (!keepsHours(payment)) {
       const byClock = type === "liquidity-transfer" ? 0 : this.time + 14 * 3_600_000;
       const hasBegun = valueDate <= this.today(currency).date || startOf(valueDate) <= byClock;

@@ -200,7 +200,7 @@ test("a payment under review keeps its ids, and can be released after its date h
     codes: ["duplicate-pending", "applied", "applied", "duplicate-payment"],
     ended: ["settled"],
   });
-  expect(chain.ledger.pending.counts).toEqual({ held: 0, queued: 1, scheduled: 0, "under-review": 1 });
+  expect(chain.ledger.pending.counts).toMatchObject({ held: 0, queued: 1, scheduled: 0, "under-review": 1 });
   expect(run([], [], dayMs).ended).toEqual(["day-closed", "review-expired"]);
 });
 

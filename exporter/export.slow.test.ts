@@ -6,6 +6,7 @@ import { runArchiver, type ServedChain, serveChain, settingsFor } from "../archi
 import { listenLocally } from "../lib/testing/free-port.ts";
 import { temporaryFolder } from "../lib/testing/temporary-folder.ts";
 import { codeIndexOf, referenceOfNumber } from "../protocol/codec/follow-up.ts";
+import { uetrOrId } from "../protocol/codec/stated-uetr.ts";
 import type { BlockRange } from "../protocol/ledger/proofs/block-range-codec.ts";
 import { encodeBalances } from "../protocol/ledger/proofs/proven-balances.ts";
 import { sweepIntervalMs } from "../protocol/ledger/state/links/timing.ts";
@@ -98,7 +99,7 @@ test("the views show exact major units, and the bookings cannot be changed", asy
   ]);
   const totals = `select value_date::text, entries, debits, credits from views.daily_totals ${own} and currency = 'EUR'`;
   expect(await rows(totals)).toEqual([["2026-01-01", 2, "10.51", "0.00"]]);
-  const payment = `select booked_at, amount from views.journal where uetr = '${Buffer.from(uetr).toString("hex")}'`;
+  const payment = `select booked_at, amount from views.journal where payment_id = '${Buffer.from(uetrOrId(uetr)).toString("hex")}'`;
   expect(await rows(payment)).toEqual([[new Date("2026-01-01T00:00:02Z"), "10.50"]]);
   for (const sql of ["delete from views.bookings", "truncate views.bookings", "update views.bookings set height = 1"])
     await expect(rows(sql)).rejects.toThrow("append-only");

@@ -32,6 +32,11 @@ export function createPaymentSeries(payer: Payer, paymentsPerMessage: number): P
   function deriveIds(use: "uetr" | "reference", message: number): (payment: number) => Uint8Array {
     const outputLength = paymentsPerMessage * idBytes;
     const ids = createHash("shake128", { outputLength }).update(`${name} ${use} ${message}`).digest();
+    // A UETR is a UUID of version 4. Any other id would be shown as a payment without one.
+    for (let at = 0; use === "uetr" && at < outputLength; at += idBytes) {
+      ids[at + 6] = (ids[at + 6]! & 0x0f) | 0x40;
+      ids[at + 8] = (ids[at + 8]! & 0x3f) | 0x80;
+    }
     return (payment) => ids.subarray(payment * idBytes, (payment + 1) * idBytes);
   }
 

@@ -38,7 +38,7 @@ function hasElement(xml: string, ending: string): boolean {
 
 function referenceFilter(scope: SearchScope, text: string): (payment: KnownPayment) => boolean {
   const id = pendingIdIn(text) ?? text.toLowerCase();
-  // Exports write a `paymentId` as a UUID.
+  // Exports write a `paymentId` with dashes, and audit reports a UETR without.
   const undashed = id.replaceAll("-", "");
   const ending = `>${escapeXml(text)}</`;
   return (payment) => {
@@ -49,7 +49,7 @@ function referenceFilter(scope: SearchScope, text: string): (payment: KnownPayme
     const { uetr, paymentId } = shownIdsOf(record, fields);
     const original = originalIdOf(record);
     const originalId = original && shownIds(uuidFromBytes(original)).paymentId;
-    if (id === uetr || [paymentId, originalId, pendingIdOf(scope, payment)].includes(undashed)) return true;
+    if ([uetr?.replaceAll("-", ""), paymentId, originalId, pendingIdOf(scope, payment)].includes(undashed)) return true;
     return fields !== undefined && hasElement(fields.parties, ending);
   };
 }

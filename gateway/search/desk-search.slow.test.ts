@@ -185,7 +185,7 @@ test("another bank's payment under a UETR does not hide what only the blocks hav
 });
 
 /** Gives the bank a netting writer, where 5 and 6 have settled in the newest block, and 7 to 9 are open. */
-async function addNetted(prunedHeight = 0): Promise<void> {
+async function addNetted(prunedHeight = 0): Promise<WriterTables> {
   const tables = await WriterTables.open(`${it.folder}/writer.db`, 1 << 24);
   onTestFinished(() => tables.database.close());
   for (const number of [5, 6, 7, 8, 9]) {
@@ -207,6 +207,7 @@ async function addNetted(prunedHeight = 0): Promise<void> {
   };
   const { booksOf } = createNettingAccess({ ofMember: () => writer } as unknown as Netting, it.gateway.scopeOf);
   vi.spyOn(it.gateway.netting, "booksOf").mockImplementation(booksOf);
+  return tables;
 }
 
 test("pages list each netted payment once, open ones too, and a settled one names its cycle", async () => {
@@ -216,6 +217,27 @@ test("pages list each netted payment once, open ones too, and a settled one name
   expect(await page(`reference=${uetrAt(5)}`)).toEqual({
     payments: [expect.objectContaining({ cycle: "retail/2", settlementDate: today })],
   });
+});
+
+test("netted payments are found by their cycle, and a refused one by what its document says", async () => {
+  const tables = await addNetted();
+  const intended = { amount: "33", currency: "EUR", receivers: [third] };
+  const refs = JSON.stringify({ uetr: uetrAt(10), currency: 978, refused: { code: "AC01", message: "" }, intended });
+  await tables.database.run(["INSERT INTO files (file, closed) VALUES ('NETTED', 1)"]);
+  await tables.database.run(
+    tables.savePayment({
+      uetr: uetrAt(10),
+      journal: "retail/1",
+      file: "NETTED",
+      state: "refused",
+      height: 0,
+      time: morning,
+      refs,
+    }),
+  );
+  expect([await find("reference=retail/2"), await find("reference=retail/3")]).toEqual([[5, 6], []]);
+  expect(await find(`amount=33.00&counterparty=${third}`)).toEqual([10]);
+  expect(await find("amount=1")).toEqual([5, 6, 7, 8, 9]);
 });
 
 test("says that older payments may be missing once the netting writer has dropped some", async () => {

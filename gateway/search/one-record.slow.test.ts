@@ -211,6 +211,13 @@ test("a refused payment has the amount and the receiver that its document names"
   expect(await filesFound({ amount: "15.00" }, payee)).toEqual([]);
 });
 
+test.for([1, 6, 7])("a UUID of version %i in the place of a UETR is not shown as another one", async (version) => {
+  const report = await pay("ODD", { uetr: uetrAt(1).replace("-4000-", `-${version}000-`) });
+  expect(report.status).toBe("RJCT");
+  expect(await search({ reference: "ODD" })).toMatchObject([{ amount: "100.00" }]);
+  expect(outputs.join()).not.toContain(uetrAt(1));
+});
+
 test("a file that is refused as a whole is found by its MsgId", async () => {
   await send(
     writeFile({ messageId: "WHOLE", numberOfTransactions: "3", payments: [{ date: today }, { date: today }] }),

@@ -65,7 +65,7 @@ const exporting = step("a new export names what its Secrets lack, and catches up
 
 scenario("a kill between the bookings and the cursor leaves neither", async () => {
   await exporting();
-  const booked = () => postgres.query("select count(uetr)::int, max(number)::int from swarm.journal");
+  const booked = () => postgres.query("select count(payment_id)::int, max(number)::int from swarm.journal");
   // Each account has its opening entry.
   const max = swarm.view.swarm.spec.genesis.accounts.length;
   const blocker = await postgres.connect();

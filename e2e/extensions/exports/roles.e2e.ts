@@ -58,7 +58,7 @@ describe.for([
   });
 
   test("a reader sees the exporter's bookings and reversals, every view and the cursor", async () => {
-    const counts = "select reversal, count(uetr)::int from swarm.journal group by 1 order by 1";
+    const counts = "select reversal, count(payment_id)::int from swarm.journal group by 1 order by 1";
     expect(await queryAs("analyst", counts)).toEqual([
       { reversal: false, count: 5 },
       { reversal: true, count: 2 },

@@ -6,6 +6,7 @@ import { isPending } from "../../protocol/ledger/state/receipt-codes.ts";
 import { pendingIdIn } from "../chain/pending-lookup.ts";
 import { isDeliveredAs } from "../delivery/delivery-id.ts";
 import { escapeXml } from "../iso20022/escape.ts";
+import { ORDER_TYPES } from "../iso20022/message-table.ts";
 import { parseDecimal } from "../iso20022/money.ts";
 import { shownIds, shownIdsOf } from "../iso20022/shown-ids.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
@@ -54,6 +55,10 @@ function referenceFilter(scope: SearchScope, text: string): (payment: KnownPayme
   };
 }
 
+/** False for a record that no document orders, such as a decision, whose id is the pending id of its payment. */
+const isOrdered = ({ record: { type = "customer-transfer" } }: KnownPayment): boolean =>
+  ORDER_TYPES.some(({ recordType }) => recordType === type);
+
 export function filterOf(scope: SearchScope, conditions: DeskConditions): (payment: KnownPayment) => boolean {
   const { reference, date, counterparty, amount, currency, status, reason, type, enteredBy } = conditions;
   const hasReference = reference === undefined ? undefined : referenceFilter(scope, reference);
@@ -67,6 +72,7 @@ export function filterOf(scope: SearchScope, conditions: DeskConditions): (payme
   // A scan learns only afterwards until when a payment waits, and then asks again.
   const isUndated = ({ code, pending, outcome }: KnownPayment) => isPending(code) && !pending && !outcome;
   return (one) =>
+    isOrdered(one) &&
     (hasReference?.(one) ?? true) &&
     (counterparty === undefined ||
       counterparty === (isSent(one) ? receiverOf(scope, one) : bicOf(scope, one.sender))) &&

@@ -102,7 +102,8 @@ function survivingFacts({ recorder: { facts } }: HostileWorld, height: number): 
   const revocations = facts.flatMap((fact) => (fact.kind === "revocation" ? [fact.nonce] : []));
   return facts.flatMap((fact): Fact[] => {
     if (["revocation", "time-passed", "clock-step", "overload"].includes(fact.kind)) return [fact];
-    if (fact.kind !== "settled" && fact.kind !== "governed" && fact.kind !== "swept") return [];
+    if (fact.kind !== "settled" && fact.kind !== "governed" && fact.kind !== "swept" && fact.kind !== "notified")
+      return [];
     if (fact.height <= height) return [fact];
     return fact.kind === "governed" && revocations.includes(fact.nonce ?? -1) ? [{ ...fact, height }] : [];
   });

@@ -27,6 +27,8 @@ export interface OrderForm {
   readonly title: string;
   readonly intro?: string | false;
   readonly facts?: Facts;
+  /** Shown on demand. */
+  readonly foldedFacts?: Facts;
   readonly fields?: readonly Field[];
   /** Label of the button that sends it. */
   readonly verb: string;
@@ -58,7 +60,9 @@ export function openForm(session: Session, given: OrderForm): void {
   const next = button(movesMoney ? "Review" : verb, () => {}, { isMain: true });
   next.type = "submit";
   const form = element("form", {}, inputs, problem, group(button("Close", close), next));
-  const showForm = () => show(title, intro && element("p", {}, intro), given.facts && facts(given.facts), form);
+  const folded =
+    given.foldedFacts && element("details", {}, element("summary", {}, "All other fields"), facts(given.foldedFacts));
+  const showForm = () => show(title, intro && element("p", {}, intro), given.facts && facts(given.facts), folded, form);
 
   function showFault(text: string): void {
     problem.replaceChildren(notice("bad", `Nothing was sent. ${text}`));
@@ -76,7 +80,7 @@ export function openForm(session: Session, given: OrderForm): void {
       ({ name, label, choices }) => [label, choices?.[values[name] ?? ""] ?? values[name]] as const,
     );
     show(
-      title,
+      "Check before you send",
       element("p", { class: "headline" }, summary),
       facts([...(given.facts ?? []), ...entered]),
       session.needsApproval && notice("plain", "It will wait until a second person approves it."),

@@ -113,9 +113,16 @@ async function moveForward(anna: Page): Promise<void> {
   expect(await row(anna, "INVOICE-7").innerText()).toContain("settled");
 }
 
+const returnStep = (page: Page, status: string) =>
+  page.getByRole("listitem").filter({ hasText: `Return: 4,800.00 EUR, account closed (AC04) ${status}` });
+
+async function openPayment(page: Page, reference: string): Promise<void> {
+  await search(page, reference);
+  await row(page, "Customer payment").getByRole("link", { name: reference }).click();
+}
+
 async function returnWithApproval(anna: Page, ben: Page): Promise<void> {
-  await search(anna, "RENT-1");
-  await anna.getByRole("link", { name: "RENT-1" }).click();
+  await openPayment(anna, "RENT-1");
   await press(anna, "Return");
   await anna.getByLabel("Reason").selectOption("AC04");
   await look(anna, "return");
@@ -123,13 +130,8 @@ async function returnWithApproval(anna: Page, ben: Page): Promise<void> {
   await look(anna, "return-review");
   await press(anna, "Send return");
   expect(await outcomeOf(anna)).toContain("Accepted, and waiting");
-  await approve(ben, "Return", "approval");
-  await anna.reload();
-  await anna
-    .getByRole("listitem")
-    .filter({ hasText: /Return.*4,800.00 EUR.*AC04.*settled/ })
-    .waitFor();
-  await look(anna, "timeline");
+  expect(await approve(ben, "Return", "approval")).toContain("now waits in the queue");
+  await returnStep(anna, "waiting").waitFor();
 }
 
 async function approve(ben: Page, entry: string, picture: string): Promise<string> {
@@ -175,6 +177,9 @@ async function fund(anna: Page, ben: Page): Promise<void> {
   await runDocCommands("integration/desk.md#the-funder-confirms", terminal);
   await anna.getByText("No payment waits.").waitFor();
   await anna.getByText("below your floor").waitFor({ state: "detached" });
+  await openPayment(anna, "RENT-1");
+  await returnStep(anna, "settled").waitFor();
+  await look(anna, "timeline");
 }
 
 async function reconcile(anna: Page): Promise<void> {
@@ -184,7 +189,7 @@ async function reconcile(anna: Page): Promise<void> {
     press(anna, "Reconcile")
       .then(() => loaded(anna))
       .then(() => anna.getByRole("row").last().innerText());
-  await expect.poll(lastEntry, { timeout: browserTimeoutMs, interval: 1_000 }).toContain("LOAN-3");
+  await expect.poll(lastEntry, { timeout: browserTimeoutMs, interval: 1_000 }).toContain("Return, AC04");
   expect(await anna.locator(".checks .badge").allInnerTexts()).toEqual(["checked", "checked", "checked"]);
   const closing = await anna.locator(".sums dd").last().innerText();
   expect(closing.replaceAll(",", "")).toBe((await eurosOf(frankfurt)).balance);

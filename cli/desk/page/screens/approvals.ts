@@ -1,7 +1,7 @@
 /** The entries that wait for a second person. */
 import { readDetails } from "../../../client/entry-details.ts";
 import type { Session } from "../../actions/session.ts";
-import { messageOfType, referenceOf } from "../../actions/vocabulary.ts";
+import { describeCode, messageOfType, priorityNames, reasons, referenceOf } from "../../actions/vocabulary.ts";
 import { type Entry, readEntries } from "../api.ts";
 import { type OrderForm, openForm } from "../dialog.ts";
 import { rejectForm } from "../forms/waiting.ts";
@@ -9,7 +9,14 @@ import { panel, type Visit } from "../panel.ts";
 import { button, dateAndTime, empty, type Facts, group, link, money, pager, table, twoLines } from "../parts.ts";
 import { typeNames } from "./labels.ts";
 
+const codes = new Map([
+  ["RtrRsnInf/Rsn/Cd", reasons.return],
+  ["SttlmPrty", priorityNames],
+]);
+
 const labels = new Map([
+  ["EndToEndId", "Reference"],
+  ["SttlmPrty", "Priority"],
   ["Dbtr/Nm", "Payer"],
   ["DbtrAcct/Id/IBAN", "Payer's IBAN"],
   ["DbtrAgt/FinInstnId/BICFI", "Payer's bank"],
@@ -20,9 +27,27 @@ const labels = new Map([
   ["RtrRsnInf/Rsn/Cd", "Reason"],
 ]);
 
+/** Ids and routing, which a person does not judge an entry by. */
+const technical = /^(MsgId|TxId|InstrId|ChrgBr|Orgnl|(Instg|Instd)Agt\/)/;
+
 /** An approver must see all of an entry, so an element without a label is shown under its path. */
-const detailsOf = (xml = "", prefix = ""): Facts =>
-  readDetails(xml).map(([path, value]) => [prefix + (labels.get(path) ?? path), value]);
+function detailsOf({ details = "", originalDetails = "" }: Entry) {
+  const [own, original] = [readDetails(details), readDetails(originalDetails)];
+  const isShown = ([path]: readonly [string, string]) => !technical.test(path);
+  const isParty = ([path]: readonly [string, string]) => /^(Dbtr|Cdtr)(Acct)?\//.test(path);
+  const named = (rows: typeof own, prefix = ""): Facts =>
+    rows.map(([path, value]) => [prefix + (labels.get(path) ?? path), describeCode(codes.get(path) ?? {}, value)]);
+  return {
+    shown: [...named(own.filter(isShown)), ...named(original.filter(isParty), "Original: ")],
+    folded: [
+      ...named(own.filter((row) => !isShown(row))),
+      ...named(
+        original.filter((row) => !isParty(row)),
+        "Original: ",
+      ),
+    ],
+  };
+}
 
 const typeOf = ({ type }: Entry) => typeNames[messageOfType[type] ?? ""] ?? type;
 const accountOf = (name: string | undefined) => (name === "" ? "main account" : name);
@@ -37,9 +62,9 @@ const approveForm = (entry: Entry): OrderForm => ({
     ["From account", accountOf(entry.fromAccount)],
     ["To account", accountOf(entry.toAccount)],
     ["Details", entry.details === undefined && "cannot be read now"],
-    ...detailsOf(entry.details),
-    ...detailsOf(entry.originalDetails, "Original: "),
+    ...detailsOf(entry).shown,
   ],
+  foldedFacts: detailsOf(entry).folded,
   verb: "Approve",
   complete: () => ({
     order: { kind: "approve", pendingId: entry.pendingId },
@@ -56,6 +81,12 @@ function actionsOf(session: Session, entry: Entry) {
   );
 }
 
+/** That of a return is its original's, which says more than the return's own id. */
+function referenceIn({ details = "" }: Entry) {
+  const [, endToEndId] = readDetails(details).find(([path]) => path === "EndToEndId") ?? [];
+  return endToEndId ? { endToEndId } : {};
+}
+
 function waitsFor({ name }: Session, { entry, awaits }: Entry): string {
   if (entry?.by === name) return "another person";
   return awaits?.includes("approval") === false ? "compliance" : "your approval";
@@ -66,7 +97,11 @@ function render(session: Session, { holds, next }: Awaited<ReturnType<typeof rea
   return table<Entry>(
     "Entries that wait for approval",
     [
-      { title: "Entry", kind: "text", cell: (one) => twoLines(typeOf(one), referenceOf(one)) },
+      {
+        title: "Entry",
+        kind: "text",
+        cell: (one) => twoLines(typeOf(one), referenceOf({ ...one, ...referenceIn(one) })),
+      },
       { title: "Entered by", cell: ({ entry }) => twoLines(entry?.by ?? "unknown", entry && dateAndTime(entry.time)) },
       { title: "Other bank", cell: ({ from, to }) => (to === session.bic ? from : to) },
       { title: "Amount", kind: "number", cell: ({ amount, currency }) => money(amount, currency) },

@@ -25,6 +25,8 @@ const events: Readonly<Record<string, readonly [Level, string]>> = {
   recall: ["warn", "Recalled"],
   answer: ["plain", "Recall answered"],
   return: ["plain", "Return"],
+  "awaits-funder": ["warn", "Sent to the funder"],
+  confirmation: ["plain", "Status from the payee's bank"],
   credited: ["good", "Credited to the customer"],
 };
 
@@ -36,7 +38,10 @@ const codes: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 
 function renderStep({ event, time, height, code, status, amount, currency = "" }: Step) {
   const [level, title] = events[event] ?? ["plain", event];
-  const said = [amount && money(amount, currency), code && describeCode(codes[event] ?? {}, code)].filter(Boolean);
+  const said = [
+    amount && money(amount, currency),
+    code && event !== "credited" && describeCode(codes[event] ?? {}, code),
+  ].filter(Boolean);
   const when = [time && dateAndTime(time), height && `block ${formatCount(height)}`].filter(Boolean);
   return element(
     "li",
@@ -109,7 +114,6 @@ async function load(query: URLSearchParams) {
 export const paymentScreen = (visit: Visit) => [
   panel(visit, {
     title: "Payment",
-    isLive: false,
     load: () => load(visit.query),
     render: ({ payment, timeline }) => [renderPayment(visit.session, payment, timeline)],
   }),

@@ -92,3 +92,21 @@ type References = Partial<Record<"endToEndId" | "transactionId" | "instructionId
 /** Returns the reference by which a person most likely knows a payment. */
 export const referenceOf = ({ endToEndId, transactionId, instructionId, messageId }: References): string =>
   [endToEndId, transactionId, instructionId, messageId].find((one) => one && one !== "NOTPROVIDED") ?? "–";
+
+interface Parties {
+  readonly from: string;
+  readonly to?: string | undefined;
+  readonly funding?: string | undefined;
+}
+
+/** A request for funding goes to the funder, but its money comes from there. */
+const flowOf = ({ from, to = "an unknown bank", funding }: Parties) => (funding === "fund" ? [to, from] : [from, to]);
+
+/** Returns the way of a payment's money: "from QSWADEFFXXX to QSWDSESSXXX". */
+export const describeFlow = (payment: Parties): string => `from ${flowOf(payment).join(" to ")}`;
+
+/** Returns the way of a payment's money as one of its banks sees it: "to QSWDSESSXXX". */
+export function describeOtherSide(payment: Parties, bank: string): string {
+  const [payer, payee] = flowOf(payment);
+  return payer === bank ? `to ${payee}` : `from ${payer}`;
+}

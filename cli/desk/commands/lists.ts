@@ -5,7 +5,7 @@ import { type ExitCode, exitCodes } from "../../output/exit-codes.ts";
 import { type Output, writeJson } from "../../output/output.ts";
 import { groupThousands, table } from "../../output/terminal-formatting.ts";
 import type { Desk } from "../actions/perform.ts";
-import { plainText, priorityNames, referenceOf } from "../actions/vocabulary.ts";
+import { describeOtherSide, plainText, priorityNames, referenceOf } from "../actions/vocabulary.ts";
 import { fetchReconciled } from "../statement/fetch.ts";
 import { queueSchema, recallsSchema } from "./json-output-schemas.ts";
 
@@ -48,7 +48,7 @@ export async function listQueue(desk: Desk, queue: string | undefined, paging: P
   const rows = list.payments.map((one) => [
     String(one.place ?? "–"),
     priorityNames[one.priority ?? ""] ?? "–",
-    one.from === desk.bic ? `to ${one.to}` : `from ${one.from}`,
+    describeOtherSide(one, desk.bic),
     `${groupThousands(one.amount)} ${one.currency}`,
     referenceOf(one),
     one.pendingId,

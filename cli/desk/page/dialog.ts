@@ -99,7 +99,7 @@ const headings: Readonly<Record<Outcome["state"], readonly [string, Level]>> = {
 };
 
 const adviceOnUnknown =
-  "It may have been executed, so do not enter it anew. Sending it again is safe: it is executed at most once.";
+  "The order may have been executed, so do not enter it anew. Sending it again is safe: it is executed at most once.";
 
 async function sendAndShow(session: Session, kept: Kept, showFault?: (text: string) => void): Promise<void> {
   const { order, summary } = kept;

@@ -216,7 +216,8 @@ test("a day at Frankfurt's desk", async () => {
   await fund(anna.page, ben.page);
   await reconcile(anna.page);
 
-  await search(anna.page, "");
+  await go(anna.page, "Payments");
+  await row(anna.page, "Funding").getByText("from QSWZDEFFXXX").waitFor();
   await look(anna.page, "search");
   for (const reference of [secret.uetr, "NOT-FOR-FRANKFURT"]) {
     await search(anna.page, reference);

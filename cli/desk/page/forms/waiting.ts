@@ -1,6 +1,6 @@
 /** The forms for a payment that waits. */
 import type { OrderOf } from "../../actions/orders.ts";
-import { messageOfType, priorityNames, referenceOf } from "../../actions/vocabulary.ts";
+import { describeFlow, messageOfType, priorityNames, referenceOf } from "../../actions/vocabulary.ts";
 import type { Waiting } from "../api.ts";
 import type { OrderForm } from "../dialog.ts";
 import { type Facts, money } from "../parts.ts";
@@ -20,7 +20,7 @@ const moves: Readonly<Record<string, readonly [string, Move]>> = {
 const quote = (payment: Waiting) => ({ ...payment, type: messageOfType[payment.type] ?? payment.type });
 
 const factsOf = (payment: Waiting): Facts => [
-  ["Payment", `${money(payment.amount, payment.currency)} to ${payment.to}`],
+  ["Payment", `${money(payment.amount, payment.currency)} ${describeFlow(payment)}`],
   ["Reference", referenceOf(payment)],
   ["Priority", priorityNames[payment.priority ?? ""]],
   ["Why it waits", whyItWaits(payment, payment.currency)],
@@ -63,6 +63,6 @@ export const rejectForm = (payment: Waiting): OrderForm => ({
   verb: "Reject the entry",
   complete: () => ({
     order: { kind: "reject", pendingId: payment.pendingId },
-    summary: `Reject ${money(payment.amount, payment.currency)} to ${payment.to}`,
+    summary: `Reject ${money(payment.amount, payment.currency)} ${describeFlow(payment)}`,
   }),
 });

@@ -1,13 +1,20 @@
 /** The entries that wait for a second person. */
 import { readDetails } from "../../../client/entry-details.ts";
 import type { Session } from "../../actions/session.ts";
-import { describeCode, messageOfType, priorityNames, reasons, referenceOf } from "../../actions/vocabulary.ts";
+import {
+  describeCode,
+  describeFlow,
+  describeOtherSide,
+  priorityNames,
+  reasons,
+  referenceOf,
+} from "../../actions/vocabulary.ts";
 import { type Entry, readEntries } from "../api.ts";
 import { type OrderForm, openForm } from "../dialog.ts";
 import { rejectForm } from "../forms/waiting.ts";
 import { panel, type Visit } from "../panel.ts";
 import { button, dateAndTime, empty, type Facts, group, link, money, pager, table, twoLines } from "../parts.ts";
-import { typeNames } from "./labels.ts";
+import { kindOf } from "./labels.ts";
 
 const codes = new Map([
   ["RtrRsnInf/Rsn/Cd", reasons.return],
@@ -49,14 +56,13 @@ function detailsOf({ details = "", originalDetails = "" }: Entry) {
   };
 }
 
-const typeOf = ({ type }: Entry) => typeNames[messageOfType[type] ?? ""] ?? type;
 const accountOf = (name: string | undefined) => (name === "" ? "main account" : name);
 
 const approveForm = (entry: Entry): OrderForm => ({
   title: "Approve an entry",
   intro: "This is the entry as the chain has it. Once you approve it, it is executed.",
   facts: [
-    [typeOf(entry), `${money(entry.amount, entry.currency)} from ${entry.from} to ${entry.to}`],
+    [kindOf(entry), `${money(entry.amount, entry.currency)} ${describeFlow(entry)}`],
     ["Entered by", entry.entry && `${entry.entry.by} at ${dateAndTime(entry.entry.time)}`],
     ["Settlement date", entry.settlementDate],
     ["From account", accountOf(entry.fromAccount)],
@@ -68,7 +74,7 @@ const approveForm = (entry: Entry): OrderForm => ({
   verb: "Approve",
   complete: () => ({
     order: { kind: "approve", pendingId: entry.pendingId },
-    summary: `Approve ${money(entry.amount, entry.currency)} from ${entry.from} to ${entry.to}`,
+    summary: `Approve ${money(entry.amount, entry.currency)} ${describeFlow(entry)}`,
   }),
 });
 
@@ -100,10 +106,10 @@ function render(session: Session, { holds, next }: Awaited<ReturnType<typeof rea
       {
         title: "Entry",
         kind: "text",
-        cell: (one) => twoLines(typeOf(one), referenceOf({ ...one, ...referenceIn(one) })),
+        cell: (one) => twoLines(kindOf(one), referenceOf({ ...one, ...referenceIn(one) })),
       },
       { title: "Entered by", cell: ({ entry }) => twoLines(entry?.by ?? "unknown", entry && dateAndTime(entry.time)) },
-      { title: "Other bank", cell: ({ from, to }) => (to === session.bic ? from : to) },
+      { title: "Other bank", cell: (one) => describeOtherSide(one, session.bic) },
       { title: "Amount", kind: "number", cell: ({ amount, currency }) => money(amount, currency) },
       {
         title: "Waits for",

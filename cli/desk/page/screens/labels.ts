@@ -1,9 +1,9 @@
 /** How the screens name a payment and its state. */
-import { referenceOf } from "../../actions/vocabulary.ts";
+import { messageOfType, referenceOf } from "../../actions/vocabulary.ts";
 import type { Payment } from "../api.ts";
 import { badge, type Level, link } from "../parts.ts";
 
-export const typeNames: Readonly<Record<string, string>> = {
+const typeNames: Readonly<Record<string, string>> = {
   "pacs.008": "Customer payment",
   "pacs.009": "Bank transfer",
   "pacs.004": "Return",
@@ -13,6 +13,12 @@ export const typeNames: Readonly<Record<string, string>> = {
   "camt.007": "Change of priority",
   "pacs.002": "Confirmation",
 };
+
+/** `type`: a message, or the type of a pending payment. */
+export function kindOf({ type, funding }: Pick<Payment, "type" | "funding">): string {
+  if (funding) return funding === "fund" ? "Funding" : "Defunding";
+  return typeNames[messageOfType[type] ?? type] ?? type;
+}
 
 const statuses: Readonly<Record<string, readonly [Level, string]>> = {
   ACSC: ["good", "settled"],

@@ -1,14 +1,14 @@
 /** One payment: its references, its timeline, and what can still be done about it. */
 import { formatCount } from "../../../console/page/format.ts";
 import type { Session } from "../../actions/session.ts";
-import { describeCode, leftToReturn, reasons, unitsOf } from "../../actions/vocabulary.ts";
+import { describeCode, describeFlow, leftToReturn, reasons, unitsOf } from "../../actions/vocabulary.ts";
 import { type Payment, type Report, readReport, searchPayments } from "../api.ts";
 import { loadForm, openForm } from "../dialog.ts";
 import { confirmForm, recallForm, returnForm } from "../forms/follow-ups.ts";
 import { panel, type Visit } from "../panel.ts";
 import { button, dateAndTime, element, empty, facts, group, type Level, link, money, note, notice } from "../parts.ts";
 import { whyItWaits } from "../why-it-waits.ts";
-import { statusBadge, typeNames } from "./labels.ts";
+import { kindOf, statusBadge } from "./labels.ts";
 
 type Step = NonNullable<Report["timeline"]>[number];
 
@@ -70,13 +70,13 @@ function actionsOf(session: Session, payment: Payment) {
 }
 
 function renderPayment(session: Session, payment: Payment, timeline: readonly Step[] | string) {
-  const { amount, currency = "", from, to = "an unknown bank", reason, pending } = payment;
+  const { amount, currency = "", reason, pending } = payment;
   const code = (text: string | undefined) => text && element("code", {}, text);
   const summary = element(
     "div",
     {},
     element("p", { class: "figure" }, amount && `${money(amount, currency)} `, statusBadge(payment.status)),
-    element("p", {}, `${typeNames[payment.type] ?? payment.type} from ${from} to ${to}`),
+    element("p", {}, `${kindOf(payment)} ${describeFlow(payment)}`),
     reason && notice(payment.status === "RJCT" ? "bad" : "plain", `${reason.message} (${reason.code})`),
     pending && notice("warn", whyItWaits(pending, currency)),
     facts([

@@ -1,14 +1,14 @@
 /** The payments that wait, a page at a time, each with its reason. */
 import { formatCount } from "../../../console/page/format.ts";
 import type { Session } from "../../actions/session.ts";
-import { messageOfType, priorityNames, referenceOf } from "../../actions/vocabulary.ts";
+import { describeOtherSide, messageOfType, priorityNames, referenceOf } from "../../actions/vocabulary.ts";
 import { readAccounts, readWaiting, type Waiting } from "../api.ts";
 import { openForm } from "../dialog.ts";
 import { cancelForm, moveForm, rejectForm } from "../forms/waiting.ts";
 import { panel, type Visit } from "../panel.ts";
 import { badge, button, dateAndTime, element, empty, group, link, money, pager, table, twoLines } from "../parts.ts";
 import { whyItWaits } from "../why-it-waits.ts";
-import { paymentLink, typeNames } from "./labels.ts";
+import { kindOf, paymentLink } from "./labels.ts";
 
 const pageSize = 25;
 const previewSize = 5;
@@ -38,18 +38,20 @@ const waitingTable = (session: Session, payments: readonly Waiting[]) =>
       { title: "Place", cell: ({ place }) => (place ? formatCount(place) : "–") },
       {
         title: "Priority",
-        cell: ({ priority = "" }) =>
-          priority && badge(priority === "NORM" ? "plain" : "warn", priorityNames[priority] ?? priority),
+        cell: ({ priority = "", type }) =>
+          priority &&
+          type !== "liquidity-transfer" &&
+          badge(priority === "NORM" ? "plain" : "warn", priorityNames[priority] ?? priority),
       },
       {
         title: "Payment",
         kind: "text",
         cell(one) {
           const type = messageOfType[one.type] ?? one.type;
-          return twoLines(paymentLink({ ...one, type }), typeNames[type]);
+          return twoLines(paymentLink({ ...one, type }), kindOf(one));
         },
       },
-      { title: "Other bank", cell: ({ from, to }) => (from === session.bic ? to : from) },
+      { title: "Other bank", cell: (one) => describeOtherSide(one, session.bic) },
       { title: "Amount", kind: "number", cell: ({ amount, currency }) => money(amount, currency) },
       {
         title: "Why it waits",

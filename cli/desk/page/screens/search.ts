@@ -1,11 +1,12 @@
 /** The search among the bank's own payments. */
 import type { Session } from "../../actions/session.ts";
+import { describeOtherSide } from "../../actions/vocabulary.ts";
 import { type Payment, searchPayments } from "../api.ts";
 import { decimal } from "../forms/fields.ts";
 import { panel, type Visit } from "../panel.ts";
 import { empty, type Field, filter, money, notice, pager, table, twoLines } from "../parts.ts";
 import { whyItWaits } from "../why-it-waits.ts";
-import { paymentLink, statusBadge, typeNames } from "./labels.ts";
+import { kindOf, paymentLink, statusBadge } from "./labels.ts";
 
 const fields: readonly Field[] = [
   { name: "reference", label: "UETR, reference, name or account", isWide: true, input: { maxlength: 140 } },
@@ -21,8 +22,8 @@ const resultTable = ({ bic }: Session, payments: readonly Payment[]) =>
     "Payments that were found",
     [
       { title: "Date", cell: ({ date }) => date ?? "–" },
-      { title: "Payment", kind: "text", cell: (one) => twoLines(paymentLink(one), typeNames[one.type] ?? one.type) },
-      { title: "Other bank", cell: ({ from, to = "–" }) => (from === bic ? `to ${to}` : `from ${from}`) },
+      { title: "Payment", kind: "text", cell: (one) => twoLines(paymentLink(one), kindOf(one)) },
+      { title: "Other bank", cell: (one) => describeOtherSide(one, bic) },
       {
         title: "Amount",
         kind: "number",

@@ -59,6 +59,8 @@ export function createPack(key: string) {
     addRaw,
     add,
     addJson: (value: unknown) => add(Buffer.from(JSON.stringify(value))),
+    /** Stores an object that has no lock and can be rebuilt, and so is not read back. Rejects with `StoreError`. */
+    writeDerived: (store: ObjectStore) => store.put(key, Buffer.concat(parts)),
     /** Stores the object, and reads it and its lock back. Rejects with `StoreError`. */
     async write(store: ObjectStore): Promise<void> {
       const bytes = Buffer.concat(parts);

@@ -25,7 +25,7 @@ import { decodeHandover, type Handover } from "../../protocol/ledger/proofs/sett
 import type { VerifierClock } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import { eraBlocks, type HistoryPath, indexInEra } from "../../protocol/ledger/trees/receipt-history-tree.ts";
 import { provesComponent } from "../../protocol/ledger/trees/state-root.ts";
-import { ArchiveDamageError, type BlobReader, type BlobRef, createLoader } from "./blobs.ts";
+import { ArchiveDamageError, type BlobReader, type BlobRef, createLoader, expandBlob } from "./blobs.ts";
 import { type CatalogEntry, type FoundSegment, type HeightSpan, walkCatalog } from "./catalog.ts";
 import type { ArchiveHead } from "./head.ts";
 
@@ -126,6 +126,9 @@ async function proveEra(stored: Stored, era: number, newest: Awaited<ReturnType<
   return { proofAt, leavesOf };
 }
 
+/** By the stored bytes, which the reader of blobs caches. Each round opens several snapshots with the same directory. */
+const directories = new WeakMap<Uint8Array, ProvenDirectory | undefined>();
+
 const cachedEras = 8;
 const cachedSegments = 16;
 const cachedBlockBytes = 8 << 20;
@@ -137,7 +140,9 @@ export async function openSnapshot(blobs: BlobReader, head: ArchiveHead): Promis
   const newest = await readEraEnd(stored, eraOf(head.height));
   const directoryRef = head.directory.ref;
   const directoryPath = hexToBytes(head.directory.path);
-  const directory = decodeDirectory(await blobs.bytes(directoryRef));
+  const directory = directories.getOrInsertComputed(await blobs.raw(directoryRef), (stored) =>
+    decodeDirectory(expandBlob(stored)),
+  );
   if (
     !directory ||
     !provesComponent(hexToBytes(newest.proof.header.root), "institutions", directory.leaf, directoryPath)

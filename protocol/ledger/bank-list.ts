@@ -90,10 +90,12 @@ const readJson = <Value>(input: Reader): Value => JSON.parse(new TextDecoder().d
 
 /** Writes one part of a list. Blocks come in ascending order, and a message's records directly after it. */
 export class ListWriter {
-  readonly #out = createWriter(1_024);
+  readonly #out: Writer;
   #height = 0;
 
-  constructor(counters: Counters) {
+  /** `capacity`: the bytes that are expected. */
+  constructor(counters: Counters, capacity: number) {
+    this.#out = createWriter(capacity);
     writeJson(this.#out, counters);
   }
 

@@ -200,6 +200,6 @@ export async function extendLists(
   const next = isFull
     ? { catalog: appendToCatalog(catalog, entry, pack), tail: [] }
     : { catalog, tail: [...tail, entry] };
-  await pack.write(unlocked);
+  await pack.writeDerived(unlocked);
   return { lists: { height: last, ...next }, garbage: merged.map(({ ref }) => ref.key) };
 }

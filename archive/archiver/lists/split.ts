@@ -23,7 +23,11 @@ import {
 } from "../../../protocol/ledger/bank-list.ts";
 import { governedMovements } from "../../../protocol/ledger/bookings.ts";
 import { isUndecided } from "../../../protocol/ledger/payments/bundle-execution.ts";
-import type { RangeBlock, RangeMessage } from "../../../protocol/ledger/proofs/block-range-codec.ts";
+import {
+  encodedLength,
+  type RangeBlock,
+  type RangeMessage,
+} from "../../../protocol/ledger/proofs/block-range-codec.ts";
 import type { ProvenDirectory } from "../../../protocol/ledger/proofs/proven-directory.ts";
 import { consumesNoId } from "../../../protocol/ledger/state/receipt-codes.ts";
 import type { Closing } from "../../../protocol/ledger/trees/chain-receipts.ts";
@@ -41,7 +45,9 @@ export interface Split {
 
 /** `directory`: of the last block, or a later one. `before`: the counters before the first block. */
 export function splitBlocks(blocks: readonly RangeBlock[], directory: ProvenDirectory, before: AllCounters): Split {
-  const splitter = new Splitter(directory, before);
+  // Each record goes into two lists, with its receipt.
+  const bytes = blocks.reduce((sum, block) => sum + encodedLength(block), 0);
+  const splitter = new Splitter(directory, before, Math.ceil(256 + (3 * bytes) / directory.institutions.length));
   for (const block of blocks) splitter.add(block);
   return splitter.finish();
 }
@@ -51,6 +57,8 @@ type Collected = { -readonly [Key in keyof ListedReceipts]: ListedReceipts[Key][
 class Splitter {
   readonly #directory: ProvenDirectory;
   readonly #before: AllCounters;
+  /** The bytes that a list is expected to get. */
+  readonly #capacity: number;
   readonly #writers = new Map<number, ListWriter>();
   /** Entries that payments have added, by account. The other counters are rare enough to be kept as they are stored. */
   readonly #paid: Uint32Array;
@@ -59,7 +67,8 @@ class Splitter {
   #position = 0;
   #booking = 0;
 
-  constructor(directory: ProvenDirectory, before: AllCounters) {
+  constructor(directory: ProvenDirectory, before: AllCounters, capacity: number) {
+    this.#capacity = capacity;
     this.#directory = directory;
     this.#before = before;
     this.#paid = new Uint32Array(directory.owners.length);
@@ -88,7 +97,7 @@ class Splitter {
     return this.#writers.getOrInsertComputed(list, this.#createWriter);
   }
 
-  readonly #createWriter = (list: number) => new ListWriter(this.#before[list] ?? {});
+  readonly #createWriter = (list: number) => new ListWriter(this.#before[list] ?? {}, this.#capacity);
 
   #count(list: number, key: string, added = 1): void {
     this.#counters[list] ??= { ...this.#before[list] };

@@ -134,6 +134,25 @@ export async function readMissing(blobs: BlobReader, { missingList, last }: Foun
 export const clipSpans = <Span extends HeightSpan>(spans: readonly Span[], last: number): Span[] =>
   spans.filter(({ first }) => first <= last).map((span) => ({ ...span, last: Math.min(span.last, last) }));
 
+/** What the head says about the banks' lists, which have a catalog of their own. */
+export interface Lists {
+  /** They are complete up to this height. Heights that no object covers have nothing for any bank. */
+  readonly height: number;
+  /** At level 0, an entry refers to the table of an object's blobs. */
+  readonly catalog: readonly CatalogEntry[];
+  /** The newest objects, which are still to be merged. */
+  readonly tail: readonly CatalogEntry[];
+}
+
+export const emptyLists = (height: number): Lists => ({ height, catalog: [], tail: [] });
+
+/** Cuts the lists off above a height, as a restored chain does with those of the earlier one. */
+export const clipLists = ({ height, catalog, tail }: Lists, last: number): Lists => ({
+  height: Math.min(height, last),
+  catalog: clipSpans(catalog, last),
+  tail: clipSpans(tail, last),
+});
+
 export type FoundSegment = CatalogEntry & Segment;
 
 /** Yields the entries of level 0 in ascending order, entering only those that match. Without `onError`, a failed read ends it. */

@@ -4,9 +4,8 @@ import type { FollowedChain } from "../../protocol/crypto/followed-chain.ts";
 import { encodeGenesis } from "../../protocol/ledger/state/genesis.ts";
 import type { OtherDestination } from "./backfill.ts";
 import { type BlobReader, createPack, isStoreFault, uniqueKey } from "./blobs.ts";
-import { clipSpans } from "./catalog.ts";
+import { clipLists, clipSpans } from "./catalog.ts";
 import { type ArchiveHead, archiveFolder, beginningAt, emptyHead, type Heads } from "./head.ts";
-import { clipLists } from "./lists/objects.ts";
 
 interface FirstHeadContext {
   readonly chain: FollowedChain;

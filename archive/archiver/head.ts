@@ -8,9 +8,8 @@ import { type Ed25519Signer, ed25519Signer, verifyEd25519 } from "../../lib/keys
 import { concat, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { ObjectStore } from "../stores/object-store.ts";
 import { ArchiveDamageError, type BlobRef, compressBlob, expandBlob, numberPath } from "./blobs.ts";
-import type { CatalogEntry } from "./catalog.ts";
+import { type CatalogEntry, emptyLists, type Lists } from "./catalog.ts";
 import type { IndexRef } from "./id-index.ts";
-import { emptyLists, type Lists } from "./lists/objects.ts";
 import type { RecallsRef } from "./open-recalls.ts";
 import type { ExpiredBefore } from "./retention.ts";
 import { createSecret, type KeyStore, readSecret } from "./stored-secrets.ts";

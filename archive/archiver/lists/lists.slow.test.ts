@@ -18,12 +18,12 @@ import { settleFirstCycle } from "../../../protocol/ledger/testing/netting.ts";
 import { createSignedChain, restorePoint, type SignedChain } from "../../../protocol/ledger/testing/signed-chain.ts";
 import { allInstitutions } from "../../../validator/rpc/services/settlement.ts";
 import { openDirectoryStore } from "../../stores/directory-store.ts";
+import { emptyLists } from "../catalog.ts";
 import { openKeyDirectory } from "../destination.ts";
 import { openHeads } from "../head.ts";
 import { createControlledChain, runArchiver, serveChain, settingsFor } from "../testing/archive-fixture.ts";
 import { verifyArchive } from "../verify.ts";
 import { resetIndex } from "../writer.ts";
-import { emptyLists } from "./objects.ts";
 
 type Running = Awaited<ReturnType<typeof runArchiver>>;
 /** Each bank has its euros in account 2 × its index, and its dollars in the next. */

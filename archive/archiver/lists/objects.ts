@@ -10,33 +10,13 @@ import { mapConcurrently, type ObjectStore } from "../../stores/object-store.ts"
 import { type BlobReader, type BlobRef, checkBlob, createPack, uniqueKey } from "../blobs.ts";
 import {
   appendToCatalog,
-  type CatalogEntry,
-  clipSpans,
   type HeightSpan,
   institutionBit,
+  type Lists,
   type LocatedChunk,
   type PrivateChunk,
   walkEntries,
 } from "../catalog.ts";
-
-/** What the head says about the lists. */
-export interface Lists {
-  /** They are complete up to this height. Heights that no object covers have nothing for any bank. */
-  readonly height: number;
-  /** At level 0, an entry refers to the table of an object's blobs. */
-  readonly catalog: readonly CatalogEntry[];
-  /** The newest objects, which are still to be merged. */
-  readonly tail: readonly CatalogEntry[];
-}
-
-export const emptyLists = (height: number): Lists => ({ height, catalog: [], tail: [] });
-
-/** Cuts the lists off above a height, as a restored chain does with those of the earlier one. */
-export const clipLists = ({ height, catalog, tail }: Lists, last: number): Lists => ({
-  height: Math.min(height, last),
-  catalog: clipSpans(catalog, last),
-  tail: clipSpans(tail, last),
-});
 
 /** What one segment adds to one list. */
 export interface StoredPart extends Pick<HeightSpan, "first" | "last"> {

@@ -5,6 +5,7 @@ npm run bench -- --figure documents --scenario post,grpc --window 20 --runs 1 --
   --json out.json --write docs/internals/benchmarks.md --profile .bench/profiles
 npm run bench -- --figure operator --swarms 2 --runs 1 --seconds 1
 npm run bench -- --figure hub --shards 3 --runs 1
+npm run bench -- --figure statements --payments 2000 --rounds 2 --runs 1
 npm run bench -- --bounds components/shortened-poll
 npm run bench -- --help
 ls out.json .bench/profiles/*.cpuprofile`,

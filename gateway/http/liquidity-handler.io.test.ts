@@ -96,6 +96,7 @@ describe("on one chain", () => {
       [{ id, ceiling: "1.001" }, "EUR has 2 decimals"],
       [{ id, ceiling: "9".repeat(18) }, "above what an account can hold"],
       [{ id, floor: "2", ceiling: "1" }, "is above `ceiling`"],
+      [{ id, floor: "1", createdAt: "2027-01-08" }, "`createdAt`: must be a time"],
       [{ id, floor: "1", createdAt: `${dateIn(2)}T00:00:00Z` }, "`createdAt`"],
     ];
     for (const [body, detail] of wrong)

@@ -13,13 +13,17 @@ const threshold = z.preprocess(
   decimal(/^(-?\d{1,18}(\.\d{1,5})?|none)$/, "-250.00"),
 );
 
+const timeWithOffset = z.iso.datetime({ offset: true });
+
 export const liquidityOrder = z.strictObject({
   id: z
     .string("must be a string")
     .regex(/^[!-~]{1,35}$/, "must have 1 to 35 ASCII characters, and no space")
     .describe("Your name for this order. An order with the same id is executed once"),
-  createdAt: z.iso
-    .datetime({ offset: true, error: "must be a time such as 2027-01-08T09:30:00Z" })
+  // As a pattern in the document, generated clients would apply this check to their own type for times.
+  createdAt: time
+    .refine((value) => timeWithOffset.safeParse(value).success, "must be a time such as 2027-01-08T09:30:00Z")
+    .meta({ format: "date-time" })
     .optional()
     .describe("When you gave the order; default: when it arrives. It never undoes one that was given later"),
   urgentReservation: reservation.optional().describe("Kept for payments with the priority URGT. 0 ends it"),

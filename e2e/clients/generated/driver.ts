@@ -16,8 +16,8 @@ export interface Connection {
   readonly tls?: string;
 }
 
-/** By their names in the document. `body` is the XML to send. */
-export type Parameters = Readonly<Record<string, string | number>>;
+/** By their names in the document. `body` is the XML to send. A JSON body is named `OPERATIONRequest`, as generators do. */
+export type Parameters = Readonly<Record<string, string | number | object>>;
 
 interface Call {
   readonly id: number;

@@ -29,6 +29,7 @@ async function locateEntry(swarm: Swarm): Promise<Parameters> {
 export async function prepareCalls(swarm: Swarm): Promise<readonly Row[]> {
   const [released, rejected] = await Promise.all([holdForReview(swarm), holdForReview(swarm)]);
   const { body, uetr, messageId } = order();
+  const orderLiquidityRequest = { id: messageId, createdAt: new Date(), urgentReservation: "1.00", floor: "none" };
   return [
     [frankfurt, "submitFile", { body, wait: 30 }, 200],
     [frankfurt, "submitFile", { body: order({ creditorAgent: newYork }).body, prefer: "respond-async" }, 202],
@@ -48,6 +49,7 @@ export async function prepareCalls(swarm: Swarm): Promise<readonly Row[]> {
     [stockholm, "getEntry", await locateEntry(swarm), 200],
     [singapore, "getWebhook", { bic: singapore }, 200],
     [singapore, "replayWebhook", { bic: singapore, feed: "reports", from: "0" }, 202],
+    [stockholm, "orderLiquidity", { currency: "USD", orderLiquidityRequest }, 200],
     [stockholm, "listAccounts", {}, 200],
     [stockholm, "getStatement", { currency: "USD" }, 200],
     [stockholm, "getIntradayReport", { currency: "USD" }, 200],

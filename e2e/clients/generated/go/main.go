@@ -73,6 +73,10 @@ func connect(to connection) *api.ClientWithResponses {
 func invoke(client *api.ClientWithResponses, call call) result {
 	name := strings.ToUpper(call.Operation[:1]) + call.Operation[1:]
 	body, hasBody := call.Parameters["body"].(string)
+	mediaType := "application/xml"
+	if fields, isJSON := call.Parameters[call.Operation+"Request"]; isJSON {
+		body, hasBody, mediaType = string(must(json.Marshal(fields))), true, "application/json"
+	}
 	if hasBody {
 		name += "WithBody"
 	}
@@ -92,7 +96,7 @@ func invoke(client *api.ClientWithResponses, call call) result {
 		arguments = append(arguments, others)
 	}
 	if hasBody {
-		arguments = append(arguments, reflect.ValueOf("application/xml"), reflect.ValueOf(strings.NewReader(body)))
+		arguments = append(arguments, reflect.ValueOf(mediaType), reflect.ValueOf(strings.NewReader(body)))
 	}
 	returned := method.Call(arguments)
 	if err, failed := returned[1].Interface().(error); failed {

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { PaymentMessage } from "../../codec/payment-message.ts";
 import type { Verdict } from "../../codec/record-types.ts";
+import { maxBalance } from "../state/accounts/accounts.ts";
 import type { GenesisDocument } from "../state/genesis.ts";
 import type { ActionDocument } from "../state/governance/action.ts";
 import { receiptOf } from "../state/receipt-codes.ts";
@@ -123,6 +124,16 @@ test.each([
   const results = requests.map((request) => it.decide(request, "accept").results);
   expect(results).toEqual(["applied settled", "applied funder-limit", "applied settled"]);
   expect(it.balances()).toEqual([700, 500, -1_000]);
+});
+
+test("a confirmation cannot take the funder's sum for the day beyond what its leaf can hold", () => {
+  const it = open();
+  const request = it.ask(funding(5));
+  // A payment to the same account needs no funds, and counts for the day.
+  expect(it.ask({ debtor: funder, creditor: funder, amount: maxBalance }, funder).results).toBe("settled");
+  const { results } = it.decide(request, "accept");
+  it.chain.reopen();
+  expect(results).toBe("applied amount-too-large");
 });
 
 test.each([

@@ -27,7 +27,7 @@ import { noticeBit } from "../../state/remembered-ids/layout.ts";
 import { findResolution } from "../../state/remembered-ids/payment-ids.ts";
 import { resolutionDetail } from "../../state/remembered-ids/resolution-ids.ts";
 import type { RememberedIds } from "../../state/remembered-ids/store.ts";
-import { checkControls, noLimit } from "../controls.ts";
+import { checkControls, noLimit, spentOn } from "../controls.ts";
 import { checkFunder, counterpartOf, isWithinLimits, maxRequestMs } from "../funding.ts";
 import { calendarOf, dayOf } from "../open-days.ts";
 import {
@@ -249,6 +249,8 @@ function endRequest(context: BlockContext, entry: PendingEntry, decision: Paymen
   const day = rules.days.day[columns.currency[debtor] as number] as number;
   let code = checkFunder(rules, entry);
   if ((columns.balance[creditor] as number) + amount > maxBalance) code ||= receiptCode("amount-too-large");
+  // The funder's sum for the day may have grown since the request was judged.
+  if (isFunding && spentOn(columns, debtor, day) + amount > maxBalance) code ||= receiptCode("amount-too-large");
   if (isFunding && !isWithinLimits(columns, debtor, amount, day)) code ||= receiptCode("funder-limit");
   if (code === settled) {
     moveMoney(columns, debtor, creditor, amount, "other");

@@ -7,7 +7,7 @@ import type { Logger } from "pino";
 import type { Work } from "../../lib/async/slices.ts";
 import { andThen, finished } from "../../lib/async/slices.ts";
 import { hubName } from "../../protocol/ledger/state/links/peer.ts";
-import { isUnavailable } from "../chain/chains.ts";
+import { isUnavailable, MOVING } from "../chain/chains.ts";
 import { recipientOf } from "../chain/participant-directory.ts";
 import { pendingIdIn } from "../chain/pending-lookup.ts";
 import type { Reported } from "../history/answers.ts";
@@ -131,7 +131,8 @@ export function* answerDocument(
   const { institution } = caller;
   quotas.bulk.noteActivity(institution.bic);
   const isFunding = asksForFunding(gateway.chains.directory()!, caller.index, parsed);
-  const home = isFunding ? gateway.chains.named(hubName) : gateway.chains.homeOf(caller.index);
+  const own = gateway.chains.homeOf(caller.index);
+  const home = isFunding && own !== MOVING ? gateway.chains.named(hubName) : own;
   if (isUnavailable(home)) return retryLater(503, 1000, home.reason);
   const transactions = parsed.kind === "parsed" ? parsed.transfer.transactions.length : 0;
   if (!exchange.takePlaces(size, transactions)) return TOO_MANY_WAITING;

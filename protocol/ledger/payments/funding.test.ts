@@ -210,8 +210,8 @@ test("governance's bookings are notified with their references and places, and a
 });
 
 describe("with shards", () => {
-  function openLinked() {
-    const linked = new LinkedChains(["p", "q"], genesisOf(["p", "q", "hub"]));
+  function openLinked(homes = ["p", "q", "hub"]) {
+    const linked = new LinkedChains(["p", "q"], genesisOf(homes));
     function send(on: string, institution: number, record: Partial<PaymentFields>) {
       const header = { institution, expiry: linked.now + 600_000 };
       const signed = message(linked.chain(on), `m${++sent}`, [{ id: sent, ...record }], header);
@@ -238,6 +238,16 @@ describe("with shards", () => {
     expect([linked.balance("p", bank), linked.balance("q", other), linked.balance("hub", funder)]).toEqual([
       900, 300, -1_000,
     ]);
+  });
+
+  test("a bank that is leaving the hub asks once it has arrived, so that no request holds up its move", () => {
+    const { linked, send, confirmed } = openLinked(["hub", "q", "hub"]);
+    const move: ActionDocument = { kind: "set-home", bics: [bicOf(bank)], home: "p" };
+    linked.govern("hub", { ...move, moving: true });
+    const { results } = send("hub", bank, funding(1));
+    linked.relayAll();
+    expect([results, linked.govern("hub", move)]).toEqual(["not-home", ""]);
+    expect(confirmed("hub", bank, funding(1))).toBe("applied settled");
   });
 
   test("governance keeps funders at the hub", () => {

@@ -17,7 +17,7 @@ import type { Header } from "../../consensus/types.ts";
 import { isFenced, newestWriters } from "../../netting/fence.ts";
 import type { Accounts } from "../state/accounts/accounts.ts";
 import type { ChainState } from "../state/chain-state.ts";
-import { nameOf, paysOn } from "../state/links/homes.ts";
+import { isMoving, nameOf, paysOn } from "../state/links/homes.ts";
 import { hubName } from "../state/links/peer.ts";
 import type { LiquidityTable } from "../state/liquidity.ts";
 import type { PendingTable } from "../state/pending/table.ts";
@@ -137,9 +137,12 @@ function openContext(options: PaymentsOptions) {
   };
 }
 
-/** Outside its home, a bank decides on others' payments. At the hub, where funders pay, it also asks for funding. */
-const mayBeSentAway = ({ isHub, rules }: ReturnType<typeof openContext>, records: Records): boolean =>
-  hasOnlyDecisions(records) || (isHub && hasOnlyFundings(rules, records));
+/**
+ * Outside its home, a bank decides on others' payments. At the hub, where funders pay, it also asks for funding, unless
+ * it is moving: a move from the hub cannot end while one of the bank's requests waits there.
+ */
+const mayBeSentAway = ({ isHub, institutions, rules }: ReturnType<typeof openContext>, records: Records): boolean =>
+  hasOnlyDecisions(records) || (isHub && !isMoving(institutions[records.sender]!) && hasOnlyFundings(rules, records));
 
 /** Returns the code of a message that is not judged, and leaves its id free; undefined if it is to be executed. */
 function findObstacle(

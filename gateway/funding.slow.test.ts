@@ -1,6 +1,7 @@
 /** A bank asks, a funder decides, and both are notified: on one chain, and with the bank in a shard. */
 
 import { describe, expect, test } from "vitest";
+import { PendingStatus_State } from "../protocol/proto/validator/v1/validator_pb.js";
 import { BANKS } from "./testing/directory-fixture.ts";
 import { writeFundingRequest, writeRecall } from "./testing/follow-up-documents.ts";
 import { asPrincipal, asSender, type Harness, harness, principal } from "./testing/harness.ts";
@@ -120,6 +121,18 @@ describe.each([
       expect(entries.map(({ xml }) => /600\.00<\/Amt><CdtDbtInd>(\w+)/.exec(xml)?.[1])).toEqual([sides[at]]);
     }
     expect(await it.feedOf(stranger, "", "reports")).toEqual([]);
+  });
+
+  test("a request whose last block is about to settle is not denied, since it may be booked", async () => {
+    await nameFunder();
+    const { pendingId: id } = await ask("fund", "1.00", "A");
+    it.swarm.scriptAll({
+      async findPending(_, truth) {
+        const { settledHeight } = await truth();
+        return { settledHeight, statuses: [{ state: PendingStatus_State.PENDING }] };
+      },
+    });
+    expect((await call("POST", `/funding-requests/${id}/confirm`)).http).toBe(503);
   });
 
   test("a request is refused, is above the limit, or names no funder", async () => {

@@ -121,7 +121,9 @@ async function decideOn(site: Site, id: string, action: "approve" | "reject"): P
   const state = await gateway.decider.find(caller.index, id);
   if (state === undefined) return UNKNOWN;
   if (state.kind === "pending") {
-    if (!state.payment || !isRequestTo(gateway, caller.index, state.payment)) return NO_REQUEST;
+    // The block that is about to settle may book it, and after a 404 the funder would undo its own debit.
+    if (!state.payment) return UNKNOWN;
+    if (!isRequestTo(gateway, caller.index, state.payment)) return NO_REQUEST;
     const unfinished = await putOnChain(site, state.payment, action);
     if (unfinished) return unfinished;
   }

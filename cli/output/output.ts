@@ -25,8 +25,12 @@ export async function awaitStdoutDrain(): Promise<void> {
 /** Writes a value as a line of JSON. */
 export function writeJson(output: Output, value: unknown): void {
   // JSON allows these control characters unescaped. Escaped they mean the same, and no terminal interprets them.
-  output.line(JSON.stringify(value).replace(/[\u007f-\u009f]/g, (found) => `\\u00${found.charCodeAt(0).toString(16)}`));
+  const escaped = (found: string) => `\\u${found.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  output.line(JSON.stringify(value).replace(controls, escaped).replace(reordering, escaped));
 }
+
+/** These make a terminal show the text after them in another order, such as the digits of an account in reverse. */
+const reordering = /[\u202a-\u202e\u2066-\u2069]/g;
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is looked for
 const controls = /\u001b(?!\[(?:0|1|2|31|32|33|36)m)|[\u0000-\u0008\u000b-\u001a\u001c-\u001f\u007f-\u009f]/g;
@@ -35,4 +39,4 @@ const controls = /\u001b(?!\[(?:0|1|2|31|32|33|36)m)|[\u0000-\u0008\u000b-\u001a
  * Removes control characters from text of objects, pods and servers: only line ends, tabs and this program's own
  * colours reach a terminal.
  */
-export const sanitizeForTerminal = (text: string): string => text.replace(controls, "");
+export const sanitizeForTerminal = (text: string): string => text.replace(controls, "").replace(reordering, "");

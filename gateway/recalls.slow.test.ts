@@ -167,6 +167,24 @@ describe("a forwarded recall", () => {
     expect(uetrs.sort()).toEqual([1, 2, 4, 5].map((at) => uetrAt(at)));
   });
 
+  test("is not buried by another bank's many newer ones, also if that sends more between the pages", async () => {
+    const flood = Array.from({ length: 102 }, (_, at) => ({ uetr: uetrAt(at + 1), amount: "0.01" }));
+    const buried = { uetr: uetrAt(500) };
+    await begin(flood);
+    const payments = [{ ...buried, debtorAgent: third, date: utcDayOf(now) }];
+    await send(third, writeFile({ instructingAgent: third, creationTime: new Date(now).toISOString(), payments }));
+    expect(await send(third, writeRecall(buried, { time: now, from: third }))).toBe("RCVD");
+    await recall(flood.slice(2, 100));
+    await recall(flood.slice(100));
+    await recall(flood[1]);
+    const page = await read("/recalls?limit=2");
+    expect(page.recalls).toMatchObject([buried, flood[1]]);
+    await recall(flood[0]);
+    const rest = await read(`/recalls?limit=100&after=${page.next}`);
+    const uetrsOf = (some: readonly Original[]) => some.map(({ uetr }) => uetr).sort();
+    expect([uetrsOf(rest.recalls), rest.next]).toEqual([uetrsOf(flood.slice(2)), undefined]);
+  });
+
   test("is overdue, listed and answerable when validators have long forgotten it", async () => {
     await begin([{}, { uetr: uetrAt(2) }]);
     await recall([first, { uetr: uetrAt(2) }]);

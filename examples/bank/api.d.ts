@@ -276,7 +276,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Recalls that the caller sent or received, and that wait for an answer or a return, newest first in each shard */
+        /** Recalls that the caller sent or received, and that wait for an answer or a return */
         get: operations["listRecalls"];
         put?: never;
         post?: never;

@@ -21,8 +21,7 @@ export const recallPage = z
 export const listRecalls = {
   operationId: "listRecalls",
   tags: ["Payments"],
-  summary:
-    "Recalls that the caller sent or received, and that wait for an answer or a return, newest first in each shard",
+  summary: "Recalls that the caller sent or received, and that wait for an answer or a return",
   querystring,
   response: { ...lookupErrors, 200: describeResponse("One page", { "application/json": recallPage }) },
 };

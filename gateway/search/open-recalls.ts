@@ -36,12 +36,27 @@ const CACHED_ENDS = 100_000;
 /** Above every height, and with a fixed number of digits, so that places sort as text. */
 const TOP = 9e15;
 
+/** A sender with more candidates than fit the largest page is a bulk sender. A token names so many at most. */
+const BULK = { above: 100, maxSenders: 8 };
+
+/** Returns the institutions whose recalls come last, so that they bury nobody else's. The one with the most is last. */
+function findBulkSenders(scope: SearchScope, candidates: readonly Candidate[]): readonly string[] {
+  return [...Map.groupBy(candidates, ({ debtor }) => String(ownerOf(scope, debtor)))]
+    .filter(([, own]) => own.length > BULK.above)
+    .sort(([, a], [, b]) => a.length - b.length)
+    .slice(-BULK.maxSenders)
+    .map(([sender]) => sender);
+}
+
+/** The first page's bulk senders, which keep the order the same on later pages, and the last rank that was read. */
+const TOKEN = /^([\d-]*)_(.*)$/;
+
 /** The recalls that are known to be finished, which never changes, by place and chains. */
 const caches = new WeakMap<RecentBlocks, ReturnType<typeof createCache<string, true>>>();
 
 /**
- * Returns a page, newest first on each chain; undefined while a source does not answer. `scopes`: the bank's view of
- * every chain. `isIncomplete`: some recalls, or their payments, are no longer known.
+ * Returns a page, newest first on each chain and with bulk senders last; undefined while a source does not answer.
+ * `scopes`: the bank's view of every chain. `isIncomplete`: some recalls, or their payments, are no longer known.
  */
 export async function listOpenRecalls(scopes: readonly SearchScope[], query: RecallQuery) {
   const scope = scopes[0]!;
@@ -59,9 +74,13 @@ export async function listOpenRecalls(scopes: readonly SearchScope[], query: Rec
   // A restore of any chain may undo an answer.
   const chains = scopes.map(({ directory }) => chainPrefix(directory)).join();
   const keyOf = ({ place, number }: (typeof placed)[number]) => `${place}/${number}/${chains}`;
-  const waiting = [...newestOfEach.values()]
-    .filter((one) => one.place > (query.after ?? "") && isWanted(scope, one, query) && !finished.get(keyOf(one)))
-    .sort((a, b) => (a.place < b.place ? -1 : 1));
+  const wanted = [...newestOfEach.values()].filter((one) => isWanted(scope, one, query) && !finished.get(keyOf(one)));
+  const [, named, after = ""] = TOKEN.exec(query.after ?? "") ?? [];
+  const bulkSenders = named?.split("-") ?? findBulkSenders(scope, wanted);
+  const waiting = wanted
+    .map((one) => ({ ...one, rank: `${bulkSenders.indexOf(String(ownerOf(scope, one.debtor))) + 1}.${one.place}` }))
+    .filter(({ rank }) => rank > after)
+    .sort((a, b) => (a.rank < b.rank ? -1 : 1));
 
   const recalls: ReturnType<typeof describeRecall>[] = [];
   let isIncomplete = lists.some((list) => list.isIncomplete);
@@ -77,7 +96,8 @@ export async function listOpenRecalls(scopes: readonly SearchScope[], query: Rec
     }
     read += some.length;
   }
-  return { recalls, next: read < waiting.length ? waiting[read - 1]!.place : undefined, isIncomplete };
+  const next = read < waiting.length ? `${bulkSenders.join("-")}_${waiting[read - 1]!.rank}` : undefined;
+  return { recalls, next, isIncomplete };
 }
 
 function isWanted(scope: SearchScope, { debtor, creditor }: Candidate, { direction, counterparty }: RecallQuery) {

@@ -9,10 +9,10 @@ import { whyItWaits } from "../why-it-waits.ts";
 type Move = Pick<OrderOf<"move">, "priority" | "place">;
 
 const moves: Readonly<Record<string, readonly [string, Move]>> = {
+  URGT: ["Change its priority to urgent", { priority: "URGT" }],
   first: ["Make it urgent, and put it first", { priority: "URGT", place: "front" }],
   front: ["To the front of its priority", { place: "front" }],
   end: ["To the end of its priority", { place: "end" }],
-  URGT: ["Change its priority to urgent", { priority: "URGT" }],
   HIGH: ["Change its priority to high", { priority: "HIGH" }],
   NORM: ["Change its priority to normal", { priority: "NORM" }],
 };

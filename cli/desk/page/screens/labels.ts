@@ -29,7 +29,9 @@ const statuses: Readonly<Record<string, readonly [Level, string]>> = {
   CNCL: ["plain", "cancelled"],
 };
 
-export const statusBadge = (status: string) => badge(...(statuses[status] ?? ["plain", status]));
+/** A change of priority has the status of a settled payment, but moves no money. */
+export const statusBadge = (status: string, type?: string) =>
+  type === "camt.007" && status === "ACSC" ? badge("plain", "done") : badge(...(statuses[status] ?? ["plain", status]));
 
 type Named = Parameters<typeof referenceOf>[0] &
   Pick<Payment, "type" | "from"> &

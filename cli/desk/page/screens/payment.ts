@@ -75,7 +75,12 @@ function renderPayment(session: Session, payment: Payment, timeline: readonly St
   const summary = element(
     "div",
     {},
-    element("p", { class: "figure" }, amount && `${money(amount, currency)} `, statusBadge(payment.status)),
+    element(
+      "p",
+      { class: "figure" },
+      amount && `${money(amount, currency)} `,
+      statusBadge(payment.status, payment.type),
+    ),
     element("p", {}, `${kindOf(payment)} ${describeFlow(payment)}`),
     reason && notice(payment.status === "RJCT" ? "bad" : "plain", `${reason.message} (${reason.code})`),
     pending && notice("warn", whyItWaits(pending, currency)),

@@ -29,7 +29,7 @@ const resultTable = ({ bic }: Session, payments: readonly Payment[]) =>
         kind: "number",
         cell: ({ amount, currency = "" }) => (amount ? money(amount, currency) : "–"),
       },
-      { title: "Status", cell: ({ status }) => statusBadge(status) },
+      { title: "Status", cell: ({ status, type }) => statusBadge(status, type) },
       {
         title: "Remark",
         kind: "text",

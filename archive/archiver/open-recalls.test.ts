@@ -1,10 +1,13 @@
 import { expect, test } from "vitest";
 import { codeIndexOf, maxListedRecalls, referenceOfNumber } from "../../protocol/codec/follow-up.ts";
 import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
+import type { ObjectStore } from "../stores/object-store.ts";
+import { createBlobReader, createPack } from "./blobs.ts";
 import {
   type BookedFollowUp,
   noRecalls,
   type RecallList,
+  readRecalls,
   recallsAsOf,
   recallsOf,
   withFollowUps,
@@ -74,4 +77,13 @@ test("a sender's recalls crowd out only its own, and the list then says so to th
   const list = withFollowUps(full, [recall(4, { payment: 0 })], owners);
   expect([heightsIn(list, 0).length, heightsIn(list, 2)]).toEqual([maxListedRecalls, [1]]);
   expect([0, 1, 2].map((bank) => recallsOf(list, bank, owners).isIncomplete)).toEqual([true, true, false]);
+});
+
+test("a stored list is parsed once, however many banks ask for it", async () => {
+  const stored = Buffer.from(JSON.stringify(listOf(recall(1))));
+  const head = { recalls: { ...createPack("recalls").addRaw(stored), height: 1 }, indexed: 1 };
+  const blobs = createBlobReader({ getPart: async () => stored } as unknown as ObjectStore);
+  const [first, second] = [await readRecalls(blobs, head), await readRecalls(blobs, head)];
+  expect(heightsIn(first, 0)).toEqual([1]);
+  expect(second.recalls[0]).toBe(first.recalls[0]);
 });

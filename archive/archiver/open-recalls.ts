@@ -125,10 +125,14 @@ interface RecallsHead {
   readonly indexed: number;
 }
 
+/** By the bytes that the blob reader caches. Parsing one bank's many recalls for each call would slow down all banks. */
+const parsedLists = new WeakMap<Uint8Array, RecallList>();
+const parseList = (bytes: Uint8Array): RecallList => JSON.parse(new TextDecoder().decode(bytes));
+
 /** Returns the list for the blocks up to `indexed`. Rejects with `ArchiveDamageError` or `StoreError`. */
 export async function readRecalls(blobs: BlobReader, { recalls, indexed }: RecallsHead): Promise<RecallList> {
   if (recalls === undefined) return noRecalls;
-  return recallsAsOf(JSON.parse(new TextDecoder().decode(await blobs.raw(recalls))), indexed);
+  return recallsAsOf(parsedLists.getOrInsertComputed(await blobs.raw(recalls), parseList), indexed);
 }
 
 interface RecallsUpdate {

@@ -53,8 +53,9 @@ export const readReport = (id: string, query: Query) =>
 export const readInstitutions = () =>
   read<{ institutions: z.infer<typeof schemas.institution>[] }>("/gateway/institutions");
 
+/** Other banks decide how long recalls take to list, and must not delay the queue. */
 export const readWaiting = (query: Query) =>
-  read<{ payments: Waiting[]; total: number; next?: string }>("/gateway/pending", query);
+  read<{ payments: Waiting[]; total: number; next?: string }>("/gateway/pending", { ...query, recalls: "false" });
 
 export const readRecalls = (query: Query) =>
   readFilledPage<{ recalls: Recall[]; next?: string; note?: string }>(

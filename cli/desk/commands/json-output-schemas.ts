@@ -15,7 +15,7 @@ export const queueSchema = z.object({
 });
 
 export const recallsSchema = z.object({
-  recalls: z.array(tolerant(openRecall)).describe("Newest first."),
+  recalls: z.array(tolerant(openRecall)).describe("Newest first, and those of a bank with over 100 last."),
   note: text("Why the list may be incomplete.").optional(),
   next,
 });

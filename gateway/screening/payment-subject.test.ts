@@ -82,7 +82,9 @@ test.each(orders)("every text of a %s that is kept or delivered is screened", (v
     for (const marker of markersIn(delivery + content)) if (!screened.has(marker)) missed.add(paths.get(marker)!);
   }
   expect([...missed]).toEqual([]);
-  expect([...delivered]).toContainEqual(expect.stringMatching(/EndToEndId$/));
+  // A change of priority stays within its bank.
+  if (version.startsWith("camt.007")) expect([...delivered]).toEqual([]);
+  else expect([...delivered]).toContainEqual(expect.stringMatching(/EndToEndId$/));
 });
 
 test("a service that remembers verdicts by id is asked anew when any text changes", () => {

@@ -400,7 +400,7 @@ export async function resetIndex(
 ): Promise<void> {
   const derived = { index: undefined, recalls: undefined, indexed: head.from - 1, lists: emptyLists(head.from - 1) };
   const reset = { ...head, ...derived, sequence: head.sequence + 1 };
-  // Lists are numbered by height, so after the commit the new ones could not be told from the old.
+  // The old lists are found before the commit: their keys begin with a height, as will those of the rebuilt ones.
   const oldLists = await Array.fromAsync(unlocked.list(`${archiveFolder(chainId)}/lists/`), ({ key }) => key);
   if (!(await heads.commit(chainId, reset))) throw new StoreError("the archiver committed at the same time: try again");
   await removeBelow(unlocked, `${archiveFolder(chainId)}/index`, reset.sequence + 1);

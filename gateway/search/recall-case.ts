@@ -27,7 +27,7 @@ export type FollowUpLists = Readonly<Record<FollowUpKind, readonly Receipt[]>>;
 export interface RecallCase {
   /** The recall that has opened it, then the reminders. */
   readonly recalls: readonly PaymentRecord[];
-  /** Time has no part in this: an `open` case may be overdue. */
+  /** This does not depend on the time, so an `open` case may be overdue. `describeCase` tells. */
   readonly state: "open" | "accepted" | "refused" | "returned" | "cancelled";
   /** The status in its newest answer. */
   readonly answer: string | undefined;

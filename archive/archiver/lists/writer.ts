@@ -21,7 +21,7 @@ export interface SegmentCounters {
   readonly last: number;
 }
 
-/** Reads a segment's blocks, and divides them. Rejects with `ArchiveDamageError` or `StoreError`. */
+/** Reads a segment's blocks, and divides them among the banks' lists. Rejects with `ArchiveDamageError` or `StoreError`. */
 export async function splitSegment(snapshot: ArchiveSnapshot, segment: FoundSegment): Promise<Split> {
   const { before } = await snapshot.blobs.json<SegmentCounters>(segment.counters);
   return splitBlocks(await blocksOfSegment(snapshot, segment), snapshot.directory, before);

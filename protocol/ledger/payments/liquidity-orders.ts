@@ -6,7 +6,10 @@ import { receiptCode } from "../state/receipt-codes.ts";
 import type { Closing } from "../trees/chain-receipts.ts";
 import type { ValidationInputs } from "./rules.ts";
 
-/** How far an order may be dated after its block, ms. Until that time, it supersedes all others. */
+/**
+ * How far an order may be dated after its block, ms. It supersedes every order with an earlier date, so one that is
+ * dated far ahead would lock its settings until then.
+ */
 export const maxOrderLeadMs = 60_000;
 
 /** Executes all of the order or nothing, and returns its receipt code. It moves no money, so a suspended bank may give it. */
@@ -28,7 +31,7 @@ export function applyLiquidityOrder(
 
   const reserve = (before: Reservation, amount: number | undefined): Reservation =>
     amount === undefined ? before : { amount, left: amount, orderedAt };
-  // The pace of notices outlasts an order, or orders could ask for any number of them.
+  // `notBefore` is kept, or a bank could get round the limit on notices by setting its floor again and again.
   const watch = (before: Threshold, amount: number | null | undefined): Threshold =>
     amount === undefined
       ? before

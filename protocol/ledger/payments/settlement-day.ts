@@ -18,7 +18,10 @@ export interface Turn {
   readonly missed?: "late" | "no-business-day";
 }
 
-/** Returns the first instant from `time` on, ms, at which a payment that keeps business hours could settle. */
+/**
+ * Returns the first instant from `time` on, ms, at which a payment that is bound to business days could settle. For a
+ * payment that has `missed` its day, the caller decides whether it waits until then or is rejected.
+ */
 export function turnOf(calendar: Calendar, payment: Dated, time: number): Turn {
   const { valueDate, notBefore = 0 } = payment;
   let at = Math.max(time, 1_000 * notBefore);

@@ -73,6 +73,11 @@ const payment = z.object({
     to: "BIC of the receiver.",
     amount: true,
     currency: true,
+    debtor: true,
+    debtorAccount: true,
+    creditor: true,
+    creditorAccount: true,
+    remittance: true,
     status:
       "`ACSC` settled, `RCVD` a delivered notice, `CNCL` a recall that cancelled its payment, `ACSP` or `PDNG` open, `RJCT` rejected.",
     reason: "Why it was rejected.",

@@ -6,6 +6,7 @@ import type { PaymentsResult } from "../client/gateway-responses.ts";
 import { paymentsResultSchema } from "../client/gateway-responses.ts";
 import { uetrCell } from "../client/payment-table.ts";
 import { type GatewayOptions, type OpenAccess, withGateway } from "../cluster/find-swarm-endpoints.ts";
+import { plainText } from "../desk/actions/vocabulary.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import { groupThousands, table } from "../output/terminal-formatting.ts";
@@ -105,6 +106,13 @@ function recallStateText({ state, deadline }: NonNullable<Found["followUps"]>[nu
   return state === "accepted" ? "accepted, not returned" : state!;
 }
 
+/** Returns who pays whom, and for what: "Erika DE89… → Astrid SE45…: Invoice 7". */
+function customersText({ debtor, debtorAccount, creditor, creditorAccount, remittance }: Found): string {
+  const sides = [words(debtor, debtorAccount), words(creditor, creditorAccount)];
+  const flow = sides.some(Boolean) && sides.map((side) => side || "–").join(" → ");
+  return plainText([flow, remittance?.join(" / ")].filter(Boolean).join(": "));
+}
+
 function rowsOf(payment: Found): string[][] {
   const { direction, type, from, to = "–", status, reason, date = "–", followUps } = payment;
   const other = direction === "sent" ? to.replace(/\s/g, " ") : from;
@@ -119,21 +127,22 @@ function rowsOf(payment: Found): string[][] {
     "",
     money(one),
     one.state ? recallStateText(one) : words(one.status, one.reason?.code),
-    "",
-    "",
   ]);
   const id = payment.pending?.waitsFor === "review" && payment.pendingId ? `id ${payment.pendingId}` : undefined;
+  const state = words(status, detail, id, payment.pending?.text);
   return [
-    [date, type, party, money(payment), words(status, detail, id, payment.pending?.text), reference, uetrCell(payment)],
-    ...(later ?? [["", "  history unknown", "", "", "", "", ""]]),
+    [date, type, party, money(payment), state, reference, uetrCell(payment), customersText(payment)],
+    ...(later ?? [["", "  history unknown"]]),
   ];
 }
 
 function formatPayments({ payments, next, note }: PaymentsResult): readonly string[] {
-  const columns = ["date", "message", "counterparty", "amount", "status", "reference", "UETR"].map((title) => ({
-    title,
-    right: title === "amount",
-  }));
+  const columns = ["date", "message", "counterparty", "amount", "status", "reference", "UETR", "details"].map(
+    (title) => ({
+      title,
+      right: title === "amount",
+    }),
+  );
   return [
     ...(payments.length > 0 ? table(columns, payments.flatMap(rowsOf)) : [`No payment found${next ? " so far" : ""}.`]),
     ...(note ? [`Note: ${note}.`] : []),

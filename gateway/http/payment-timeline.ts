@@ -10,15 +10,12 @@ import { formatTime } from "../iso20022/field-validation.ts";
 import { ledgerIdsOf } from "../iso20022/shown-ids.ts";
 import { lookUpAll } from "../runtime/concurrent-lookups.ts";
 import { type HttpResponse, jsonResponse } from "../runtime/http-responses.ts";
-import { describeFollowUps } from "../search/history.ts";
+import { describeFollowUps, MAX_TIMED_FOLLOW_UPS } from "../search/history.ts";
 import { isTransfer, type KnownPayment, type SearchScope } from "../search/known-payment.ts";
 import { findOnAnyRoute } from "../search/originals.ts";
 import { dateOf } from "../search/shown.ts";
 
 type FollowUp = NonNullable<Awaited<ReturnType<typeof describeFollowUps>>>[number];
-
-/** Each time costs the read of a block, and the other bank decides how many follow-ups there are. */
-const MAX_TIMED_FOLLOW_UPS = 64;
 
 /** After these steps a payment may wait for something else, which no block records. */
 const FIRST_WAITS = ["scheduled", "under-review"];

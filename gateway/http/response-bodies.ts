@@ -23,6 +23,13 @@ export const foundPayment = paymentStatus
       .describe("For a request of `from` to its funder `to`: which way the money goes"),
     amount: amount.optional(),
     currency: text("ISO 4217").optional(),
+    debtor: text(
+      "Name of who pays, or a bank's BIC. A refused payment keeps no names, accounts or remittance",
+    ).optional(),
+    debtorAccount: text("IBAN or other account number of who pays").optional(),
+    creditor: text("Name of who is paid, or a bank's BIC").optional(),
+    creditorAccount: text("IBAN or other account number of who is paid").optional(),
+    remittance: z.array(z.string()).optional().describe("Its first 20 remittance lines or creditor's references"),
     date: date
       .optional()
       .describe("Its own business day: the one that booked it or, if none has, the one for which it was meant"),

@@ -274,8 +274,8 @@ test("the command prints a payment with its history", async () => {
   await it.post(writeRecall({ uetr: uetrAt(1) }));
   await it.post(writeReturn({ uetr: uetrAt(1), amount: "250.00", reason: "FOCR" }), { "x-institution": payee });
   expect(await print("INVOICE-7", payer)).toMatchInlineSnapshot(`
-    "date        message        counterparty          amount  status    reference  UETR
-    2027-01-08  pacs.008       to QSWDSESSXXX  1,250.00 EUR  ACSC      TX-1       7d3c5a10-0000-4000-8000-000000000001
+    "date        message        counterparty          amount  status    reference  UETR                                  details
+    2027-01-08  pacs.008       to QSWDSESSXXX  1,250.00 EUR  ACSC      TX-1       7d3c5a10-0000-4000-8000-000000000001  Erika Mustermann DE89370400440532013000 → Astrid & Co SE4550000000058398257466: Invoice 7
     2027-01-08    recall DUPL                                returned
     2027-01-08    return FOCR                    250.00 EUR  ACSC
     "

@@ -4,16 +4,28 @@ import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { followUpCodeOf, noticeRoleOf } from "../../protocol/codec/follow-up.ts";
 import { identityOf } from "../../protocol/ledger/bookings.ts";
 import { isPending, isReceived } from "../../protocol/ledger/state/receipt-codes.ts";
+import { readBlockTime } from "../chain/block-history.ts";
 import { requestIn } from "../chain/funding-requests.ts";
 import { HELD } from "../chain/message-outcome.ts";
 import { calendarIn, shardOf } from "../chain/participant-directory.ts";
 import { readWaitState } from "../chain/pending-lookup.ts";
 import { shownIds, shownIdsOf } from "../iso20022/shown-ids.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
+import { lookUpAll } from "../runtime/concurrent-lookups.ts";
 import { readEveryKind } from "./follow-ups.ts";
 import { chainOf, isTransfer, type KnownPayment, type SearchScope } from "./known-payment.ts";
+import { partiesOf } from "./parties.ts";
 import { casesOf, describeCase } from "./recall-case.ts";
 import { amountOf, bicOf, dateOf, outcomeOf, pendingIdOf, receiverOf, typeOf } from "./shown.ts";
+
+/** Each time costs the read of a block, and the other bank decides how many follow-ups there are. */
+export const MAX_TIMED_FOLLOW_UPS = 64;
+
+/** A height alone does not give the date while a day is closing, or on the day after one that had no block. */
+async function withTimeIfNeeded(chain: SearchScope, one: KnownPayment): Promise<KnownPayment> {
+  const time = dateOf(chain, one) ?? (await readBlockTime(chain, chain.recent, one.height));
+  return typeof time === "number" ? { ...one, time } : one;
+}
 
 /** Returns a transfer's follow-ups, oldest first; undefined unless all of them are known. */
 export async function describeFollowUps(scope: SearchScope, payment: KnownPayment) {
@@ -31,7 +43,10 @@ export async function describeFollowUps(scope: SearchScope, payment: KnownPaymen
   );
   // A queue or a rejection shows that a bank is short of funds, so the other one sees only what has reached it.
   const isVisible = ({ sender, code }: KnownPayment) => sender === scope.institution || isReceived(code);
-  const described = all.filter(isVisible).map((one) => {
+  const visible = await lookUpAll([...all.filter(isVisible).entries()], async ([at, one]) =>
+    at < MAX_TIMED_FOLLOW_UPS ? withTimeIfNeeded(chainOf(scope, one)!, one) : one,
+  );
+  const described = visible!.map((one) => {
     const { record, height, shard } = one;
     const chain = chainOf(scope, one)!;
     const { status, reason } = outcomeOf(chain, one);
@@ -79,6 +94,7 @@ export async function describePayment(scope: SearchScope, payment: KnownPayment)
     to: receiverOf(scope, payment),
     funding: requestIn(scope.directory, sender, record)?.direction,
     ...amountOf(payment),
+    ...partiesOf(payment),
     ...outcomeOf(scope, await withWaitState(scope, payment)),
     pendingId: pendingIdOf(scope, payment),
     date: dateOf(scope, payment),

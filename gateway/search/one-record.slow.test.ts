@@ -1,5 +1,5 @@
 /** One day with every type of message and every outcome: what the outputs show of each, and what finds it again. */
-import { beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test, vi } from "vitest";
 import { fetchProof } from "../../cli/client/fetch-payment-proof.ts";
 import { utcDayOf } from "../../lib/utc-day.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
@@ -175,6 +175,11 @@ const REFERENCES = [
   "endToEndId",
   "transactionId",
   "pendingId",
+  "debtor",
+  "debtorAccount",
+  "creditor",
+  "creditorAccount",
+  "remittance",
 ];
 
 test.for([payer, payee])("each value in a row of %s finds that row, and nothing for a third bank", async (bic) => {
@@ -197,6 +202,32 @@ test.for([payer, payee])("each value in a row of %s finds that row, and nothing 
     }
     expect(await search({ reference: row["pendingId"] ?? row["paymentId"] ?? row["uetr"] }, stranger)).toEqual([]);
   }
+});
+
+test("both banks see who pays whom and for what, up to a bound", async () => {
+  const reference = "<Strd><CdtrRefInf><Ref>RF18539007547034</Ref></CdtrRefInf></Strd>";
+  await pay("SHORT", { uetr: uetrAt(1), after: `<RmtInf><Ustrd>A &amp; B</Ustrd>${reference}</RmtInf>` });
+  await pay("LONG", { uetr: uetrAt(2), after: `<RmtInf>${"<Ustrd>Line</Ustrd>".repeat(21)}</RmtInf>` });
+  for (const bic of [payer, payee])
+    expect(await search({}, bic)).toMatchObject([
+      { remittance: Array(20).fill("Line") },
+      {
+        debtor: "Erika Mustermann",
+        debtorAccount: "DE89370400440532013000",
+        creditor: "Astrid & Co",
+        creditorAccount: "SE4550000000058398257466",
+        remittance: ["A & B", "RF18539007547034"],
+      },
+    ]);
+});
+
+test("a recall has its date after a business day without any block", async () => {
+  await passTo(close + 4 * dayMs - 3_600_000);
+  await pay("PAID", { uetr: uetrAt(1), date: dayAfter });
+  await send(writeRecall({ uetr: uetrAt(1) }, { ...dated("RECALL"), date: dayAfter }));
+  await it.restart({}, undefined, () => now);
+  using _ = vi.spyOn(Date, "now").mockReturnValue(now);
+  expect(await search({ reference: "PAID" })).toMatchObject([{ date: dayAfter, followUps: [{ date: dayAfter }] }]);
 });
 
 test("a refused payment has the amount and the receiver that its document names", async () => {

@@ -40,7 +40,7 @@ type Roles = (role: string) => Written | undefined;
 const opposite = (role: string) => role.replace(/Dbtr|Cdtr/, (side) => (side === "Dbtr" ? "Cdtr" : "Dbtr"));
 
 /** The debtor is always who pays in this entry, so a return that quotes only its original has the roles reversed. */
-function rolesOf(payment: Written): Roles {
+export function rolesOf(payment: Written): Roles {
   const chain = childOf(payment, "RtrChain");
   const original = childOf(payment, "OrgnlTxRef");
   const covered = childOf(payment, "UndrlygCstmrCdtTrf");
@@ -82,9 +82,11 @@ function chargesXml(payment: Written): string {
 }
 
 /** A return or a cover without remittance of its own has that of the payment which it quotes. */
+export const ownOrQuoted = (payment: Written, name: string): Written | undefined =>
+  childOf(payment, name) ?? childOf(childOf(payment, "OrgnlTxRef") ?? childOf(payment, "UndrlygCstmrCdtTrf"), name);
+
 function remittanceXml(payment: Written): string {
-  const quoted = childOf(payment, "OrgnlTxRef") ?? childOf(payment, "UndrlygCstmrCdtTrf");
-  const copy = (name: string) => conform(childOf(payment, name) ?? childOf(quoted, name), ofTransfer(name));
+  const copy = (name: string) => conform(ownOrQuoted(payment, name), ofTransfer(name));
   const related = ofTransfer("RltdRmtInf");
   const locations = childrenOf(payment, related.name).slice(0, related.maxOccurs);
   return copy("Purp") + locations.map((each) => conform(each, related)).join("") + copy("RmtInf");

@@ -85,6 +85,11 @@ function renderPayment(session: Session, payment: Payment, timeline: readonly St
     reason && notice(payment.status === "RJCT" ? "bad" : "plain", `${reason.message} (${reason.code})`),
     pending && notice("warn", whyItWaits(pending, currency)),
     facts([
+      ["Payer", payment.debtor],
+      ["Payer's account", payment.debtorAccount],
+      ["Payee", payment.creditor],
+      ["Payee's account", payment.creditorAccount],
+      ["What it is for", payment.remittance?.join(" / ")],
       ["UETR", code(payment.uetr)],
       ["Payment id", code(payment.paymentId)],
       ["End-to-end id", payment.endToEndId],
@@ -104,11 +109,13 @@ function renderPayment(session: Session, payment: Payment, timeline: readonly St
 async function load(query: URLSearchParams) {
   const { id = "", type = "", from } = Object.fromEntries(query);
   const isTyped = ["pacs.008", "pacs.009", "camt.050"].includes(type);
-  const [{ payments }, report] = await Promise.all([
+  const [{ payments, next, note: gap }, report] = await Promise.all([
     searchPayments({ reference: id, type }),
     readReport(id, { type: isTyped ? type : "" }).catch(({ message }: Error) => message),
   ]);
   const payment = payments.find((one) => (one.paymentId ?? one.uetr) === id && one.from === from);
+  if (payment === undefined && (next || gap))
+    throw new Error(`This payment was not found so far: ${gap ?? "search for it with its business date"}.`);
   if (payment === undefined) throw new Error("This payment was not found among yours.");
   if (typeof report === "string") return { payment, timeline: `The timeline is not known. ${report}` };
   // Another bank may have used the same UETR, and the report is then about its payment.

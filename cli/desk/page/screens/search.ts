@@ -23,7 +23,11 @@ const resultTable = ({ bic }: Session, payments: readonly Payment[]) =>
     [
       { title: "Date", cell: ({ date }) => date ?? "–" },
       { title: "Payment", kind: "text", cell: (one) => twoLines(paymentLink(one), kindOf(one)) },
-      { title: "Other bank", cell: (one) => describeOtherSide(one, bic) },
+      {
+        title: "Other bank",
+        kind: "text",
+        cell: (one) => twoLines(describeOtherSide(one, bic), one.from === bic ? one.creditor : one.debtor),
+      },
       {
         title: "Amount",
         kind: "number",

@@ -70,13 +70,21 @@ export function readCreditTransfer(content: Uint8Array): ParsedFile {
   };
 }
 
-/** Returns the file with today's settlement date, since stored files are from another day. */
-export function withTodaysDate(content: Uint8Array): Uint8Array {
+/**
+ * Returns the file with today's settlement dates, since stored files are from another day. `businessDates`: YYYY-MM-DD
+ * by currency. Any other currency gets the date in UTC.
+ */
+export function withTodaysDate(content: Uint8Array, businessDates?: ReadonlyMap<string, string>): Uint8Array {
   const today = utcDayOf(Date.now());
   // Latin-1 has a character for every byte, so that names stay as they are in any encoding.
   const text = Buffer.from(content).toString("latin1");
+  // A date follows its amount, unless it is that of the whole file.
+  let currency = /\bCcy=["'](\w+)/.exec(text)?.[1] ?? "";
   const dated = text
-    .replace(/(<(?:[\w.-]+:)?(?:IntrBk)?SttlmDt>)[^<]*/g, `$1${today}`)
+    .replace(/\bCcy=["'](\w+)|(<(?:[\w.-]+:)?(?:IntrBk)?SttlmDt>)[^<]*/g, (found, code?: string, tag?: string) => {
+      currency = code ?? currency;
+      return tag ? tag + (businessDates?.get(currency) ?? today) : found;
+    })
     // A recall and its answer are dated by their assignment.
     .replace(/(Assgne>\s*<(?:[\w.-]+:)?CreDtTm>)[\d-]{10}/, `$1${today}`);
   return Buffer.from(dated, "latin1");

@@ -20,7 +20,7 @@ export function addPaymentCommands({ command, onGateway, withLazyCluster }: Comm
   onGateway(command("submit", "Send an ISO 20022 document, such as a payment, return or recall, and show the answer."))
     .argument("<file>", "ISO 20022 document in XML, or - for standard input")
     .option("--as <bic>", "institution that sends the file; default: its instructing agent")
-    .option("--today", "replace the file's settlement date by today's", false)
+    .option("--today", "replace the file's settlement date by the open business day", false)
     .option("--no-wait", "return the block's outcome, without waiting for a decision or a netting cycle")
     .option("--timeout <seconds>", "how long to resend the file and to wait for settlement", parseSeconds, 60)
     .action((file: string, options: ClusterCommandOptions<SubmitOptions & GatewayOptions>) =>
@@ -43,7 +43,7 @@ export function addBankCommands({ command, onGateway, withLazyCluster }: Command
   onGateway(command("check", "Check ISO 20022 documents as the gateway would, without sending them."))
     .argument("<files...>", "ISO 20022 documents in XML, or - for standard input")
     .option("--as <bic>", "institution that would send the files; default: each file's instructing agent")
-    .option("--today", "replace the files' settlement dates by today's", false)
+    .option("--today", "replace the files' settlement dates by the open business day", false)
     .addOption(
       new Option("--offline", "check only schemas and rules, without asking a gateway; default if there is none")
         .default(false)
@@ -57,7 +57,11 @@ export function addBankCommands({ command, onGateway, withLazyCluster }: Command
   onGateway(command("withdraw", "Withdraw a file that has no outcome. Succeeds if it is rejected, and unpaid."))
     .argument("<file>", "the document that was sent, unchanged, or - for standard input")
     .option("--as <bic>", "institution that sent the file; default: its instructing agent")
-    .option("--today", "replace the file's settlement date by today's, as `swarm submit --today` did", false)
+    .option(
+      "--today",
+      "replace the file's settlement date by the open business day, as `swarm submit --today` did",
+      false,
+    )
     .option("--timeout <seconds>", "how long to try for an outcome", parseSeconds, 60)
     .action((file: string, options: ClusterCommandOptions<SubmitOptions & GatewayOptions>) =>
       withLazyCluster(options, async (open, output) =>

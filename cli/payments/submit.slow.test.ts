@@ -7,6 +7,7 @@ import { testAccounts } from "../../gateway/testing/directory-fixture.ts";
 import { accessFrom, startTlsGateway, type TlsGateway } from "../../gateway/testing/tls-gateway.ts";
 import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
 import { until } from "../../operator/kube/testing/until.ts";
+import { dateAt } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { SteppedSwarm } from "../../testkit/virtual-time/stepped-swarm.ts";
 import { outputSchemas } from "../json-outputs.ts";
 import { failure, parseDocumentedOutput } from "../testing/api-server-fixture.ts";
@@ -38,7 +39,7 @@ beforeAll(async () => {
   const root = await makeAuthority();
   swarm = await SteppedSwarm.start({ access: accessFrom(root) });
   swarm.settlesAtOnce = "none";
-  swarm.scriptAll({ getAccounts: () => testAccounts() });
+  swarm.scriptAll({ getAccounts: () => testAccounts(0, dateAt(Date.now())) });
   const { cert, key } = await issueCertificate(root, "CN=QSWADEFFXXX");
   writeFileSync(join(home.path, "bank.pem"), cert);
   writeFileSync(join(home.path, "bank.key"), key);
@@ -176,7 +177,7 @@ test("balance shows the accounts of the client certificate's bank", async () => 
   });
   const { code, out } = await home.run(["balance", "--gateway", gateway, ...tls]);
   expect(code).toBe(0);
-  expect(out).toMatch(/^EUR +-1\.50 +0\.00 +0\.00 +98\.50 +2\.50 +10,000\.00 +5,000\.00 +2026-11-23$/m);
+  expect(out).toMatch(/^EUR +-1\.50 +0\.00 +0\.00 +98\.50 +2\.50 +10,000\.00 +5,000\.00 +\d{4}-\d\d-\d\d$/m);
   expect(await home.run(["balance", "QSWBUS33XXX", "--gateway", gateway, ...tls])).toMatchObject({
     code: 4,
     err: "The gateway refuses: this certificate does not act for this institution.\n",

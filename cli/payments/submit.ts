@@ -1,6 +1,7 @@
 /** `swarm submit FILE` and `swarm bank withdraw FILE` */
 
 import { readFileSync } from "node:fs";
+import { askGateway, GatewayError } from "../client/ask-gateway.ts";
 import {
   awaitSettlement,
   type FilePayment,
@@ -11,6 +12,7 @@ import {
   withTodaysDate,
 } from "../client/gateway-client.ts";
 import type { GatewayAddress } from "../client/gateway-http.ts";
+import { balanceResultSchema } from "../client/gateway-responses.ts";
 import { paymentTable } from "../client/payment-table.ts";
 import { type GatewayOptions, type OpenAccess, withGateway } from "../cluster/find-swarm-endpoints.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
@@ -35,14 +37,32 @@ export const submitPayments = (
   output: Output,
 ) => withGateway(open, options, output, (gateway) => sendFile(gateway, file, options, output));
 
-/** Reads a file, or standard input; undefined, after an error message, when that fails. */
-export function readPayments(file: string, { today }: { readonly today: boolean }, output: Output) {
+/** Reads a file, or standard input. Returns an exit code, after an error message, when that fails. */
+export async function readPayments(
+  gateway: GatewayAddress | undefined,
+  file: string,
+  { today, as }: Pick<SubmitOptions, "today" | "as">,
+  output: Output,
+): Promise<Uint8Array | ExitCode> {
+  let content: Uint8Array;
   try {
-    const content = readFileSync(file === "-" ? 0 : file);
-    return today ? withTodaysDate(content) : content;
+    content = readFileSync(file === "-" ? 0 : file);
   } catch {
     output.error(`${file} cannot be read.`);
-    return undefined;
+    return exitCodes.usage;
+  }
+  if (!today) return content;
+  const bic = as ?? readCreditTransfer(content).institution;
+  if (gateway === undefined || bic === undefined) return withTodaysDate(content);
+  try {
+    const { accounts } = await askGateway({ gateway, bic }, "GET", "/accounts", balanceResultSchema);
+    return withTodaysDate(content, new Map(accounts.map(({ currency, businessDate }) => [currency, businessDate])));
+  } catch (error) {
+    if (!(error instanceof GatewayError)) throw error;
+    // A caller without the role `read` always gets the clock's date. After an outage, a guess could make a resend differ.
+    if (error.isRefusal) return withTodaysDate(content);
+    output.error(`The business date is not known, so nothing was sent. ${error.message}`);
+    return exitCodes.unreachable;
   }
 }
 
@@ -52,8 +72,8 @@ async function sendFile(
   options: SubmitOptions,
   output: Output,
 ): Promise<ExitCode> {
-  const content = readPayments(file, options, output);
-  if (content === undefined) return exitCodes.usage;
+  const content = await readPayments(gateway, file, options, output);
+  if (typeof content === "number") return content;
   const read = readCreditTransfer(content);
   const institution = options.as ?? read.institution;
   if (institution === undefined)

@@ -55,8 +55,8 @@ async function checkFile(
   options: CheckOptions,
   output: Output,
 ): Promise<FileCheckResult | ExitCode> {
-  const content = readPayments(file, options, output);
-  if (content === undefined) return exitCodes.usage;
+  const content = await readPayments(gateway, file, options, output);
+  if (typeof content === "number") return content;
   const read = readCreditTransfer(content);
   const sender = options.as ?? read.institution;
   const transaction = read.kind === "file" ? read.type.paths.transaction : "CdtTrfTxInf";

@@ -50,14 +50,17 @@ export function testDirectory(seats: readonly string[] = ["a", "b", "c", "d"]): 
 }
 
 /** Returns the first bank's accounts: a euro account that is 1.50 in debt, and a dollar account without limits. */
-export function testAccounts(height = 0): MessageInitShape<typeof GetAccountsResponseSchema> {
+export function testAccounts(
+  height = 0,
+  businessDate = openDay.businessDate,
+): MessageInitShape<typeof GetAccountsResponseSchema> {
   const limits = { perPaymentLimit: 500_000n, perDayLimit: 1_000_000n };
   const inEuro = { index: 0, currency: "EUR", balance: -150n, debitCap: 10_000n, ...limits };
   return {
     height: BigInt(height),
     accounts: [
-      { ...inEuro, paidToday: 250n, ...openDay },
-      { index: 1, currency: "USD", balance: 7n, ...openDay },
+      { ...inEuro, paidToday: 250n, ...openDay, businessDate },
+      { index: 1, currency: "USD", balance: 7n, ...openDay, businessDate },
     ],
   };
 }

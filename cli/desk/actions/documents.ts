@@ -2,7 +2,7 @@
 import { hash } from "node:crypto";
 import { optionalXml as text } from "../../../gateway/iso20022/escape.ts";
 import { uuidFromBytes } from "../../../gateway/iso20022/uetr.ts";
-import type { Order, OrderOf, QuotedPayment } from "./orders.ts";
+import { ibanIn, type Order, type OrderOf, type QuotedPayment } from "./orders.ts";
 
 export type DocumentOrder = Exclude<Order, { kind: "set-liquidity" | "approve" | "reject" }>;
 
@@ -19,7 +19,7 @@ const documentOf = (version: string, body: string) =>
   `<?xml version="1.0" encoding="UTF-8"?>\n<Document xmlns="urn:iso:std:iso:20022:tech:xsd:${version}">${body}</Document>\n`;
 
 function account(name: string, number: string | undefined): string {
-  const iban = /^[A-Z]{2}\d{2}[A-Z0-9]{11,30}$/.exec(number?.replaceAll(" ", "").toUpperCase() ?? "")?.[0];
+  const iban = ibanIn(number ?? "");
   return tag(name, tag("Id", text("IBAN", iban) || tag("Othr", text("Id", number))));
 }
 

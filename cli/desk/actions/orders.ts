@@ -11,6 +11,10 @@ const words = (max: number) =>
     .min(1, "must not be empty")
     .max(max, `must have at most ${max} characters`);
 
+/** Returns an IBAN without the spaces with which it is printed; undefined for any other account. */
+export const ibanIn = (text: string): string | undefined =>
+  /^[A-Z]{2}\d{2}[A-Z0-9]{11,30}$/.exec(text.replaceAll(" ", "").toUpperCase())?.[0];
+
 const decimalRule = "must be a number such as 1250.00, without commas";
 const amount = matching(/^\d{1,15}(\.\d{1,5})?$/, decimalRule);
 const positive = amount.refine((text) => /[1-9]/.test(text), "must be above zero");
@@ -49,7 +53,9 @@ const orderOf = <const Kind extends string, Shape extends z.ZodRawShape>(kind: K
 
 const money = { amount: positive, currency, date, reference: words(35).optional() };
 const transfer = { ...money, to: bic, priority, remittance: words(140).optional() };
-const account = words(34).optional();
+const account = words(42)
+  .refine((text) => text.length <= 34 || ibanIn(text), "must be an IBAN, or have at most 34 characters")
+  .optional();
 
 export const orderSchema = z.discriminatedUnion("kind", [
   orderOf("pay", {

@@ -3,6 +3,7 @@ import { z } from "zod";
 import { askGateway, type Caller, GatewayError } from "../../client/ask-gateway.ts";
 import { describeAwaited, requestDecision } from "../../client/desk-client.ts";
 import { awaitSettlement, type FileStatus, submitDocument } from "../../client/gateway-client.ts";
+import { paymentsResultSchema } from "../../client/gateway-responses.ts";
 import { groupThousands } from "../../output/terminal-formatting.ts";
 import { type DocumentOrder, writeDocument } from "./documents.ts";
 import type { Order, OrderOf, Outcome } from "./orders.ts";
@@ -60,10 +61,19 @@ async function decideEntry(desk: Desk, { kind, pendingId }: OrderOf<"approve" | 
   return afterReview[outcome] ?? { state: "rejected", text: `Approved, but then rejected by the ledger: ${outcome}.` };
 }
 
+/** False also if that cannot be read, as without the role `read`. */
+async function hasSettled(desk: Desk, pendingId: string): Promise<boolean> {
+  const path = `/payments?direction=sent&reference=${pendingId}`;
+  const page = await askGateway(desk, "GET", path, paymentsResultSchema).catch(() => undefined);
+  return page?.payments.some((one) => one.pendingId === pendingId && one.status === "ACSC") ?? false;
+}
+
 /** A new priority and a new place are two documents. The first may already let the payment settle. */
 async function move(desk: Desk, order: OrderOf<"move">, attempt: Attempt): Promise<Result> {
   const first = await sendDocument(desk, order, attempt);
   if (first.state !== "done" || !order.priority || !order.place) return first;
+  // The second would then stay in the bank's records as a rejection.
+  if (await hasSettled(desk, order.payment.pendingId)) return { ...first, text: `${first.text} It has settled.` };
   const second = await sendDocument(desk, { ...order, id: `${order.id}.2`, priority: undefined }, attempt);
   if (second.reason === "AG09") return { ...first, text: `${first.text} It no longer waits in the queue.` };
   if (second.state === "rejected") return { ...first, text: `${first.text} Its place is not changed. ${second.text}` };

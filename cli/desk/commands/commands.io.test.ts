@@ -38,6 +38,14 @@ test("the id is printed before the order is sent, and repeating it as advised pa
     out: expect.stringContaining("Outcome unknown."),
   });
   expect((await euros()).balance).toBe("990.00");
+  expect(await bank(stockholm, "payments 4711")).toMatchObject(succeeded("A&B 4711 → <C> SE4550000000058398257466"));
+});
+
+test("a long IBAN may be given as it is printed", async () => {
+  const iban = "MT84 MALT 0110 0001 2345 MTLC AST0 01S";
+  const line = `pay ${stockholm} 1 EUR --debtor A --creditor B --creditor-account`;
+  expect(await bank(frankfurt, line, iban)).toMatchObject(succeeded("Paid 1 EUR"));
+  expect(await bank(frankfurt, line, "7".repeat(35))).toMatchObject(failed(2, "at most 34"));
 });
 
 test("a rejection and a mistake have their own exit codes", async () => {
@@ -68,12 +76,22 @@ test("waiting payments are listed, moved and cancelled", async () => {
   expect(await bank(frankfurt, "move BIG --to end")).toMatchObject(succeeded("end of its priority"));
   expect(await order()).toEqual(["LARGE", "BIG", "THREE", "ONE", "TWO"]);
   expect((await bank(frankfurt, "queue EUR --limit 2")).out).toMatch(/ LARGE .*\n.* BIG .*\n5 wait in all/);
-  expect(await bank(frankfurt, "move TWO --priority urgent --to front")).toMatchObject(succeeded("now urgent"));
+  expect(await bank(frankfurt, "move TWO --priority urgent --to front")).toMatchObject(
+    succeeded("now urgent. It has settled."),
+  );
+  expect(await bank(frankfurt, "payments --status RJCT")).toMatchObject(succeeded("No payment found."));
   expect(await bank(frankfurt, "cancel TWO")).toMatchObject(failed(4, "has settled"));
   for (const id of ["ONE", "BIG", "LARGE"])
     expect(await bank(frankfurt, `cancel ${id} --id NO-${id}`)).toMatchObject(succeeded("is cancelled"));
   expect(await bank(frankfurt, "cancel BIG --id NO-BIG")).toMatchObject(succeeded("is cancelled"));
   expect([await order(), (await euros()).balance]).toEqual([[], "960.00"]);
+});
+
+test("a payment whose block is gone is not said never to have been made", async () => {
+  await pay("10.00", "--reference OLD");
+  await it.swarm.prune();
+  await it.restart();
+  expect(await bank(stockholm, "return OLD --reason AC04")).toMatchObject(failed(4, "It is not known whether"));
 });
 
 test("a return that waits can be cancelled", async () => {

@@ -32,6 +32,7 @@ export async function findPayment(desk: Desk, { reference, direction, types, cou
     [uetr, paymentId, pendingId].includes(reference.toLowerCase());
   const found: Found[] = [];
   let after: string | undefined = "";
+  let gap: string | undefined;
   for (let pages = 0; after !== undefined && !found.some(isId); pages++) {
     if (pages === maxPages)
       throw new GatewayError("Too many payments to search. Give the UETR, or the payment's date with --on.", true);
@@ -39,10 +40,13 @@ export async function findPayment(desk: Desk, { reference, direction, types, cou
     const page: PaymentsResult = await askGateway(desk, "GET", `/payments?${query}`, paymentsResultSchema);
     found.push(...page.payments.filter(({ type }) => types.includes(type)));
     after = page.next;
+    gap ??= page.note;
   }
   const live = found.filter(({ status }) => status !== "RJCT" && status !== "CNCL");
   const [payment = found[0], ...others] = live;
   const named = `the reference ${plainText(reference)}`;
+  if (payment === undefined && gap)
+    throw new GatewayError(`It is not known whether a payment has ${named}: ${gap}.`, true);
   if (payment === undefined) throw new GatewayError(`No payment that you have ${direction} has ${named}.`, true);
   if (others.length === 0) return payment;
   const advice = "Name one by its UETR, or add --type, --counterparty or --on";

@@ -51,22 +51,30 @@ const setting = (name: string, label: string, value: string | undefined, hint: s
 
 export const reserveForm = ({ currency, reservations }: Account): OrderForm => ({
   title: `Reserve ${currency}`,
-  intro: "Other payments cannot use what is reserved. Each business day starts with the full amounts.",
+  intro:
+    "Other payments cannot use what is reserved. Each business day starts with the full amounts. Send them unchanged to fill them again now.",
   fields: [
     setting("urgent", "For urgent payments", reservations.urgent.amount, "0 ends the reservation"),
     setting("instant", "For instant payments", reservations.instant.amount, "0 ends the reservation"),
   ],
   verb: "Reserve",
-  complete: ({ urgent = "0", instant = "0" }) => ({
-    // Setting a reservation fills it again, so one that the user has left alone is not sent.
-    order: {
-      kind: "set-liquidity",
-      currency,
-      ...(urgent !== reservations.urgent.amount && { urgentReservation: urgent }),
-      ...(instant !== reservations.instant.amount && { instantReservation: instant }),
-    },
-    summary: `Reserve ${money(urgent, currency)} for urgent and ${money(instant, currency)} for instant payments`,
-  }),
+  complete({ urgent = "0", instant = "0" }) {
+    const [isSameUrgent, isSameInstant] = [
+      urgent === reservations.urgent.amount,
+      instant === reservations.instant.amount,
+    ];
+    // Setting a reservation fills it again, so one that the user has left alone is sent only if both are.
+    const isRefill = isSameUrgent && isSameInstant;
+    return {
+      order: {
+        kind: "set-liquidity",
+        currency,
+        ...((isRefill || !isSameUrgent) && { urgentReservation: urgent }),
+        ...((isRefill || !isSameInstant) && { instantReservation: instant }),
+      },
+      summary: `Reserve ${money(urgent, currency)} for urgent and ${money(instant, currency)} for instant payments`,
+    };
+  },
 });
 
 const signed = { ...decimal, pattern: `-?${decimal.pattern}` };

@@ -17,6 +17,10 @@ const fields: readonly Field[] = [
   { name: "status", label: "Status", choices: { "": "any", ACSC: "settled", PDNG: "waiting", RJCT: "rejected" } },
 ];
 
+/** The parties of other messages are banks, which the row names already. */
+const otherCustomerOf = ({ type, from, debtor, creditor }: Payment, bank: string) =>
+  type === "pacs.008" && (from === bank ? creditor : debtor);
+
 const resultTable = ({ bic }: Session, payments: readonly Payment[]) =>
   table<Payment>(
     "Payments that were found",
@@ -26,7 +30,7 @@ const resultTable = ({ bic }: Session, payments: readonly Payment[]) =>
       {
         title: "Other bank",
         kind: "text",
-        cell: (one) => twoLines(describeOtherSide(one, bic), one.from === bic ? one.creditor : one.debtor),
+        cell: (one) => twoLines(describeOtherSide(one, bic), otherCustomerOf(one, bic)),
       },
       {
         title: "Amount",

@@ -51,7 +51,7 @@ test("under the profile SCTInst, a payment without cover gets AM23, and in JSON 
   await it.submit(writeFile());
   await it.settleUnfunded();
   expect(await statusesIn(await it.get("/messages/FILE-1", payer, asXml))).toBe("AM23");
-  expect((await it.feedOf(payer, "", "reports")).at(-1)?.xml).toContain("<Cd>AM23</Cd>");
+  expect((await it.reportsOf(payer)).at(-1)?.xml).toContain("<Cd>AM23</Cd>");
   expect((await it.statusOf()).payments[0]?.reason?.code).toBe("AM04");
 });
 

@@ -249,15 +249,16 @@ test("a bank whose payments cannot be fetched keeps no other waiting, and gets t
   expect(await reported("QSWADEFFXXX")).toEqual([1]);
 });
 
-test("old versions without UETR settle under a derived one, the same at every attempt", async () => {
+test("old versions without UETR settle under a derived id, the same at every attempt", async () => {
   const file: TestFile = { version: 2 };
   expect((await it.submit(writeFile(file))).status).toBe(202);
   await it.settle();
   const [delivered] = await it.feedOf("QSWDSESSXXX");
   expect(delivered!.name).toBe("pacs.008.001.02");
   expect(delivered!.xml).not.toContain("UETR");
-  expect(delivered!.uetrs[0]).toMatch(/^[0-9a-f]{8}-[0-9a-f]{4}-5/);
-  expect(await it.statusOf()).toMatchObject({ payments: [{ uetr: delivered!.uetrs[0] }] });
+  const { uetrs, ids: [paymentId] = [] } = delivered!;
+  expect([uetrs, paymentId]).toEqual([[], expect.stringMatching(/^[0-9a-f]{12}5[0-9a-f]{19}$/)]);
+  expect(await it.statusOf()).toMatchObject({ payments: [{ paymentId }] });
   expect((await it.feedOf("QSWADEFFXXX", "", "reports"))[0]!.xml).not.toContain("UETR");
-  expect(await (await it.get(`/payments/${delivered!.uetrs[0]}`)).json()).toMatchObject({ status: "ACSC" });
+  expect(await (await it.get(`/payments/${paymentId}`)).json()).toMatchObject({ status: "ACSC" });
 });

@@ -65,7 +65,7 @@ test("many banks' payments share one signature, and each is settled, delivered a
   const delivered = await it.feedOf("QSWDSESSXXX");
   expect(delivered).toHaveLength(2);
   for (const { xml } of delivered) expect(xml).toContain("Erika Mustermann");
-  const reports = await Promise.all(files.map(({ sender }) => it.feedOf(sender, "", "reports")));
+  const reports = await Promise.all(files.map(({ sender }) => it.reportsOf(sender)));
   const statuses = reports.map(([report]) => /<GrpSts>(\w+)/.exec(report?.xml ?? "")?.[1]);
   expect(statuses.toSorted()).toEqual(["ACSC", "ACSC", "RJCT"]);
   // The same file again gets its first answer and is not submitted.
@@ -229,7 +229,7 @@ test("at another gateway, too, the bank's own key pays what the delegate may not
   expect(submitted().map(({ header }) => header.kind)).toEqual([creditBundle, creditBundle, creditTransfer]);
   await it.settleUnfunded();
   expect(await it.statusOf()).toMatchObject({ status: "RJCT", payments: [{ reason: { code: "AM04" } }] });
-  const [report] = await it.feedOf("QSWADEFFXXX", "", "reports");
+  const [report] = await it.reportsOf("QSWADEFFXXX");
   expect(report?.xml).toContain("<Cd>AM04</Cd>");
 });
 

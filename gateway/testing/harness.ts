@@ -66,6 +66,8 @@ export interface Harness {
   /** Returns the faults that its `/readyz` lists. */
   warnings(): string;
   feedOf(bic: string, query?: string, feed?: "feed" | "reports" | "requests"): Promise<readonly ReadEntry[]>;
+  /** The bank's feed of reports without the notifications of funding, which `settleUnfunded` causes too. */
+  reportsOf(bic: string): Promise<readonly ReadEntry[]>;
   statusOf(messageId?: string, bic?: string): Promise<ReadStatus>;
   settledHeight(): number;
   /** Settles the pending submissions in one block, and waits until the gateway has processed it. */
@@ -253,6 +255,7 @@ export function harness(options: HarnessOptions = {}): Harness {
       const page = await (await it.get(`/institutions/${bic}/${feed}${query}`, bic)).json();
       return page.entries ?? assert.fail(page.detail);
     },
+    reportsOf: async (bic) => (await it.feedOf(bic, "", "reports")).filter(({ kind }) => kind !== "notification"),
     statusOf: async (messageId = "FILE-1", bic?) =>
       JSON.parse(await (await it.get(`/messages/${messageId}`, bic)).text()),
     settledHeight: () => it.gateway.recent.height,

@@ -149,6 +149,7 @@ export function createWorld(
   };
 
   const swarm: Swarm = createSwarm({
+    nextDay: true,
     ...chainOptions(scenario, keys, generation),
     world: from?.swarm.world,
     genesis,

@@ -128,6 +128,8 @@ export interface SwarmOptions {
   readonly institutions?: number;
   /** True to give each of four institutions a small second account that holds and queues (`pendingAccountOf`). */
   readonly pendingAccounts?: boolean;
+  /** All banks but `punctualBank` choose the next day for late payments, for runs in which days pass while they send. */
+  readonly nextDay?: boolean;
 }
 
 interface Node {
@@ -464,7 +466,7 @@ interface Keys {
   readonly delegate: Ed25519Signer;
 }
 
-/** Its late payments are rejected. The other banks have chosen the next day, since days pass while they send. */
+/** Its late payments are rejected, also with the option `nextDay`. */
 export const punctualBank = 3;
 
 /** Rounds down, so that signing a proposal again gives the same bytes. */
@@ -504,7 +506,7 @@ function genesisOf(options: SwarmOptions, keys: Keys, start: number): GenesisDoc
     institutions: institutions.map((signer, i) => ({
       bic: `QSW${"ABCDE"[i]}DEFFXXX`,
       key: bytesToHex(signer.publicKey),
-      controls: { latePayments: i === punctualBank ? "reject" : "next-day" },
+      ...(options.nextDay && i !== punctualBank && { controls: { latePayments: "next-day" } }),
       delegate: { key: bytesToHex(delegate.publicKey), limits, ...(options.pendingAccounts && { decides: true }) },
     })),
     accounts: options.pendingAccounts ? [...main, ...main.map((each) => ({ ...each, ...second }))] : main,

@@ -98,6 +98,8 @@ const open = [
   "getNetting",
   "submitOrder",
 ];
+/** Only an archive has these. */
+const absent = ["readBankList", "readExcerpts"];
 
 test.each(["CN=operator", "C=DE, O=Bank A, CN=gateway"])(
   "every method is denied to another site, limited to its institutions, or public: %s",
@@ -108,7 +110,8 @@ test.each(["CN=operator", "C=DE, O=Bank A, CN=gateway"])(
       const request = limited[localName] ?? { transaction: Uint8Array.of(1, 2) };
       const outcomes = await Promise.all(clients.map((client) => outcomeOf(Object(client)[localName](request))));
       const allowed = ["refreshProof", "submitOrder"].includes(localName) ? "InvalidArgument" : "ok";
-      const denied = localName === "getPrivate" ? "NotFound" : "PermissionDenied";
+      const refusal = absent.includes(localName) ? "Unimplemented" : "PermissionDenied";
+      const denied = localName === "getPrivate" ? "NotFound" : refusal;
       const expected = open.includes(localName)
         ? [allowed, allowed]
         : [localName in limited ? allowed : denied, denied];
@@ -123,7 +126,7 @@ test("another site's netting agent reads groups and the directory, submits cycle
   const allowed: string[] = [];
   for (const { localName } of [...SettlementService.methods, ...AdminService.methods]) {
     const outcome = await outcomeOf(Object(agent)[localName](limited[localName] ?? {}));
-    if (outcome !== "PermissionDenied") allowed.push(localName);
+    if (outcome !== (absent.includes(localName) ? "Unimplemented" : "PermissionDenied")) allowed.push(localName);
   }
   expect(allowed.sort()).toEqual(["getDirectory", "getNetting", "submitOrder"]);
 });

@@ -92,7 +92,9 @@ export class Operations {
     const answer = first && ![429, 503].includes(first.status) ? first : await bank.send(path, { body: document });
     const { status, body } = answer;
     this.answers.push({ ...answer, from, document });
-    if (status >= 500 || /FF01|CH1[67]|CH21/.test(body)) throw new Error(`${status} ${body} for ${document}`);
+    // Confirmations come in any order, and none may follow that of the credit.
+    const isMalformed = /FF01|CH1[67]|CH21/.test(body) && !body.includes("you have confirmed the credit");
+    if (status >= 500 || isMalformed) throw new Error(`${status} ${body} for ${document}`);
   }
 
   /** Reserves up to 100 euros for each kind of payment, and sets a floor that the scarce bank's balance swings across. */

@@ -1,6 +1,6 @@
 /** Finds segments by height, time or institution: an append-only tree, whose right edge is in the head. */
 
-import type { BlobPlace, BlobReader, BlobRef, Pack } from "./blobs.ts";
+import { type BlobPlace, type BlobReader, type BlobRef, createLoader, type Pack } from "./blobs.ts";
 
 /** Consecutive heights, and where their content is. */
 export interface HeightSpan {
@@ -95,8 +95,15 @@ export function appendToCatalog(
   );
 }
 
-const childrenOf = async (blobs: BlobReader, { ref, last }: CatalogEntry) =>
-  clipSpans(await blobs.json<CatalogEntry[]>(ref), last);
+const cachedNodes = 32;
+
+/** A statement looks up thousands of neighbouring heights, which pass through the same few nodes. */
+const nodeLoaders = new WeakMap<BlobReader, ReturnType<typeof createLoader<readonly CatalogEntry[]>>>();
+
+function childrenOf(blobs: BlobReader, { ref, last }: CatalogEntry): Promise<readonly CatalogEntry[]> {
+  const load = nodeLoaders.getOrInsertComputed(blobs, () => createLoader(cachedNodes));
+  return load(`${ref.digest} ${last}`, async () => clipSpans(await blobs.json<CatalogEntry[]>(ref), last));
+}
 
 /** Gives the segment that begins at `first` a new manifest. Copies of the nodes above it go into the pack. */
 export async function replaceInCatalog(

@@ -1,10 +1,15 @@
 import { randomBytes, randomUUID } from "node:crypto";
 import { expect, test } from "vitest";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
+import { commitmentLength, recordLength, recordOffset } from "../../protocol/codec/payment-message.ts";
+import { privateLeaf } from "../../protocol/codec/private-payload.ts";
+import { sha256 } from "../../protocol/crypto/hash.ts";
 import { openDirectoryStore } from "../stores/directory-store.ts";
-import { createBlobReader } from "./blobs.ts";
+import { ArchiveDamageError, createBlobReader } from "./blobs.ts";
 import { locateChunks, readWhereabouts } from "./lists/objects.ts";
 import { createPrivateWriter, type OwnedItem, openDataKeys, readPrivateChunk } from "./personal-data.ts";
+import { readItems } from "./private-items.ts";
+import type { ArchiveSnapshot } from "./snapshot.ts";
 
 const owners = ["2026-01-01/QSWADEFFXXX", "2026-01-01/QSWBUS33XXX"];
 
@@ -58,4 +63,32 @@ test("each counterparty reads its own run of a chunk, whether that is compressed
     const vault = await keys.open(owners[0]!);
     expect(await readPrivateChunk(createBlobReader(store), vault!, { owner: owners[0]!, ...run! })).toEqual(own);
   }
+});
+
+test("whoever can change a run's ciphertext cannot change what its reader gets", async () => {
+  const store = openDirectoryStore(temporaryFolder());
+  const keys = openDataKeys(store, { origin: "ab".repeat(32) });
+  const writer = createPrivateWriter(store, keys, randomUUID);
+  const [salt, content] = [new Uint8Array(16).fill(5), new Uint8Array(32)];
+  const item = { owner: owners[0]!, height: 1, position: 0, counterparty: 0, salt, content };
+  await writer.add([item]);
+  const whereabouts = locateChunks(await writer.flush(), () => 999, false)(0);
+  const runs = readWhereabouts({ whereabouts }).bySender.get(999)!;
+  const record = new Uint8Array(recordLength);
+  record.set(privateLeaf(item, sha256).subarray(0, commitmentLength), recordOffset.commitment);
+
+  /** Flips these bits of the run, which has 7 bytes of its own, 12 of position, the salt, a length and the content. */
+  function readFlipped(bits: Uint8Array) {
+    const getPart: typeof store.getPart = async (...part) =>
+      (await store.getPart(...part))!.map((byte, at) => byte ^ (bits[at] ?? 0));
+    const snapshot = { blobs: createBlobReader({ ...store, getPart }) } as ArchiveSnapshot;
+    return readItems(snapshot, keys.open, runs, { ...item, wanted: [{ position: 0, record }] });
+  }
+  expect(await readFlipped(new Uint8Array(0))).toEqual([item]);
+  for (let at = 0; at < runs[0]!.ref.length; at++) {
+    const read = await readFlipped(new Uint8Array(at + 1).fill(1, at)).catch((error: unknown) => error);
+    if (read !== "absent" && !(read instanceof ArchiveDamageError)) expect(read).toMatchObject([{ salt, content }]);
+  }
+  // This leaves a salt of zeros and no content, as a withheld item has.
+  expect(await readFlipped(Uint8Array.of(...new Uint8Array(19), ...salt, content.length))).toBe("absent");
 });

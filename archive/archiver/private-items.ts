@@ -64,14 +64,17 @@ export async function readItems(
       for (const item of await loadItems(`${ref.key} ${ref.offset} ${ref.length}`, read)) {
         const record = item.height === height && records.get(item.position);
         if (!record) continue;
-        if (!belongsTo(record, item)) throw new ArchiveDamageError(ref.key, "does not match its payment's commitment");
-        found.set(item.position, item);
+        if (!isWithheld(item) && !isCommitted(record, item))
+          throw new ArchiveDamageError(ref.key, "does not match its payment's commitment");
+        // No commitment vouches for a withheld item, so only a whole chunk's tag can.
+        if (!(within && isWithheld(item))) found.set(item.position, item);
       }
     });
   return found.size < wanted.length ? "absent" : wanted.map(({ position }) => found.get(position)!);
 }
 
 /** Another site serves only the items of this site's banks, and withholds the others. */
-const belongsTo = (record: Uint8Array, item: PrivateItem): boolean =>
-  (item.content.length === 0 && bytesEqual(item.salt, withheld.salt)) ||
+const isWithheld = ({ salt, content }: PrivateItem): boolean => content.length === 0 && bytesEqual(salt, withheld.salt);
+
+const isCommitted = (record: Uint8Array, item: PrivateItem): boolean =>
   matchesAt(record, recordOffset.commitment, privateLeaf(item, sha256), commitmentLength);

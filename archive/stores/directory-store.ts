@@ -31,7 +31,25 @@ export function openDirectoryStore(root: string): ObjectStore {
     await syncFolder(dirname(path));
   }
 
-  const get = (key: string, maxBytes: number) => wrapErrors(ignoreNotFound(readUpTo(at(key), maxBytes)));
+  const get = (key: string, maxBytes: number) => wrapErrors(ignoreNotFound(readFile(at(key), maxBytes)));
+
+  /** A statement reads many parts of one object at once, and opening it for each would cost more than the reading. */
+  const shared = new Map<string, { readonly file: Promise<number>; readers: number }>();
+
+  async function readPart(key: string, offset: number, length: number): Promise<Uint8Array> {
+    const opened = shared.getOrInsertComputed(key, () => ({ file: byDescriptor.open(at(key), "r"), readers: 0 }));
+    opened.readers += 1;
+    let file: number | undefined;
+    try {
+      file = await opened.file;
+      return await readUpTo(file, length, offset);
+    } finally {
+      if (--opened.readers === 0) {
+        shared.delete(key);
+        if (file !== undefined) await byDescriptor.close(file);
+      }
+    }
+  }
 
   async function* walk(folder: string): AsyncGenerator<StoredObject> {
     const entries = (await ignoreNotFound(readdir(at(folder), { withFileTypes: true }))) ?? [];
@@ -49,7 +67,7 @@ export function openDirectoryStore(root: string): ObjectStore {
     name: `directory ${root}`,
     put: (key, bytes) => wrapErrors(write(key, bytes)),
     get,
-    getPart: (key, offset, length) => wrapErrors(ignoreNotFound(readUpTo(at(key), length, offset))),
+    getPart: (key, offset, length) => wrapErrors(ignoreNotFound(readPart(key, offset, length))),
     create: (key, bytes) =>
       write(key, bytes, link).then(
         () => true,
@@ -96,18 +114,22 @@ const byDescriptor = {
 /** Up to this many bytes are allocated without asking for the file's size. */
 const smallReadBytes = 16 << 10;
 
-async function readUpTo(path: string, maxBytes: number, offset = 0): Promise<Uint8Array> {
+async function readUpTo(file: number, maxBytes: number, offset: number): Promise<Uint8Array> {
+  const left = maxBytes > smallReadBytes ? (await byDescriptor.stat(file)).size - offset : maxBytes;
+  const into = new Uint8Array(Math.max(0, Math.min(left, maxBytes)));
+  let done = 0;
+  while (done < into.length) {
+    const { bytesRead } = await byDescriptor.read(file, into, done, into.length - done, offset + done);
+    if (bytesRead === 0) break;
+    done += bytesRead;
+  }
+  return into.subarray(0, done);
+}
+
+async function readFile(path: string, maxBytes: number): Promise<Uint8Array> {
   const file = await byDescriptor.open(path, "r");
   try {
-    const left = maxBytes > smallReadBytes ? (await byDescriptor.stat(file)).size - offset : maxBytes;
-    const into = new Uint8Array(Math.max(0, Math.min(left, maxBytes)));
-    let done = 0;
-    while (done < into.length) {
-      const { bytesRead } = await byDescriptor.read(file, into, done, into.length - done, offset + done);
-      if (bytesRead === 0) break;
-      done += bytesRead;
-    }
-    return into.subarray(0, done);
+    return await readUpTo(file, maxBytes, 0);
   } finally {
     await byDescriptor.close(file);
   }

@@ -54,6 +54,10 @@ export interface HistoryPage {
 /** Yields pages from a height up to the newest archived block. Throws `StatementError`. */
 export type ReadHistory = (from: number) => AsyncIterable<HistoryPage>;
 
+/** A document reads its period twice. Pages with up to this many blocks and bookings in all are fetched only once. */
+const MAX_KEPT = 20_000;
+
+/** Serves one request: a page that is read again may be the same, but the pages after it are new. */
 export function openAccountHistory(scope: LookupScope, account: number, signal: AbortSignal): ReadHistory {
   const { directory, timeoutMs } = scope;
   const client = archiveScope(scope)?.validators[0]?.client;
@@ -63,16 +67,29 @@ export function openAccountHistory(scope: LookupScope, account: number, signal: 
   const { institution, currency, name } = directory.accounts.get(account)!;
   const calendar = calendarIn(directory, currencyOf(currency)?.numeric ?? 0);
   const own = { index: account, name: accountName({ currency, name }), currency, calendar };
+  const kept = new Map<number, HistoryPage>();
+  let room = MAX_KEPT;
+
+  /** Returns undefined if the height is not archived yet. */
+  async function fetchPage(height: number): Promise<HistoryPage | undefined> {
+    const request = { institution, fromHeight: BigInt(height) };
+    const page = await client!.readBankList(request, { timeoutMs, signal }).catch(explainFailure(Math.max(1, height)));
+    const last = Number(page.lastHeight);
+    if (last < Math.max(1, height)) return undefined;
+    const blocks = await runCooperatively(selectBlocks(page, own));
+    const wanted = blocks.filter((block) => block.height >= height && block.height <= last);
+    const read = { blocks: wanted, last, time: Number(page.time) || undefined };
+    room -= wanted.reduce((sum, { bookings }) => sum + 1 + bookings.length, 1);
+    if (room >= 0) kept.set(height, read);
+    return read;
+  }
+
   return async function* (from) {
     for (let height = from; ;) {
-      const request = { institution, fromHeight: BigInt(height) };
-      const page = await client.readBankList(request, { timeoutMs, signal }).catch(explainFailure(Math.max(1, height)));
-      const last = Number(page.lastHeight);
-      if (last < Math.max(1, height)) return;
-      const blocks = await runCooperatively(selectBlocks(page, own));
-      const wanted = blocks.filter((block) => block.height >= height && block.height <= last);
-      yield { blocks: wanted, last, time: Number(page.time) || undefined };
-      height = last + 1;
+      const page = kept.get(height) ?? (await fetchPage(height));
+      if (!page) return;
+      yield page;
+      height = page.last + 1;
     }
   };
 }

@@ -3,6 +3,7 @@ import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { fetchExcerpts } from "../chain/excerpts.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import { fetchMessages } from "../chain/private-payload-fetcher.ts";
+import { yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 import type { AccountBooking as Booking } from "./account-history.ts";
 
 /** A group above this size is fetched again, message by message. */
@@ -58,14 +59,22 @@ async function fetchGroup(
   return run.map((booking) => [booking, contents.get(booking)]);
 }
 
-/** Yields the bookings in order. */
+/** Yields the bookings in order. The archive works on the next groups while the caller works on one. */
 export async function* withDetails(scope: LookupScope, bookings: readonly Booking[]): AsyncGenerator<Detailed> {
   const groups = groupByOrigin(bookings, MAX_GROUP_MESSAGES);
-  for (let at = 0; at < groups.length; at += READ_AHEAD) {
-    const some = groups.slice(at, at + READ_AHEAD);
-    const fetched = await Promise.all(some.map((run) => fetchGroup(scope, run, MAX_GROUP_BYTES)));
-    for (const [index, detailed] of fetched.entries())
-      if (detailed) yield detailed;
-      else for (const run of groupByOrigin(some[index]!, 1)) yield (await fetchGroup(scope, run, 0))!;
+  function begin(run: readonly Booking[]) {
+    const fetching = fetchGroup(scope, run, MAX_GROUP_BYTES);
+    // A failure waits for its turn, which never comes if the caller stops early.
+    fetching.catch(() => {});
+    return fetching;
+  }
+  const ahead = groups.slice(0, READ_AHEAD).map(begin);
+  for (const [at, group] of groups.entries()) {
+    const detailed = await ahead.shift();
+    ahead.push(...groups.slice(at + READ_AHEAD, at + READ_AHEAD + 1).map(begin));
+    // The request is sent only when the event loop turns.
+    await yieldToEventLoop();
+    if (detailed) yield detailed;
+    else for (const run of groupByOrigin(group, 1)) yield (await fetchGroup(scope, run, 0))!;
   }
 }

@@ -2,7 +2,7 @@
 import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { fetchExcerpts } from "../../../gateway/chain/excerpts.ts";
 import type { LookupScope } from "../../../gateway/chain/message-lookup.ts";
 import { openAccountHistory } from "../../../gateway/statements/account-history.ts";
@@ -127,6 +127,21 @@ test("each account has the bookings and closing balances of the blocks, numbered
   // A reader that begins within a segment gets the same numbers.
   expect(await numbersOf(archiver, blocks.at(-1)!.height)).toEqual([(await numbersOf(archiver)).length]);
   expect(await faultsOf()).toEqual([]);
+});
+
+test("a history that is read again fetches only the pages after those that it has", async () => {
+  const { pay, archiver } = await setUp();
+  const { height } = pay("first");
+  await archiver.sync();
+  const readBankList = vi.fn(archiver.client.readBankList);
+  const scope = scopeOf({ ...archiver, client: { ...archiver.client, readBankList } }, newYork);
+  const read = openAccountHistory(scope, 2, new AbortController().signal);
+  const pages = await Array.fromAsync(read(0));
+  pay("second");
+  await archiver.sync();
+  readBankList.mockClear();
+  expect(await Array.fromAsync(read(0))).toMatchObject([...pages, { blocks: [{ bookings: [{ number: 2 }] }] }]);
+  expect(readBankList.mock.calls[0]![0].fromHeight).toBe(BigInt(height) + 1n);
 });
 
 test("a bank's old blocks have what validators report to it, without the receipts of others' payments", async () => {

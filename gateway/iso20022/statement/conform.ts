@@ -21,11 +21,14 @@ const emptyElement = (name: string, currency?: string, text = ""): Written => ({
 /** Returns an element without a name around those of a fragment. It never throws, whatever the text is. */
 export function readFragment(xml: string): Written {
   const open = [emptyElement("")];
-  for (const [, slash, name = "", currency, text] of xml.matchAll(TAG)) {
+  TAG.lastIndex = 0;
+  // A statement has some fifty tags for each entry, and `matchAll` would allocate much more for each.
+  for (let tag = TAG.exec(xml); tag; tag = TAG.exec(xml)) {
+    const name = tag[2]!;
     // It comes last, and may hold elements of any name.
     if (name === "SplmtryData") break;
-    if (slash === "") {
-      const element = emptyElement(name, currency, text);
+    if (tag[1] === "") {
+      const element = emptyElement(name, tag[3], tag[4]);
       open.at(-1)!.children.push(element);
       open.push(element);
     } else if (open.length > 1) open.pop();
@@ -57,10 +60,15 @@ function conformChildren({ children }: Written, { content }: Element): string {
   const found = Map.groupBy(children, ({ name }) => content.children.get(name) ?? renamedIn(content.children, name));
   let xml = "";
   for (const target of content.inOrder) {
-    const copies = (found.get(target) ?? []).flatMap((child) => conform(child, target) || []);
-    if (content.isChoice && copies.length > 0) return copies[0]!;
-    if (!content.isChoice && copies.length === 0 && content.required[target.order] === target.order) return "";
-    xml += copies.slice(0, target.maxOccurs).join("");
+    let copies = 0;
+    for (const child of found.get(target) ?? []) {
+      const copy = conform(child, target);
+      if (copy === "") continue;
+      if (content.isChoice) return copy;
+      xml += copy;
+      if (++copies === target.maxOccurs) break;
+    }
+    if (!content.isChoice && copies === 0 && content.required[target.order] === target.order) return "";
   }
   return xml;
 }

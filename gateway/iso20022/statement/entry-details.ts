@@ -46,7 +46,10 @@ export function rolesOf(payment: Written): Roles {
   const covered = childOf(payment, "UndrlygCstmrCdtTrf");
   const customerFor = (role: string) => (role.startsWith("Ultmt") ? childOf(covered, role.slice(5)) : undefined);
   return (role) =>
-    childOf(payment, role) ?? childOf(chain, role) ?? childOf(original, opposite(role)) ?? customerFor(role);
+    childOf(payment, role) ??
+    childOf(chain, role) ??
+    (original && childOf(original, opposite(role))) ??
+    customerFor(role);
 }
 
 /** A message has a party's content, a bank's, or a choice of the two. A statement has the choice. */

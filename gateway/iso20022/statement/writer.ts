@@ -122,7 +122,10 @@ export function writeStatementEntry(entry: StatementEntry, currency: Currency): 
 
 /** Cuts between characters: the schema counts those, and half of one is not XML. */
 const textXml = (text: string, characters: number) =>
-  xmlText([...text.slice(0, 2 * characters)].slice(0, characters).join(""), Number.POSITIVE_INFINITY);
+  xmlText(
+    text.length <= characters ? text : [...text.slice(0, 2 * characters)].slice(0, characters).join(""),
+    Number.POSITIVE_INFINITY,
+  );
 
 /** Returns the inner XML of the first element of this name; "" if there is none. */
 export function contentOf(xml: string, name: string): string {

@@ -85,8 +85,8 @@ export function withTodaysDate(content: Uint8Array, businessDates?: ReadonlyMap<
       currency = code ?? currency;
       return tag ? tag + (businessDates?.get(currency) ?? today) : found;
     })
-    // A recall and its answer are dated by their assignment.
-    .replace(/(Assgne>\s*<(?:[\w.-]+:)?CreDtTm>)[\d-]{10}/, `$1${today}`);
+    // A recall, its answer and a change of priority are dated by their creation.
+    .replace(/((?:Assgne>\s*|ModfyTx>.*?)<(?:[\w.-]+:)?CreDtTm>)[\d-]{10}/s, `$1${today}`);
   return Buffer.from(dated, "latin1");
 }
 

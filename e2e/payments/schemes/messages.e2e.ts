@@ -91,7 +91,7 @@ scenario("swarm bank check and swarm submit take each sample", async () => {
   for (const file of files.slice(1, -1))
     expect(await swarm("submit", file), file).toMatchObject({
       code: 0,
-      stdout: expect.stringContaining("ACSC"),
+      stdout: expect.stringContaining(/camt\.0(56|29)/.test(file) ? "RCVD" : "ACSC"),
     });
 });
 
@@ -143,7 +143,7 @@ scenario("pacs.028 reports on returns and recalls, which never answer for their 
     );
   const uetr = `<OrgnlUETR>${SAMPLE_UETR}</OrgnlUETR>`;
   const ofNothing = { "FIRST-RECALL": "NOTHING", "RECALL-1": "T-NOTHING", [SAMPLE_UETR]: randomUUID() };
-  expect(await banks.send(frankfurt, sample("camt.056", ofNothing))).toBe("ACSC");
+  expect(await banks.send(frankfurt, sample("camt.056", ofNothing))).toBe("RCVD");
   expect(outcomeIn(await ask(stockholm, "ABOVE", "pacs.004.001.10", uetr, 0))).toBe("AM09");
   for (const at of [0, 1]) {
     expect(await ask(stockholm, "FIRST-RETURN", "pacs.004.001.10", uetr, at)).toMatch(
@@ -170,7 +170,7 @@ scenario("a payment dated ahead waits, and one for today is reported with the da
       .poll(() => banks.call(frankfurt, "/messages/DATED", at), patience)
       .toMatch(new RegExp(`<FctvIntrBkSttlmDt><Dt>(${before}|${day(0)})<`));
   // Two days stay ahead even if midnight passes now.
-  expect(await banks.send(frankfurt, dated("AHEAD", day(2)))).toBe("PDNG");
+  expect(outcomeIn(await banks.post(frankfurt, dated("AHEAD", day(2))))).toBe("PDNG");
 });
 
 scenario("a payment waits for its FrTm", async () => {
@@ -204,8 +204,8 @@ const profiles = step("banks with the profiles SCT Inst, FedNow and T2 get their
     [target, "ACSC", "ACSC", /head\.001\.001\.04.*<BizMsgIdr>D.*<MsgId>NONREF<.*<Cd>TGT</],
   ] as const) {
     const own = { [stockholm]: bic, [SAMPLE_UETR]: randomUUID(), FIRST: bic };
-    for (const name of ["first-payment", "camt.056"])
-      expect(await banks.send(frankfurt, sample(name, own).replace("RECALL-1", bic))).toBe("ACSC");
+    expect(await banks.send(frankfurt, sample("first-payment", own))).toBe("ACSC");
+    expect(await banks.send(frankfurt, sample("camt.056", own).replace("RECALL-1", bic))).toBe("RCVD");
     expect(await banks.send(bic, returning("ONE", "1.00", own))).toBe(settled);
     expect(await banks.send(bic, returning("TWO", "1.00", own), 1)).toBe(second);
     const liquidity = sample("camt.050", { "FIRST-LIQUIDITY": "NONREF" });

@@ -19,6 +19,7 @@ import { isVerdict, recordFlag, recordTypes } from "../../protocol/codec/record-
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import { isUndecided } from "../../protocol/ledger/payments/bundle-execution.ts";
 import type { RangeBlock, RangeMessage } from "../../protocol/ledger/proofs/block-range-codec.ts";
+import { hasReceipts } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import type { ProvenDirectory } from "../../protocol/ledger/proofs/proven-directory.ts";
 import {
   consumesMessageId,
@@ -29,7 +30,6 @@ import {
 } from "../../protocol/ledger/state/receipt-codes.ts";
 import { rebuildOutcome } from "../../validator/driver/catch-up/outcome-verification.ts";
 import { recordBytes } from "../../validator/driver/queries/pending-queries.ts";
-import { institutionBit } from "./catalog.ts";
 import { IndexEntries } from "./id-index.ts";
 
 /** Returns the outcomes of a block's messages, as validators report them. */
@@ -192,19 +192,5 @@ function addPaymentIds(
   if (id) index.add("pending", id, 0, sender, !isPending(code));
 }
 
-/** Returns `HeightSpan.institutions` for these blocks. */
-export function institutionMask(blocks: readonly RangeBlock[], { owners }: ProvenDirectory): string {
-  const involved = new Set<number>();
-  for (const block of blocks) {
-    for (const { sender, creditor, code } of decidedPayments(block)) {
-      involved.add(sender);
-      if (isPending(code) || isReceived(code)) involved.add(owners[creditor] ?? 0);
-    }
-    for (const { payment } of block.resolutions) involved.add(payment.sender).add(owners[payment.record.creditor] ?? 0);
-    for (const { institution } of block.notifications) involved.add(institution);
-  }
-  return involved
-    .values()
-    .reduce((mask, each) => mask | institutionBit(each), 0n)
-    .toString(16);
-}
+/** Returns whether the block has anything for a bank's feeds. */
+export const concernsBanks = (block: RangeBlock): boolean => hasReceipts({ ...block, closings: [], sweeps: [] });

@@ -6,7 +6,10 @@ import { type BlobPlace, type BlobReader, type BlobRef, createLoader, type Pack 
 export interface HeightSpan {
   readonly first: number;
   readonly last: number;
-  /** Hexadecimal mask of `institutionBit` for each sender and receiver. */
+  /**
+   * For lists, a hexadecimal mask with the `institutionBit` of each bank that has one here. For blocks only "1" if they
+   * concern any bank, because one bank's readers use its list.
+   */
   readonly institutions: string;
   readonly ref: BlobRef;
 }

@@ -15,7 +15,7 @@ import type { FollowedChain } from "../../protocol/crypto/followed-chain.ts";
 import { outcomesOf } from "../../protocol/ledger/payments/bundle-execution.ts";
 import { payloadReaders } from "../../protocol/ledger/payments/message-outcome.ts";
 import { receiptsOf } from "../../protocol/ledger/proofs/block-range.ts";
-import { encodeRange, hasReceipts, type RangeBlock } from "../../protocol/ledger/proofs/block-range-codec.ts";
+import { encodeRange, type RangeBlock } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import { checkPaths, encodeProof } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import {
   encodeHandover,
@@ -43,7 +43,7 @@ import {
 } from "../../validator/driver/service-interfaces.ts";
 import { retryLater } from "../../validator/rpc/errors.ts";
 import { mapConcurrently } from "../stores/object-store.ts";
-import { blockOutcomes, type PaymentReceipt, paymentReceipts, supersedes } from "./block-contents.ts";
+import { blockOutcomes, concernsBanks, type PaymentReceipt, paymentReceipts, supersedes } from "./block-contents.ts";
 import { type HeightSpan, mayInvolve, walkCatalog } from "./catalog.ts";
 import { indexHash, searchIndex } from "./id-index.ts";
 import { type DataKeys, dataOwner } from "./personal-data.ts";
@@ -271,8 +271,7 @@ export async function* archivedSettlements(
   for await (const { ranges } of walkCatalog(blobs, head.catalog, isWanted))
     for (const range of ranges.filter(isWanted))
       for (const block of await snapshot.blocksOf(range))
-        if (block.height >= from && block.height < head.height && hasReceipts({ ...block, closings: [], sweeps: [] }))
-          yield toSettled(block);
+        if (block.height >= from && block.height < head.height && concernsBanks(block)) yield toSettled(block);
   yield toSettled(
     (await snapshot.blockAt(head.height)) ?? {
       height: head.height,

@@ -23,7 +23,7 @@ import { eraEndOf, indexInEra } from "../../protocol/ledger/trees/receipt-histor
 import type { ObjectStore } from "../stores/object-store.ts";
 import { copyNextRange, copyPrivatePayloads, type OtherDestination } from "./backfill.ts";
 import { ArchiveDamageError, type BlobReader, createPack, isStoreFault, uniqueKey } from "./blobs.ts";
-import { indexEntriesOf, institutionMask } from "./block-contents.ts";
+import { concernsBanks, indexEntriesOf } from "./block-contents.ts";
 import { appendToCatalog, emptyLists, joinSpans, type Place, type Segment } from "./catalog.ts";
 import type { ArchiverConfig } from "./config.ts";
 import { removeBelow } from "./expiry.ts";
@@ -212,10 +212,10 @@ async function appendSegment(context: WriterContext, head: ArchiveHead, origin: 
   const { height, range } = newest;
   context.followLock(newest.directory.institutions);
   const pack = createPack(uniqueKey(`${archiveFolder(chain.chainId)}/blocks`, height));
-  const ranges = fetched.map(({ range: { first, last, blocks }, directory, response }) => ({
+  const ranges = fetched.map(({ range: { first, last, blocks }, response }) => ({
     first,
     last,
-    institutions: institutionMask(blocks, directory),
+    institutions: blocks.some(concernsBanks) ? "1" : "0",
     ref: pack.add(response.range),
   }));
   const era = await eraSoFar(blobs, head, oldest.range);

@@ -272,6 +272,15 @@ test.for([payer, payee])(
   },
 );
 
+test("the reference of an entry whose block is not archived yet is not said to be unknown", async () => {
+  await sendAll();
+  const archive = await it.swarm.startArchive();
+  archive.script = { readBankList: () => ({ lastHeight: 0n }) };
+  await it.restart(archive.settings, undefined, () => now);
+  const statusFor = async (height: number) => (await it.get(`/payments?reference=${height}-0D`, payer)).status;
+  expect([await statusFor(it.settledHeight()), await statusFor(it.settledHeight() + 9)]).toEqual([503, 200]);
+});
+
 test("a payment that stays unpaid is listed under the day for which it was meant", async () => {
   await pay("AT-CLOSE", { uetr: uetrAt(1), amount: "5000.00" });
   await pay("WAITING", { uetr: uetrAt(2), date: dayAfter });

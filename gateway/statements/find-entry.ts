@@ -2,14 +2,18 @@
 
 import type { Booking } from "../../protocol/ledger/bookings.ts";
 import { archiveScope, type LookupScope } from "../chain/message-lookup.ts";
+import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import { parseEntryReference } from "../iso20022/writers/booking-references.ts";
 import { openAccountHistory, StatementError } from "./account-history.ts";
 
 /**
  * Returns the bank's booking that a text is the reference of on this chain. `forgotten`: the archive no longer keeps its
- * block. Undefined: the archive does not answer.
+ * block. Undefined: the archive does not answer, or has not reached that block.
  */
-export async function findEntry(scope: LookupScope, text: string): Promise<Booking | "none" | "forgotten" | undefined> {
+export async function findEntry(
+  scope: LookupScope & { readonly recent: RecentBlocks },
+  text: string,
+): Promise<Booking | "none" | "forgotten" | undefined> {
   const { directory, institution } = scope;
   const entry = parseEntryReference(directory.name, text);
   if (entry === undefined || archiveScope(scope) === undefined) return "none";
@@ -19,11 +23,11 @@ export async function findEntry(scope: LookupScope, text: string): Promise<Booki
   try {
     for (const [account] of accounts) {
       const read = openAccountHistory(scope, account, AbortSignal.timeout(scope.timeoutMs));
-      for await (const { blocks } of read(height)) {
-        const booking = blocks.flatMap(({ bookings }) => bookings).find(isMeant);
-        if (booking && (isCredit ? booking.credit : booking.debit) === account) return booking;
-        break;
-      }
+      const page = await read(height)[Symbol.asyncIterator]().next();
+      // A feed shows a funding's reference before the archive has its block.
+      if (page.done) return height <= scope.recent.height ? undefined : "none";
+      const booking = page.value.blocks.flatMap(({ bookings }) => bookings).find(isMeant);
+      if (booking && (isCredit ? booking.credit : booking.debit) === account) return booking;
     }
     return "none";
   } catch (error) {

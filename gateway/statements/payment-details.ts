@@ -1,7 +1,7 @@
 /** Fetches the references and parties of booked payments from their private payloads, within bounded memory. */
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { fetchExcerpts } from "../chain/excerpts.ts";
-import type { LookupScope } from "../chain/message-lookup.ts";
+import { type LookupScope, payloadSources } from "../chain/message-lookup.ts";
 import { fetchMessages } from "../chain/private-payload-fetcher.ts";
 import { yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 import type { AccountBooking as Booking } from "./account-history.ts";
@@ -34,7 +34,7 @@ async function fetchGroup(
   run: readonly Booking[],
   maxBytes: number,
 ): Promise<Detailed | undefined> {
-  const { validators, directory, institution, timeoutMs } = scope;
+  const { directory, institution, timeoutMs } = scope;
   const wanted = run.filter(({ record }) => record?.commitment.some(Boolean));
   const contents = new Map<Booking, Uint8Array | "missing">(wanted.map((booking) => [booking, "missing"]));
   const isSent = ({ debit }: Booking) => directory.accounts.get(Number(debit))?.institution === institution;
@@ -47,11 +47,11 @@ async function fetchGroup(
     const found = listed.get(nameOf(booking));
     if (typeof found === "object") contents.set(booking, found.items?.get(booking.origin!.index)?.content ?? "missing");
   }
-  // Validators have what a zone's archiver has not reached yet.
+  // Validators have what a zone's archiver has not reached yet, and an archiver serves payloads while it rebuilds its lists.
   const unlisted = wanted.filter((booking) => !listed.has(nameOf(booking)));
   for (const [sent, bookings] of Map.groupBy(unlisted, isSent)) {
     const options = { recipient: sent ? undefined : scope, maxBytes };
-    const { opened, isTooLarge } = await fetchMessages(validators, originsOf(bookings), timeoutMs, options);
+    const { opened, isTooLarge } = await fetchMessages(payloadSources(scope), originsOf(bookings), timeoutMs, options);
     if (isTooLarge) return undefined;
     for (const booking of bookings)
       contents.set(booking, opened.get(nameOf(booking))?.items?.[booking.origin!.index]?.content ?? "missing");

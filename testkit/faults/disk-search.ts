@@ -21,7 +21,12 @@ interface Cipher {
 }
 
 const onePayment = { at: 0, word: 1 };
-const zstdMagic = { at: 0, word: 0xfd2f_b528 };
+const zstdMagic = Buffer.from("28b52ffd", "hex");
+/** An archive's chunk begins with a header of seven bytes, and then a compressed run or a height below 2^32. */
+const chunkStarts = [
+  { at: 7, word: zstdMagic.readUInt32LE() },
+  { at: 11, word: 0 },
+];
 const messageMagic = { at: 4, word: Buffer.from("VSM1").readUInt32LE() };
 const offsetsAtOnce = 1 << 14;
 
@@ -40,9 +45,8 @@ function* decryptEverywhere(bytes: Buffer, { key, gap, known }: Cipher): Generat
       if ((stream.getInt32(16 * i + known.at, true) ^ input.getInt32(start + known.at, true) ^ known.word) !== 0)
         continue;
       const ctr = createDecipheriv("aes-256-ctr", key, counters.subarray(4 * i, 4 * i + 4));
-      yield known === zstdMagic
-        ? expand(ctr.update(bytes.subarray(start)))
-        : ctr.update(bytes.subarray(start, start + 4_096));
+      if (chunkStarts.includes(known)) yield* withRunsExpanded(ctr.update(bytes.subarray(start)));
+      else yield ctr.update(bytes.subarray(start, start + 4_096));
     }
   }
 }
@@ -52,6 +56,13 @@ function counterBlocks(input: DataView, from: number, count: number): Int32Array
   for (let i = 0; i < count; i++)
     for (let word = 0; word < 3; word++) blocks[4 * i + word] = input.getInt32(from + i + 4 * word, true);
   return blocks;
+}
+
+/** A run that is not compressed has short tags, but its texts as they are. */
+function* withRunsExpanded(chunk: Buffer): Generator<Buffer> {
+  yield chunk;
+  for (let at = chunk.indexOf(zstdMagic); at >= 0; at = chunk.indexOf(zstdMagic, at + 1))
+    yield expand(chunk.subarray(at));
 }
 
 function expand(frame: Buffer): Buffer {
@@ -113,7 +124,8 @@ export async function searchDisks(root: string, texts: readonly string[], held: 
     const archiveKeys = path.endsWith(`/${keyRingName}`) ? openArchiveKeys(dirname(path), held.wrapping) : [];
     const first = bytes.subarray(0, 32);
     if (bytes.length === 64 && hash("sha256", first, "buffer").equals(bytes.subarray(32))) archiveKeys.push(first);
-    for (const key of archiveKeys) ciphers.push({ key, scope: "/private/", gap: 28, known: zstdMagic });
+    for (const key of archiveKeys)
+      for (const known of chunkStarts) ciphers.push({ key, scope: "/private/", gap: 28, known });
   }
   const found = texts.map((): string[] => []);
   for (const [path, bytes] of files) {

@@ -119,7 +119,7 @@ async function connectAs(bic: string, urls: readonly string[]) {
 /** Does what `swarm proof fetch` does, without starting a process. */
 async function proofOf({ from, uetr }: Payment) {
   const validators = await connectAs(from, validatorUrls());
-  const proof = await fetchProofWithArchives(validators, uetr, { from: from }, await connectAs(from, [archiveUrl()]));
+  const proof = await fetchProofWithArchives(validators, uetr, { from }, await connectAs(from, [archiveUrl()]));
   assert(proof.kind === "proof", JSON.stringify(proof));
   return unwrap(decodeProof(proof.bytes));
 }

@@ -26,14 +26,46 @@ interface FoundRecord {
 
 export interface RecentPaymentsOptions {
   readonly clock: Clock;
-  readonly batches: Pick<BatchStore, "recent" | "recentDigests">;
+  readonly batches: Pick<BatchStore, "recent" | "recentCandidates">;
 }
 
 /** How long batches are scanned before yielding to the event loop. */
 const sliceMs = 0.5;
 
+/**
+ * Returns a function that yields the batches in which a payment has either id, newest first. Its searches share their
+ * slices, so a long series of short ones pauses too.
+ */
+export function createRecentBatches({ clock, batches }: RecentPaymentsOptions) {
+  let spentMs = 0;
+  return async function* find(ids: PaymentIds): AsyncGenerator<Batch> {
+    let began = clock.now().monotonic;
+    for (const digests of batches.recentCandidates(ids)) {
+      const found = digests.flatMap((digest) => {
+        const batch = batches.recent(digest)?.batch;
+        return batch?.messages.some((message) => hasPayment(message, ids)) ? batch : [];
+      });
+      if (found.length > 0) yield* found;
+      const now = clock.now().monotonic;
+      spentMs += now - began;
+      began = now;
+      if (spentMs < sliceMs) continue;
+      await clock.yield();
+      spentMs = 0;
+      began = clock.now().monotonic;
+    }
+  };
+}
+
+function hasPayment({ header, records }: PaymentMessage, ids: PaymentIds): boolean {
+  const stride = strideOf(header.kind);
+  for (let i = 0; i < header.count; i++) if (hasId(records, i * stride, ids)) return true;
+  return false;
+}
+
 /** Returns a function that finds an institution's payments with either id, newest first, at most one in each batch. */
-export function createRecentPayments({ clock, batches }: RecentPaymentsOptions) {
+export function createRecentPayments(options: RecentPaymentsOptions) {
+  const recentBatches = createRecentBatches(options);
   /** Resolves when the latest search ends. Searches are serialized, so together they use one slice per iteration. */
   let last: Promise<void> = Promise.resolve();
 
@@ -43,14 +75,8 @@ export function createRecentPayments({ clock, batches }: RecentPaymentsOptions) 
     last = promise;
     await before;
     try {
-      let began = clock.now().monotonic;
-      for (const digest of [...batches.recentDigests()].reverse()) {
-        if (clock.now().monotonic - began >= sliceMs) {
-          await clock.yield();
-          began = clock.now().monotonic;
-        }
-        const stored = batches.recent(digest);
-        const found = stored && findRecord(stored.batch, institution, ids);
+      for await (const batch of recentBatches(ids)) {
+        const found = findRecord(batch, institution, ids);
         if (found) yield found;
       }
     } finally {

@@ -7,7 +7,7 @@ import { receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { noticeBit } from "../../../protocol/ledger/state/remembered-ids/layout.ts";
 import { findPayment, type PaymentIds } from "../../../protocol/ledger/state/remembered-ids/payment-ids.ts";
 import type { ReceivedPayment, ReceivedQuery, ValidatorServices } from "../service-interfaces.ts";
-import { hasId } from "./cached-payment-lookup.ts";
+import { createRecentBatches, hasId } from "./cached-payment-lookup.ts";
 import { lookupsPerSlice, type Queries, type QueriesOptions } from "./payment-queries.ts";
 
 const ranks = { none: 0, other: 1, held: 2, settled: 3 };
@@ -17,6 +17,7 @@ export function createReceivedPaymentLookup(
   { payment }: Pick<Queries, "payment">,
 ): ValidatorServices["received"] {
   type Found = Promise<ReceivedPayment | undefined>;
+  const recentBatches = createRecentBatches({ clock, batches });
   const ownerOf = (account: number) => chain.directory().accounts[account]?.institution;
 
   /**
@@ -49,12 +50,10 @@ export function createReceivedPaymentLookup(
   }
 
   async function findRecent(receiver: number, query: ReceivedQuery, signal: AbortSignal): Found {
-    if (query.skipsUnpaid) return undefined;
+    if (signal.aborted) return undefined;
     const tried = new Set(query.withoutSenders);
-    for (const digest of [...batches.recentDigests()].reverse()) {
-      await clock.yield();
+    for await (const { messages } of recentBatches(query)) {
       if (signal.aborted) return undefined;
-      const messages = batches.recent(digest)?.batch.messages ?? [];
       for (const sender of messages.values().flatMap((message) => sendersIn(message, query))) {
         if (tried.has(sender) || sender !== (query.sender ?? sender)) continue;
         tried.add(sender);
@@ -66,9 +65,12 @@ export function createReceivedPaymentLookup(
     return undefined;
   }
 
-  // One search at a time, so that many of them do not delay consensus.
-  const searches = createMutex();
-  return (...query) => searches(async () => (await findSettled(...query)) ?? findRecent(...query));
+  // One search of each kind at a time, so that many of them delay neither consensus nor a search for a settled payment.
+  const turns = { settled: createMutex(), recent: createMutex() };
+  return async (receiver, query, signal) => {
+    const settled = await turns.settled(() => findSettled(receiver, query, signal));
+    return settled || query.skipsUnpaid ? settled : turns.recent(() => findRecent(receiver, query, signal));
+  };
 }
 
 function* sendersIn({ header, records }: PaymentMessage, ids: PaymentIds): Generator<number> {

@@ -26,7 +26,7 @@ test("concurrent payment lookups scan cached batches for at most a millisecond p
     index: { find: () => ({ batch: batch.digest }) },
     state: () => ({ finalBatches: new Map() }),
     batches: {
-      recentDigests: () => [batch.digest, ...Array.from({ length: 500 }, (_, i) => i)],
+      recentCandidates: () => [...Array.from({ length: 500 }, (_, i) => [i]), [batch.digest]],
       recent(digest: unknown) {
         time += 0.01;
         longest = Math.max(longest, time - turn);

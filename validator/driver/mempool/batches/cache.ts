@@ -5,7 +5,9 @@
 import { createCache } from "../../../../lib/cache.ts";
 import type { Batch } from "../../../../protocol/codec/batch.ts";
 import type { Digest } from "../../../../protocol/consensus/types.ts";
+import type { PaymentIds } from "../../../../protocol/ledger/state/remembered-ids/payment-ids.ts";
 import type { Limits } from "../../limits.ts";
+import { createIdFilters } from "./id-filters.ts";
 
 export interface StoredBatch {
   readonly batch: Batch;
@@ -20,27 +22,38 @@ export interface BatchCache {
   /** Removes a batch that waits for execution. */
   remove(digest: Digest): void;
   get(digest: Digest): StoredBatch | undefined;
-  /** Executed batches first, each kind in the order in which it came. */
-  digests(): Iterable<Digest>;
+  /**
+   * Yields the batches that may have a payment with one of the ids: those that wait and then the executed ones, each
+   * kind newest first. They come in short lists, most of them empty, between which the caller can pause.
+   */
+  candidates(ids: PaymentIds): Iterable<readonly Digest[]>;
 }
 
 export function createBatchCache(limits: Pick<Limits, "waitingBatchBytes" | "executedBatchBytes">): BatchCache {
   const sizeOf = ({ batch }: StoredBatch) => batch.bytes.length;
   const waiting = createCache<Digest, StoredBatch>(limits.waitingBatchBytes, sizeOf);
   const executed = createCache<Digest, StoredBatch>(limits.executedBatchBytes, sizeOf);
+  const filters = { waiting: createIdFilters(waiting), executed: createIdFilters(executed) };
   const get = (digest: Digest) => waiting.peek(digest) ?? executed.peek(digest);
   return {
     add(stored) {
-      if (!get(stored.batch.digest)) waiting.set(stored.batch.digest, stored);
+      const { digest } = stored.batch;
+      if (get(digest)) return;
+      waiting.set(digest, stored);
+      filters.waiting.added(digest);
     },
     executed(digest) {
       const stored = waiting.peek(digest);
       if (!stored) return;
       waiting.delete(digest);
       executed.set(digest, stored);
+      filters.executed.added(digest);
     },
     remove: (digest) => void waiting.delete(digest),
     get,
-    digests: () => [...executed.rkeys(), ...waiting.rkeys()],
+    *candidates(ids) {
+      yield* filters.waiting.candidates(ids);
+      yield* filters.executed.candidates(ids);
+    },
   };
 }

@@ -8,7 +8,7 @@ import type { BatchReference, Digest, Height } from "../../../../protocol/consen
 import type { Entry, Store } from "../../../storage/types.ts";
 import type { DiskGuard } from "../../disk-fault-guard.ts";
 import type { Limits } from "../../limits.ts";
-import { createBatchCache, type StoredBatch } from "./cache.ts";
+import { type BatchCache, createBatchCache, type StoredBatch } from "./cache.ts";
 
 /** A message's private payload, already checked against its commitment in the message. */
 export interface PrivatePart {
@@ -41,8 +41,7 @@ export interface BatchStore {
   executed(digest: Digest): void;
   /** Returns the batch if it is still in memory. */
   recent(digest: Digest): StoredBatch | undefined;
-  /** Newest last. */
-  recentDigests(): Iterable<Digest>;
+  readonly recentCandidates: BatchCache["candidates"];
   /** Resolves when the batch is durable here, so that it can be executed. Private parts may still be missing. */
   whenStored(digest: Digest): Promise<void>;
 }
@@ -135,7 +134,7 @@ export function createBatchStore({ store, guard, limits, ownZone, held }: BatchS
     },
     executed: cache.executed,
     recent: cache.get,
-    recentDigests: cache.digests,
+    recentCandidates: cache.candidates,
     whenStored(digest) {
       if (isStored(digest)) return Promise.resolve();
       return new Promise((resolve) => waiting.set(digest, [...(waiting.get(digest) ?? []), resolve]));

@@ -39,3 +39,10 @@ const FORBIDDEN = /[^\t\n\r\u0020-\uD7FF\uE000-\uFFFD\u{10000}-\u{10FFFF}]/gu;
 export function xmlText(text: string, maxLength: number): string {
   return escapeXml(text.replace(FORBIDDEN, "").slice(0, maxLength));
 }
+
+/** Like `xmlText`, but counts characters as XML Schema does, and never cuts one in half. */
+export function xmlCharacters(text: string, characters: number): string {
+  const allowed = text.replace(FORBIDDEN, "");
+  if (allowed.length <= characters) return escapeXml(allowed);
+  return escapeXml([...allowed.slice(0, 2 * characters)].slice(0, characters).join(""));
+}

@@ -10,7 +10,7 @@ import { NOT_XML } from "./escape.ts";
 import { isPortableTag } from "./foreign-elements.ts";
 import { ORDER_TYPES, orderTypeOf } from "./message-table.ts";
 import { type PrivateFields, readPrivateFields } from "./private-fields.ts";
-import { childAt, type Element, treeOf } from "./schema-element-tree.ts";
+import { childAt, type Element, elementAt, treeOf } from "./schema-element-tree.ts";
 import { CURRENCY } from "./xml-tag.ts";
 
 interface Layout {
@@ -30,12 +30,11 @@ function layoutOf(version: Version): Layout | undefined {
   const root = treeOf(namespaceOf(version))?.content.inOrder[0];
   if (type === undefined || root === undefined) return undefined;
   const path = type.paths.transaction.split("/");
-  const elementAt = (names: string[]) => names.reduce((parent, name) => parent.content.children.get(name)!, root);
   const layout = {
     recordType: type.recordType,
     root,
-    transaction: elementAt(path),
-    list: elementAt(path.slice(0, -1)),
+    transaction: elementAt(root, path),
+    list: elementAt(root, path.slice(0, -1)),
   };
   return layouts.set(version, layout).get(version);
 }

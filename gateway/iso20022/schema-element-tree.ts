@@ -81,6 +81,10 @@ export function treeOf(namespace: string): Element | undefined {
   return tree;
 }
 
+/** Returns the element that these names lead to. They are constants of the program, so the schema has them. */
+export const elementAt = (root: Element, names: readonly string[]): Element =>
+  names.reduce((parent, name) => parent.content.children.get(name)!, root);
+
 /** Returns the child whose name stands at a position of `codeUnitsOf` a text, before `>` or a space. */
 export function childAt({ content: { inOrder } }: Element, units: Uint16Array, at: number): Element | undefined {
   const initial = units[at];

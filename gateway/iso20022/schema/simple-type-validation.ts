@@ -3,6 +3,8 @@
 export interface ValueType {
   readonly kind: "text" | "number" | "date" | "other";
   readonly admits: (text: string) => boolean;
+  /** The most characters of a free text. Codes and texts with a pattern have none. */
+  readonly maxLength?: number;
   /** Describes the fault of a text that is not allowed, without quoting it. */
   readonly fault: string;
 }
@@ -58,6 +60,7 @@ function textType(minLength: number, maxLength: number, pattern: string): ValueT
   return {
     kind: "text",
     admits: (text) => text.length >= minLength && !isLongerThan(text, maxLength),
+    maxLength,
     fault:
       minLength > 0
         ? `the text is empty or longer than ${maxLength} characters`

@@ -2,7 +2,7 @@
  * Copies parts of a payment's XML into a document of another message or version. The sender wrote that XML, perhaps
  * with a program of its own, so only what the target's schema admits is copied, and the result is always valid.
  */
-import { unescapeXml, xmlText } from "../escape.ts";
+import { unescapeXml, xmlCharacters } from "../escape.ts";
 import type { Element } from "../schema-element-tree.ts";
 
 /** An element as its sender wrote it. `text` is still escaped. */
@@ -76,17 +76,9 @@ function conformChildren({ children }: Written, { content }: Element): string {
 const renamedIn = (children: ReadonlyMap<string, Element>, name: string) =>
   Object.hasOwn(RENAMED, name) ? children.get(RENAMED[name]!) : undefined;
 
-/** Later versions allow longer free texts. These are the lengths that earlier ones cut them to. */
-const SHORTER_LENGTHS = [140, 105, 70, 35, 16];
-
+/** Later versions allow longer free texts, which are cut. A part of a code or an identifier would name something else. */
 function conformText(escaped: string, { content }: Element): string {
-  const { kind, admits } = content.value!;
-  const xml = xmlText(unescapeXml(escaped), Number.POSITIVE_INFINITY);
-  const text = unescapeXml(xml);
-  if (admits(text)) return xml;
-  // A text with a pattern is an identifier, and a part of one would name something else.
-  if (kind !== "text" || !admits(" ")) return "";
-  const characters = [...text.slice(0, 2 * SHORTER_LENGTHS[0]!)];
-  const cut = SHORTER_LENGTHS.map((length) => characters.slice(0, length).join("")).find(admits);
-  return cut === undefined ? "" : xmlText(cut, Number.POSITIVE_INFINITY);
+  const { admits, maxLength = Number.POSITIVE_INFINITY } = content.value!;
+  const xml = xmlCharacters(unescapeXml(escaped), maxLength);
+  return admits(unescapeXml(xml)) ? xml : "";
 }

@@ -4,8 +4,9 @@
  */
 import { memoize } from "../../../lib/memoize.ts";
 import { namespaceOf } from "../document.ts";
+import { elementXml } from "../escape.ts";
 import type { PrivateFields } from "../private-fields.ts";
-import { type Element, treeOf } from "../schema-element-tree.ts";
+import { elementAt, treeOf } from "../schema-element-tree.ts";
 import { childOf, conform, readFragment, type Written } from "./conform.ts";
 
 /** Each is XML for its place in `TxDtls`, or "". */
@@ -23,13 +24,15 @@ export interface EntryDetails {
   readonly returned: { readonly originator: string; readonly reason: string; readonly lines: string };
 }
 
+/** Writes an element around XML, or nothing if that is empty. */
 export const element = (name: string, content: string | undefined): string =>
-  content ? `<${name}>${content}</${name}>` : "";
+  content ? elementXml(name, content) : "";
 
-const descend = (version: string, path: string): Element =>
-  path.split("/").reduce((parent, name) => parent.content.children.get(name)!, treeOf(namespaceOf(version))!);
-const ofTransfer = memoize((path: string) => descend("pacs.008.001.08", `FIToFICstmrCdtTrf/CdtTrfTxInf/${path}`));
-const ofReturn = memoize((path: string) => descend("pacs.004.001.09", `PmtRtr/TxInf/RtrRsnInf/${path}`));
+/** Returns a function that looks up the schema's elements by their paths below `base`. */
+const elementsBelow = (version: string, base: string) =>
+  memoize((path: string) => elementAt(treeOf(namespaceOf(version))!, `${base}/${path}`.split("/")));
+const ofTransfer = elementsBelow("pacs.008.001.08", "FIToFICstmrCdtTrf/CdtTrfTxInf");
+const ofReturn = elementsBelow("pacs.004.001.09", "PmtRtr/TxInf/RtrRsnInf");
 
 const childrenOf = (parent: Written | undefined, name: string) =>
   parent?.children.filter((child) => child.name === name) ?? [];

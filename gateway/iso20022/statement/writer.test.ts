@@ -78,6 +78,11 @@ test.each([
     `<PstlAdr><StrtNm>${"s".repeat(70)}</StrtNm></PstlAdr>`,
   ],
   [
+    "the first four characters of a text that may have no more",
+    `<RmtInf><Strd><RfrdDocAmt><AdjstmntAmtAndRsn><Amt Ccy="EUR">1</Amt><Rsn>𝄞bcde</Rsn></AdjstmntAmtAndRsn></RfrdDocAmt></Strd></RmtInf>`,
+    "<Rsn>𝄞bcd</Rsn>",
+  ],
+  [
     "every line of remittance",
     '<RmtInf><Ustrd>1</Ustrd><Ustrd>2</Ustrd><Strd><RfrdDocAmt><RmtdAmt Ccy="EUR">3.00</RmtdAmt></RfrdDocAmt></Strd></RmtInf>',
     '<RmtInf><Ustrd>1</Ustrd><Ustrd>2</Ustrd><Strd><RfrdDocAmt><RmtdAmt Ccy="EUR">3.00</RmtdAmt></RfrdDocAmt></Strd></RmtInf>',

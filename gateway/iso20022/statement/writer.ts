@@ -3,7 +3,7 @@
  * docs/integration/statements.md before changing this one.
  */
 import type { Currency } from "../../../protocol/ledger/state/accounts/currencies.ts";
-import { escapeXml, xmlText } from "../escape.ts";
+import { escapeXml, xmlCharacters } from "../escape.ts";
 import { formatDate, formatTime } from "../field-validation.ts";
 import { formatMinorUnits } from "../money.ts";
 import type { PrivateFields } from "../private-fields.ts";
@@ -93,7 +93,7 @@ export function writeStatementFrame({ name, id, time, account, currency, day }: 
 
 export function writeStatementEntry(entry: StatementEntry, currency: Currency): string {
   const { reference, amount, date, code, agents, fields, note } = entry;
-  const id = (name: string, value = "") => element(name, textXml(value, 35));
+  const id = (name: string, value = "") => element(name, xmlCharacters(value, 35));
   const agent = (name: string, bic: string) => element(name, element("FinInstnId", element("BICFI", bic)));
   const uetr = [entry.uetr, fields?.statedUetr].find((each) => each !== undefined && isUetr(each));
   const details = entryDetailsOf(fields, currency.code);
@@ -119,13 +119,6 @@ export function writeStatementEntry(entry: StatementEntry, currency: Currency): 
     `</TxDtls></NtryDtls>${element("AddtlNtryInf", note)}</Ntry>\n`,
   ].join("");
 }
-
-/** Cuts between characters: the schema counts those, and half of one is not XML. */
-const textXml = (text: string, characters: number) =>
-  xmlText(
-    text.length <= characters ? text : [...text.slice(0, 2 * characters)].slice(0, characters).join(""),
-    Number.POSITIVE_INFINITY,
-  );
 
 /** Returns the inner XML of the first element of this name; "" if there is none. */
 export function contentOf(xml: string, name: string): string {

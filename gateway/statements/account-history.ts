@@ -57,25 +57,54 @@ export type ReadHistory = (from: number) => AsyncIterable<HistoryPage>;
 /** A document reads its period twice. Pages with up to this many blocks and bookings in all are fetched only once. */
 const MAX_KEPT = 20_000;
 
-/** Serves one request: a page that is read again may be the same, but the pages after it are new. */
-export function openAccountHistory(scope: LookupScope, account: number, signal: AbortSignal): ReadHistory {
+/** Returns a function that fetches the page of a bank's list from a height, or undefined if that is not archived yet. */
+function openBankList(scope: LookupScope, institution: number, signal: AbortSignal) {
   const { directory, timeoutMs } = scope;
   const client = archiveScope(scope)?.validators[0]?.client;
   const where = directory.isLinked ? ` for ${directory.name}` : "";
   if (!client)
     throw new StatementError(501, `statements are read from the archive, and this site has no spec.archive${where}`);
-  const { institution, currency, name } = directory.accounts.get(account)!;
+  return async (height: number) => {
+    const request = { institution, fromHeight: BigInt(height) };
+    const page = await client.readBankList(request, { timeoutMs, signal }).catch(explainFailure(Math.max(1, height)));
+    return page.lastHeight < Math.max(1, height) ? undefined : page;
+  };
+}
+
+function ownAccountOf({ directory }: LookupScope, index: number): OwnAccount {
+  const { currency, name } = directory.accounts.get(index)!;
   const calendar = calendarIn(directory, currencyOf(currency)?.numeric ?? 0);
-  const own = { index: account, name: accountName({ currency, name }), currency, calendar };
+  return { index, name: accountName({ currency, name }), currency, calendar };
+}
+
+/**
+ * Returns the bookings of one block for each account of the scope's bank, or undefined if the block is not archived yet.
+ * Throws `StatementError`.
+ */
+export async function readBookingsAt(scope: LookupScope, height: number) {
+  const page = await openBankList(scope, scope.institution, AbortSignal.timeout(scope.timeoutMs))(height);
+  if (!page) return undefined;
+  const byAccount = new Map<number, readonly AccountBooking[]>();
+  for (const [account, { institution }] of scope.directory.accounts) {
+    if (institution !== scope.institution) continue;
+    const blocks = await runCooperatively(selectBlocks(page, ownAccountOf(scope, account)));
+    byAccount.set(account, blocks.find((block) => block.height === height)?.bookings ?? []);
+  }
+  return byAccount;
+}
+
+/** Serves one request: a page that is read again may be the same, but the pages after it are new. */
+export function openAccountHistory(scope: LookupScope, account: number, signal: AbortSignal): ReadHistory {
+  const readList = openBankList(scope, scope.directory.accounts.get(account)!.institution, signal);
+  const own = ownAccountOf(scope, account);
   const kept = new Map<number, HistoryPage>();
   let room = MAX_KEPT;
 
   /** Returns undefined if the height is not archived yet. */
   async function fetchPage(height: number): Promise<HistoryPage | undefined> {
-    const request = { institution, fromHeight: BigInt(height) };
-    const page = await client!.readBankList(request, { timeoutMs, signal }).catch(explainFailure(Math.max(1, height)));
+    const page = await readList(height);
+    if (!page) return undefined;
     const last = Number(page.lastHeight);
-    if (last < Math.max(1, height)) return undefined;
     const blocks = await runCooperatively(selectBlocks(page, own));
     const wanted = blocks.filter((block) => block.height >= height && block.height <= last);
     const read = { blocks: wanted, last, time: Number(page.time) || undefined };

@@ -4,7 +4,7 @@ import type { Booking } from "../../protocol/ledger/bookings.ts";
 import { archiveScope, type LookupScope } from "../chain/message-lookup.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import { parseEntryReference } from "../iso20022/writers/booking-references.ts";
-import { openAccountHistory, StatementError } from "./account-history.ts";
+import { readBookingsAt, StatementError } from "./account-history.ts";
 
 /**
  * Returns the bank's booking that a text is the reference of on this chain. `forgotten`: the archive no longer keeps its
@@ -14,19 +14,15 @@ export async function findEntry(
   scope: LookupScope & { readonly recent: RecentBlocks },
   text: string,
 ): Promise<Booking | "none" | "forgotten" | undefined> {
-  const { directory, institution } = scope;
-  const entry = parseEntryReference(directory.name, text);
+  const entry = parseEntryReference(scope.directory.name, text);
   if (entry === undefined || archiveScope(scope) === undefined) return "none";
   const { height, index, isCredit } = entry;
-  const accounts = [...directory.accounts].filter(([, account]) => account.institution === institution);
-  const isMeant = (booking: Booking) => booking.height === height && booking.index === index;
   try {
-    for (const [account] of accounts) {
-      const read = openAccountHistory(scope, account, AbortSignal.timeout(scope.timeoutMs));
-      const page = await read(height)[Symbol.asyncIterator]().next();
-      // A feed shows a funding's reference before the archive has its block.
-      if (page.done) return height <= scope.recent.height ? undefined : "none";
-      const booking = page.value.blocks.flatMap(({ bookings }) => bookings).find(isMeant);
+    const byAccount = await readBookingsAt(scope, height);
+    // A feed shows a funding's reference before the archive has its block.
+    if (!byAccount) return height <= scope.recent.height ? undefined : "none";
+    for (const [account, bookings] of byAccount) {
+      const booking = bookings.find((each) => each.index === index);
       if (booking && (isCredit ? booking.credit : booking.debit) === account) return booking;
     }
     return "none";

@@ -14,6 +14,13 @@ export const pagePackages = ["node_modules/uplot"];
 const pageDirectory = join(import.meta.dirname, "page");
 const directories = { console: pageDirectory, desk: join(import.meta.dirname, "../desk/page") };
 export type PageName = keyof typeof directories;
+
+/** What `locked.html` says of each page, as HTML. */
+const lockedTexts = {
+  console: { risk: "It shows every bank's balances", command: "<code>npm start</code> or <code>swarm console</code>" },
+  desk: { risk: "It can move a bank's money", command: "<code>swarm desk</code>" },
+};
+
 /** Finds packages from the sources, wherever the bundle of this program is. */
 const packages = createRequire(pageDirectory);
 
@@ -24,9 +31,14 @@ export function buildAssets(page: PageName): ReadonlyMap<string, Asset> {
   // The desk adds to the console's style.
   const below = page === "console" ? readFileSync(plotStyle, "utf8") : read("style.css", "console");
   const style = `${below}\n${read("style.css")}`;
+  const { risk, command } = lockedTexts[page];
+  const locked = read("locked.html", "console")
+    .replace("{{page}}", page)
+    .replace("{{risk}}", risk)
+    .replace("{{command}}", command);
   return new Map<string, Asset>([
     ["/", { type: "text/html; charset=utf-8", content: read("index.html") }],
-    ["/locked.html", { type: "text/html; charset=utf-8", content: read("locked.html") }],
+    ["/locked.html", { type: "text/html; charset=utf-8", content: locked }],
     ["/style.css", { type: "text/css; charset=utf-8", content: style }],
     ["/main.js", { type: "text/javascript; charset=utf-8", content: bundleScript(directories[page]) }],
     ["/icon.svg", { type: "image/svg+xml", content: read("icon.svg", "console") }],

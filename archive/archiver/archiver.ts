@@ -21,6 +21,7 @@ import { leastTrailBytes } from "./retention.ts";
 import { startArchiveServer } from "./server.ts";
 import type { ArchiveSource } from "./sources.ts";
 import { trimTrails } from "./trail-retention.ts";
+import { createZoneReaders } from "./zone-readers.ts";
 
 export interface Archiver {
   readonly port: number;
@@ -36,20 +37,10 @@ const pollMs = 250;
 const retryMs = 5_000;
 const maxRetryMs = 30_000;
 const reportTimeoutMs = 10_000;
+const lastReportMs = 2_000;
 const trailIntervalMs = 60_000;
 const trimIntervalMs = 3_600_000;
 const trailTimeoutMs = 600_000;
-
-async function report(
-  sources: readonly ArchiveSource[],
-  chainId: string,
-  { zone, zones }: ArchiverConfig,
-  destinations: readonly Destination[],
-) {
-  const request = { ...summarize(destinations), chainId: hexToBytes(chainId), zone, zones };
-  // A validator that misses a report keeps more than it has to, and its metrics show that.
-  await Promise.allSettled(sources.map(({ admin }) => admin.reportArchive(request, { timeoutMs: reportTimeoutMs })));
-}
 
 /**
  * Returns a function that files the audit trails if that is due. Each pass stores partly filled files, so passes are
@@ -100,7 +91,8 @@ export async function startArchiver(
   const serving = () => chooseForReading(destinations);
   const height = () => Math.max(...destinations.map((each) => each.height));
   const securityLogs = trails ?? stores[0]!.blobs.store;
-  const server = await startArchiveServer(config, { chain, serving, securityLogs }, log);
+  const zoneReaders = createZoneReaders(config.zone, now);
+  const server = await startArchiveServer(config, { chain, serving, securityLogs, onRead: zoneReaders.add }, log);
   const slowLast = createSourceOrder();
 
   const connectionsOf = new Map<Destination, Connections>();
@@ -116,6 +108,15 @@ export async function startArchiver(
     pems = renewed;
   }
 
+  const report = (sources: readonly ArchiveSource[], timeoutMs = reportTimeoutMs) =>
+    zoneReaders.report(async (readers) => {
+      const { zone, zones } = config;
+      const request = { ...summarize(destinations), chainId: hexToBytes(chain.chainId), zone, zones, readers };
+      // A validator that misses a report keeps more than it has to, and its metrics show that.
+      const results = await Promise.allSettled(sources.map(({ admin }) => admin.reportArchive(request, { timeoutMs })));
+      return results.length > 0 && results.every(({ status }) => status === "fulfilled");
+    });
+
   async function archiveBlocks(destination: Destination): Promise<void> {
     for (let isBehind = true; isBehind && !signal.aborted;) {
       followSettings();
@@ -125,7 +126,7 @@ export async function startArchiver(
       const otherSites = config.otherSites && { ...config.otherSites, sources: slowLast(connections.remote) };
       isBehind = await destination
         .step({ config, sources: slowLast(sources), otherSites })
-        .finally(() => report(sources, chain.chainId, config, destinations));
+        .finally(() => report(sources));
       log("archived", { height: height() });
     }
   }
@@ -188,6 +189,7 @@ export async function startArchiver(
     async stop() {
       // The server files its last security lines, and the abort ends every call to a bucket.
       await server.close();
+      if (zoneReaders.hasUnrecorded()) await report(connectionsOf.get(destinations[0]!)?.own() ?? [], lastReportMs);
       stopping.abort();
       await Promise.all(loops.map(({ ended }) => ended));
     },

@@ -49,6 +49,8 @@ export interface ServedArchive {
   /** Returns the destination to read from now. */
   readonly serving: () => Destination;
   readonly securityLogs: ObjectStore;
+  /** Is told of each caller that is given personal data. */
+  readonly onRead: (caller: Caller) => void;
 }
 
 /** Time for which a data key is reused, ms: one call may ask for 1,000 payloads. */
@@ -267,10 +269,12 @@ export async function startArchiveServer(config: ArchiverConfig, archive: Served
         operators,
         gateways,
         readers,
+        auditAccess: archive.onRead,
       });
       routeLists(router, {
         calls,
         gateways,
+        onRead: archive.onRead,
         read: (query) =>
           createRead(archive)((snapshot, destination) =>
             query({ snapshot, openKey: keysOf(snapshot, destination), isErased: destination.isErased }),

@@ -120,6 +120,34 @@ test("validators of every region serve all bookings, and each archiver stores on
   expect((await outside.getPrivate(second)).contents).toHaveLength(1);
 });
 
+test("every validator records who has read a zone's personal data from its archiver, also just before that stops", async () => {
+  const { swarm, genesis } = await settleSamples();
+  const recorded: string[] = [];
+  const urls = await serveSwarm(swarm, (party, { act, zone, from }) => {
+    if (act === "private-access" && from === "archive") recorded.push(`${party} ${zone}`);
+  });
+  const settings = { ...settingsFor(genesis, urls, temporaryFolder()), zone: "EU" };
+  const first = await runArchiver(settings);
+  await first.sync();
+  const { height, outcome } = await first.client.getMessage({ institution: 0, messageIdHash: messageIdHash("zone") });
+  const wanted = { messages: [outcome!.message], heights: [height] };
+  await first.client.readBankList({ institution: 0, fromHeight: 1n });
+  await first.sync();
+  expect(recorded).toEqual([]);
+  await first.client.readExcerpts({ institution: 0, ...wanted });
+  await first.sync();
+  expect(recorded.splice(0)).toEqual(urls.map(() => "local EU"));
+  await first.stop();
+
+  // These servers have recorded nobody in this hour.
+  const others = await serveSwarm(swarm, (_, { from }) => void (from === "archive" && recorded.push("again")));
+  const second = await runArchiver({ ...settings, validators: settingsFor(genesis, others, "").validators });
+  await second.sync();
+  await second.client.getPrivate(wanted);
+  await second.stop();
+  expect(recorded).toHaveLength(others.length);
+});
+
 test("a site outside a zone archives its own banks' deliveries from that zone, as soon as a holder answers", async () => {
   const { swarm, genesis } = await settleSamples();
   const bundled = swarm.bundle(

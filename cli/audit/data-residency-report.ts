@@ -106,7 +106,7 @@ function formatResidency({ zone, batch, holders = [], gaps }: ResidencyOutput): 
       ...holders.map(
         ({ role, name, location, since, until }) => `  ${role} ${name} (${location}), ${since} to ${until}`,
       ),
-      dim("  Not covered: where a gateway or an archiver passed them on, such as to the banks of a payment."),
+      dim("  Not covered: where a gateway passed them on, such as to the banks of a payment."),
     ];
   const members = batch.members.map(({ seat, region, signed }) => `${seat} (${region}${signed ? ", signed" : ""})`);
   return [

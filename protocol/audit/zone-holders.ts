@@ -1,6 +1,6 @@
 /**
- * Finds everyone who could get a residency zone's private payloads from validators: the zone's members, of which new
- * ones backfill old payloads, and the clients that validators recorded.
+ * Finds everyone who could get a residency zone's private payloads from validators or its archiver: the zone's members,
+ * of which new ones backfill old payloads, and the clients that validators recorded.
  */
 
 import type { FinalBlock } from "./trail/final-blocks.ts";

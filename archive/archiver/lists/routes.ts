@@ -11,7 +11,7 @@ import {
   SettlementService,
 } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { BlockPrunedError } from "../../../validator/driver/service-interfaces.ts";
-import { callerKey, mayOperate } from "../../../validator/rpc/access/authorization.ts";
+import { type Caller, callerKey, mayOperate } from "../../../validator/rpc/access/authorization.ts";
 import { callerGone, forbidden, invalid } from "../../../validator/rpc/errors.ts";
 import type { Middleware } from "../../../validator/rpc/middleware.ts";
 import { mapConcurrently, storeConcurrency } from "../../stores/object-store.ts";
@@ -22,10 +22,12 @@ interface ListOptions {
   readonly calls: Middleware;
   /** Client subjects that may act for every institution. */
   readonly gateways: readonly string[];
+  /** Is told of each caller that is given personal data. */
+  readonly onRead: (caller: Caller) => void;
   readonly read: <Answer>(query: (context: ReadContext) => Promise<Answer>) => Promise<Answer>;
 }
 
-export function routeLists(router: ConnectRouter, { calls, gateways, read }: ListOptions): void {
+export function routeLists(router: ConnectRouter, { calls, gateways, onRead, read }: ListOptions): void {
   function checkCall(context: HandlerContext, institution: number): void {
     if (!mayOperate(context.values.get(callerKey), gateways)) throw forbidden("read a bank's list");
     if (institution >= commonList) throw invalid("institution", `must be below ${commonList}`);
@@ -44,7 +46,9 @@ export function routeLists(router: ConnectRouter, { calls, gateways, read }: Lis
       checkCall(context, institution);
       if (messages.length > maxPrivateQueries) throw invalid("messages", `must be at most ${maxPrivateQueries}`);
       if (heights.length !== messages.length) throw invalid("heights", "must be one for each message");
-      return { excerpts: await read((source) => collectExcerpts(source, request, context.signal)) };
+      const excerpts = await read((source) => collectExcerpts(source, request, context.signal));
+      if (excerpts.some(({ payload }) => payload === Excerpt_Payload.PRESENT)) onRead(context.values.get(callerKey));
+      return { excerpts };
     }),
   );
 }

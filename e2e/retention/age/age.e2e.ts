@@ -340,16 +340,19 @@ check("the archived trails of former and present validators have no gap", async 
 });
 
 check("the residency report names the zone's validators, the gateways and the archiver", async () => {
-  const lines = await run(`swarm audit residency ${checkpoints}/audit --zone EU ${trust} --json`);
-  const { holders, gaps } = JSON.parse(lines.trim().split("\n").at(-1)!);
-  expect(gaps).toEqual([]);
-  expect([...new Set(holders.map(({ role, name }: Record<string, string>) => `${role} ${name}`))].sort()).toEqual([
-    "reader CN=production-archive,OU=zone-EU,O=default",
-    "reader CN=production-gateway,O=default",
-    "sender CN=production-gateway,O=default",
-    "validator production-eu-north-0",
-    "validator production-eu-west-0",
-  ]);
+  // The gateways have read only from the zone's archive, which reaches the filed trails with their next pass.
+  await eventually(async () => {
+    const lines = await run(`swarm audit residency ${checkpoints}/audit --zone EU ${trust} --json`);
+    const { holders, gaps } = JSON.parse(lines.trim().split("\n").at(-1)!);
+    expect(gaps).toEqual([]);
+    expect([...new Set(holders.map(({ role, name }: Record<string, string>) => `${role} ${name}`))].sort()).toEqual([
+      "reader CN=production-archive,OU=zone-EU,O=default",
+      "reader CN=production-gateway,O=default",
+      "sender CN=production-gateway,O=default",
+      "validator production-eu-north-0",
+      "validator production-eu-west-0",
+    ]);
+  }, 180_000);
 });
 
 check("both archives verify, and a changed, a missing and a truncated object are named", async () => {

@@ -1,6 +1,11 @@
 import { expect, test, vi } from "vitest";
 import { accessIntervalMs } from "../../../protocol/audit/zone-holders.ts";
-import { createPrivateAccessAudit, maxAddressRecords } from "./private-access-audit.ts";
+import {
+  createArchiveReaderAudit,
+  createPrivateAccessAudit,
+  maxAddressRecords,
+  maxArchiveReaders,
+} from "./private-access-audit.ts";
 
 const client = (subject: string, address: string) => ({ kind: "certificate", subject, address }) as const;
 
@@ -21,4 +26,14 @@ test("a client with many addresses neither floods the trail nor hides another", 
   audit(client("CN=b", "10.0.0.2"), "EU", "read");
   expect(record).toHaveBeenCalledTimes(maxAddressRecords + 2);
   expect(record.mock.lastCall).toMatchObject(["CN=b", { address: "*" }]);
+});
+
+test("an archiver that names ever new readers neither floods the trail nor hides those of another zone", () => {
+  const record = vi.fn();
+  const audit = createArchiveReaderAudit(record, () => 0);
+  for (let i = 0; i < 4 * maxArchiveReaders; i++) audit("EU", [{ party: `CN=${i >> 1}`, address: "10.0.0.1" }]);
+  expect(record).toHaveBeenCalledTimes(maxArchiveReaders + 1);
+  expect(record.mock.lastCall).toMatchObject(["*", { zone: "EU", address: "*" }]);
+  audit("CH", [{ party: "CN=b", address: "10.0.0.2" }]);
+  expect(record.mock.lastCall).toMatchObject(["CN=b", { zone: "CH", access: "read", address: "10.0.0.2" }]);
 });

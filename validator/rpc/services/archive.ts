@@ -7,7 +7,7 @@ import type { ValidatorStatus } from "../../driver/service-interfaces.ts";
 import { archiveHeadroom } from "../../storage/history/archive-progress.ts";
 import type { Store } from "../../storage/types.ts";
 import { archiverZoneOf, type Caller, callerKey } from "../access/authorization.ts";
-import type { AuditPrivateAccess } from "../access/private-access-audit.ts";
+import { type AuditPrivateAccess, createArchiveReaderAudit } from "../access/private-access-audit.ts";
 import { forbidden, invalid, retryLater } from "../errors.ts";
 import { requireServices } from "../host-process-interface.ts";
 import { createWatchers } from "../limits/streams.ts";
@@ -21,6 +21,7 @@ export function routeArchive(
   auditAccess: AuditPrivateAccess,
 ): void {
   const streams = createWatchers(128);
+  const auditReaders = createArchiveReaderAudit(host.note);
   const mayArchive = (caller: Caller, zone: string) =>
     caller.kind === "local" || archiverZoneOf(caller, readers) === zone;
   router.rpc(
@@ -53,6 +54,7 @@ export function routeArchive(
       const services = requireServices(host);
       if (toHex(chainId) !== services.directory().chainId) throw invalid("chain_id", "is not this chain's");
       if (height > Number.MAX_SAFE_INTEGER || dropUpTo > height) throw invalid("height", "is out of bounds");
+      auditReaders(zone, request.readers);
       const heights = { height: Number(height), dropUpTo: Number(dropUpTo) };
       await services.reportArchive({
         zone,

@@ -3061,6 +3061,13 @@ export declare type ReportArchiveRequest = Message<"validator.v1.ReportArchiveRe
    * @generated from field: string wrapping_key_id = 12;
    */
   wrappingKeyId: string;
+
+  /**
+   * Clients that it has given the private payloads of its zone, for the audit trail; at most 1,024.
+   *
+   * @generated from field: repeated validator.v1.ArchiveReader readers = 13;
+   */
+  readers: ArchiveReader[];
 };
 
 /**
@@ -3068,6 +3075,31 @@ export declare type ReportArchiveRequest = Message<"validator.v1.ReportArchiveRe
  * Use `create(ReportArchiveRequestSchema)` to create a new message.
  */
 export declare const ReportArchiveRequestSchema: GenMessage<ReportArchiveRequest>;
+
+/**
+ * @generated from message validator.v1.ArchiveReader
+ */
+export declare type ArchiveReader = Message<"validator.v1.ArchiveReader"> & {
+  /**
+   * As the audit trail names a client: `bank BIC`, or the subject of its certificate.
+   *
+   * @generated from field: string party = 1;
+   */
+  party: string;
+
+  /**
+   * Its IP address, or `*`.
+   *
+   * @generated from field: string address = 2;
+   */
+  address: string;
+};
+
+/**
+ * Describes the message validator.v1.ArchiveReader.
+ * Use `create(ArchiveReaderSchema)` to create a new message.
+ */
+export declare const ArchiveReaderSchema: GenMessage<ArchiveReader>;
 
 /**
  * @generated from message validator.v1.ReportArchiveResponse

@@ -1,7 +1,7 @@
 /** Blobs: parts of objects, read by ranged requests and checked against the digest in their reference. */
 
 import { hash, randomBytes } from "node:crypto";
-import { zstdCompressSync, zstdDecompressSync } from "node:zlib";
+import { constants, zstdCompressSync, zstdDecompressSync } from "node:zlib";
 import { createCache } from "../../lib/cache.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { asUint8Array, toHex } from "../../protocol/codec/binary-reader-writer.ts";
@@ -31,7 +31,10 @@ export class ArchiveDamageError extends Error {
 
 export const blobDigest = (bytes: Uint8Array): string => hash("sha256", bytes, "base64url");
 
-export const compressBlob = (bytes: Uint8Array): Uint8Array => zstdCompressSync(bytes);
+/** Blocks are mostly ids and hashes, so the default level would take twice the time to save less than 1 %. */
+const fastest = { params: { [constants.ZSTD_c_compressionLevel]: 1 } };
+
+export const compressBlob = (bytes: Uint8Array): Uint8Array => zstdCompressSync(bytes, fastest);
 export const expandBlob = (bytes: Uint8Array): Uint8Array =>
   asUint8Array(zstdDecompressSync(bytes, { maxOutputLength: maxRangeBytes }));
 

@@ -16,8 +16,8 @@ import { ArchiveDamageError, type BlobReader, compressBlob, createPack, expandBl
 import { counterpartyOf, type DecidedPayment } from "./block-contents.ts";
 import type { LocatedChunk, PrivateChunk } from "./catalog.ts";
 import { dataKeysFolder } from "./key-ring.ts";
+import { maxGrowth, readShortened, writeShortened } from "./markup-dictionary.ts";
 import { type ExpiredBefore, hasExpired, latestExpiry } from "./retention.ts";
-import { readShortened, writeShortened } from "./short-tags.ts";
 import { createSecret, type KeyStore, readSecret } from "./stored-secrets.ts";
 
 export const dataOwner = (time: number, sender: number, { institutions }: ProvenDirectory): string =>
@@ -103,7 +103,7 @@ export interface OwnedItem extends PrivateItem {
 
 /** A run is: counterparty u16, 1 if it is compressed u8, length u32, its items. */
 const runHeaderBytes = 7;
-/** An item is: height u64, position u32, salt 16, length u32, content with short tags. */
+/** An item is: height u64, position u32, salt 16, length u32, content as `writeShortened` gives it. */
 const itemHeaderBytes = 32;
 const sizeOf = ({ content }: OwnedItem) => itemHeaderBytes + content.length;
 
@@ -127,8 +127,8 @@ let scratch = new Uint8Array(0);
 /** Returns a chunk's plaintext, which is valid until the next call, with what the catalog says about it. */
 function packChunk(items: readonly OwnedItem[]) {
   const runs = Map.groupBy(items, ({ counterparty }) => counterparty);
-  const capacity = items.reduce((sum, item) => sum + 2 * sizeOf(item), runHeaderBytes * runs.size);
-  if (scratch.length < capacity) scratch = new Uint8Array(Math.max(capacity, 3 * limits.chunk));
+  const capacity = items.reduce((sum, item) => sum + maxGrowth * sizeOf(item), runHeaderBytes * runs.size);
+  if (scratch.length < capacity) scratch = new Uint8Array(Math.max(capacity, (maxGrowth + 1) * limits.chunk));
   const view = viewOf(scratch);
   const lengths: number[] = [];
   let end = 0;

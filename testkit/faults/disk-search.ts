@@ -58,7 +58,7 @@ function counterBlocks(input: DataView, from: number, count: number): Int32Array
   return blocks;
 }
 
-/** A run that is not compressed has short tags, but its texts as they are. */
+/** A run that is not compressed has lost its markup, but has its texts as they are. */
 function* withRunsExpanded(chunk: Buffer): Generator<Buffer> {
   yield chunk;
   for (let at = chunk.indexOf(zstdMagic); at >= 0; at = chunk.indexOf(zstdMagic, at + 1))

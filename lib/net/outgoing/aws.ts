@@ -24,12 +24,14 @@ export function workloadCredentials(region: string, roleArn: string | undefined)
   const { tokenFile, tokenService } = readOutgoingSettings();
   const requestHandler = { ...awsAgents(), ...tokenServiceTimeouts };
   const clientConfig = { region, requestHandler, ...(tokenService !== undefined && { endpoint: tokenService }) };
-  const provider =
+  // Each of the SDK's providers has a cache of its own, which hides a failed renewal and hands out expired credentials.
+  // The bucket or key would then be blamed for the token service's fault, so every renewal gets a new provider.
+  const newProvider = () =>
     roleArn === undefined
       ? defaultProvider({ clientConfig })
       : fromTokenFile({ roleArn, clientConfig, ...(tokenFile !== undefined && { webIdentityTokenFile: tokenFile }) });
   return () =>
-    provider().catch((error: Error) => {
+    newProvider()().catch((error: Error) => {
       const text = describeFailure(error, roleArn, tokenFile).replaceAll(/eyJ[\w-]+\.[\w.-]+/g, "[token]");
       // Without the cause, no caller mistakes the token service's status for that of its own server.
       throw new Error(text);

@@ -1,5 +1,6 @@
 /** Fetches a statement and the one before it, and reconciles them. */
 import { utcDayOf } from "../../../lib/utc-day.ts";
+import { maxDayLength } from "../../../protocol/ledger/state/business-days.ts";
 import { type Caller, GatewayError } from "../../client/ask-gateway.ts";
 import { problemOf } from "../../client/gateway-client.ts";
 import { callerHeaders, openGatewayResponse, readGatewayResponse } from "../../client/gateway-http.ts";
@@ -17,8 +18,6 @@ export interface StatementQuery {
 }
 
 const timeoutMs = 600_000;
-/** The longest run of days without a statement that is searched for the one before. */
-const maxClosedDays = 10;
 
 /** Resolves with the gateway's reason if the day has no such document. */
 async function fetchDocument(
@@ -41,12 +40,12 @@ async function fetchDocument(
 }
 
 async function fetchPrevious(caller: Caller, query: StatementQuery, { date }: Statement): Promise<Statement | string> {
-  for (let back = 1; back <= maxClosedDays; back++) {
+  for (let back = 1; back <= maxDayLength; back++) {
     const earlier = { ...query, date: utcDayOf(Date.parse(date) - back * 86_400_000), limit: 0 };
     const found = await fetchDocument(caller, "statement", earlier);
     if (typeof found === "object") return found;
   }
-  return `No statement of the ${maxClosedDays} days before it was found.`;
+  return `No statement of the ${maxDayLength} days before it was found.`;
 }
 
 /** Rejects with `GatewayError`. */

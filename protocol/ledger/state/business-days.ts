@@ -25,8 +25,8 @@ export const noCalendar: Calendar = { closed: [] };
 
 /** Recalls and their statements are asked for up to 13 months. */
 export const maxClosedDays = 400;
-/** A day lasts at most this long, so that queues end and day limits start again. */
-const maxDayLength = 14;
+/** A business day lasts at most this many days, so that queues end and day limits start again. */
+export const maxDayLength = 14;
 /** How far ahead a new rule is checked for longer days, ms. */
 const checkedAheadMs = 3_653 * dayMs;
 

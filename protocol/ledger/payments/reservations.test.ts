@@ -7,13 +7,12 @@ import type { ActionDocument } from "../state/governance/action.ts";
 import { receiptOf } from "../state/receipt-codes.ts";
 import { dateAt, dayMs } from "../state/remembered-ids/duplicate-window.ts";
 import {
-  batchOf,
   bundle,
   delegating,
+  executeAt,
   message,
   newReference,
   type PaymentFields,
-  signAction,
   testChain,
 } from "../testing/chain.ts";
 import { banksAt, bicOf, LinkedChains } from "../testing/linked-chains.ts";
@@ -32,12 +31,7 @@ function start(changes: Partial<GenesisDocument> = {}) {
   let [time, serial] = [chain.genesis.time, 0];
   function run(messages: readonly PaymentMessage[], actions: readonly ActionDocument[] = [], afterMs = 1_000) {
     time += afterMs;
-    const governance = actions.map((action) => signAction(chain, action));
-    const done = chain.execute(
-      messages.map((each) => batchOf(each)),
-      { governance },
-      { header: { time } },
-    );
+    const done = executeAt(chain, time, messages, actions);
     // Nothing may depend on what a snapshot lacks.
     chain.reopen();
     return {

@@ -301,3 +301,18 @@ export function bundle(
 
 export const batchOf = (...messages: Parameters<typeof buildBatch>[1]): Batch =>
   buildBatch(messages[0]?.header.zone ?? 0, messages);
+
+/** Executes a block at `time`, ms, with a batch for each message and with the actions signed by the governor. */
+export function executeAt(
+  chain: TestChain,
+  time: number,
+  messages: Readonly<Parameters<typeof batchOf>>,
+  actions: readonly ActionDocument[] = [],
+): ExecutedBlock {
+  const batches = messages.map((each) => batchOf(each));
+  return chain.execute(
+    batches,
+    { governance: actions.map((action) => signAction(chain, action)) },
+    { header: { time } },
+  );
+}

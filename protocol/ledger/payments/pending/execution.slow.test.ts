@@ -25,9 +25,9 @@ import { gridlockShare } from "../../state/shares/allocation.ts";
 import { expectedResults, runBusinessDays } from "../../testing/business-day-run.ts";
 import { chooseNextDay, closingDailyAt } from "../../testing/calendars.ts";
 import {
-  batchOf,
   bundle,
   delegating,
+  executeAt,
   governor,
   ledgerOptionsOf,
   message,
@@ -55,12 +55,7 @@ function start(changes: Partial<GenesisDocument> = {}) {
   let [time, serial] = [chain.genesis.time, 0];
   function run(messages: readonly PaymentMessage[], actions: readonly ActionDocument[] = [], afterMs = 1_000) {
     time += afterMs;
-    const governance = actions.map((action) => signAction(chain, action));
-    const done = chain.execute(
-      messages.map((each) => batchOf(each)),
-      { governance },
-      { header: { time } },
-    );
+    const done = executeAt(chain, time, messages, actions);
     const codes = done.messages.flatMap((each) => Array.from(each.codes, nameOf));
     return {
       ...done,

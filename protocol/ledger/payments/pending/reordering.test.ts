@@ -2,10 +2,11 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import type { PaymentMessage } from "../../../codec/payment-message.ts";
 import { readPending } from "../../../codec/pending-payment.ts";
 import { createAccounts } from "../../state/accounts/accounts.ts";
+import type { ActionDocument } from "../../state/governance/action.ts";
 import { SortedList } from "../../state/pending/sorted-list.ts";
 import { PendingTable } from "../../state/pending/table.ts";
 import { receiptOf } from "../../state/receipt-codes.ts";
-import { batchOf, message, type PaymentFields, signAction, testChain } from "../../testing/chain.ts";
+import { executeAt, message, type PaymentFields, testChain } from "../../testing/chain.ts";
 import { decisionOn, pendingAccounts } from "../../testing/pending-samples.ts";
 
 const nameOf = (code: number) => receiptOf(code)?.name;
@@ -17,13 +18,9 @@ function start() {
   let serial = 0;
   const sign = (payments: readonly PaymentFields[], institution = 0) =>
     message(chain, `m${serial++}`, payments, { expiry: time + 60_000, institution });
-  function run(messages: readonly PaymentMessage[], afterMs = 1_000, parts = {}) {
+  function run(messages: readonly PaymentMessage[], afterMs = 1_000, actions: readonly ActionDocument[] = []) {
     time += afterMs;
-    const done = chain.execute(
-      messages.map((each) => batchOf(each)),
-      parts,
-      { header: { time } },
-    );
+    const done = executeAt(chain, time, messages, actions);
     const codes = done.messages.flatMap((each) => Array.from(each.codes, nameOf));
     return { ...done, codes, settled: done.resolutions.filter(({ code }) => code === 0).map(({ payment }) => payment) };
   }
@@ -79,10 +76,10 @@ test("another bank cannot reorder a payment, and a message has room for one reor
 });
 
 test("each reorder uses an id of its bank's share, which then still cancels, while others pay", () => {
-  const { chain, sign, run, reorder } = start();
+  const { sign, run, reorder } = start();
   const file = sign([{ id: 1, amount: 5_000 }]);
   const limit = { kind: "set-share", bic: "QSWADEFFXXX", share: { ids: 15 } } as const;
-  run([file], 1_000, { governance: [signAction(chain, limit)] });
+  run([file], 1_000, [limit]);
   const { codes } = run(Array.from({ length: 12 }, () => reorder(file, 0, "INCR")));
   // The file has used one id, and its payment reserves four.
   expect(codes).toEqual([...Array(10).fill("applied"), "share-full", "share-full"]);

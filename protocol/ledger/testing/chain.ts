@@ -306,7 +306,7 @@ export const batchOf = (...messages: Parameters<typeof buildBatch>[1]): Batch =>
 export function executeAt(
   chain: TestChain,
   time: number,
-  messages: Readonly<Parameters<typeof batchOf>>,
+  messages: Parameters<typeof buildBatch>[1],
   actions: readonly ActionDocument[] = [],
 ): ExecutedBlock {
   const batches = messages.map((each) => batchOf(each));

@@ -20,7 +20,7 @@ const access = {
     ],
   },
 };
-const asFunder = { "x-institution": funder };
+const asFunder: Record<string, string> = { "x-institution": funder };
 /** Only statements number their entries. */
 const entriesIn = (xml: string) => xml.replaceAll(/<NtryRef>[^<]*<\/NtryRef>/g, "").match(/<Ntry>.*?<\/Ntry>/gs) ?? [];
 
@@ -121,6 +121,28 @@ describe.each([
       expect(entries.map(({ xml }) => /600\.00<\/Amt><CdtDbtInd>(\w+)/.exec(xml)?.[1])).toEqual([sides[at]]);
     }
     expect(await it.feedOf(stranger, "", "reports")).toEqual([]);
+  });
+
+  test.each([
+    ["fund", "confirm", "ACSC", "settled"],
+    ["defund", "confirm", "ACSC", "settled"],
+    ["fund", "refuse", "RJCT", "rejected"],
+  ] as const)("a funder finds a request to %s by its UETR, and after a %s", async (direction, action, status, end) => {
+    await nameFunder();
+    const { pendingId } = await ask(direction, "5.00", "T2-0008");
+    const path = `/payments/${uetrAt(8)}`;
+    const search = async (headers = asFunder) =>
+      (await call("GET", `/payments?reference=${uetrAt(8)}&type=camt.050`, headers)).payments;
+    expect((await call("GET", "/pending")).payments).toMatchObject([{ uetr: uetrAt(8), endToEndId: "T2-0008" }]);
+    expect(await call("GET", path)).toMatchObject({ status: "PDNG", from: bank, uetr: uetrAt(8) });
+    expect(await search()).toMatchObject([{ status: "PDNG", pendingId, funding: direction, amount: "5.00" }]);
+
+    await call("POST", `/funding-requests/${pendingId}/${action}`);
+    const timeline = ["received", "awaits-funder", end].map((event) => ({ event }));
+    expect(await call("GET", path)).toMatchObject({ status, from: bank, timeline });
+    expect(await search()).toMatchObject([{ status }]);
+    const asStranger = { "x-institution": stranger };
+    expect([(await call("GET", path, asStranger)).http, await search(asStranger)]).toEqual([404, []]);
   });
 
   test("a request whose last block is about to settle is not denied, since it may be booked", async () => {

@@ -7,6 +7,9 @@ type Receipts = Pick<MessageOutcome, "reasons">;
 export const HELD = receiptCode("held");
 export const REFUSED = receiptCode("refused");
 export const AWAITS_FUNDER = receiptCode("awaits-funder");
+
+/** True for the reasons of a wait in which the receiver is asked. Of no other wait may it learn. */
+export const asksReceiver = (reason: number | undefined): boolean => reason === HELD || reason === AWAITS_FUNDER;
 export const UNDER_REVIEW = receiptCode("under-review");
 /** Stands for a receipt that moved no money, and is not known otherwise. */
 export const NO_RECEIPT = noReceipt;

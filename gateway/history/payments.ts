@@ -5,7 +5,7 @@ import { readRecord } from "../../protocol/codec/payment-message.ts";
 import { isPending, isRejection } from "../../protocol/ledger/state/receipt-codes.ts";
 import { readBlockTime } from "../chain/block-history.ts";
 import { findOfEachSender } from "../chain/each-sender.ts";
-import { HELD, receiptAt } from "../chain/message-outcome.ts";
+import { asksReceiver, receiptAt } from "../chain/message-outcome.ts";
 import { shardOf } from "../chain/participant-directory.ts";
 import type { AgreedPayment } from "../chain/payment-lookup.ts";
 import { readPayment } from "../chain/payment-lookup.ts";
@@ -163,7 +163,7 @@ async function findReceived(query: PaymentQuery, wanted: ReportedPayment, isOwn:
   const [settled] = payments.filter(({ reason }) => reason === 0).sort((a, b) => a.height - b.height);
   // A queue shows that its bank is short of funds, so the creditor learns of a queued payment only once it settles.
   // A notice is no payment, and its sender may give it any UETR as its id.
-  const received = settled ?? payments.find(({ pending }) => pending?.reason === HELD);
+  const received = settled ?? payments.find(({ pending }) => asksReceiver(pending?.reason));
   if (!received) return end === "no-quorum" ? UNDECIDED : notFound(query, wanted);
   if (!mayHavePaid(query, received.sender)) return UNDECIDED;
   const [own] = (await wasSettled(query, [{ uetr: wanted.uetr, since: 0 }])) ?? [];

@@ -1,7 +1,7 @@
 /** The steps of one payment, as far as they are still known. */
 
 import { isPending, isRejection, receiptCode, receiptOf } from "../../protocol/ledger/state/receipt-codes.ts";
-import { HELD, receiptAt } from "../chain/message-outcome.ts";
+import { asksReceiver, receiptAt } from "../chain/message-outcome.ts";
 import type { AgreedPayment } from "../chain/payment-lookup.ts";
 import type { Resolved } from "../chain/recent-blocks.ts";
 import { formatTime } from "../iso20022/field-validation.ts";
@@ -52,11 +52,11 @@ export function timelineInMessage(message: ExecutedMessage, index: number, outco
 
 /**
  * Returns the steps of a payment that was found by its ids. `time`: that of its last block, ms, if known. A queue shows
- * that its bank is short of funds, so the receiver sees no wait but its own hold.
+ * that its bank is short of funds, so the receiver sees no wait but that for its own decision.
  */
 export function timelineOnLedger(agreed: AgreedPayment, isSent: boolean, outcome: Outcome, time?: number) {
   const { pending, reason: code, height } = agreed;
-  const isShown = pending !== undefined && (isSent || pending.reason === HELD);
+  const isShown = pending !== undefined && (isSent || asksReceiver(pending.reason));
   const waited = isShown ? [{ code: pending.reason, height: pending.height, time: pending.time }] : [];
   return stepsOf(isShown && isPending(code) ? waited : [...waited, { code, height, time }], outcome);
 }

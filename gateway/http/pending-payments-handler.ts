@@ -11,7 +11,7 @@ import { TOO_MANY_UNREAD } from "../api/status-handlers.ts";
 import { isUnavailable } from "../chain/chains.ts";
 import { requestIn } from "../chain/funding-requests.ts";
 import { type LookupScope, payloadSources } from "../chain/message-lookup.ts";
-import { HELD } from "../chain/message-outcome.ts";
+import { asksReceiver, HELD } from "../chain/message-outcome.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { readPendingPage, requestIdOf } from "../chain/pending-lookup.ts";
 import { fetchMessages } from "../chain/private-payload-fetcher.ts";
@@ -106,18 +106,19 @@ async function readReferences(scope: LookupScope, payments: readonly PendingPaym
   const [sent, received] = await Promise.all([
     fetch(payments.filter(isSent)),
     fetch(
-      payments.filter((one) => !isSent(one) && one.reason === HELD),
+      payments.filter((one) => !isSent(one) && asksReceiver(one.reason)),
       scope,
     ),
   ]);
   return payments.map((payment) => {
-    if (!isSent(payment) && payment.reason !== HELD) return {};
+    if (!isSent(payment) && !asksReceiver(payment.reason)) return {};
     const opened = (isSent(payment) ? sent : received)?.get(toHex(payment.message));
     if (opened === undefined) return undefined;
     const content = opened.items?.[payment.index]?.content;
-    const fields = content && (isSent(payment) ? readPrivateFields(content) : readReceivedFields(content));
+    const record = readRecord(payment.record, 0);
+    const fields = content && (isSent(payment) ? readPrivateFields(content) : readReceivedFields(content, record.type));
     const { messageId, instructionId, endToEndId, transactionId } = fields ?? {};
-    const ids = shownIdsOf(readRecord(payment.record, 0), fields);
+    const ids = shownIdsOf(record, fields);
     return { ...ids, messageId: isSent(payment) ? messageId : undefined, instructionId, endToEndId, transactionId };
   });
 }

@@ -7,7 +7,7 @@ import { isReceived } from "../../protocol/ledger/state/receipt-codes.ts";
 import { dayMs, maxScheduleMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { findOfEachSender } from "../chain/each-sender.ts";
 import { idHashOf } from "../chain/id-hash.ts";
-import { HELD } from "../chain/message-outcome.ts";
+import { asksReceiver } from "../chain/message-outcome.ts";
 import { idProfileOf } from "../chain/participant-directory.ts";
 import { pendingIdIn, readPendingStates } from "../chain/pending-lookup.ts";
 import { parseDate } from "../iso20022/field-validation.ts";
@@ -76,9 +76,9 @@ async function findAllById(scope: SearchScope, side: Side, ids: PaymentIds, send
   return [...payments, end === "endless" ? undefined : end];
 }
 
-/** A bank learns of a payment to it once that has settled, or is held for it. A notice's sender may take any UETR as its id. */
+/** A bank learns of a payment to it once that has settled, or asks it. A notice's sender may take any UETR as its id. */
 const hasReached = ({ code, pending, record }: KnownPayment): boolean =>
-  code === 0 || pending?.reason === HELD || (isReceived(code) && !isUetr(uuidFromBytes(record.uetr)));
+  code === 0 || asksReceiver(pending?.reason) || (isReceived(code) && !isUetr(uuidFromBytes(record.uetr)));
 
 /** Finds what the ledger's ids lead to, at any age. Undefined if a source does not answer. */
 async function findByIds(scope: SearchScope, query: DeskQuery) {

@@ -6,7 +6,7 @@ import { midnightOf } from "../../protocol/ledger/state/business-days.ts";
 import { isPending, isReceived, receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
 import { dateAt, dayMs, maxScheduleMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { requestIn } from "../chain/funding-requests.ts";
-import { HELD, REFUSED } from "../chain/message-outcome.ts";
+import { asksReceiver, REFUSED } from "../chain/message-outcome.ts";
 import { calendarIn } from "../chain/participant-directory.ts";
 import { businessDateAt, settlementDateOf } from "../chain/settlement-date.ts";
 import { agentName, formatDate, parseDate } from "../iso20022/field-validation.ts";
@@ -78,7 +78,7 @@ export function receiverOf(scope: Scope, payment: KnownPayment): string | undefi
 
 /** Returns the id of a payment that waits or has waited. A queue shows a lack of funds, which its receiver never learns. */
 export function pendingIdOf({ institution }: Scope, { sender, code, pending, pendingId }: KnownPayment) {
-  const isKnown = sender === institution || (pending?.reason ?? code) === HELD;
+  const isKnown = sender === institution || asksReceiver(pending?.reason ?? code);
   return isKnown ? (pendingId ?? (pending && toHex(pending.id))) : undefined;
 }
 

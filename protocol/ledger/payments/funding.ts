@@ -4,6 +4,7 @@
  * decision moves the money.
  */
 
+import type { PaymentRecord } from "../../codec/payment-message.ts";
 import type { AccountColumns } from "../state/accounts/accounts.ts";
 import type { PendingTable } from "../state/pending/table.ts";
 import { receiptCode } from "../state/receipt-codes.ts";
@@ -39,6 +40,15 @@ export const isRequest = ({ institution }: AccountColumns, { sender, debtor, cre
 /** Returns the other party's account: in a request, the funder's. */
 export const counterpartOf = ({ institution }: AccountColumns, { sender, debtor, creditor }: Transfer): number =>
   institution[debtor] === sender ? creditor : debtor;
+
+/** Returns the institution to which a record goes: the credited one or, in a funding, the debited funder. */
+export function receiverOfRecord(
+  ownerOf: (account: number) => number | undefined,
+  sender: number,
+  { type, debtor, creditor }: Pick<PaymentRecord, "type" | "debtor" | "creditor">,
+): number | undefined {
+  return ownerOf(type === "liquidity-transfer" && ownerOf(creditor) === sender ? debtor : creditor);
+}
 
 /** Returns the receipt code that rules a request out whatever its amount, or 0. It is asked again at the decision. */
 export function checkFunder({ columns, suspended, paysHere }: FundingInputs, transfer: Transfer): number {

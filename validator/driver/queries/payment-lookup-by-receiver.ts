@@ -3,10 +3,11 @@
 import { createMutex } from "../../../lib/async/mutex.ts";
 import { readEntry } from "../../../protocol/codec/payment-bundle.ts";
 import { creditBundle, type PaymentMessage, readRecord, strideOf } from "../../../protocol/codec/payment-message.ts";
+import { receiverOfRecord } from "../../../protocol/ledger/payments/funding.ts";
 import { receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { noticeBit } from "../../../protocol/ledger/state/remembered-ids/layout.ts";
 import { findPayment, type PaymentIds } from "../../../protocol/ledger/state/remembered-ids/payment-ids.ts";
-import type { ReceivedPayment, ReceivedQuery, ValidatorServices } from "../service-interfaces.ts";
+import type { PaymentState, ReceivedPayment, ReceivedQuery, ValidatorServices } from "../service-interfaces.ts";
 import { createRecentBatches, hasId } from "./cached-payment-lookup.ts";
 import { lookupsPerSlice, type Queries, type QueriesOptions } from "./payment-queries.ts";
 
@@ -19,10 +20,14 @@ export function createReceivedPaymentLookup(
   type Found = Promise<ReceivedPayment | undefined>;
   const recentBatches = createRecentBatches({ clock, batches });
   const ownerOf = (account: number) => chain.directory().accounts[account]?.institution;
+  const receiverIn = (sender: number, state: PaymentState) =>
+    state.kind === "unknown" || state.record.length === 0
+      ? undefined
+      : receiverOfRecord(ownerOf, sender, readRecord(state.record, 0));
 
   /**
-   * A payment's ids name the credited account, so this needs no block. Any institution can use a UETR at no cost in a
-   * notice or a waiting payment, so those do not hide one that has settled or is held.
+   * A payment's ids name the credited account, so only a funding needs its block. Any institution can use a UETR at no
+   * cost in a notice or a waiting payment, so those do not hide one that has settled or is held.
    */
   async function findSettled(receiver: number, query: ReceivedQuery, signal: AbortSignal): Found {
     const senders = query.sender === undefined ? chain.directory().institutions.keys() : [query.sender];
@@ -33,7 +38,9 @@ export function createReceivedPaymentLookup(
       if (query.withoutSenders?.has(sender)) continue;
       // The two ids may be of different payments, of which only one is the receiver's.
       for (const id of [{ uetr: query.uetr }, { reference: query.reference }]) {
-        const rank = rankOf(receiver, sender, id);
+        const known = rankOf(receiver, sender, id);
+        const isFunded = known === undefined && receiverIn(sender, await payment(sender, id)) === receiver;
+        const rank = known ?? (isFunded ? ranks.settled : ranks.none);
         if (rank > (best?.rank ?? ranks.none)) best = { sender, id, rank };
       }
       if (best?.rank === ranks.settled) break;
@@ -41,8 +48,10 @@ export function createReceivedPaymentLookup(
     return best && { sender: best.sender, state: await payment(best.sender, best.id) };
   }
 
-  function rankOf(receiver: number, sender: number, id: PaymentIds): number {
+  /** Returns undefined for a payment that has credited its own sender: only its record says whether the receiver funded it. */
+  function rankOf(receiver: number, sender: number, id: PaymentIds): number | undefined {
     const paid = findPayment(store.ids, sender, id);
+    if (paid && sender !== receiver && !(paid.detail & noticeBit) && ownerOf(paid.detail) === sender) return undefined;
     const entry = paid ? undefined : ledger().pending.index.byPaymentIds(sender, id);
     if ((paid ? ownerOf(paid.detail & ~noticeBit) : entry?.receiver) !== receiver) return ranks.none;
     if (paid) return paid.detail & noticeBit ? ranks.other : ranks.settled;
@@ -58,8 +67,7 @@ export function createReceivedPaymentLookup(
         if (tried.has(sender) || sender !== (query.sender ?? sender)) continue;
         tried.add(sender);
         const state = await payment(sender, query);
-        if (state.kind === "unknown" || state.record.length === 0) continue;
-        if (ownerOf(readRecord(state.record, 0).creditor) === receiver) return { sender, state };
+        if (receiverIn(sender, state) === receiver) return { sender, state };
       }
     }
     return undefined;

@@ -1,12 +1,13 @@
 /** A bank asks, a funder decides, and both are notified: on one chain, and with the bank in a shard. */
 
+import { setTimeout as delay } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
 import { PendingStatus_State } from "../protocol/proto/validator/v1/validator_pb.js";
 import { BANKS } from "./testing/directory-fixture.ts";
 import { writeFundingRequest, writeRecall } from "./testing/follow-up-documents.ts";
 import { asPrincipal, asSender, type Harness, harness, principal } from "./testing/harness.ts";
 import { fetchChecked } from "./testing/openapi-client.ts";
-import { uetrAt } from "./testing/pacs008-fixtures.ts";
+import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
 
 const [bank, funder, , stranger] = BANKS;
 const access = {
@@ -61,8 +62,16 @@ function useFunder(it: Harness) {
       const { accounts } = await call("GET", "/accounts", asSender);
       return Number(accounts.find(({ currency }: { currency: string }) => currency === "EUR").balance);
     },
-    notified: async (bic: string, kind = "notification") =>
-      (await it.feedOf(bic, "", "reports")).filter((entry) => entry.kind === kind),
+    /** A page ends soon after one chain's entries, without those of a slower chain. */
+    async notified(bic: string, kind = "notification") {
+      const entries: Awaited<ReturnType<Harness["feedOf"]>>[number][] = [];
+      for (let from = "0"; ;) {
+        const page = await (await it.get(`/institutions/${bic}/reports?from=${from}`, bic)).json();
+        entries.push(...page.entries);
+        if (!page.delayedChains) return entries.filter((entry) => entry.kind === kind);
+        from = page.next;
+      }
+    },
   };
 }
 
@@ -143,6 +152,16 @@ describe.each([
     expect(await search()).toMatchObject([{ status }]);
     const asStranger = { "x-institution": stranger };
     expect([(await call("GET", path, asStranger)).http, await search(asStranger)]).toEqual([404, []]);
+  });
+
+  test("its bank is notified although the hub is slower than its home", async () => {
+    await nameFunder();
+    await send(writeFile());
+    await call("POST", `/funding-requests/${(await ask("fund", "5.00", "T2-1")).pendingId}/confirm`);
+    await it.restart();
+    // This outlasts the time for which a page with entries waits for other chains.
+    it.swarm.forgePrivate = (content) => delay(400, content);
+    expect(await notified(bank)).toMatchObject([{ xml: expect.stringContaining("<EndToEndId>T2-1<") }]);
   });
 
   test("a request whose last block is about to settle is not denied, since it may be booked", async () => {

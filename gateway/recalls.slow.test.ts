@@ -113,6 +113,15 @@ describe("a forwarded recall", () => {
     ]);
   });
 
+  test("has a timeline for its addressee, under the id that a search shows", async () => {
+    await begin();
+    await recall();
+    const [{ paymentId }] = (await read("/payments?type=camt.056")).payments;
+    const timeline = [{ event: "received" }, { event: "delivered" }];
+    expect(await read(`/payments/${paymentId}`)).toMatchObject({ status: "RCVD", from: payer, timeline });
+    expect((await it.get(`/payments/${paymentId}`, third)).status).toBe(404);
+  });
+
   test("stays open after PDCR and a reminder, ends with a refusal, and may then be sent anew", async () => {
     await begin();
     await recall();
@@ -270,9 +279,10 @@ test("a recall that cancels a queued payment is done, and nowhere reads as rejec
   await begin([{ amount: "5000.00" }]);
   expect(await send(payer, writeRecall(first, { time: now, id: "RECALL" }))).toBe("CNCL");
   expect(await read("/messages/RECALL", payer)).toMatchObject({ status: "CNCL" });
-  expect((await read("/payments", payer)).payments).toContainEqual(
-    expect.objectContaining({ type: "camt.056", status: "CNCL" }),
-  );
+  const [row] = (await read("/payments?type=camt.056", payer)).payments;
+  expect(row.status).toBe("CNCL");
+  const { timeline } = await read(`/payments/${row.paymentId}`, payer);
+  expect(timeline).toMatchObject([{ event: "received" }, { event: "cancelled" }]);
   expect(await listed(payer)).toEqual([]);
 });
 

@@ -2,7 +2,7 @@
 
 import { bytesEqual } from "../../protocol/codec/binary-reader-writer.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
-import { isPending, isRejection } from "../../protocol/ledger/state/receipt-codes.ts";
+import { isPending, isReceived, isRejection } from "../../protocol/ledger/state/receipt-codes.ts";
 import { readBlockTime } from "../chain/block-history.ts";
 import { findOfEachSender } from "../chain/each-sender.ts";
 import { asksReceiver, receiptAt } from "../chain/message-outcome.ts";
@@ -12,6 +12,7 @@ import { readPayment } from "../chain/payment-lookup.ts";
 import { readWaitState } from "../chain/pending-lookup.ts";
 import { deriveMessageId } from "../iso20022/envelope.ts";
 import { hasReferences } from "../iso20022/payment-ids.ts";
+import { shownIds } from "../iso20022/shown-ids.ts";
 import { askOtherHomes, isLive, OVERRIDING_REASONS, wasSettled } from "../outcomes/idempotency.ts";
 import type { ExecutedMessage, ReportedPayment } from "../outcomes/message-content.ts";
 import type { Outcome } from "../outcomes/status-report-builder.ts";
@@ -162,8 +163,10 @@ async function findReceived(query: PaymentQuery, wanted: ReportedPayment, isOwn:
   // The first to settle stays the answer, whatever other banks send under its UETR later.
   const [settled] = payments.filter(({ reason }) => reason === 0).sort((a, b) => a.height - b.height);
   // A queue shows that its bank is short of funds, so the creditor learns of a queued payment only once it settles.
-  // A notice is no payment, and its sender may give it any UETR as its id.
-  const received = settled ?? payments.find(({ pending }) => asksReceiver(pending?.reason));
+  const asked = payments.find(({ pending }) => asksReceiver(pending?.reason));
+  // A notice is no payment, and its sender may give it any UETR as its id, so only a `paymentId` finds it.
+  const notice = shownIds(wanted.uetr).paymentId ? payments.find(({ reason }) => isReceived(reason)) : undefined;
+  const received = settled ?? asked ?? notice;
   if (!received) return end === "no-quorum" ? UNDECIDED : notFound(query, wanted);
   if (!mayHavePaid(query, received.sender)) return UNDECIDED;
   const [own] = (await wasSettled(query, [{ uetr: wanted.uetr, since: 0 }])) ?? [];
@@ -202,7 +205,8 @@ async function reportOnLedger(query: PaymentQuery, wanted: ReportedPayment, agre
         );
   const second = terms.secondReference === "TxId" ? { transactionId } : { endToEndId };
   const from = directory.institutions.get(sender)?.bic;
-  const note = `you ${outcome.status === "ACSC" ? "received" : "were asked about"} this payment from ${from}`;
+  const what = outcome.status === "RCVD" ? "notice" : "payment";
+  const note = `you ${isReceived(code) ? "received" : "were asked about"} this ${what} from ${from}`;
   const references = uetr ? { uetr, kind, statedUetr } : { reference, ...second };
   const { report } = reportOnIds(query, references, outcome, time);
   return {

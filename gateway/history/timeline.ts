@@ -34,13 +34,14 @@ const CANCELLED = receiptCode("cancelled");
 /** Returns the steps of receipts, oldest first. The block of the first has received the payment. */
 function stepsOf(
   receipts: readonly (Place & { readonly code: number })[],
-  { reason }: Outcome,
+  { status, reason }: Outcome,
 ): readonly TimelineStep[] {
-  const steps = receipts.map(({ code, ...place }) =>
-    isRejection(code)
-      ? stepAt(code === CANCELLED ? "cancelled" : "rejected", place, reason?.code)
-      : stepAt(receiptOf(code)!.name, place),
-  );
+  const steps = receipts.map(({ code, ...place }) => {
+    if (!isRejection(code)) return stepAt(receiptOf(code)!.name, place);
+    // A recall that has cancelled its payment is delivered to nobody, so its receipt is a refusal.
+    if (status === "CNCL") return stepAt("cancelled", place);
+    return stepAt(code === CANCELLED ? "cancelled" : "rejected", place, reason?.code);
+  });
   return [stepAt("received", receipts[0]!), ...steps];
 }
 

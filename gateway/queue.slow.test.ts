@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { utcDayOf } from "../lib/utc-day.ts";
 import { BANKS } from "./testing/directory-fixture.ts";
-import { writeInstitutionTransfer, writeReorder } from "./testing/follow-up-documents.ts";
+import { writeInstitutionTransfer, writeReorder, writeReturn } from "./testing/follow-up-documents.ts";
 import { asPrincipal, asSender, harness, principal } from "./testing/harness.ts";
 import { writeHeld } from "./testing/instant-fixtures.ts";
 import { type TestPayment, uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
@@ -133,6 +133,14 @@ test("a UETR names the one of a customer transfer and its cover that waits with 
   expect(await reorder({ uetr: uetrAt(1), amount: "10.00" }, "HIGH")).toBe("AM09");
   expect(await reorder({ uetr: uetrAt(1), amount: "5000" }, "HIGH")).toBe("ACSC");
   expect((await read("/pending")).payments).toMatchObject([{ transactionId: "COVER", priority: "HIGH" }]);
+});
+
+test("a return that waits is reordered by the reference that the list shows", async () => {
+  await pay(1, "10.00");
+  const date = utcDayOf(Date.now() + 3 * 86_400_000);
+  await send(writeReturn({ uetr: uetrAt(1), amount: "10.00", returnId: "BACK" }, { date }), asStockholm);
+  expect(await reorder("BACK", "HIGH", asStockholm)).toBe("ACSC");
+  expect((await read("/pending", stockholm)).payments).toMatchObject([{ transactionId: "BACK", priority: "HIGH" }]);
 });
 
 test("a validator lists no queue of another bank's account", async () => {

@@ -45,11 +45,9 @@ async function findWaiting(
     if (typeof found === "object") return pendingOf(found);
   }
   const quoted = { ...originalOf(transfer.group, transaction), sender: institution };
-  // A cover has the UETR of its customer transfer, and either may be the one that waits.
-  const quotes = (quoted.version ? [quoted.version] : ["pacs.008", "pacs.009"]).map((version) => ({
-    ...quoted,
-    version,
-  }));
+  // A cover has the UETR of its customer transfer, and either may be the one that waits. A return has only its RtrId.
+  const versions = ["pacs.008", "pacs.009", ...(quoted.uetr === undefined && id ? ["pacs.004"] : [])];
+  const quotes = (quoted.version ? [quoted.version] : versions).map((version) => ({ ...quoted, version }));
   const originals = await findOriginals({ ...view, archives: [] }, "sent", quotes);
   if (originals?.includes("several")) return "several";
   return originals?.flatMap(pendingOf);

@@ -209,6 +209,8 @@ describe("a forwarded recall", () => {
     expect(await read("/recalls")).toEqual({ recalls: [], note: expect.stringContaining("may be missing") });
     await startGateway(archive.settings);
     expect(await read("/recalls")).toEqual({ recalls: [expect.objectContaining({ state: "overdue", ...first })] });
+    const count = async (state: string) => (await read(`/recalls?state=${state}`)).recalls.length;
+    expect([await count("overdue"), await count("open")]).toEqual([1, 0]);
 
     archive.script = { listRecalls: failWith("down", Code.Unavailable) };
     expect((await it.get("/recalls", payee)).status).toBe(503);

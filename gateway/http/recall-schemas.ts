@@ -4,6 +4,7 @@ import { describeResponse, lookupErrors, openRecall, text, wholeNumber } from ".
 
 const querystring = z.object({
   direction: z.enum(["sent", "received"]).optional(),
+  state: z.enum(["open", "overdue", "accepted"]).optional(),
   counterparty: z.string().max(41).optional().describe("BIC of the other bank, or of an agent behind it"),
   after: z.string().max(200).optional().describe("`next` of the previous page"),
   limit: wholeNumber(1, 100).prefault(50),

@@ -23,6 +23,7 @@ import { withFields } from "./scan.ts";
 
 export interface RecallQuery {
   readonly direction?: Side | undefined;
+  readonly state?: "open" | "overdue" | "accepted" | undefined;
   /** Index of an institution. */
   readonly counterparty?: number | undefined;
   /** `next` of the previous page. */
@@ -92,7 +93,7 @@ export async function listOpenRecalls(scopes: readonly SearchScope[], query: Rec
     for (const [at, found] of cases.entries()) {
       if (found === "finished") finished.set(keyOf(some[at]!), true);
       else if (found === "forgotten") isIncomplete = true;
-      else if (found !== "none") recalls.push(found);
+      else if (found !== "none" && found.state === (query.state ?? found.state)) recalls.push(found);
     }
     read += some.length;
   }

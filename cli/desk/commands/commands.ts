@@ -170,6 +170,7 @@ export function addFollowUpCommands(builder: CommandBuilder): void {
     );
   atDesk("recalls", "List the recalls that are not finished, with their deadlines.")
     .addOption(new Option("--direction <direction>", "default: both").choices(["sent", "received"]))
+    .option("--overdue", "only those whose deadline has passed")
     .option("--limit <count>", "how many to show", parseCount, 50)
     .option("--after <cursor>", "continue an earlier list")
     .action((options) =>

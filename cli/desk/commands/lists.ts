@@ -62,9 +62,15 @@ export async function listQueue(desk: Desk, queue: string | undefined, paging: P
   return exitCodes.ok;
 }
 
-export async function listRecalls(desk: Desk, options: Paging & { readonly direction?: string }, output: Output) {
-  const { direction } = options;
-  const list = await readList(desk, "/recalls", direction ? { direction } : {}, ["recalls", recallsSchema], options);
+export async function listRecalls(
+  desk: Desk,
+  options: Paging & { readonly direction?: string; readonly overdue?: boolean },
+  output: Output,
+) {
+  const { direction, overdue } = options;
+  const filter = { ...(direction && { direction }), ...(overdue && { state: "overdue" }) };
+  const state = overdue ? "overdue" : "open";
+  const list = await readList(desk, "/recalls", filter, ["recalls", recallsSchema], options);
   const rows = list.recalls.map((one) => [
     one.state,
     one.direction === "sent" ? `to ${one.to}` : `from ${one.from}`,
@@ -75,7 +81,8 @@ export async function listRecalls(desk: Desk, options: Paging & { readonly direc
     one.uetr ?? one.paymentId ?? "–",
   ]);
   if (output.json) writeJson(output, list);
-  else if (rows.length === 0) output.line(list.note || list.next ? "No open recall was found." : "No recall is open.");
+  else if (rows.length === 0)
+    output.line(list.note || list.next ? `No ${state} recall was found.` : `No recall is ${state}.`);
   else printTable(output, ["state", "recall", "reason", "amount", "answer by", "reference", "UETR"], rows);
   if (!output.json && list.note) output.line(`Note: ${list.note}.`);
   if (!output.json && list.next) output.line(`There may be older ones: add --after ${list.next}`);

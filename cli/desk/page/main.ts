@@ -10,7 +10,7 @@ import { accountsPanel } from "./screens/accounts.ts";
 import { approvalsPreview, approvalsScreen } from "./screens/approvals.ts";
 import { paymentScreen } from "./screens/payment.ts";
 import { queueScreen, waitingPreview } from "./screens/queue.ts";
-import { recallsPreview, recallsScreen } from "./screens/recalls.ts";
+import { overdueWarning, recallsPreview, recallsScreen } from "./screens/recalls.ts";
 import { searchScreen } from "./screens/search.ts";
 import { statementScreen } from "./screens/statement.ts";
 
@@ -25,6 +25,7 @@ interface Screen {
 
 const overview = (visit: Visit) => [
   accountsPanel(visit),
+  overdueWarning(visit),
   waitingPreview(visit),
   recallsPreview(visit),
   ...(visit.session.may.approve ? [approvalsPreview(visit)] : []),

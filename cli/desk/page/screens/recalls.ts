@@ -24,9 +24,9 @@ function turnOf({ direction, state, to }: Recall): string {
   return direction === "received" ? `You have to ${task}` : `${to} has to ${task}`;
 }
 
-const recallTable = (session: Session, recalls: readonly Recall[]) =>
+const recallTable = (session: Session, recalls: readonly Recall[], caption = "Recalls that are not finished") =>
   table<Recall>(
-    "Recalls that are not finished",
+    caption,
     [
       { title: "State", cell: ({ state }) => badge(state === "overdue" ? "bad" : "warn", state) },
       { title: "Payment", kind: "text", cell: paymentLink },
@@ -48,6 +48,31 @@ function render(session: Session, { recalls, next, note }: Awaited<ReturnType<ty
     note && notice("warn", `This list may be incomplete: ${note}.`),
     recalls.length === 0 ? empty(none) : recallTable(session, recalls),
   ];
+}
+
+/** The other lists begin with the newest recalls, so the overdue ones are last there. This card is hidden without any. */
+export function overdueWarning(visit: Visit) {
+  async function load() {
+    const page = await readRecalls({ state: "overdue", limit: 5 }).catch((error: unknown) => {
+      card.hidden = false;
+      throw error;
+    });
+    card.hidden = page.recalls.length === 0 && !page.next;
+    return page;
+  }
+  const card: HTMLElement = panel(visit, {
+    title: "Overdue recalls",
+    aside: link("recalls", {}, "All open recalls"),
+    // It reads past all younger recalls.
+    isLive: false,
+    load,
+    render: ({ recalls, next }) => [
+      recalls.length > 0 && recallTable(visit.session, recalls, "Recalls whose deadline has passed"),
+      next && empty("There may be older ones."),
+    ],
+  });
+  card.hidden = true;
+  return card;
 }
 
 export const recallsPreview = (visit: Visit) =>

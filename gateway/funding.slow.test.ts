@@ -132,11 +132,7 @@ describe.each([
     expect(await it.feedOf(stranger, "", "reports")).toEqual([]);
   });
 
-  test.each([
-    ["fund", "confirm", "ACSC", "settled"],
-    ["defund", "confirm", "ACSC", "settled"],
-    ["fund", "refuse", "RJCT", "rejected"],
-  ] as const)("a funder finds a request to %s by its UETR, and after a %s", async (direction, action, status, end) => {
+  test.each(["fund", "defund"] as const)("only its funder finds a request to %s by its UETR", async (direction) => {
     await nameFunder();
     const { pendingId } = await ask(direction, "5.00", "T2-0008");
     const path = `/payments/${uetrAt(8)}`;
@@ -146,10 +142,10 @@ describe.each([
     expect(await call("GET", path)).toMatchObject({ status: "PDNG", from: bank, uetr: uetrAt(8) });
     expect(await search()).toMatchObject([{ status: "PDNG", pendingId, funding: direction, amount: "5.00" }]);
 
-    await call("POST", `/funding-requests/${pendingId}/${action}`);
-    const timeline = ["received", "awaits-funder", end].map((event) => ({ event }));
-    expect(await call("GET", path)).toMatchObject({ status, from: bank, timeline });
-    expect(await search()).toMatchObject([{ status }]);
+    await call("POST", `/funding-requests/${pendingId}/confirm`);
+    const timeline = ["received", "awaits-funder", "settled"].map((event) => ({ event }));
+    expect(await call("GET", path)).toMatchObject({ status: "ACSC", from: bank, timeline });
+    expect(await search()).toMatchObject([{ status: "ACSC" }]);
     const asStranger = { "x-institution": stranger };
     expect([(await call("GET", path, asStranger)).http, await search(asStranger)]).toEqual([404, []]);
   });

@@ -114,6 +114,8 @@ describe.each([
 
     const confirmed = await call("POST", `/funding-requests/${request!.messageId}/confirm`);
     expect(confirmed).toMatchObject({ http: 200, id, status: "ACSC" });
+    it.gateway.security.flushAll();
+    expect(it.served.logged).toContainEqual(expect.objectContaining({ bank: funder, outcome: "submitted", ids: [id] }));
     await it.restart();
     expect(await call("POST", `/funding-requests/${id}/confirm`)).toEqual(confirmed);
     expect((await call("POST", `/funding-requests/${id}/refuse`)).http).toBe(409);

@@ -1,4 +1,5 @@
 /** Recalls as cases, and the confirmation of a credit (docs/integration/recalls.md). */
+import { hash } from "node:crypto";
 import { Code } from "@connectrpc/connect";
 import { describe, expect, test } from "vitest";
 import { temporaryFolder } from "../lib/testing/temporary-folder.ts";
@@ -298,6 +299,14 @@ describe("a confirmation", () => {
     expect(await it.feedOf(payer)).toMatchObject([{ xml: expect.stringMatching(`${first.uetr}.*<TxSts>ACCC<`) }]);
     const { followUps } = await read(`/payments/${first.uetr}`, payer);
     expect(followUps).toMatchObject([{ kind: "confirmation", code: "ACCC", status: "RCVD" }]);
+  });
+
+  test("is in the security log under its MsgId, like every document", async () => {
+    await begin();
+    expect(await confirm(first, "ACCC", { id: "CREDITED-1" })).toBe("ACSC");
+    it.gateway.security.flushAll();
+    const ids = [hash("sha256", "CREDITED-1").slice(0, 32)];
+    expect(it.served.logged).toContainEqual(expect.objectContaining({ bank: payee, outcome: "submitted", ids }));
   });
 
   test("tells a cover from the customer transfer with its UETR", async () => {

@@ -244,6 +244,7 @@ async function answerInquiry(
     const refusal = checkRole(exchange.caller, "a confirmation (pacs.002)");
     if (refusal) return refusalResponse(refusal);
     if (!exchange.reserveCapacity(parsed.decisions.length)) return TOO_MANY_UNREAD;
+    if (!isDryRun) exchange.visit.submitted(parsed.messageId);
     return answerConfirmations(exchange, parsed, { isDryRun, xml, entry: entryOf(exchange) });
   }
   // The dry run of a decision decides nothing, and only shows how its payment stands.

@@ -26,6 +26,7 @@ import type { ApiContext } from "../api/handler-context.ts";
 import { permissions } from "../api/permissions.ts";
 import { answerFileQuery, answerPaymentQuery } from "../api/status-handlers.ts";
 import { isUnavailable } from "../chain/chains.ts";
+import { pendingIdIn } from "../chain/pending-lookup.ts";
 import { FEED_NAMES } from "../delivery/block-places.ts";
 import { getNettedProof } from "../netting/proof-handler.ts";
 import { runAsInstitution } from "../runtime/fair-cpu-scheduler.ts";
@@ -171,7 +172,7 @@ function guardRoute({ gateway }: ApiContext, route: RouteOptions): void {
     visit.identify(caller);
     if (caller === EXPIRED) reply.raw.setHeader("connection", "close");
     if (caller.kind === "refused") return send(reply, refusalResponse(caller));
-    if (route.method === "POST") noteDecision(reply.raw, id);
+    if (route.method === "POST") noteDecision(reply.raw, pendingIdIn(id) ?? id);
     request.setDecorator("caller", caller);
     done();
   };

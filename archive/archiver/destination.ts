@@ -145,9 +145,18 @@ export class Destination {
     return performance.now() < this.avoidedUntil;
   }
 
-  /** The last round's failure, or a recent fault; "" if there is none. */
+  /** The height that both the index and the banks' lists have reached. It is below `height` while they are rebuilt. */
+  get indexed(): number {
+    return Math.min(this.snapshot?.head.indexed ?? 0, this.snapshot?.head.lists.height ?? 0);
+  }
+
+  /** The last round's failure or a recent fault, and how far a rebuilding has got; "" if all is well. */
   get problem(): string {
-    return this.roundFailure || this.whyKept || (performance.now() < this.fault.until ? this.fault.message : "");
+    const { indexed, height } = this;
+    const fault = this.roundFailure || this.whyKept || (performance.now() < this.fault.until && this.fault.message);
+    const rebuilding =
+      indexed < height && `statements wait for the index and the lists, at block ${indexed} of ${height}`;
+    return [fault, rebuilding].filter(Boolean).join("; ");
   }
 
   /** Notes a fault that does not stop the archiving. */
@@ -308,14 +317,12 @@ export class Destination {
 
 /** Returns the destination to read from: of those that are complete, current and work, the one that has indexed most. */
 export function chooseForReading(destinations: readonly Destination[]): Destination {
-  const indexed = ({ snapshot }: Destination) =>
-    Math.min(snapshot?.head.indexed ?? 0, snapshot?.head.lists.height ?? 0);
   const ranked = destinations.toSorted(
     (a, b) =>
       Number(b.isComplete) - Number(a.isComplete) ||
       Number(a.isLagging) - Number(b.isLagging) ||
       Number(a.isAvoided) - Number(b.isAvoided) ||
-      indexed(b) - indexed(a),
+      b.indexed - a.indexed,
   );
   return ranked[0]!;
 }

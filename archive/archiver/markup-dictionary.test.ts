@@ -23,7 +23,7 @@ test("of a customer's payment, the texts and less than a quarter of the markup a
   expect(shorten(content).length - textBytes).toBeLessThan((content.length - textBytes) / 4);
 });
 
-test("any bytes come back, also references, and markup that is unknown or cut off", () => {
+test("any bytes come back, also references, and markup that is unknown or cut off", async () => {
   const markup = [
     "<Dbtr><Nm>",
     "</Nm><PstlAdr",
@@ -36,7 +36,7 @@ test("any bytes come back, also references, and markup that is unknown or cut of
     "\xf0\x00",
   ];
   const piece = fc.oneof(fc.constantFrom(...markup.map((each) => Buffer.from(each, "latin1"))), fc.uint8Array());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece), (pieces) => {
       const content = Buffer.concat(pieces);
       expect(toHex(readShortened(shorten(content)))).toBe(toHex(content));

@@ -215,9 +215,10 @@ test.each([
 });
 
 test("while lists are rebuilt they are unavailable, and one that leaves a booking out fails verification", async () => {
-  const { chain, pay, archiver, settings, heads, faultsOf } = await setUp();
+  const { chain, pay, archiver, settings, heads, faultsOf, reports } = await setUp();
   pay("first");
   await archiver.sync();
+  expect(reports.at(-1)?.problem).toBe("");
   await archiver.stop();
   const head = (await heads.load(chain.chainId))!;
   await heads.commit(chain.chainId, { ...head, sequence: head.sequence + 1, lists: emptyLists(head.height) });
@@ -230,6 +231,7 @@ test("while lists are rebuilt they are unavailable, and one that leaves a bookin
   await stuck.sync();
   const message = expect.stringContaining("lists have reached block 0 of 1");
   await expect(numbersOf(stuck)).rejects.toMatchObject({ status: 503, message });
+  expect(reports.at(-1)?.problem).toContain("statements wait for the index and the lists, at block 0 of 1");
 });
 
 test("small objects are merged, and one that was lost before its merge is built again unasked", async () => {

@@ -1,7 +1,8 @@
 /** A bank sees why its payments wait, and changes their order by camt.007. */
 
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { utcDayOf } from "../lib/utc-day.ts";
+import { toHex } from "../protocol/codec/binary-reader-writer.ts";
 import { BANKS } from "./testing/directory-fixture.ts";
 import { writeInstitutionTransfer, writeReorder, writeReturn } from "./testing/follow-up-documents.ts";
 import { asPrincipal, asSender, harness, principal } from "./testing/harness.ts";
@@ -141,6 +142,16 @@ test("a return that waits is reordered by the reference that the list shows", as
   await send(writeReturn({ uetr: uetrAt(1), amount: "10.00", returnId: "BACK" }, { date }), asStockholm);
   expect(await reorder("BACK", "HIGH", asStockholm)).toBe("ACSC");
   expect((await read("/pending", stockholm)).payments).toMatchObject([{ transactionId: "BACK", priority: "HIGH" }]);
+});
+
+test("a change by the payment's own TxId, or of one that has ended, does not read the rest of the queue", async () => {
+  for (let number = 1; number <= 12; number++) await pay(number, "5000.00", "HIGH");
+  const { pendingId } = await pay(13, "10.00");
+  expect([await reorder(pendingId, "URGT"), (await statusOf(13)).status]).toEqual(["ACSC", "ACSC"]);
+  await it.restart();
+  const { mock } = vi.spyOn(it.swarm.validator.services, "privatePayload");
+  expect([await reorder("TX-2", "URGT"), await reorder(pendingId, "HIGH")]).toEqual(["ACSC", "AG09"]);
+  expect(new Set(mock.calls.map(([hash]) => toHex(hash))).size).toBe(1);
 });
 
 test("a validator lists no queue of another bank's account", async () => {

@@ -299,7 +299,12 @@ async function findInHomes(
   return certain.map((one, at) => (one === "open" ? bestOfHomes(quotes[at]!, answers.get(quotes[at]!)!) : one));
 }
 
-async function findCertain(scope: SearchScope, side: Side, quote: Quote): Promise<KnownPayment | "open" | undefined> {
+/** Finds a payment by its ids alone. `open`: a scan may find it, or a better one. Undefined: a source does not answer. */
+export async function findCertain(
+  scope: SearchScope,
+  side: Side,
+  quote: Quote,
+): Promise<KnownPayment | "open" | undefined> {
   for (const home of homesOf(scope, quote.sender)) {
     const found = home && foundOn(home, await findByIds(home, side, quote));
     if (found === undefined || (isLive(found) && isCertain(quote, found))) return found;

@@ -13,9 +13,10 @@ import { parseDecimal, toMinorUnits } from "../iso20022/money.ts";
 import { originalOf } from "../iso20022/original-payment.ts";
 import type { Finding } from "../iso20022/reason-codes.ts";
 import { ledgerIdsOf } from "../iso20022/shown-ids.ts";
+import { lookUpAll } from "../runtime/concurrent-lookups.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { findById } from "../search/by-id.ts";
-import { findOriginals, type Original } from "../search/originals.ts";
+import { findCertain, findOriginals, type Original } from "../search/originals.ts";
 import type { SubmissionAttempt } from "./attempt.ts";
 import { type CheckedFile, refusePayments } from "./refuse-payments.ts";
 import type { FileResult } from "./submission-results.ts";
@@ -35,12 +36,14 @@ async function findWaiting(
   transaction: Transaction,
 ): Promise<readonly PendingPayment[] | "several" | undefined> {
   const { originalTransactionId: id = "" } = transaction;
+  const scope = { ...view, archives: [] };
   if (PENDING_ID.test(id)) {
-    const [state] = await readPendingStates({ ...view, archives: [] }, [id]);
+    const [state] = await readPendingStates(scope, [id]);
     if (state === undefined) return undefined;
-    if (state.kind === "pending" && state.payment?.sender === institution) return [state.payment];
+    if (state.kind !== "unknown")
+      return state.kind === "pending" && state.payment?.sender === institution ? [state.payment] : [];
     // The same form may be a `paymentId`, or the bank's own TxId.
-    const found = await findById({ ...view, archives: [] }, "sent", { uetr: ledgerIdsOf(id)[0]!.uetr });
+    const found = await findById(scope, "sent", { uetr: ledgerIdsOf(id)[0]!.uetr });
     if (found === undefined) return undefined;
     if (typeof found === "object") return pendingOf(found);
   }
@@ -48,7 +51,13 @@ async function findWaiting(
   // A cover has the UETR of its customer transfer, and either may be the one that waits. A return has only its RtrId.
   const versions = ["pacs.008", "pacs.009", ...(quoted.uetr === undefined && id ? ["pacs.004"] : [])];
   const quotes = (quoted.version ? [quoted.version] : versions).map((version) => ({ ...quoted, version }));
-  const originals = await findOriginals({ ...view, archives: [] }, "sent", quotes);
+  if (quoted.uetr === undefined) {
+    // A scan reads the whole queue, so one for another type is not made if an id leads to a waiting payment.
+    const byIds = await lookUpAll(quotes, (quote) => findCertain(scope, "sent", quote));
+    const waiting = byIds?.flatMap((one) => (one === "open" ? [] : pendingOf(one)));
+    if (waiting?.length !== 0) return waiting;
+  }
+  const originals = await findOriginals(scope, "sent", quotes);
   if (originals?.includes("several")) return "several";
   return originals?.flatMap(pendingOf);
 }

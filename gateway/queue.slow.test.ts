@@ -154,6 +154,22 @@ test("a change by the payment's own TxId, or of one that has ended, does not rea
   expect(new Set(mock.calls.map(([hash]) => toHex(hash))).size).toBe(1);
 });
 
+test("a change is answered although further blocks settle while its payment is looked up", async () => {
+  await pay(1, "5000.00");
+  let number = 1;
+  it.swarm.scriptAll({
+    async getPayment(_, truth) {
+      const reply = await truth();
+      await pay(++number, "0.01");
+      await it.allCaughtUp();
+      return reply;
+    },
+  });
+  // The gateway must learn that no cover has this UETR.
+  const { status } = await send(writeReorder({ uetr: uetrAt(1), amount: "5000.00" }, "HIGH"));
+  expect(status).toBe("ACSC");
+});
+
 test("a validator lists no queue of another bank's account", async () => {
   await pay(1, "5000.00");
   const totalFor = (bank: number) =>

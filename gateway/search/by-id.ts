@@ -37,13 +37,11 @@ async function agreeOnRecord(
   scope: SearchScope,
   ask: AskForRecord,
   isCovered: IsCovered,
-  minHeight = 0n,
+  minHeight: number,
 ): Promise<Lookup | { readonly prunedAt: bigint }> {
   const agree = <Answer>(judge: (reply: GetPaymentResponse) => Answer | undefined) => agreeOn(scope, ask, judge);
   const lacks = ({ state, horizon }: GetPaymentResponse) =>
-    state === State.UNKNOWN &&
-    horizon !== undefined &&
-    horizon.height >= Math.max(scope.recent.height, Number(minHeight));
+    state === State.UNKNOWN && horizon !== undefined && horizon.height >= minHeight;
   return (
     (await agree(toKnown)) ??
     (await agree(({ state, height }) => (state === State.SETTLED ? { prunedAt: height } : undefined))) ??
@@ -57,7 +55,9 @@ const askArchive = async (scope: SearchScope, ask: AskForRecord) =>
 
 /** Says `none` only if validators and archive leave no block between them. */
 export async function readRecordById(scope: SearchScope, ask: AskForRecord, isCovered: IsCovered): Promise<Lookup> {
-  const live = await agreeOnRecord(scope, ask, isCovered);
+  // On a busy chain, every reply is older than what the gateway has seen by the time it arrives.
+  const seen = scope.recent.height;
+  const live = await agreeOnRecord(scope, ask, isCovered, seen);
   if (live === undefined || live === "none" || (typeof live === "object" && "record" in live)) return live;
   if (archiveScope(scope) === undefined) return "forgotten";
   const reply = await askArchive(scope, ask);
@@ -70,8 +70,8 @@ export async function readRecordById(scope: SearchScope, ask: AskForRecord, isCo
   }
   // What the archive has as pending has ended unpaid if validators lack it, unless their answer is the older one.
   const wasPending = reply.state === State.PENDING;
-  if ((await agreeOnRecord(scope, ask, (until) => until <= time, wasPending ? height : 0n)) !== "none")
-    return undefined;
+  const minHeight = wasPending ? Math.max(seen, Number(height)) : seen;
+  if ((await agreeOnRecord(scope, ask, (until) => until <= time, minHeight)) !== "none") return undefined;
   if (wasPending) return toKnown({ ...reply, state: State.SETTLED, reason: NO_RECEIPT });
   return archived ?? (isCovered(Number(forgottenUntil)) ? "none" : "forgotten");
 }

@@ -2,7 +2,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
-import { PendingStatus_State } from "../protocol/proto/validator/v1/validator_pb.js";
+import { PendingStatus_State, SubmitResponse_Outcome } from "../protocol/proto/validator/v1/validator_pb.js";
 import { BANKS } from "./testing/directory-fixture.ts";
 import { writeFundingRequest, writeRecall } from "./testing/follow-up-documents.ts";
 import { asPrincipal, asSender, type Harness, harness, principal } from "./testing/harness.ts";
@@ -169,6 +169,25 @@ describe.each([
       async findPending(_, truth) {
         const { settledHeight } = await truth();
         return { settledHeight, statuses: [{ state: PendingStatus_State.PENDING }] };
+      },
+    });
+    expect((await call("POST", `/funding-requests/${id}/confirm`)).http).toBe(503);
+  });
+
+  test("a confirmation that validators turn away is not called ended, since an earlier one may yet be booked", async () => {
+    await nameFunder();
+    const { pendingId: id } = await ask("fund", "1.00", "A");
+    it.swarm.scriptAll({ submit: () => ({ outcome: SubmitResponse_Outcome.REFUSED, reasonCode: "DS17" }) });
+    expect((await call("POST", `/funding-requests/${id}/confirm`)).http).toBe(503);
+  });
+
+  test("a request that is booked in a block which the gateway lacks is not denied by validators that lag too", async () => {
+    await nameFunder();
+    const { pendingId: id } = await ask("fund", "1.00", "A");
+    it.swarm.scriptAll({
+      async findPending(_, truth) {
+        const height = (await truth()).settledHeight + 1_000n;
+        return { settledHeight: height, statuses: [{ state: PendingStatus_State.RESOLVED, height, code: 0 }] };
       },
     });
     expect((await call("POST", `/funding-requests/${id}/confirm`)).http).toBe(503);

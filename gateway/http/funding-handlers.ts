@@ -37,6 +37,8 @@ const UNKNOWN = retryLater(503, 1_000, "the answer is not known yet: repeat the 
 const NO_REQUEST = problem(404, "no such request waits for you: it may have expired, or its bank has cancelled it");
 const FORGOTTEN = problem(410, "you have decided it, and its outcome is no longer kept: see your statement");
 const REFUSED_BY_FUNDER = receiptCode("refused-by-funder");
+/** How long a request waits for this gateway to get a block that validators have, ms. */
+const FOLLOW_MS = 500;
 /** Of one bank's requests. A bank that signs larger messages by itself hides only its own references. */
 const MAX_PAYLOAD_BYTES = 2 ** 20;
 
@@ -127,6 +129,11 @@ async function decideOn(site: Site, id: string, action: "approve" | "reject"): P
     const unfinished = await putOnChain(site, state.payment, action);
     if (unfinished) return unfinished;
   }
+  // Validators that lag as much as this gateway would deny the decision that has booked it.
+  if (state.kind === "resolved") {
+    await gateway.recent.waitFor(state.height, AbortSignal.timeout(FOLLOW_MS));
+    if (gateway.recent.height < state.height) return UNKNOWN;
+  }
   return (await readUntilKnown(() => describeDecision(site, id, action))) ?? UNKNOWN;
 }
 
@@ -139,7 +146,11 @@ async function putOnChain(site: Site, payment: PendingPayment, action: ReviewSte
   const decision = { ...step, earlier: earlier.length > 0 ? [...earlier] : undefined };
   const result = await writeDecision(deskOf(site), payment, decision);
   if (result === "written") return undefined;
-  return result === "unknown" ? UNKNOWN : problem(409, result.refusal);
+  if (result === "unknown") return UNKNOWN;
+  // After a 409 the funder undoes its own debit, so that needs the request's end: an earlier try may yet be booked.
+  const state = await site.gateway.decider.find(site.caller.index, toHex(payment.id));
+  const isUnbooked = state?.kind === "resolved" && state.code !== 0;
+  return isUnbooked ? problem(409, result.refusal) : retryLater(503, 1_000, result.refusal);
 }
 
 /** Returns the other people's steps that complete a confirmation, or records this one and says that it waits. */

@@ -173,13 +173,14 @@ function findDepartures(state: LinkedState, table: PendingTable, accounts: Accou
   for (const [index, bank] of state.institutions.entries()) {
     if (bank.formerHomes?.at(-1)?.name !== nameOf(state)) continue;
     if (!isMoving(bank) && !recentHomeOf(bank, state.duplicateWindow, time)) continue;
-    if (table.sentBy(index, "holds") + table.sentBy(index, "waiting") > 0) continue;
     const moves = isMoving(bank) ? bank.moves! : bank.moves! - 1;
     const known = state.links.departures[index];
+    // It stays while the bank's later requests for funding wait here, or each of them would bring on a checkpoint.
     if (known?.moves === moves) {
       departures[index] = known;
       continue;
     }
+    if (table.sentBy(index, "holds") + table.sentBy(index, "waiting") > 0) continue;
     debtors ??= findDebtors(state.links, accounts);
     if (!debtors.has(index)) departures[index] = { moves, height };
   }

@@ -250,6 +250,20 @@ describe("with shards", () => {
     expect(confirmed("hub", bank, funding(1))).toBe("applied settled");
   });
 
+  test("a bank that has left the hub cannot make it take a checkpoint by asking for funding", () => {
+    const { linked, send } = openLinked(["hub", "q", "hub"]);
+    const move: ActionDocument = { kind: "set-home", bics: [bicOf(bank)], home: "p" };
+    linked.govern("hub", { ...move, moving: true });
+    linked.relayAll();
+    expect(linked.govern("hub", move)).toBe("");
+    const { departures, movedAt } = linked.ledger("hub").state.links!;
+    const request = send("hub", bank, funding(1));
+    linked.relayAll();
+    expect(send("hub", funder, decisionOn(request.signed, 0, "reject")).results).toBe("applied refused-by-funder");
+    linked.relayAll();
+    expect(linked.ledger("hub").state.links).toMatchObject({ departures, movedAt });
+  });
+
   test("governance keeps funders at the hub", () => {
     const { linked } = openLinked();
     const refusals = [

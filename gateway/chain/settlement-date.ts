@@ -1,6 +1,6 @@
 /** The business date on which a block booked a payment. */
 
-import { businessDayAt, maxClosedDays, noCalendar } from "../../protocol/ledger/state/business-days.ts";
+import { businessDayAt, type Calendar, maxClosedDays } from "../../protocol/ledger/state/business-days.ts";
 import { openDates } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { formatDate } from "../iso20022/field-validation.ts";
 import { calendarIn, type Directory } from "./participant-directory.ts";
@@ -8,14 +8,14 @@ import { calendarIn, type Directory } from "./participant-directory.ts";
 /** How long after its first midnight a chain may not have closed a day, as far as the directory shows, ms. */
 const FIRST_CLOSE_MS = 30_000;
 
-let last = { calendar: noCalendar, time: 0, date: 0 };
+let last: { readonly calendar: Calendar; readonly time: number; readonly date: number } | undefined;
 
 /** Returns the date, yyyymmdd, of a block of this time, ms; undefined before the oldest day that the calendar keeps. */
 export function businessDateAt(directory: Pick<Directory, "calendars">, currency: number, time: number) {
   const calendar = calendarIn(directory, currency);
   if (calendar.closed.length === maxClosedDays && time < calendar.closed[0]!.closesAt) return undefined;
   // The payments of a block ask one after the other.
-  if (calendar !== last.calendar || time !== last.time)
+  if (calendar !== last?.calendar || time !== last.time)
     last = { calendar, time, date: businessDayAt(calendar, time).date };
   return last.date;
 }

@@ -93,6 +93,18 @@ test("a payment whose earliest time is after the cut-off is late at once", () =>
   expect([cutOff - 1, cutOff].map((notBefore) => pay(thursday, { notBefore }))).toEqual(["scheduled", "late"]);
 });
 
+test.each([
+  [[], ["late", "late"]],
+  [[chooseNextDay], ["late", "scheduled"]],
+])("after %j, an earliest time past the cut-off in ten days is %j before and at today's close", (choice, expected) => {
+  const { pay, reach } = start("message", setCalendar, ...choice);
+  const payAhead = () => pay(2026_01_15, { notBefore: Date.UTC(2026, 0, 15, 16, 30) / 1_000 });
+  reach(5, 16);
+  expect(payAhead()).toBe("future-date");
+  reach(5, 17, -2);
+  expect([payAhead(), payAhead()]).toEqual(expected);
+});
+
 test("the cut-off ends queued customer transfers, and frees what waited behind them", () => {
   const { pay, reach } = start("message", setCalendar, chooseNextDay);
   expect([

@@ -196,6 +196,9 @@ export class PendingModel {
       const hasBegun = valueDate <= this.today(currency).date || startOf(valueDate) <= byClock;
       return { opening: earliest, date: hasBegun ? valueDate : undefined };
     }
+    // What a payment names beyond the ten days is too far ahead, whatever the hours of that day are.
+    const named = days.findLast((each) => each.date < valueDate)?.closesAt ?? earliest;
+    if (named > this.time + 10 * day) return { opening: named, date: valueDate };
     const at = days.findIndex((each) => each.date >= valueDate && endFor(payment, each) > earliest);
     return { opening: days[at - 1]?.closesAt ?? earliest, date: days[at]!.date };
   }
@@ -212,7 +215,8 @@ export class PendingModel {
     const [from, to, { opening, date }] = [this.accounts[debtor]!, this.accounts[creditor]!, this.turn(payment)];
     const mayWait = keepsHours(payment);
     const isHoliday = this.calendars.get(payment.currency)?.every((each) => each.date !== payment.valueDate);
-    const isMissed = date !== payment.valueDate && !from.nextDay && opening <= this.time + 10 * day;
+    const isMissed = date !== payment.valueDate;
+    const missed = isHoliday ? "no-business-day" : "late";
     const isShort = debtor !== creditor && this.available(debtor) < amount;
     const isReserved = debtor !== creditor && !spend(this.purseOf(debtor), payment);
     const isBehind = debtor !== creditor && this.queueOf(debtor).some((each) => rank(each) >= (rank(payment) || 1));
@@ -221,9 +225,9 @@ export class PendingModel {
       [this.suspended.has(sender) && type !== "notice", "suspended"],
       [payment.review && (instant || type === "notice"), "not-allowed"],
       [date === undefined, "future-date"],
-      [isMissed, isHoliday ? "no-business-day" : "late"],
+      [isMissed && !from.nextDay, missed],
       [1_000 * rejectAt <= Math.max(this.time, opening), "reject-time"],
-      [opening > this.time + (mayWait ? 10 * day : 0), "future-date"],
+      [opening > this.time + (mayWait ? 10 * day : 0), isMissed ? missed : "future-date"],
       [type === "liquidity-transfer" && (to.bank !== sender || to === from), "not-allowed"],
       [type === "notice", "delivered"],
       [this.suspended.has(to.bank), "suspended"],

@@ -37,7 +37,7 @@ const institutions = delegating().institutions!.map((each, bank) => ({
 const accounts = institutions.flatMap(({ bic: institution }, bank) =>
   [{ currency: "EUR" }, { currency: "EUR", name: "instant" }, { currency: "USD" }].map((account, i) => {
     const settings = { confirmInstant: bank !== 1, queue: bank !== 2 && i !== 1 };
-    return { ...account, ...settings, institution, openingBalance: 1_000, debitCap: 200 * bank, perDayLimit: 5_000 };
+    return { ...account, ...settings, institution, openingBalance: 1_000, debitCap: 200 * bank, perDayLimit: 4_000 };
   }),
 );
 

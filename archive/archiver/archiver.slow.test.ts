@@ -12,7 +12,9 @@ import { verifyRange } from "../../protocol/ledger/proofs/block-range.ts";
 import { verifyProof } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import type { SomeControls } from "../../protocol/ledger/state/institutions/controls.ts";
 import { receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
-import { createSignedChain, restorePoint } from "../../protocol/ledger/testing/signed-chain.ts";
+import { message, testGenesis } from "../../protocol/ledger/testing/chain.ts";
+import { decisionOn } from "../../protocol/ledger/testing/pending-samples.ts";
+import { createSignedChain, membersNamed, restorePoint } from "../../protocol/ledger/testing/signed-chain.ts";
 import { eraBlocks } from "../../protocol/ledger/trees/receipt-history-tree.ts";
 import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { createClients } from "../../validator/rpc/testing/servers.ts";
@@ -91,6 +93,27 @@ test("finds rejections, second references and received payments, and prefers the
   expect(
     await client.findPayments({ ids: concat(new Uint8Array(16), paid.second, rejected.uetr, rejected.second) }),
   ).toMatchObject({ heights: [1n, 0n], horizon: { height: 3n, forgottenUntil: 0n } });
+});
+
+test("a funder finds a funding that it has confirmed, although its own account was debited", async () => {
+  const [bank, other, funder] = [0, 1, 2];
+  const accounts = testGenesis().genesis.institutions.map(({ bic }, at) => ({
+    institution: bic,
+    currency: "EUR",
+    openingBalance: 0,
+    ...(at === funder && { debitCap: 1_000, funding: true as const }),
+  }));
+  const { chain, url } = await serveChain(createSignedChain(testGenesis({ members: membersNamed("seat"), accounts })));
+  const funding = { id: 1, type: "liquidity-transfer", debtor: funder, creditor: bank, amount: 600 } as const;
+  const request = message(chain, "request", [funding]);
+  chain.execute([request]);
+  chain.execute([message(chain, "decision", [decisionOn(request, 0, "accept")], { institution: funder })]);
+  const { client, sync } = await runArchiver(settingsFor(chain.genesis, [url], temporaryFolder()));
+  await sync();
+  const findAs = (institution: number) =>
+    client.getReceivedPayment({ institution, uetr: request.records.subarray(0, 16) });
+  expect(await findAs(funder)).toMatchObject({ state: State.SETTLED, sender: bank, height: 2n });
+  expect(await findAs(other)).toMatchObject({ state: State.UNKNOWN });
 });
 
 test("neither a retry receipt, a refused copy nor a stale one hides what became of a payment", async () => {

@@ -13,6 +13,7 @@ import { encodePrivatePayload, hasPrivatePayload } from "../../protocol/codec/pr
 import { height as toHeight, zeroDigest } from "../../protocol/consensus/types.ts";
 import type { FollowedChain } from "../../protocol/crypto/followed-chain.ts";
 import { outcomesOf } from "../../protocol/ledger/payments/bundle-execution.ts";
+import { receiverOfRecord } from "../../protocol/ledger/payments/funding.ts";
 import { payloadReaders } from "../../protocol/ledger/payments/message-outcome.ts";
 import { receiptsOf } from "../../protocol/ledger/proofs/block-range.ts";
 import { encodeRange, type RangeBlock } from "../../protocol/ledger/proofs/block-range-codec.ts";
@@ -114,10 +115,11 @@ export async function findArchivedMessage(
 
 /** Prefers a payment that settled, then one with the UETR. */
 export async function findArchivedPayment(snapshot: ArchiveSnapshot, query: ReceivedQuery, receiver?: number) {
+  const ownerOf = (account: number) => snapshot.directory.owners[account];
   const isTheirs = ({ sender, record }: PaymentReceipt) =>
     sender === (query.sender ?? sender) &&
     !query.withoutSenders?.has(sender) &&
-    (receiver === undefined || snapshot.directory.owners[readRecord(record, 0).creditor] === receiver);
+    (receiver === undefined || receiverOfRecord(ownerOf, sender, readRecord(record, 0)) === receiver);
   const found = await mapConcurrently(["uetr", "reference"] as const, async (kind) => {
     const id = query[kind];
     if (!id) return undefined;

@@ -12,7 +12,7 @@ import { threeBanks } from "../../../testkit/swarm/three-banks.ts";
 
 const waiting = 10_000;
 const perFile = 1_000;
-/** Reorders that are under way at any time. */
+/** Requests of a flood that are under way at any time. */
 const concurrency = 32;
 const CHANGES = ["INCR", "URGT", "DECR", "HIGH", "NORM"];
 
@@ -26,6 +26,20 @@ async function timePayments(bank: Bank): Promise<number> {
     await sleepScaled(50);
   }
   return times.sort((a, b) => a - b)[53]!;
+}
+
+/** Sends requests without pause until `measure` ends. Returns its result, and how many there were. */
+async function duringFlood(request: (serial: number) => Promise<void>, measure: () => Promise<number>) {
+  let requests = 0;
+  let isStopped = false;
+  async function repeat(): Promise<void> {
+    while (!isStopped) await request(requests++);
+  }
+  const [time] = await Promise.all([
+    measure().finally(() => (isStopped = true)),
+    ...Array.from({ length: concurrency }, repeat),
+  ]);
+  return { time, requests };
 }
 
 /** Returns the pending ids of the bank's queue, in its order. */
@@ -60,28 +74,30 @@ scenario("endless reordering of 10,000 queued payments leaves other banks paying
   await timePayments(other);
   const quiet = await timePayments(other);
 
-  let reorders = 0;
-  let isStopped = false;
-  async function reorder(): Promise<void> {
-    while (!isStopped) {
-      const serial = reorders++;
+  const reordering = await duringFlood(
+    async (serial) => {
       const { body } = await payer.post(writeReorder(ids[(7_919 * serial) % waiting]!, CHANGES[serial % 5]!));
       expect(body).toContain("<StsCd>ACSC<");
-    }
-  }
-  async function measure(): Promise<number> {
-    const time = await timePayments(other);
-    for (let read = 0; read < 3; read++) pages.push(await readFirstPage());
-    return time;
-  }
-  const [busy] = await Promise.all([
-    measure().finally(() => (isStopped = true)),
-    ...Array.from({ length: concurrency }, reorder),
-  ]);
-  recordBound("payments/long-queue-delay", busy - quiet);
+    },
+    async () => {
+      const time = await timePayments(other);
+      for (let read = 0; read < 3; read++) pages.push(await readFirstPage());
+      return time;
+    },
+  );
+  // All pods share this machine's cores, so any flood takes time from the others. This one shows how much.
+  const paying = await duringFlood(
+    async () => {
+      const { body } = await swarm.bank(stockholm).post(paymentFile(stockholm, newYork).xml);
+      expect(body).toContain("<GrpSts>ACSC<");
+    },
+    () => timePayments(other),
+  );
+  recordBound("payments/long-queue-delay", reordering.time - quiet);
 
   const after = await readQueue(payer);
   expect(after).not.toEqual(ids);
   expect(after.toSorted()).toEqual(ids.toSorted());
-  return `${reorders} reorders; payments took ${Math.round(quiet)} ms before and ${Math.round(busy)} ms beside them; pages ${pages} ms`;
+  const beside = ({ time, requests }: typeof paying) => `${Math.round(time)} ms beside ${requests}`;
+  return `payments took ${Math.round(quiet)} ms alone, ${beside(reordering)} reorders, and ${beside(paying)} payments; pages ${pages} ms`;
 });

@@ -39,15 +39,16 @@ export function openDirectoryStore(root: string): ObjectStore {
   async function readPart(key: string, offset: number, length: number): Promise<Uint8Array> {
     const opened = shared.getOrInsertComputed(key, () => ({ file: byDescriptor.open(at(key), "r"), readers: 0 }));
     opened.readers += 1;
-    let file: number | undefined;
     try {
-      file = await opened.file;
-      return await readUpTo(file, length, offset);
+      return await readUpTo(await opened.file, length, offset);
     } finally {
-      if (--opened.readers === 0) {
+      // The reader's next parts are asked for before the event loop turns.
+      setImmediate(() => {
+        if (--opened.readers > 0) return;
         shared.delete(key);
-        if (file !== undefined) await byDescriptor.close(file);
-      }
+        // The file was only read, and a failure to open it has reached its readers.
+        opened.file.then(byDescriptor.close).catch(() => {});
+      });
     }
   }
 

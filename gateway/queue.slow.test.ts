@@ -210,3 +210,16 @@ test("a person who enters payments reorders them without approval, and one who o
   expect(await reorder(pendingId, "HIGH", asPrincipal("clerk"))).toBe("ACSC");
   expect((await read("/payments")).payments[0]).toMatchObject({ type: "camt.007", enteredBy: "clerk" });
 });
+
+test("the answer to a change is found again by its MsgId, whether it was applied or rejected", async () => {
+  const { pendingId } = await pay(1, "5000.00", "HIGH");
+  const changes = [
+    ["APPLIED", pendingId, "ACSC"],
+    ["REJECTED", "NO-SUCH-PAYMENT", "AG09"],
+  ] as const;
+  for (const [id, payment, code] of changes) {
+    const answer = await (await it.post(writeReorder(payment, "URGT", { id }))).text();
+    expect(answer).toContain(code);
+    expect(await (await it.get(`/messages/${id}/document`)).text()).toBe(answer);
+  }
+});

@@ -149,7 +149,9 @@ function verdictsIn(report: string): readonly string[] {
 
 const isFinal = (verdict: string) => !/^(PDNG|ACSP)/.test(verdict);
 const idOf = (document: string) => (textIn(document, "MsgId") ?? textIn(document, "Id"))!;
-const isOutcome = ({ status, document }: Answered) => [200, 422].includes(status) && !document.includes("pacs.028");
+/** A status request or a confirmation is answered with the state of its payment, and has no outcome under its own id. */
+const isOutcome = ({ status, document }: Answered) =>
+  [200, 422].includes(status) && !/xsd:pacs\.0(28|02)/.test(document);
 
 test("a new gateway repeats every final answer, and all of them are final by now", async () => {
   const { operations } = await traded();
@@ -159,7 +161,7 @@ test("a new gateway repeats every final answer, and all of them are final by now
   await repeat(byFile.length, async (at) => {
     const [messageId, answers] = byFile[at]!;
     const now = await swarm.bank(answers[0]!.from).at(2).send(`/messages/${messageId}/document`);
-    expect(now.status, now.body).toBe(200);
+    expect(now.status, `${now.body} for ${answers[0]!.document}`).toBe(200);
     const verdicts = verdictsIn(now.body);
     expect(
       verdicts.filter((one) => !isFinal(one)),

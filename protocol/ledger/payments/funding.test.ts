@@ -67,6 +67,18 @@ test("a defunding leaves what its bank has reserved", () => {
   expect([61, 60].map((amount) => it.ask(defunding(amount)).results)).toEqual(["funds-reserved", "awaits-funder"]);
 });
 
+test("a limit that is lowered while a defunding waits stops it, and frees its money", () => {
+  const it = open();
+  const [above, within] = [it.ask(defunding(51)), it.ask(defunding(40))];
+  it.govern({ kind: "relimit", ...euro(bank), perPaymentLimit: 50 });
+  const results = [above, within].map((request) => it.decide(request, "accept").results);
+  expect(results).toEqual(["applied payment-limit", "applied settled"]);
+  expect([it.balances(), it.held()]).toEqual([
+    [60, 100, 40],
+    [0, 0, 0],
+  ]);
+});
+
 test("a funding moves nothing until its funder confirms, and then both are notified", () => {
   const it = open();
   const request = it.ask(funding(600));

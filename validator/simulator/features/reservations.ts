@@ -16,7 +16,9 @@ export const reservations: Feature = {
     const delayed: MessageOptions[] = [];
     return {
       prepare(world) {
-        for (const bank of banks) orders.add(world.submit(world.anyMember(), drawOrder(world, "first order", bank)));
+        // A shard knows no bank until it has heard from its hub.
+        for (const bank of banks.filter((each) => world.tip.state.institutions[each]))
+          orders.add(world.submit(world.anyMember(), drawOrder(world, "first order", bank)));
       },
       round(world, round) {
         const { submit, submitBundle, anyMember } = world;

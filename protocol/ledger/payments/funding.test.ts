@@ -67,16 +67,12 @@ test("a defunding leaves what its bank has reserved", () => {
   expect([61, 60].map((amount) => it.ask(defunding(amount)).results)).toEqual(["funds-reserved", "awaits-funder"]);
 });
 
-test("a limit that is lowered while a defunding waits stops it, and frees its money", () => {
+test("a defunding is no payment, so the bank's limits do not stop it", () => {
   const it = open();
-  const [above, within] = [it.ask(defunding(51)), it.ask(defunding(40))];
-  it.govern({ kind: "relimit", ...euro(bank), perPaymentLimit: 50 });
-  const results = [above, within].map((request) => it.decide(request, "accept").results);
-  expect(results).toEqual(["applied payment-limit", "applied settled"]);
-  expect([it.balances(), it.held()]).toEqual([
-    [60, 100, 40],
-    [0, 0, 0],
-  ]);
+  const earlier = it.ask(defunding(51));
+  it.govern({ kind: "relimit", ...euro(bank), perPaymentLimit: 5, perDayLimit: 5 });
+  const results = [earlier, it.ask(defunding(40))].map((request) => it.decide(request, "accept").results);
+  expect(results).toEqual(["applied settled", "applied settled"]);
 });
 
 test("a funding moves nothing until its funder confirms, and then both are notified", () => {

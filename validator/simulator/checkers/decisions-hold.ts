@@ -22,19 +22,24 @@ export function checkUndoing({ facts }: History): readonly Violation[] {
   });
 }
 
-/** A suspended bank neither pays nor is paid, on any route. No payment above its account's limit settles. */
+/**
+ * A suspended bank neither pays nor is paid, on any route. No payment or funding above its account's limit settles. A
+ * bank's own liquidity transfers, such as a defunding, have no limit (docs/reference/pending-payments.md).
+ */
 export function checkControls({ facts, submitted }: History): readonly Violation[] {
   const granted = grantedActions(facts);
   const violations: Violation[] = [];
   for (const { hash, index, code, height, at } of listReceipts(facts)) {
-    const payment = submitted.get(hash)?.payments[index];
-    if (code !== 0 || !payment) continue;
+    const message = submitted.get(hash);
+    const payment = message?.payments[index];
+    if (code !== 0 || !message || !payment) continue;
     const { debtor, creditor, amount } = payment;
     const before = granted.filter((each) => each.height < height);
     const detail = `account ${debtor} pays ${amount} to ${creditor} in block ${height}`;
     if ([debtor, creditor].some((account) => isSuspended(before, ownerOf(account))))
       violations.push({ rule: "suspension", detail, at });
-    if (amount > paymentLimit(before, debtor)) violations.push({ rule: "limit", detail, at });
+    const isOwnMoney = payment.type === "liquidity-transfer" && ownerOf(debtor) === message.institution;
+    if (!isOwnMoney && amount > paymentLimit(before, debtor)) violations.push({ rule: "limit", detail, at });
   }
   for (const [i, { action, height, at }] of granted.entries())
     for (const { bic, net } of action.kind === "settle-cycle" ? action.positions : [])

@@ -252,8 +252,6 @@ function endRequest(context: BlockContext, entry: PendingEntry, decision: Paymen
   // The funder's sum for the day may have grown since the request was judged.
   if (isFunding && spentOn(columns, debtor, day) + amount > maxBalance) code ||= receiptCode("amount-too-large");
   if (isFunding && !isWithinLimits(columns, debtor, amount, day)) code ||= receiptCode("funder-limit");
-  // Governance may have lowered the bank's limit to stop a defunding that a thief has asked for.
-  if (!isFunding) code ||= checkPending(rules, entry);
   if (code === settled) {
     moveMoney(columns, debtor, creditor, amount, "other");
     countToday(rules, debtor, isFunding ? amount : 0);

@@ -140,17 +140,22 @@ spec:
                   description: Submits block ranges to chaincode on a Hyperledger Fabric channel.
                   type: object
                   required:
-                    - peer
+                    - peers
                     - channel
                     - mspId
                   properties:
-                    peer:
-                      description: Peer that serves Fabric's gateway service, `HOST:PORT`.
-                      type: string
-                      maxLength: 259
-                      x-kubernetes-validations:
-                        - rule: self.matches('^([A-Za-z0-9.-]+|\\[[0-9a-f:]+\\]):[0-9]{1,5}$')
-                          message: Must be HOST:PORT.
+                    peers:
+                      description: The organization's peers that serve Fabric's gateway service, `HOST:PORT`. One is used until it fails.
+                      type: array
+                      minItems: 1
+                      maxItems: 8
+                      items:
+                        type: string
+                        maxLength: 259
+                        x-kubernetes-validations:
+                          - rule: self.matches('^([A-Za-z0-9.-]+|\\[[0-9a-f:]+\\]):[0-9]{1,5}$')
+                            message: Must be HOST:PORT.
+                      x-kubernetes-list-type: set
                     channel:
                       description: The channel.
                       type: string
@@ -174,7 +179,7 @@ spec:
                         - rule: self.matches('^[A-Za-z0-9.-]+$')
                           message: Must be the id of an MSP.
                     serverName:
-                      description: "Host name in the peer's certificate. Default: its host."
+                      description: "Host name in the certificates of all peers. Default: each peer's host."
                       type: string
                       maxLength: 253
                       x-kubernetes-validations:

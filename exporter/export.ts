@@ -21,6 +21,8 @@ export interface ExportOptions extends ReaderOptions {
   /** A restored chain is exported only if this is its id. */
   readonly restoredChainId: string | undefined;
   readonly onProgress: (progress: Progress) => void;
+  /** Called before a commit, which may take long, with the newest height that any source has proven. */
+  readonly onHead?: (head: number) => void;
   readonly onOpened?: (cursor: Cursor | undefined) => void;
   readonly onStartedFromBalances?: (height: number) => void;
   readonly onRestored?: (restore: Restore) => void;
@@ -93,6 +95,7 @@ export function createExport(options: ExportOptions) {
       // The next range is fetched and verified while the sink writes this one.
       const following = after.height < head ? reader.next(after) : undefined;
       following?.catch(() => {});
+      if (isStored) options.onHead?.(head);
       if (isStored) at.stored = await sink.commit(next).then(() => after);
       if (after.height === after.startHeight) options.onStartedFromBalances?.(after.height);
       at.read = after;

@@ -34,6 +34,7 @@ export async function runExporter(options: ExporterOptions): Promise<void> {
     sink,
     signal,
     onOpened: (cursor) => monitor.opened(cursor?.height ?? 0),
+    onHead: monitor.sawHead,
     onProgress(progress) {
       if (monitor.status().phase !== "Exporting") log.info({ height: progress.height }, "exporting");
       monitor.progressed(progress);

@@ -27,7 +27,8 @@ export interface JournalState {
 export const isReversing = ({ cursor, top }: JournalState): boolean => (top?.height ?? 0) > (cursor?.height ?? 0);
 
 /** Returns what identifies a cursor. */
-export const positionOf = (cursor: Cursor | undefined): string => (cursor ? `${cursor.chainId}:${cursor.height}` : "");
+export const positionOf = (cursor: Pick<Cursor, "chainId" | "height"> | undefined): string =>
+  cursor ? `${cursor.chainId}:${cursor.height}` : "";
 
 /** Returns the linked items above `height`, and the link to those that remain. */
 export function unwind<Item extends { readonly height: number }>(

@@ -5,16 +5,36 @@ import { metricTable } from "./metrics-table.ts";
 import type { ExportStatus, StopReason } from "./status.ts";
 
 const maxMessageLength = 1_000;
+/** A sink that has taken none of the waiting blocks for this long counts as stopped, ms, whether or not a call has failed. */
+export const maxStallMs = 60_000;
 
 export function createMonitor(name: string) {
   const metrics = createTableMetrics(metricTable, { export: name });
   let state: Omit<ExportStatus, "lagSeconds"> = { phase: "Starting", reason: "", message: "", height: 0 };
   let completeUntil = 0;
+  let head = 0;
+  /** Since when the sink has stood at its height while a later block waited, by `Date.now()`. */
+  let stalledSince: number | undefined;
+
+  function moveTo(height: number): void {
+    if (height >= head) stalledSince = undefined;
+    else if (height !== state.height || stalledSince === undefined) stalledSince = Date.now();
+    const lag = head > 0 && state.phase !== "Stopped" && { lagBlocks: Math.max(0, head - height) };
+    state = { ...state, height, ...lag };
+  }
+
+  function stateOrStall(): typeof state {
+    const stalledMs = Date.now() - (stalledSince ?? Date.now());
+    if (state.phase === "Stopped" || stalledMs < maxStallMs) return state;
+    const message = `the sink has not taken block ${state.height + 1} for ${Math.round(stalledMs / 1_000)} s`;
+    return { ...state, phase: "Stopped", reason: "SinkUnavailable", message };
+  }
 
   /** The lag is measured by the own clock, so it also grows while a call hangs or sources withhold blocks. */
   function status(): ExportStatus {
-    if (completeUntil === 0 || state.reason === "SourcesUnavailable") return state;
-    return { ...state, lagSeconds: Math.max(0, Math.round((Date.now() - completeUntil) / 1_000)) };
+    const now = stateOrStall();
+    if (completeUntil === 0 || now.reason === "SourcesUnavailable") return now;
+    return { ...now, lagSeconds: Math.max(0, Math.round((Date.now() - completeUntil) / 1_000)) };
   }
 
   metrics.beforeScrape(() => {
@@ -32,12 +52,15 @@ export function createMonitor(name: string) {
     status,
     scrape: metrics.scrape,
     count: metrics.count,
-    opened(height: number): void {
-      state = { ...state, height };
+    opened: moveTo,
+    sawHead(height: number): void {
+      head = height;
+      moveTo(state.height);
     },
-    progressed({ height, head, time, bookings }: Progress): void {
-      const lag = head > 0 && { lagBlocks: Math.max(0, head - height) };
-      state = { phase: "Exporting", reason: "", message: "", height, ...lag };
+    progressed({ height, head: newest, time, bookings }: Progress): void {
+      head = newest;
+      state = { phase: "Exporting", reason: "", message: "", height: state.height };
+      moveTo(height);
       completeUntil = time;
       metrics.count("swarm_exporter_bookings_total", {}, bookings);
     },

@@ -1,4 +1,4 @@
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { encodeBalances } from "../protocol/ledger/proofs/proven-balances.ts";
 import { loggedBlocks, maxUndoneBlocks } from "../protocol/ledger/state/accounts/undo-log.ts";
 import { message, testGenesis } from "../protocol/ledger/testing/chain.ts";
@@ -10,9 +10,7 @@ import {
   type SignedChain,
 } from "../protocol/ledger/testing/signed-chain.ts";
 import { advance, type Cursor, planRestore, type RangeResponse } from "./cursor.ts";
-import { invoke } from "./fabric/chaincode/contract.ts";
-import { fabricSchema } from "./fabric/config.ts";
-import { createFabricSink } from "./fabric/sink.ts";
+import { createMemoryChannel } from "./fabric/testing/memory-channel.ts";
 import { recordsOf } from "./kafka/record.ts";
 import { exportedChain, responseOf } from "./testing/ranges.ts";
 
@@ -109,29 +107,13 @@ test("a restore may go back to the start, but not below it", () => {
 
 test("the chaincode takes balances only if the channel's members allow it", async () => {
   const { signed, opened } = start();
-  const state = new Map<string, Uint8Array>();
-  const terms = { chain: exportedChain(signed), writers: ["A"] };
-  const stubOf = (...args: (string | Uint8Array)[]) => ({
-    getBufferArgs: () => args.map((each) => Buffer.from(each)),
-    getTxID: () => "id",
-    getCreator: () => ({ mspid: "A" }),
-    getState: async (key: string) => state.get(key) ?? new Uint8Array(0),
-    putState: async (key: string, value: Uint8Array) => void state.set(key, value),
-    deleteState: vi.fn(),
-    setEvent: vi.fn(),
-  });
-  const sink = createFabricSink(
-    fabricSchema.parse({ peer: "a:1", channel: "a", mspId: "A", secretFolder: "a" }),
-    () => ({
-      submit: async (...args) => void (await invoke(stubOf(...args), terms)),
-      books: async () => JSON.parse(String(await invoke(stubOf("Books"), terms))),
-      entry: vi.fn(),
-      close: vi.fn(),
-    }),
-  );
+  const channel = createMemoryChannel(exportedChain(signed));
+  const sink = channel.sink();
   await sink.open();
   await expect(sink.commit(opened)).rejects.toThrow("a start from balances is not allowed");
-  terms.chain = opened.chain;
+  channel.approve(opened.chain);
   await sink.commit(opened);
-  expect(await sink.open()).toEqual(opened.after);
+  const { accounts } = opened.after;
+  expect(await sink.open()).toEqual({ ...opened.after, accounts: accounts.map((each) => ({ ...each, balance: 0 })) });
+  expect(Object.values(await channel.query("Balances", "0"))).toEqual(accounts.map(({ balance }) => balance));
 });

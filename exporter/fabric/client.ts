@@ -1,30 +1,65 @@
-/** Calls the chaincode through a peer's Gateway service. */
+/** Calls the chaincode through one peer's Gateway service. */
 
 import { createPrivateKey } from "node:crypto";
 import { Client, credentials } from "@grpc/grpc-js";
-import { CommitError, connect, GatewayError, StatusCode, signers } from "@hyperledger/fabric-gateway";
+import { CommitStatusError, connect, GatewayError, hash, StatusCode, signers } from "@hyperledger/fabric-gateway";
 import { trustedAuthorities } from "../../lib/net/outgoing/trust.ts";
 import { readSecretKey } from "../secret-folder.ts";
-import { CursorMovedError, SinkRefusedError } from "../sink.ts";
-import { errorPrefixes, type FabricBooks, type FabricEntry } from "./chaincode/api.ts";
+import { SinkRefusedError } from "../sink.ts";
+import { errorPrefixes, type FabricBooks } from "./chaincode/api.ts";
 import type { FabricConfig } from "./config.ts";
 
-const callOptions = () => ({ deadline: Date.now() + 60_000 });
+/**
+ * The transaction was not committed, because some peer had other books than those for which it was made. That peer
+ * may be behind, or another exporter may have been faster.
+ */
+export class PeersDisagreeError extends Error {}
 
-function rethrow(error: Error): never {
+/** Times for an answer, ms. Each endorsing peer may take 30 s for a large block, and the own one goes first. */
+const deadlines = { query: 10_000, endorse: 60_000, submit: 10_000 };
+/** An orderer may lose a transaction without a word. Fabric's default is to commit one within about two seconds. */
+const leastCommitWaitMs = 8_000;
+
+const within = (ms: number) => ({ deadline: Date.now() + ms });
+
+/** Messages of Fabric 3.1's gateway, which has no codes for these causes. */
+const disagreement = "ProposalResponsePayloads do not match";
+const hints = [
+  ["access denied", "check mspId, and that identity.crt is valid for the channel; Ed25519 needs the capability V3_0"],
+  ["no combination of peers", "each organization needs an anchor peer, and a running peer with the chaincode"],
+] as const;
+
+/** Returns the error that tells the sink what to do. */
+export function explainFailure(peer: string, error: Error): Error {
   const details =
     error instanceof GatewayError ? error.details.map(({ mspId, message }) => `${mspId} ${message}`.trim()) : [];
-  const message = `Fabric: ${[error.message, ...details].join("; ")}`;
-  const invalid = error instanceof CommitError;
-  if (invalid ? error.code === StatusCode.MVCC_READ_CONFLICT : message.includes(errorPrefixes.conflict))
-    throw new CursorMovedError(message);
-  throw invalid || message.includes(errorPrefixes.refused) ? new SinkRefusedError(message) : new Error(message);
+  const what = error instanceof CommitStatusError ? `no commit was seen: ${error.message}` : error.message;
+  const text = [what, ...details].join("; ");
+  const hint = hints.find(([sign]) => text.includes(sign))?.[1];
+  const message = `Fabric at ${peer}: ${text}${hint ? ` (${hint})` : ""}`;
+  if ([errorPrefixes.conflict, disagreement].some((sign) => text.includes(sign)))
+    return new PeersDisagreeError(message);
+  const isRefused = [errorPrefixes.refused, "access denied"].some((sign) => text.includes(sign));
+  return isRefused ? new SinkRefusedError(message) : new Error(message);
+}
+
+function signingWith(pem: Buffer) {
+  const key = createPrivateKey(pem);
+  const type = key.asymmetricKeyType;
+  if (type !== "ec" && type !== "ed25519")
+    throw new SinkRefusedError(`identity.key is a key for ${type}, and Fabric takes only ECDSA and Ed25519`);
+  // Ed25519 signs the message itself, and Fabric's client would give it a digest unless it is told otherwise.
+  return { signer: signers.newPrivateKeySigner(key), hash: type === "ed25519" ? hash.none : hash.sha256 };
 }
 
 export type FabricClient = ReturnType<typeof connectFabric>;
 
-/** Reads the Secret. Calls reject with the errors of `Sink`. */
-export function connectFabric({ peer, channel, chaincode, mspId, tls, serverName, secretFolder }: FabricConfig) {
+/**
+ * Reads the Secret. Calls reject with `SinkRefusedError` or `PeersDisagreeError` if nothing was committed. After any
+ * other error the outcome is unknown.
+ */
+export function connectFabric(config: FabricConfig, peer = config.peers[0]!) {
+  const { channel, chaincode, mspId, tls, serverName, secretFolder } = config;
   function read(key: string): Buffer | null {
     const text = readSecretKey(secretFolder, key);
     return text === undefined ? null : Buffer.from(`${text}\n`);
@@ -32,7 +67,7 @@ export function connectFabric({ peer, channel, chaincode, mspId, tls, serverName
   const certificate = read("identity.crt");
   const key = read("identity.key");
   if (!certificate || !key) throw new SinkRefusedError("the Secret needs identity.crt and identity.key");
-  const signer = signers.newPrivateKeySigner(createPrivateKey(key));
+  const signing = signingWith(key);
   const trusted = trustedAuthorities();
   const transport = tls
     ? credentials.createSsl(
@@ -49,22 +84,37 @@ export function connectFabric({ peer, channel, chaincode, mspId, tls, serverName
   const gateway = connect({
     client,
     identity: { mspId, credentials: certificate },
-    signer,
-    evaluateOptions: callOptions,
-    endorseOptions: callOptions,
-    submitOptions: callOptions,
-    commitStatusOptions: callOptions,
+    ...signing,
+    evaluateOptions: () => within(deadlines.query),
+    endorseOptions: () => within(deadlines.endorse),
+    submitOptions: () => within(deadlines.submit),
   });
   const contract = gateway.getNetwork(channel).getContract(chaincode);
-  const query = async (name: string, ...args: string[]) =>
+  const rethrow = (error: Error) => Promise.reject(explainFailure(peer, error));
+  const query = async <Answer>(name: string, ...args: string[]): Promise<Answer> =>
     JSON.parse(Buffer.from(await contract.evaluateTransaction(name, ...args).catch(rethrow)).toString());
+
+  // On a channel with slower blocks, a fixed wait would have every transaction sent twice.
+  let commitWaitMs = leastCommitWaitMs;
+
+  /** Makes one attempt, and resolves once this peer has committed the transaction as valid. */
+  async function submit(name: string, ...args: (string | Uint8Array)[]): Promise<void> {
+    const submitted = await contract.submitAsync(name, { arguments: args }).catch(rethrow);
+    const [began, options] = [performance.now(), within(commitWaitMs)];
+    // This is the next attempt's wait if this one sees no commit.
+    commitWaitMs *= 2;
+    const { code, successful, transactionId } = await submitted.getStatus(options).catch(rethrow);
+    commitWaitMs = Math.max(leastCommitWaitMs, 2 * (performance.now() - began));
+    if (successful) return;
+    const reason = Object.entries(StatusCode).find(([, each]) => each === code)?.[0] ?? code;
+    const message = `Fabric at ${peer}: transaction ${transactionId} is invalid: ${reason}`;
+    throw code === StatusCode.MVCC_READ_CONFLICT ? new PeersDisagreeError(message) : new SinkRefusedError(message);
+  }
+
   return {
-    books: (): Promise<FabricBooks> => query("Books"),
-    entry: (at: number): Promise<FabricEntry> => query("Entry", String(at)),
-    /** Resolves once the transaction is committed as valid. */
-    async submit(name: string, ...args: (string | Uint8Array)[]): Promise<void> {
-      await contract.submitTransaction(name, ...args).catch(rethrow);
-    },
+    query,
+    books: () => query<FabricBooks>("Books"),
+    submit,
     close() {
       gateway.close();
       client.close();

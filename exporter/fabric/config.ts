@@ -1,10 +1,11 @@
 import { z } from "zod";
 
 export const fabricSchema = z.strictObject({
-  peer: z
-    .string()
-    .regex(/^\S+:\d{1,5}$/)
-    .describe("HOST:PORT of a peer's Gateway service."),
+  peers: z
+    .array(z.string().regex(/^\S+:\d{1,5}$/))
+    .min(1)
+    .max(8)
+    .describe("HOST:PORT of the Gateway services of the organization's peers. One is used until it fails."),
   channel: z.string().min(1).max(249).describe("The channel's name."),
   chaincode: z.string().min(1).max(249).default("validator-swarm").describe("The chaincode's name on the channel."),
   mspId: z.string().min(1).max(249).describe("The organization of the exporter's identity."),
@@ -14,7 +15,7 @@ export const fabricSchema = z.strictObject({
     .min(1)
     .max(253)
     .optional()
-    .describe("The name in the peer's certificate, if it is not the host of `peer`."),
+    .describe("A name in the certificates of all peers. Default: each peer's host."),
   secretFolder: z
     .string()
     .min(1)

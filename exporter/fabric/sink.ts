@@ -3,43 +3,80 @@
 import { hash } from "node:crypto";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { GetBlockRangeResponseSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
+import type { Cursor } from "../cursor.ts";
 import { positionOf } from "../journal.ts";
-import type { Sink } from "../sink.ts";
-import { partBytes } from "./chaincode/api.ts";
+import { type Commit, CursorMovedError, type Sink } from "../sink.ts";
+import { type FabricBooks, partBytes, readCursor } from "./chaincode/api.ts";
 import { connectFabric, type FabricClient } from "./client.ts";
 import type { FabricConfig } from "./config.ts";
+import { createPeers } from "./peers.ts";
 
+const fetchCursor = async ({ books, query }: FabricClient) =>
+  readCursor(await books(), (page) => query("Accounts", String(page)));
+
+function encodeRange({ before, after, response: { range, handovers, balances } }: Commit): Uint8Array {
+  // Needless handovers are not verified, so a source could fill the channel's blocks with them.
+  const needed = after.trusted.set.epoch === (before?.trusted.set.epoch ?? 0) ? [] : [...handovers];
+  const response = { range, handovers: needed, ...(balances && { balances }) };
+  return toBinary(GetBlockRangeResponseSchema, create(GetBlockRangeResponseSchema, response));
+}
+
+/** Only later books show another writer. Earlier ones show a peer that is behind. */
+function isLater(held: FabricBooks["cursor"], own: Cursor | undefined): boolean {
+  if (!held || !own) return held !== undefined;
+  return held.chainId === own.chainId ? held.height > own.height : held.genesisTime > own.genesisTime;
+}
+
+/**
+ * Returns a function that appends a range which exceeds a transaction: only whole blocks can be verified. Fabric keeps
+ * each staged part for ever, so no call stages one that the channel has, whoever staged it.
+ */
+function createStaging(position: string, bytes: Uint8Array) {
+  const parts = Array.from({ length: Math.ceil(bytes.length / partBytes) }, (_, at) =>
+    bytes.subarray(at * partBytes, (at + 1) * partBytes),
+  );
+  const digests = parts.map((part) => hash("sha256", part));
+  const count = String(parts.length);
+  const staged = new Set<number>();
+  return async ({ query, submit }: FabricClient): Promise<void> => {
+    const held = await query<readonly string[]>("Staged", count);
+    const isReplaced = (at: number) => held[at] !== "" && held[at] !== digests[at];
+    if (staged.values().some(isReplaced)) throw new CursorMovedError("another exporter is staging another range");
+    for (const [at, part] of parts.entries()) {
+      if (!staged.has(at) && held[at] !== digests[at]) await submit("Stage", position, String(at), part);
+      staged.add(at);
+    }
+    await submit("AppendStaged", position, count, hash("sha256", bytes));
+  };
+}
+
+/** Its cursors have no balances, because only the chaincode needs those. */
 export function createFabricSink(config: FabricConfig, connect = connectFabric): Sink {
-  let client: FabricClient | undefined;
+  const peers = createPeers(config, connect);
   return {
-    async open() {
-      client = connect(config);
-      return (await client.books()).cursor;
+    open: () => peers.ask(fetchCursor),
+    commit(commit) {
+      const position = positionOf(commit.before);
+      const bytes = encodeRange(commit);
+      const append =
+        bytes.length > partBytes
+          ? createStaging(position, bytes)
+          : (client: FabricClient) => client.submit("Append", position, bytes);
+      return peers.repeat(async (client, { isRepeat, isInDoubt }) => {
+        const { cursor } = isRepeat ? await client.books() : {};
+        if (!isLater(cursor, commit.before)) return append(client);
+        if (!isInDoubt || positionOf(cursor) !== positionOf(commit.after))
+          throw new CursorMovedError(`another exporter has moved the books to ${positionOf(cursor)}`);
+      });
     },
-    async commit({ before, after, response: { range, handovers, balances } }) {
-      // Needless handovers are not verified, so a source could fill the channel's blocks with them.
-      const needed = after.trusted.set.epoch === (before?.trusted.set.epoch ?? 0) ? [] : [...handovers];
-      const { submit } = client!;
-      const position = positionOf(before);
-      const bytes = toBinary(
-        GetBlockRangeResponseSchema,
-        create(GetBlockRangeResponseSchema, { range, handovers: needed, ...(balances && { balances }) }),
-      );
-      const parts = Math.ceil(bytes.length / partBytes);
-      if (parts <= 1) return submit("Append", position, bytes);
-      // Only whole blocks can be verified, and one may exceed a transaction.
-      for (let i = 0; i < parts; i++)
-        await submit("Stage", position, String(i), bytes.subarray(i * partBytes, (i + 1) * partBytes));
-      await submit("AppendStaged", position, String(parts), hash("sha256", bytes));
-    },
-    async reverse({ before, to }) {
-      let cursor = before;
-      while (cursor.chainId !== to.chainId) {
-        await client!.submit("Restore", positionOf(cursor), to.chainId);
-        cursor = (await client!.books()).cursor!;
-      }
-      return cursor;
-    },
-    close: async () => client?.close(),
+    reverse: ({ to }) =>
+      peers.repeat(async (client) => {
+        for (;;) {
+          const cursor = await fetchCursor(client);
+          if (cursor?.chainId !== to.chainId) await client.submit("Restore", positionOf(cursor), to.chainId);
+          else return cursor;
+        }
+      }),
+    close: async () => peers.close(),
   };
 }

@@ -609,10 +609,10 @@ spec:
     - name: refused_secretHeaders
       expression: variables.chosen_secretHeaders[0].filter(it, it != '' && !(it in variables.chosen_secretHeaders[1]) &&
         !variables.endpoints.exists(one, one == '*' || it == one || it.startsWith(one + '/')))
-    - name: chosen_fabric_peer
-      expression: variables.specs.map(spec, [spec.?fabric.?peer.orValue('')])
-    - name: refused_fabric_peer
-      expression: variables.chosen_fabric_peer[0].filter(it, it != '' && !(it in variables.chosen_fabric_peer[1]) &&
+    - name: chosen_fabric_peers
+      expression: variables.specs.map(spec, spec.?fabric.?peers.orValue([]))
+    - name: refused_fabric_peers
+      expression: variables.chosen_fabric_peers[0].filter(it, it != '' && !(it in variables.chosen_fabric_peers[1]) &&
         !variables.endpoints.exists(one, one == '*' || it == one))
     - name: chosen_kafka_brokers
       expression: variables.specs.map(spec, spec.?kafka.?brokers.orValue([]))
@@ -814,9 +814,9 @@ spec:
     - expression: size(variables.refused_secretHeaders) == 0
       messageExpression: "variables.refused_secretHeaders[0].split('=')[0] + ' is not allowed: it would receive the headers in
         a Secret. The administrator of the operator can add it to editorPolicy.endpoints.'"
-    - expression: size(variables.refused_fabric_peer) == 0
-      messageExpression: "variables.refused_fabric_peer[0].split('=')[0] + ' is not allowed: spec.fabric.peer makes the swarm
-        send data to that host. The administrator of the operator can add it to editorPolicy.endpoints.'"
+    - expression: size(variables.refused_fabric_peers) == 0
+      messageExpression: "variables.refused_fabric_peers[0].split('=')[0] + ' is not allowed: spec.fabric.peers makes the
+        swarm send data to that host. The administrator of the operator can add it to editorPolicy.endpoints.'"
     - expression: size(variables.refused_kafka_brokers) == 0
       messageExpression: "variables.refused_kafka_brokers[0].split('=')[0] + ' is not allowed: spec.kafka.brokers makes the
         swarm send data to that host. The administrator of the operator can add it to editorPolicy.endpoints.'"

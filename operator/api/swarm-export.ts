@@ -30,7 +30,10 @@ const kafka = z.strictObject({
 });
 
 const fabric = z.strictObject({
-  peer: address().meta({ description: "Peer that serves Fabric's gateway service, `HOST:PORT`." }),
+  peers: setOf(address(), 8).min(1).meta({
+    description:
+      "The organization's peers that serve Fabric's gateway service, `HOST:PORT`. One is used until it fails.",
+  }),
   channel: text(/^[a-z][a-z0-9.-]*$/, 249, "must be the name of a channel").meta({ description: "The channel." }),
   chaincode: text(/^[A-Za-z0-9][A-Za-z0-9_-]*$/, 128, "must be the name of a chaincode")
     .default("validator-swarm")
@@ -38,7 +41,9 @@ const fabric = z.strictObject({
   mspId: text(/^[A-Za-z0-9.-]+$/, 128, "must be the id of an MSP").meta({
     description: "Membership service provider of the exporter's identity.",
   }),
-  serverName: objectName().optional().meta({ description: "Host name in the peer's certificate. Default: its host." }),
+  serverName: objectName()
+    .optional()
+    .meta({ description: "Host name in the certificates of all peers. Default: each peer's host." }),
   tls: tls(),
 });
 

@@ -78,7 +78,7 @@ const foreign: readonly (readonly [what: string, edits: Edits])[] = [
   ["a screening service", { "spec.gateway.institutions": [{ bic: "B", screening: { url: s3.endpoint } }] }],
   ["a webhook", { "spec.gateway.institutions": [{ bic: "A" }, { bic: "B", webhook: { url: s3.endpoint } }] }],
   ["a Kafka broker", { "spec.kafka": { brokers: ["evil.example:9093"] } }],
-  ["a Fabric peer", { "spec.fabric": { peer: "evil.example:7051" } }],
+  ["a Fabric peer", { "spec.fabric": { peers: ["evil.example:7051"] } }],
   ["a zone's archive", { ...stores, "spec.archive.zones": [{ name: "EU", destination: theirs }] }],
   ["a bucket at AWS", { ...stores, "spec.archive.destination": { objectStore: "aws" } }],
   ["a bucket for keys", { ...stores, "spec.archive.keyStore": "aws" }],

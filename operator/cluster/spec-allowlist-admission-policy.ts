@@ -181,7 +181,7 @@ const allowlistRules: readonly AllowlistRule[] = [
       "[spec.?monitoring.?tracing.?headersSecretName.hasValue() ? spec.monitoring.tracing.?endpoint.orValue('') : '']",
     why: "it would receive the headers in a Secret",
   },
-  { ...urlRule(".fabric.peer"), allows: "it == one" },
+  { ...urlRule(".fabric.peers"), chosen: "spec.?fabric.?peers.orValue([])", allows: "it == one" },
   {
     ...urlRule(".kafka.brokers"),
     chosen: "spec.?kafka.?brokers.orValue([])",

@@ -19,7 +19,7 @@ function objectOf(kind: string, exported = {}, changes = {}) {
 test.each([
   { postgres: { schema: "books" }, startFromBalances: true, restoredChainId: "ab".repeat(32) },
   { kafka: { brokers: ["kafka:9093"], topic: "bookings", sasl: "PLAIN" } },
-  { fabric: { peer: "peer:7051", channel: "a", mspId: "A", serverName: "peer" } },
+  { fabric: { peers: ["peer:7051"], channel: "a", mspId: "A", serverName: "peer" } },
 ])("the exporter accepts the configuration for %j, and reads validators and the main archive", (sink) => {
   const map = objectOf("ConfigMap", { postgres: undefined, ...sink });
   expect(exporterSchema.parse(JSON.parse(textAt(map["data"], "config.json")))).toMatchObject({

@@ -554,7 +554,7 @@ export const fields: readonly FieldRow[] = [
   { of: exported, fields: ["swarm"], guards: ["fixed"], can: "Choose a swarm of the namespace." },
   {
     of: exported,
-    fields: ["{image,kafka.brokers,fabric.peer}"],
+    fields: ["{image,kafka.brokers,fabric.peers}"],
     guards: ["allowlist"],
     can: "Send every amount and balance, but no name, to a listed broker or peer.",
   },

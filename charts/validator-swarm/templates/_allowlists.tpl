@@ -106,10 +106,10 @@
   expression: "variables.specs.map(spec, [spec.?monitoring.?tracing.?headersSecretName.hasValue() ? spec.monitoring.tracing.?endpoint.orValue('') : ''])"
 - name: refused_secretHeaders
   expression: variables.chosen_secretHeaders[0].filter(it, it != '' && !(it in variables.chosen_secretHeaders[1]) && !variables.endpoints.exists(one, one == '*' || it == one || it.startsWith(one + '/')))
-- name: chosen_fabric_peer
-  expression: variables.specs.map(spec, [spec.?fabric.?peer.orValue('')])
-- name: refused_fabric_peer
-  expression: variables.chosen_fabric_peer[0].filter(it, it != '' && !(it in variables.chosen_fabric_peer[1]) && !variables.endpoints.exists(one, one == '*' || it == one))
+- name: chosen_fabric_peers
+  expression: variables.specs.map(spec, spec.?fabric.?peers.orValue([]))
+- name: refused_fabric_peers
+  expression: variables.chosen_fabric_peers[0].filter(it, it != '' && !(it in variables.chosen_fabric_peers[1]) && !variables.endpoints.exists(one, one == '*' || it == one))
 - name: chosen_kafka_brokers
   expression: variables.specs.map(spec, spec.?kafka.?brokers.orValue([]))
 - name: refused_kafka_brokers
@@ -212,8 +212,8 @@
   messageExpression: "variables.refused_monitoring_tracing_endpoint[0].split('=')[0] + ' is not allowed: spec.monitoring.tracing.endpoint makes the swarm send data to that host. The administrator of the operator can add it to editorPolicy.monitoringEndpoints.'"
 - expression: size(variables.refused_secretHeaders) == 0
   messageExpression: "variables.refused_secretHeaders[0].split('=')[0] + ' is not allowed: it would receive the headers in a Secret. The administrator of the operator can add it to editorPolicy.endpoints.'"
-- expression: size(variables.refused_fabric_peer) == 0
-  messageExpression: "variables.refused_fabric_peer[0].split('=')[0] + ' is not allowed: spec.fabric.peer makes the swarm send data to that host. The administrator of the operator can add it to editorPolicy.endpoints.'"
+- expression: size(variables.refused_fabric_peers) == 0
+  messageExpression: "variables.refused_fabric_peers[0].split('=')[0] + ' is not allowed: spec.fabric.peers makes the swarm send data to that host. The administrator of the operator can add it to editorPolicy.endpoints.'"
 - expression: size(variables.refused_kafka_brokers) == 0
   messageExpression: "variables.refused_kafka_brokers[0].split('=')[0] + ' is not allowed: spec.kafka.brokers makes the swarm send data to that host. The administrator of the operator can add it to editorPolicy.endpoints.'"
 - expression: size(variables.refused_clusterIssuers) == 0

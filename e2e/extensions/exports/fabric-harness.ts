@@ -35,7 +35,7 @@ interface Network {
 export function networkFromEnvironment(env = process.env): Network | undefined {
   if (!env["FABRIC_PEER"]) return undefined;
   const settings = fabricSchema.parse({
-    peer: env["FABRIC_PEER"],
+    peers: [env["FABRIC_PEER"]],
     serverName: env["FABRIC_SERVER_NAME"],
     channel: env["FABRIC_CHANNEL"],
     chaincode: env["FABRIC_CHAINCODE"],
@@ -62,7 +62,7 @@ async function startTestNetwork(folder: string, port: number): Promise<Network> 
   const tls = writeFolder(join(folder, "tls"), await issue("chaincode"));
   const [ca, key, cert] = [Buffer.from(authority.cert), Buffer.from(peer["tls.key"]), Buffer.from(peer["tls.crt"])];
   const settings = fabricSchema.parse({
-    peer: `127.0.0.1:${port}`,
+    peers: [`127.0.0.1:${port}`],
     serverName: "peer",
     channel: "books",
     mspId: "BankMSP",
@@ -70,7 +70,7 @@ async function startTestNetwork(folder: string, port: number): Promise<Network> 
   });
   const endorsers: ChaincodeStream[] = [];
   const mutualTls = ServerCredentials.createSsl(ca, [{ private_key: key, cert_chain: cert }], true);
-  const testPeer = await startTestPeer(settings.peer, mutualTls, endorsers);
+  const testPeer = await startTestPeer(settings.peers[0]!, mutualTls, endorsers);
   const servers = [0, 1].map((i) => {
     const [address, id] = [`127.0.0.1:${port + 1 + i}`, `validator-swarm:${i}`];
     return {
@@ -128,7 +128,7 @@ export async function startFabric(directory: string, port: number, genesis: stri
         height: cursor?.height ?? 0,
         bookings,
         reversals,
-        balances: cursor?.accounts.map(({ balance }) => BigInt(balance)) ?? [],
+        balances: cursor ? Object.values(await client.query<Record<string, number>>("Balances", "0")).map(BigInt) : [],
       };
     },
     async close() {

@@ -1,6 +1,6 @@
 /** The Fabric sink and the chaincode server. The tests share one channel, because a real one cannot be emptied. */
 import { beforeAll, expect, onTestFinished, test } from "vitest";
-import { partBytes } from "../../../exporter/fabric/chaincode/api.ts";
+import { type FabricEntry, partBytes } from "../../../exporter/fabric/chaincode/api.ts";
 import type { FabricConfig } from "../../../exporter/fabric/config.ts";
 import { createFabricSink } from "../../../exporter/fabric/sink.ts";
 import { positionOf } from "../../../exporter/journal.ts";
@@ -41,9 +41,10 @@ async function expectBooks(of: SignedChain, reversals = 0): Promise<void> {
   const balances = balancesOf(of);
   expect(await fabric.books()).toMatchObject({ height: of.ledger().executed.height, balances, reversals });
   const sums = balances.map(() => 0n);
+  const names = Object.keys(await fabric.client.query<object>("Balances", "0"));
   for (let at = (await fabric.client.books()).entries - 1; at >= 0; at--)
-    for (const { changes } of (await fabric.client.entry(at)).items)
-      for (const [account, change] of changes) sums[account]! += BigInt(change);
+    for (const { changes } of (await fabric.client.query<FabricEntry>("Entry", String(at))).items)
+      for (const [account, change] of Object.entries(changes)) sums[names.indexOf(account)]! += BigInt(change);
   expect(sums).toEqual(balances);
 }
 

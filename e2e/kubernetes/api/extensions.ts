@@ -45,7 +45,10 @@ async function testDataTeam({ plane, kubectl }: Suite): Promise<void> {
     [{ podTemplate: { sidecars: [{ name: "a", image: "evil/x" }] } }, "imagePolicy.repositories"],
     [{ podTemplate: { annotations: { "sidecar.istio.io/userVolume": "[]" } } }, "editorPolicy.podAnnotations"],
     [{ postgres: undefined, kafka: { brokers: ["evil.example:1"], topic: "a" } }, "editorPolicy.endpoints"],
-    [{ postgres: undefined, fabric: { peer: "evil.example:1", channel: "a", mspId: "a" } }, "editorPolicy.endpoints"],
+    [
+      { postgres: undefined, fabric: { peers: ["evil.example:1"], channel: "a", mspId: "a" } },
+      "editorPolicy.endpoints",
+    ],
   ] as const;
   for (const [spec, words] of forbidden) expect(await refusalOf("SwarmExport", spec)).toContain(words);
   const own = { keySecret: "books-app" };

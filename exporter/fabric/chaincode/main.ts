@@ -3,11 +3,13 @@
 import { readFileSync } from "node:fs";
 import { Command } from "commander";
 import shim, { type ChaincodeInterface, type ChaincodeServerOpts } from "fabric-shim";
+import type { Logger } from "pino";
 import { parseFlags } from "../../../lib/service/arguments.ts";
 import { UsageError } from "../../../lib/service/exit.ts";
 import { runService } from "../../../lib/service/run.ts";
 import { exportedChainOf } from "../../chain.ts";
-import { invoke, type Stub } from "./contract.ts";
+import { invoke } from "./contract.ts";
+import type { Stub } from "./world-state.ts";
 
 const command = new Command("chaincode")
   .description("Serves the Hyperledger Fabric chaincode that verifies and books a swarm's block ranges.")
@@ -64,10 +66,22 @@ function configure(args: readonly string[]) {
   return { chainId: chain.chainId, chaincode, settings };
 }
 
+/** The shim's loggers share one transport, which would write coloured text between the JSON lines (fabric-shim 2.5.8). */
+function redirectShimLog(log: Logger): void {
+  const [transport] = shim.Shim.newLogger("transport").transports;
+  transport!.log = (entry: Record<string | symbol, string>, done: () => void) => {
+    // Its errors include each refused transaction, which is the caller's business and no fault of this server.
+    const level = ["error", "warn"].includes(entry[Symbol.for("level")]!) ? "warn" : "debug";
+    log[level]({ message: String(entry["message"]).trim() }, "fabric-shim");
+    done();
+  };
+}
+
 await runService({
   configure,
   log: () => ({ fields: { name: "chaincode" } }),
   async run({ chainId, chaincode, settings }, { log, stopping }) {
+    redirectShimLog(log);
     await shim.Shim.server(chaincode, settings as ChaincodeServerOpts).start();
     log.info({ chainId, address: settings.address }, "started");
     await stopping;

@@ -132,7 +132,7 @@ export function specsOf(kind: string, addresses: Addresses, signer: string): rea
       readSample("SwarmExport").spec,
       [
         { postgres: undefined, kafka: { brokers: ["kafka:9093"], topic: "books" } },
-        { postgres: undefined, fabric: { peer: "peer:7051", channel: "books", mspId: "Bank" } },
+        { postgres: undefined, fabric: { peers: ["peer:7051"], channel: "books", mspId: "Bank" } },
       ],
     ],
     NettingAgent: [readSample("NettingAgent").spec, []],

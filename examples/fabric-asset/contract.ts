@@ -15,7 +15,7 @@ export interface Stub {
     name: string,
     args: string[],
     channel: string,
-  ): Promise<{ status: number; message?: string; payload: Uint8Array }>;
+  ): Promise<{ status: number; message?: string; payload?: Uint8Array }>;
 }
 
 const offerSchema = z.strictObject({
@@ -66,7 +66,7 @@ export async function invoke(stub: Stub, swarm: string): Promise<Asset> {
   // The swarm's chaincode verifies the proof. The empty name is that of this channel.
   const answer = await stub.invokeChaincode(swarm, ["Payment", argument], "");
   check(answer.status === 200, answer.message ?? "the proof was not verified");
-  const payment = JSON.parse(Buffer.from(answer.payload).toString());
+  const payment = JSON.parse(Buffer.from(answer.payload!).toString());
   check(["customer-transfer", "institution-transfer"].includes(payment.type), "the payment is no credit transfer");
   check(payment.creditor === offer.payee, `the payment went to ${payment.creditor}, not to ${offer.payee}`);
   check(payment.currency === offer.currency && payment.amount >= offer.amount, "the payment does not cover the price");

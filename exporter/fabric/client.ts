@@ -1,6 +1,8 @@
 /** Calls the chaincode through one peer's Gateway service. */
 
 import { createPrivateKey } from "node:crypto";
+import { isIP } from "node:net";
+import { checkServerIdentity } from "node:tls";
 import { Client, credentials } from "@grpc/grpc-js";
 import { CommitStatusError, connect, GatewayError, hash, StatusCode, signers } from "@hyperledger/fabric-gateway";
 import { trustedAuthorities } from "../../lib/net/outgoing/trust.ts";
@@ -69,17 +71,20 @@ export function connectFabric(config: FabricConfig, peer = config.peers[0]!) {
   if (!certificate || !key) throw new SinkRefusedError("the Secret needs identity.crt and identity.key");
   const signing = signingWith(key);
   const trusted = trustedAuthorities();
+  const expected = serverName ?? peer.replace(/:\d+$/, "").replace(/^\[|\]$/g, "");
   const transport = tls
     ? credentials.createSsl(
         read("ca.crt") ?? (trusted ? Buffer.from(trusted.join("\n")) : null),
         read("tls.key"),
         read("tls.crt"),
+        { checkServerIdentity: (_, offered) => checkServerIdentity(expected, offered) },
       )
     : credentials.createInsecure();
   const client = new Client(peer, transport, {
     // An endorsement returns the arguments and the written values, which exceed the default of 4 MiB.
     "grpc.max_receive_message_length": 32 << 20,
-    ...(serverName && { "grpc.ssl_target_name_override": serverName }),
+    // Node refuses an address as the name that TLS announces (findings/grpc-js-tls-to-an-address.sh).
+    "grpc.ssl_target_name_override": isIP(expected) ? "peer.invalid" : expected,
   });
   const gateway = connect({
     client,

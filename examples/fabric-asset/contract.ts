@@ -57,7 +57,11 @@ export async function invoke(stub: Stub, swarm: string): Promise<Asset> {
     check(asset.owner === caller, "only its owner can offer the asset");
     // If the seller could change an offer, it could keep both the asset and a payment that is on its way.
     check(!asset.offer, "the asset is on offer already");
-    return store({ ...asset, offer: offerSchema.parse(JSON.parse(argument)) });
+    const offer = offerSchema.parse(JSON.parse(argument));
+    // A UETR is taken for ever, and already now: else the seller could spend the buyer's proof on a cheaper asset.
+    check((await stub.getState(`uetr/${offer.uetr}`)).length === 0, "another offer has that UETR");
+    await stub.putState(`uetr/${offer.uetr}`, Buffer.from(JSON.stringify(id)));
+    return store({ ...asset, offer });
   }
   check(name === "Deliver", "the functions are Issue, Offer, Deliver and Asset");
   const { offer } = asset;
@@ -71,9 +75,6 @@ export async function invoke(stub: Stub, swarm: string): Promise<Asset> {
   check(payment.creditor === offer.payee, `the payment went to ${payment.creditor}, not to ${offer.payee}`);
   check(payment.currency === offer.currency && payment.amount >= offer.amount, "the payment does not cover the price");
   check(payment.uetr === offer.uetr, "the payment does not have the offer's UETR");
-
-  // Of two transactions that both find this key empty, Fabric commits only one.
-  check((await stub.getState(`used/${payment.id}`)).length === 0, "the payment has been used already");
-  await stub.putState(`used/${payment.id}`, Buffer.from(JSON.stringify(id)));
+  // This ends the offer. Of two transactions that have both read it, Fabric commits only one.
   return store({ owner: offer.buyer });
 }

@@ -131,6 +131,14 @@ test("a proof tells a payment's banks, amount and time, before its block is expo
     await expect(channel.query("Payment", base64(forged))).rejects.toThrow("SWARM_REFUSED: the proof is not valid");
 });
 
+test("a payment within one account, which settles without funds, is refused", async () => {
+  const { signed, channel } = setUp();
+  const height = signed.execute([message(signed, "free", [{ id, amount: 9e12, debtor: 0, creditor: 0 }])]);
+  await expect(channel.query("Payment", base64(proofOf(signed, height)))).rejects.toThrow(
+    "SWARM_REFUSED: the payment stayed within one account",
+  );
+});
+
 test("a payment that a restore has undone proves nothing, and has the same id when it is resent", async () => {
   const { signed, channel } = setUp();
   signed.execute([]);

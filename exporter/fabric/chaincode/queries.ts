@@ -50,6 +50,8 @@ export async function paymentOf(stub: Stub, chain: ExportedChain, base64: string
       ? unknown(`the proof's signers are not trusted here; refresh it with \`swarm proof refresh\` (${verdict.reason})`)
       : refusal(`the proof is not valid: ${verdict.reason}`);
   const { payment, debtorBic: debtor, creditorBic: creditor, height, time } = verdict;
+  // The ledger settles such a payment without funds, so that it would prove any amount at no cost.
+  if (payment.debtor === payment.creditor) throw refusal("the payment stayed within one account, and moved no money");
   const { uetr } = identityOf(payment);
   return {
     // Chain and height would differ after a restore, when the payment is resent with the same id.

@@ -21,7 +21,10 @@ export interface Stub {
 const offerSchema = z.strictObject({
   /** The organization that gets the asset, whoever hands in the proof. */
   buyer: z.string().min(1),
-  /** Ties the offer to one payment. Otherwise any payment to the seller's bank would buy the asset. */
+  /**
+   * Ties the offer to one payment. Otherwise any payment to the seller's bank would buy the asset. The seller draws it
+   * at random, because a buyer could name that of a payment which has long settled.
+   */
   uetr: z.uuidv4().lowercase(),
   /** BIC of the bank that must be paid. */
   payee: z.string().length(11),
@@ -73,6 +76,7 @@ export async function invoke(stub: Stub, swarm: string): Promise<Asset> {
   const payment = JSON.parse(Buffer.from(answer.payload!).toString());
   check(["customer-transfer", "institution-transfer"].includes(payment.type), "the payment is no credit transfer");
   check(payment.creditor === offer.payee, `the payment went to ${payment.creditor}, not to ${offer.payee}`);
+  check(payment.debtor !== offer.payee, "the payment only moved the payee's own money between its accounts");
   check(payment.currency === offer.currency && payment.amount >= offer.amount, "the payment does not cover the price");
   check(payment.uetr === offer.uetr, "the payment does not have the offer's UETR");
   // This ends the offer. Of two transactions that have both read it, Fabric commits only one.

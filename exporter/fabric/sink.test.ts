@@ -2,10 +2,10 @@ import { fromBinary } from "@bufbuild/protobuf";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { encodeHandover } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import { message } from "../../protocol/ledger/testing/chain.ts";
-import { createSignedChain } from "../../protocol/ledger/testing/signed-chain.ts";
+import { createSignedChain, restorePoint } from "../../protocol/ledger/testing/signed-chain.ts";
 import { GetBlockRangeResponseSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { CursorMovedError } from "../sink.ts";
-import { exportedChain } from "../testing/ranges.ts";
+import { CursorMovedError, SinkRefusedError } from "../sink.ts";
+import { exportedChain, responseOf } from "../testing/ranges.ts";
 import { type FabricClient, PeersDisagreeError } from "./client.ts";
 import { createMemoryChannel } from "./testing/memory-channel.ts";
 
@@ -97,4 +97,16 @@ test("no part is staged twice, by a repeat or by an exporter that starts anew, a
   await failAppend(new PeersDisagreeError());
   expect(committed()).toEqual(["Stage", "AppendStaged"]);
   expect([...channel.state.keys()].filter((key) => key.startsWith("part/"))).toEqual([]);
+});
+
+test("a large block that the members refuse is staged once, although each attempt brings a newer proof", async () => {
+  const { signed, channel, commit, committed } = await setUp(30_000);
+  const sink = channel.sink();
+  channel.approve(exportedChain(createSignedChain(...restorePoint(signed.ledger())), signed));
+  await expect(sink.commit(commit)).rejects.toThrow(SinkRefusedError);
+  await sink.close();
+  channel.approve(exportedChain(signed));
+  signed.execute([]);
+  await sink.commit({ ...commit, response: responseOf(signed, 1, 1) });
+  expect(committed()).toEqual(["Stage", "Stage", "AppendStaged"]);
 });

@@ -50,14 +50,29 @@ function createStaging(position: string, bytes: Uint8Array) {
   };
 }
 
+/**
+ * Returns a function that gives a commit the range with which its blocks were first offered. Each answer of a source
+ * has a newer proof, so a large range that the channel keeps refusing would stage some megabytes with every attempt.
+ */
+function createRangeMemory() {
+  let last: { readonly blocks: string; readonly range: Uint8Array } | undefined;
+  return (commit: Commit): Commit => {
+    const { before, after, response } = commit;
+    const blocks = [positionOf(before), positionOf(after), after.trusted.set.epoch].join();
+    if (last?.blocks !== blocks) last = { blocks, range: response.range };
+    return { ...commit, response: { ...response, range: last.range } };
+  };
+}
+
 /** Its cursors have no balances, because only the chaincode needs those. */
 export function createFabricSink(config: FabricConfig, connect = connectFabric): Sink {
   const peers = createPeers(config, connect);
+  const withFirstRange = createRangeMemory();
   return {
     open: () => peers.ask(fetchCursor),
     commit(commit) {
       const position = positionOf(commit.before);
-      const bytes = encodeRange(commit);
+      const bytes = encodeRange(withFirstRange(commit));
       const append =
         bytes.length > partBytes
           ? createStaging(position, bytes)

@@ -23,19 +23,24 @@ export function createPeers(config: FabricConfig, connect: typeof connectFabric)
   const clients = new Map<string, FabricClient>();
   // The turn outlasts `close`, or each new start would go back to a peer that answers but gets no blocks.
   let turn = 0;
-  const current = () =>
-    clients.getOrInsertComputed(config.peers[turn % config.peers.length]!, (peer) => connect(config, peer));
+  const clientAt = (at: number) =>
+    clients.getOrInsertComputed(config.peers[at % config.peers.length]!, (peer) => connect(config, peer));
 
-  /** Tries each peer once. Rejects with the reasons of all. */
-  async function ask<Answer>(query: (client: FabricClient) => Promise<Answer>): Promise<Answer> {
-    const failures: unknown[] = [];
-    for (; failures.length < config.peers.length; turn++)
-      try {
-        return await query(current());
-      } catch (error) {
-        failures.push(error);
-      }
-    throw failures.find(isFinal) ?? new AggregateError(failures, failures.map(messageOf).join("; "));
+  /** Asks all peers, and goes on with the one whose answer is the latest. Rejects with the reasons of all if none answers. */
+  async function ask<Answer>(
+    query: (client: FabricClient) => Promise<Answer>,
+    isLater: (one: Answer, other: Answer) => boolean,
+  ): Promise<Answer> {
+    const results = await Promise.allSettled(
+      config.peers.map(async (_, ahead) => ({ at: turn + ahead, answer: await query(clientAt(turn + ahead)) })),
+    );
+    const answers = results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
+    const failures = results.flatMap((result) => (result.status === "rejected" ? [result.reason] : []));
+    if (answers.length === 0)
+      throw failures.find(isFinal) ?? new AggregateError(failures, failures.map(messageOf).join("; "));
+    const latest = answers.reduce((best, each) => (isLater(each.answer, best.answer) ? each : best));
+    turn = latest.at;
+    return latest.answer;
   }
 
   /** Runs `work` until it resolves. Rejects with the errors of `Sink`. */
@@ -44,7 +49,7 @@ export function createPeers(config: FabricConfig, connect: typeof connectFabric)
     let isInDoubt = false;
     for (let failures = 0; ; failures++)
       try {
-        const client = current();
+        const client = clientAt(turn);
         const submit: FabricClient["submit"] = async (...call) => {
           await client.submit(...call);
           progressAt = performance.now();

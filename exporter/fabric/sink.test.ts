@@ -110,3 +110,23 @@ test("a large block that the members refuse is staged once, although each attemp
   await sink.commit({ ...commit, response: responseOf(signed, 1, 1) });
   expect(committed()).toEqual(["Stage", "Stage", "AppendStaged"]);
 });
+
+test("the books are opened at the peer that has the latest, whose blocks the sources still keep", async () => {
+  const { signed, channel, commit } = await setUp();
+  await channel.sink().commit(commit);
+  const rebuilt = createMemoryChannel(exportedChain(signed)).client;
+  const sink = channel.sink((peer) => (peer === "a:1" ? rebuilt : channel.client));
+  expect((await sink.open())?.height).toBe(1);
+  signed.execute([]);
+  await sink.commit(await channel.nextCommit(signed));
+  expect((await channel.client.books()).cursor?.height).toBe(2);
+});
+
+test("books that are being reversed are later than those of a peer that is still at the greater height", async () => {
+  const { channel, commit } = await setUp();
+  await channel.sink().commit(commit);
+  const books = await channel.client.books();
+  const stale = { ...books, entries: books.entries - 1, cursor: { ...books.cursor!, height: 9 } };
+  const behind = { ...channel.client, books: async () => stale };
+  expect((await channel.sink((peer) => (peer === "a:1" ? behind : channel.client)).open())?.height).toBe(1);
+});

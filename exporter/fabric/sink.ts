@@ -11,8 +11,10 @@ import { connectFabric, type FabricClient } from "./client.ts";
 import type { FabricConfig } from "./config.ts";
 import { createPeers } from "./peers.ts";
 
-const fetchCursor = async ({ books, query }: FabricClient) =>
-  readCursor(await books(), (page) => query("Accounts", String(page)));
+async function fetchBooks({ books, query }: FabricClient) {
+  const held = await books();
+  return { entries: held.entries, cursor: await readCursor(held, (page) => query("Accounts", String(page))) };
+}
 
 function encodeRange({ before, after, response: { range, handovers, balances } }: Commit): Uint8Array {
   // Needless handovers are not verified, so a source could fill the channel's blocks with them.
@@ -69,7 +71,13 @@ export function createFabricSink(config: FabricConfig, connect = connectFabric):
   const peers = createPeers(config, connect);
   const withFirstRange = createRangeMemory();
   return {
-    open: () => peers.ask(fetchCursor),
+    async open() {
+      // A peer that is far behind would ask for pruned blocks. Reversals lower the height, but they add entries.
+      const { cursor } = await peers.ask(fetchBooks, (one, other) =>
+        one.entries === other.entries ? isLater(one.cursor, other.cursor) : one.entries > other.entries,
+      );
+      return cursor;
+    },
     commit(commit) {
       const position = positionOf(commit.before);
       const bytes = encodeRange(withFirstRange(commit));
@@ -87,7 +95,7 @@ export function createFabricSink(config: FabricConfig, connect = connectFabric):
     reverse: ({ to }) =>
       peers.repeat(async (client) => {
         for (;;) {
-          const cursor = await fetchCursor(client);
+          const { cursor } = await fetchBooks(client);
           if (cursor?.chainId !== to.chainId) await client.submit("Restore", positionOf(cursor), to.chainId);
           else return cursor;
         }

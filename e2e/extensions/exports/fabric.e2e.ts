@@ -15,18 +15,17 @@ import { settleFirstCycle } from "../../../protocol/ledger/testing/netting.ts";
 import { createSignedChain, restorePoint, type SignedChain } from "../../../protocol/ledger/testing/signed-chain.ts";
 import { step, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { reservePorts } from "../../../testkit/swarm/ports.ts";
-import { type Fabric, networkFromEnvironment, startFabric } from "./fabric-harness.ts";
+import { type Fabric, fabricBin, startFabric } from "./fabric-harness.ts";
 import { balancesOf, catchUp, nextCommit, pay, reopen } from "./sink-driver.ts";
 
 const directory = useLogDirectory("exports-fabric-");
 const defer = useCleanup();
-const real = networkFromEnvironment();
 const chain = createSignedChain();
 const textsOf = (...chains: SignedChain[]) => chains.map(({ genesis }) => canonicalJson(genesis));
 let fabric: Fabric;
 
 beforeAll(async () => {
-  fabric = await startFabric(directory, (await reservePorts()).base, canonicalJson(chain.genesis), real);
+  fabric = await startFabric(directory, (await reservePorts()).base, canonicalJson(chain.genesis), { bin: fabricBin });
   defer(fabric.close);
 });
 
@@ -47,6 +46,11 @@ async function expectBooks(of: SignedChain, reversals = 0): Promise<void> {
       for (const [account, change] of Object.entries(changes)) sums[names.indexOf(account)]! += BigInt(change);
   expect(sums).toEqual(balances);
 }
+
+test("the scenarios run on Fabric's own peers and orderer", ({ skip }) => {
+  skip(!fabricBin, "no real network was used: FABRIC_BIN names no release of Fabric");
+  expect(fabric.network.blocks().includes("etcdraft")).toBe(true);
+});
 
 const opened = step("the first writer cannot choose the chain", async () => {
   const other = createSignedChain(testGenesis({ members: chain.genesis.members, chainName: "other" }));
@@ -95,9 +99,9 @@ test("of two exporters at once, one fails Fabric's validation", async () => {
   await expectBooks(chain);
 });
 
-test.skipIf(real)("only the writers' organization writes, and only to a peer with the expected name", async () => {
+test("only the writers' organization writes, and only to a peer with the expected name", async () => {
   pay(chain, 1);
-  await expect(catchUp(sinkOf({ mspId: "OtherMSP" }), chain)).rejects.toThrow("not among the writers");
+  await expect(catchUp(sinkOf(fabric.settingsOf("auditor")), chain)).rejects.toThrow("not among the writers");
   await expect(sinkOf({ serverName: "other" }).open()).rejects.toThrow(/altnames/);
 });
 
@@ -114,7 +118,6 @@ test("a block larger than a transaction is staged in parts", async () => {
   await expect(submit("AppendStaged", position, "1", "00")).rejects.toThrow(CursorMovedError);
   await sink.commit(commit);
   await expectBooks(chain);
-  expect([...(fabric.testPeer?.state.keys() ?? [])].filter((key) => key.startsWith("part/"))).toEqual([]);
 });
 
 test("with the members' newer anchor, retired keys prove nothing", async () => {
@@ -138,10 +141,8 @@ test("a restore needs the members' approval, and reverses each lost block once",
     await catchUp(sink, chain);
   }
   await expect(catchUp(sink, restored)).rejects.toThrow("have not approved");
-  if (!real) {
-    await fabric.approve(textsOf(chain, restored), { organizations: 1 });
-    await expect(catchUp(sink, restored)).rejects.toThrow("have not approved");
-  }
+  await fabric.approve(textsOf(chain, restored), { count: 1 });
+  await expect(catchUp(sink, restored)).rejects.toThrow("have not approved");
   await fabric.approve(textsOf(chain, restored));
   await fabric.client.submit("Restore", positionOf(await reopen(sink)), restored.chainId);
   expect((await fabric.books()).reversals).toBe(200);

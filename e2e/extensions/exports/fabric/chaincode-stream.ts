@@ -2,48 +2,41 @@
 import type { ChannelCredentials } from "@grpc/grpc-js";
 import { peer } from "@hyperledger/fabric-protos";
 
-/** Committed values, each with the number of the block that wrote it. */
-export type WorldState = Map<string, { readonly value: Uint8Array; readonly version: number }>;
-
-export interface Invocation {
+/** What the peer does for a running chaincode. */
+export interface Context {
   readonly id: string;
   readonly channel: string;
-  readonly input: Uint8Array;
   readonly proposal: peer.SignedProposal;
-}
-
-export interface Simulation {
-  readonly response: peer.Response;
-  readonly event: peer.ChaincodeEvent | undefined;
-  readonly reads: Map<string, number | undefined>;
+  /** An absent key has an empty value. */
+  read(key: string): Uint8Array;
   /** An empty value deletes its key. */
-  readonly writes: Map<string, Uint8Array>;
+  write(key: string, value: Uint8Array): void;
+  /** Runs another chaincode in the same transaction, and returns its last message. */
+  invoke(spec: peer.ChaincodeSpec): Promise<peer.ChaincodeMessage>;
 }
 
-type Running = Pick<Simulation, "reads" | "writes"> & PromiseWithResolvers<Simulation> & { readonly state: WorldState };
 const { Type } = peer.ChaincodeMessage;
+const empty = new Uint8Array(0);
 /** A peer's default limit for gRPC messages. */
 export const peerLimits = { "grpc.max_receive_message_length": 100 << 20 };
 
-/** Like a peer, it does not show a transaction its own writes. */
-function accessState(request: peer.ChaincodeMessage, { state, reads, writes }: Running): Uint8Array {
-  const [payload, empty] = [request.getPayload_asU8(), new Uint8Array(0)];
+async function serve(request: peer.ChaincodeMessage, context: Context): Promise<Uint8Array> {
+  const payload = request.getPayload_asU8();
   switch (request.getType()) {
-    case Type.GET_STATE: {
-      const key = peer.GetState.deserializeBinary(payload).getKey();
-      reads.set(key, state.get(key)?.version);
-      return state.get(key)?.value ?? empty;
-    }
+    case Type.GET_STATE:
+      return context.read(peer.GetState.deserializeBinary(payload).getKey());
     case Type.PUT_STATE: {
       const put = peer.PutState.deserializeBinary(payload);
-      writes.set(put.getKey(), put.getValue_asU8());
+      context.write(put.getKey(), put.getValue_asU8());
       return empty;
     }
     case Type.DEL_STATE:
-      writes.set(peer.DelState.deserializeBinary(payload).getKey(), empty);
+      context.write(peer.DelState.deserializeBinary(payload).getKey(), empty);
       return empty;
+    case Type.INVOKE_CHAINCODE:
+      return (await context.invoke(peer.ChaincodeSpec.deserializeBinary(payload))).serializeBinary();
     default:
-      throw new Error(`the test peer does not serve messages of type ${request.getType()}`);
+      throw new Error(`the test network does not serve messages of type ${request.getType()}`);
   }
 }
 
@@ -57,41 +50,46 @@ export async function connectChaincode(address: string, packageId: string, crede
   });
   const stream = client.connect();
   const registered = Promise.withResolvers<string>();
-  const running = new Map<string, Running>();
-  function send(
-    type: (typeof Type)[keyof typeof Type],
-    { id = "", channel = "", input, proposal }: Partial<Invocation> = {},
-  ) {
+  const running = new Map<string, PromiseWithResolvers<peer.ChaincodeMessage> & { readonly context: Context }>();
+  let failure: Error | undefined;
+  function send(type: (typeof Type)[keyof typeof Type], context?: Context, payload: Uint8Array = empty): void {
     const message = new peer.ChaincodeMessage();
     message.setType(type);
-    message.setTxid(id);
-    message.setChannelId(channel);
-    message.setPayload(input ?? "");
-    message.setProposal(proposal);
-    stream.write(message);
+    message.setTxid(context?.id ?? "");
+    message.setChannelId(context?.channel ?? "");
+    message.setPayload(payload);
+    if (type === Type.TRANSACTION) message.setProposal(context?.proposal);
+    if (!failure) stream.write(message);
   }
-  stream.on("error", (error) => {
-    for (const { reject } of [registered, ...running.values()]) reject(error);
+  stream.on("error", (cause) => {
+    failure = new Error("error in simulation: chaincode stream terminated", { cause });
+    for (const { reject } of [registered, ...running.values()]) reject(failure);
   });
   stream.on("data", (message: peer.ChaincodeMessage) => {
-    const [type, id, payload] = [message.getType(), message.getTxid(), message.getPayload_asU8()];
-    if (type === Type.REGISTER) return registered.resolve(peer.ChaincodeID.deserializeBinary(payload).getName());
-    const transaction = running.get(id)!;
-    if (type !== Type.COMPLETED)
-      return send(Type.RESPONSE, { id, channel: message.getChannelId(), input: accessState(message, transaction) });
-    running.delete(id);
-    const { reads, writes, resolve } = transaction;
-    resolve({ reads, writes, response: peer.Response.deserializeBinary(payload), event: message.getChaincodeEvent() });
+    const type = message.getType();
+    if (type === Type.REGISTER)
+      return registered.resolve(peer.ChaincodeID.deserializeBinary(message.getPayload_asU8()).getName());
+    // A chaincode that has failed may still have requests in its queue.
+    const transaction = running.get(message.getTxid());
+    if (!transaction) return;
+    const { context, resolve } = transaction;
+    if (type === Type.COMPLETED) return resolve(message);
+    serve(message, context).then(
+      (answer) => send(Type.RESPONSE, context, answer),
+      (error: Error) => send(Type.ERROR, context, new TextEncoder().encode(error.message)),
+    );
   });
   if ((await registered.promise) !== packageId) throw new Error("the chaincode registered with another id");
   send(Type.REGISTERED);
   send(Type.READY);
   return {
-    simulate(invocation: Invocation, state: WorldState): Promise<Simulation> {
-      const result = Promise.withResolvers<Simulation>();
-      running.set(invocation.id, { ...result, state, reads: new Map(), writes: new Map() });
-      send(Type.TRANSACTION, invocation);
-      return result.promise;
+    /** Returns the chaincode's last message, which has its response and event. */
+    async execute(input: peer.ChaincodeInput, context: Context): Promise<peer.ChaincodeMessage> {
+      if (failure) throw failure;
+      const result = Promise.withResolvers<peer.ChaincodeMessage>();
+      running.set(context.id, { ...result, context });
+      send(Type.TRANSACTION, context, input.serializeBinary());
+      return result.promise.finally(() => running.delete(context.id));
     },
     close() {
       stream.cancel();

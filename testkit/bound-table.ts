@@ -141,6 +141,10 @@ export const bounds: Readonly<Record<string, Bound>> = {
     isLong: true,
   }),
 
+  // Fabric's batch time-out and the exporter's own timers make up these times, so they are not scaled.
+  "extensions/fabric-slow-peer": atMost(10, "s", "Fabric's books are behind while a peer is 2 s late"),
+  "extensions/fabric-lost-transaction": atMost(12, "s", "a transaction that Fabric has lost is committed"),
+  "extensions/fabric-stall-reported": atMost(35, "s", "an export that a stuck peer holds up reports its stop"),
   "extensions/suspension-reaches-shards": atMost(5_000, "scaled ms", "a suspension gets from the hub to every shard", {
     titles: /a suspension reaches every/,
   }),

@@ -1,8 +1,10 @@
 /** A Fabric channel on which each organization runs the image's chaincode server. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { accountsPerPage } from "../../../exporter/fabric/chaincode/api.ts";
 import { connectFabric } from "../../../exporter/fabric/client.ts";
 import { type FabricConfig, fabricSchema } from "../../../exporter/fabric/config.ts";
+import { eventually } from "../../../testkit/wait.ts";
 import { bundleInto } from "../../../tools/image/bundle.ts";
 import { organizations, type User } from "./fabric/network.ts";
 import { startRealNetwork } from "./fabric/real-network.ts";
@@ -30,9 +32,17 @@ export async function startFabric(directory: string, port: number, genesis: stri
   const kills = new Map<string, () => Promise<void>>();
   const logOf = (chaincode: string, organization: number) => join(folder, `${chaincode}-${organization}.log`);
 
-  /** Defines a chaincode. The result starts its program for the first `count` organizations, or restarts it. */
-  async function deploy(name: string, program: string) {
+  /** Returns the `fabric` part of an exporter's configuration. */
+  const settingsOf = (user: User, chaincode?: string): FabricConfig =>
+    fabricSchema.parse({ ...network.accessOf(user), chaincode });
+
+  /**
+   * Defines a chaincode. The result starts its program for the first `count` organizations, or restarts it.
+   * `probe` returns a valid transaction, for which it waits: real peers must first learn by gossip who can endorse.
+   */
+  async function deploy(name: string, program: string, probe: () => [string, ...string[]]) {
     const slots = await network.define(name);
+    const settings = settingsOf("bank", name);
     return async (args: readonly string[] = [], count = slots.length) => {
       const starts = slots.slice(0, count).map(async ({ packageId, address, tls, connect }, i) => {
         await kills.get(address)?.();
@@ -41,6 +51,9 @@ export async function startFabric(directory: string, port: number, genesis: stri
         await connect();
       });
       await Promise.all(starts);
+      const clients = settings.peers.map((peer) => connectFabric(settings, peer));
+      const probes = clients.map(({ submit, close }) => eventually(() => submit(...probe())).finally(close));
+      await Promise.all(probes);
     };
   }
 
@@ -49,8 +62,8 @@ export async function startFabric(directory: string, port: number, genesis: stri
     writeFileSync(file, text);
     return [`--${option}`, file];
   }
-  const serve = await deploy("validator-swarm", join(folder, "chaincode.mjs"));
-  /** Restarts the servers of the first `count` organizations with the last genesis document, and the others as earlier ones. */
+  const serve = await deploy("validator-swarm", join(folder, "chaincode.mjs"), () => ["Books"]);
+  /** Restarts the first `count` servers with the last genesis document, and the others as earlier ones. */
   function approve(geneses: readonly string[], { anchor = "", count = organizations.length as number } = {}) {
     const terms = [
       ...geneses.flatMap((text, i) => fileOption(i === geneses.length - 1 ? "genesis" : "earlier-genesis", text, i)),
@@ -60,13 +73,13 @@ export async function startFabric(directory: string, port: number, genesis: stri
   }
   await approve([genesis]);
 
-  /** Returns the `fabric` part of an exporter's configuration. */
-  function settingsOf(user: User, chaincode?: string): FabricConfig {
-    const { peers, ...access } = network.accessOf(user);
-    return fabricSchema.parse({ ...access, peer: peers[0], chaincode });
-  }
   const settings = settingsOf("bank");
   const client = connectFabric(settings);
+  /** Returns minor units by account name, in the ledger's order. */
+  async function balances(): Promise<Record<string, number>> {
+    const length = Math.ceil((await client.books()).accounts / accountsPerPage);
+    return Object.assign({}, ...(await Array.fromAsync({ length }, (_, page) => client.query("Balances", `${page}`))));
+  }
   return {
     network,
     settings,
@@ -75,6 +88,7 @@ export async function startFabric(directory: string, port: number, genesis: stri
     deploy,
     approve,
     logOf,
+    balances,
     /** `balances`: minor units by account index. */
     async books() {
       const { cursor, bookings, reversals } = await client.books();
@@ -82,7 +96,7 @@ export async function startFabric(directory: string, port: number, genesis: stri
         height: cursor?.height ?? 0,
         bookings,
         reversals,
-        balances: cursor ? Object.values(await client.query<Record<string, number>>("Balances", "0")).map(BigInt) : [],
+        balances: Object.values(await balances()).map(BigInt),
       };
     },
     async close() {

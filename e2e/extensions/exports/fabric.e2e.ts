@@ -1,6 +1,10 @@
-/** The Fabric sink and the chaincode server. The tests share one channel, because a real one cannot be emptied. */
+/** The Fabric sink and the chaincode server. The tests share one channel, because a real one is slow to start. */
+import { createPrivateKey } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { type FabricEntry, partBytes } from "../../../exporter/fabric/chaincode/api.ts";
+import { PeersDisagreeError } from "../../../exporter/fabric/client.ts";
 import type { FabricConfig } from "../../../exporter/fabric/config.ts";
 import { createFabricSink } from "../../../exporter/fabric/sink.ts";
 import { positionOf } from "../../../exporter/journal.ts";
@@ -15,6 +19,8 @@ import { settleFirstCycle } from "../../../protocol/ledger/testing/netting.ts";
 import { createSignedChain, restorePoint, type SignedChain } from "../../../protocol/ledger/testing/signed-chain.ts";
 import { step, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { reservePorts } from "../../../testkit/swarm/ports.ts";
+import { eventually } from "../../../testkit/wait.ts";
+import { startExport } from "./fabric/running-export.ts";
 import { type Fabric, fabricBin, startFabric } from "./fabric-harness.ts";
 import { balancesOf, catchUp, nextCommit, pay, reopen } from "./sink-driver.ts";
 
@@ -40,7 +46,7 @@ async function expectBooks(of: SignedChain, reversals = 0): Promise<void> {
   const balances = balancesOf(of);
   expect(await fabric.books()).toMatchObject({ height: of.ledger().executed.height, balances, reversals });
   const sums = balances.map(() => 0n);
-  const names = Object.keys(await fabric.client.query<object>("Balances", "0"));
+  const names = Object.keys(await fabric.balances());
   for (let at = (await fabric.client.books()).entries - 1; at >= 0; at--)
     for (const { changes } of (await fabric.client.query<FabricEntry>("Entry", String(at))).items)
       for (const [account, change] of Object.entries(changes)) sums[names.indexOf(account)]! += BigInt(change);
@@ -57,7 +63,9 @@ const opened = step("the first writer cannot choose the chain", async () => {
   pay(other, 1);
   await expect(catchUp(sinkOf(), other)).rejects.toThrow(SinkRefusedError);
   pay(chain, 10);
-  expect(await catchUp(sinkOf(), chain)).toEqual(await sinkOf().open());
+  const cursor = await catchUp(sinkOf(), chain);
+  const accounts = cursor.accounts.map((account) => ({ ...account, balance: 0 }));
+  expect(await sinkOf().open()).toEqual({ ...cursor, accounts });
   await expectBooks(chain);
 });
 
@@ -83,19 +91,22 @@ test("the chaincode books the nets of a netting cycle", async () => {
   await expectBooks(chain);
 });
 
-test("of two exporters at once, one fails Fabric's validation", async () => {
+test("of two exporters at once, one gives way", async () => {
   const sinks = [sinkOf(), sinkOf()];
-  // The loser may also be endorsed too late, and is then refused by the chaincode.
-  for (let reason = "", round = 0; !reason.includes("MVCC_READ_CONFLICT"); round++) {
-    expect(round).toBeLessThan(50);
+  // The loser fails Fabric's validation or, if it is endorsed too late, is refused by the chaincode.
+  for (let round = 0; round < 10; round++) {
     pay(chain, 10);
     const commit = nextCommit((await Promise.all(sinks.map(reopen)))[0], chain);
-    const errors = (await Promise.all(sinks.map((sink) => sink.commit(commit).catch((error) => error)))).filter(
-      Boolean,
-    );
-    expect(errors).toEqual([expect.any(CursorMovedError)]);
-    reason = errors[0].message;
+    const errors = await Promise.all(sinks.map((sink) => sink.commit(commit).catch((error) => error)));
+    expect(errors.filter(Boolean)).toEqual([expect.any(CursorMovedError)]);
   }
+  await expectBooks(chain);
+});
+
+test("an exporter with an Ed25519 identity writes the books", async () => {
+  const settings = fabric.settingsOf("bankEd25519");
+  expect(createPrivateKey(readFileSync(join(settings.secretFolder, "identity.key"))).asymmetricKeyType).toBe("ed25519");
+  expect((await startExport(chain, settings)).problems).toEqual([]);
   await expectBooks(chain);
 });
 
@@ -115,9 +126,10 @@ test("a block larger than a transaction is staged in parts", async () => {
   await expect(submit("Stage", position, "129", "x")).rejects.toThrow("up to 128");
   await expect(submit("Stage", position, "0", new Uint8Array(partBytes + 1))).rejects.toThrow("exceeds");
   await submit("Stage", position, "0", "left by a killed exporter");
-  await expect(submit("AppendStaged", position, "1", "00")).rejects.toThrow(CursorMovedError);
+  await expect(submit("AppendStaged", position, "1", "00")).rejects.toThrow(PeersDisagreeError);
   await sink.commit(commit);
   await expectBooks(chain);
+  expect(new Set(await fabric.client.query<string[]>("Staged", "128"))).toEqual(new Set([""]));
 });
 
 test("with the members' newer anchor, retired keys prove nothing", async () => {
@@ -153,4 +165,14 @@ test("a restore needs the members' approval, and reverses each lost block once",
   await fabric.approve(textsOf(chain, deeper));
   await catchUp(sink, deeper);
   await expectBooks(deeper, 247);
+});
+
+test("each line of the chaincode server's log is JSON, also after a refusal", async () => {
+  await expect(fabric.client.submit("Unheard")).rejects.toThrow("the functions are");
+  const lines = await eventually(() => {
+    const text = readFileSync(fabric.logOf("validator-swarm", 0), "utf8");
+    expect(text).toContain("the functions are");
+    return text.trimEnd().split("\n");
+  });
+  for (const line of lines) expect(JSON.parse(line)).toHaveProperty("event");
 });

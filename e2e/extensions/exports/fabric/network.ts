@@ -28,7 +28,7 @@ export interface ServerSlot {
 
 export interface Network {
   /** Returns how a user reaches the bank's peers. */
-  accessOf(user: User): Pick<FabricConfig, "channel" | "mspId" | "secretFolder"> & { peers: string[] };
+  accessOf(user: User): Pick<FabricConfig, "peers" | "channel" | "mspId" | "secretFolder">;
   /** Commits a chaincode's definition, and returns a slot for each organization. */
   define(chaincode: string): Promise<ServerSlot[]>;
   /** The auditor's peer gets each block so much later, also those under way. `Infinity` holds them back. */

@@ -152,13 +152,6 @@ export async function startRealNetwork(bin: string, options: NetworkOptions): Pr
     const slots = await Promise.all(approvals);
     const toPeers = peers.map(({ address, own }) => `--peerAddresses ${address} --tlsRootCertFiles ${own}/tls/ca.crt`);
     await administer(peers[0]!, `peer lifecycle chaincode commit ${definition} ${toOrderer} ${toPeers.join(" ")}`);
-    // The gateways learn by gossip which peers have the chaincode, and cannot endorse before that.
-    for (const peer of peers.slice(0, 2)) {
-      const user = peer.keys.user("User1");
-      const identity = `--MSP ${bank} --userKey ${user}/msp/keystore/* --userCert ${user}/msp/signcerts/*`;
-      const query = `endorsers --server ${peer.address} --channel ${channel} --chaincode ${name}`;
-      await administer(peer, `discover --peerTLSCA ${peer.own}/tls/ca.crt ${identity} ${query}`);
-    }
     return slots;
   }
 

@@ -16,11 +16,11 @@ import { createOrganization } from "./test-organization.ts";
 /** Uses two ports, and two more for each chaincode. */
 export async function startTestNetwork({ folder, port, batchTimeoutMs }: NetworkOptions): Promise<Network> {
   const authority = await makeAuthority();
-  async function issue(name: string, dns: string) {
+  async function issue(name: string, dns?: string) {
     const { cert, key } = await issueCertificate(authority, `CN=${name}`, dns);
     return { "ca.crt": authority.cert, "tls.crt": cert, "tls.key": key };
   }
-  const [peer, client] = [await issue("peer", "localhost"), await issue("client", "client")];
+  const [peer, client] = [await issue("peer"), await issue("client")];
   const tls = writeFolder(join(folder, "tls"), await issue("chaincode", "chaincode"));
   const [ca, key, cert] = [Buffer.from(authority.cert), Buffer.from(peer["tls.key"]), Buffer.from(peer["tls.crt"])];
   const ecdsa = await issueCertificate(authority, "CN=user");
@@ -41,10 +41,8 @@ export async function startTestNetwork({ folder, port, batchTimeoutMs }: Network
   const serve = (address: string) =>
     gateway(address, ServerCredentials.createSsl(ca, [{ private_key: key, cert_chain: cert }], true));
   const nextAddress = () => `127.0.0.1:${port++}`;
-  const listeners = [nextAddress(), nextAddress()];
-  const stops = await Promise.all(listeners.map(serve));
-  // TLS needs a name for the server.
-  const peers = listeners.map((address) => address.replace("127.0.0.1", "localhost"));
+  const peers = [nextAddress(), nextAddress()];
+  const stops = await Promise.all(peers.map(serve));
 
   return {
     accessOf(user) {
@@ -66,7 +64,7 @@ export async function startTestNetwork({ folder, port, batchTimeoutMs }: Network
     async killFirstPeer() {
       stops[0]!();
       return async () => {
-        stops[0] = await serve(listeners[0]!);
+        stops[0] = await serve(peers[0]!);
       };
     },
     blocks: orderer.blocks,

@@ -1,0 +1,149 @@
+/** Delivery against payment: the example chaincode takes the proofs of a running swarm's payments. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { beforeAll, expect, test } from "vitest";
+import { fetchProof } from "../../../cli/client/fetch-payment-proof.ts";
+import { connectFabric, type FabricClient } from "../../../exporter/fabric/client.ts";
+import { startExporterProcess } from "../../../exporter/testing/exporter-process.ts";
+import { proofOf } from "../../../exporter/testing/ranges.ts";
+import { message } from "../../../protocol/ledger/testing/chain.ts";
+import { createSignedChain } from "../../../protocol/ledger/testing/signed-chain.ts";
+import { step, useCleanup, useLogDirectory, useSwarm } from "../../../testkit/scenario.ts";
+import { frankfurt, newYork, singapore } from "../../../testkit/swarm/manifests.ts";
+import { reservePorts } from "../../../testkit/swarm/ports.ts";
+import type { Swarm } from "../../../testkit/swarm/swarm.ts";
+import { eventually } from "../../../testkit/wait.ts";
+import { type Fabric, fabricBin, startFabric } from "./fabric-harness.ts";
+
+const directory = useLogDirectory("exports-fabric-assets-");
+const defer = useCleanup();
+const shared = useSwarm("quickstart", {});
+const { base } = await reservePorts();
+const price = 1_234_56;
+const documents: string[] = [];
+let swarm: Swarm;
+let fabric: Fabric;
+let seller: FabricClient;
+let buyer: FabricClient;
+
+const genesis = () => readFileSync(swarm.view.layout.genesis, "utf8");
+const base64 = (bytes: Uint8Array) => Buffer.from(bytes).toString("base64");
+
+beforeAll(async () => {
+  swarm = await shared();
+  // A block must stay open long enough for two deliveries to meet in it.
+  fabric = await startFabric(directory, base + 1, genesis(), { bin: fabricBin, batchTimeoutMs: 500 });
+  defer(fabric.close);
+  const program = join(import.meta.dirname, "../../../examples/fabric-asset/main.ts");
+  seller = connectFabric(fabric.settingsOf("bank", "assets"));
+  buyer = connectFabric(fabric.settingsOf("auditor", "assets"));
+  for (const { close } of [seller, buyer]) defer(close);
+  const serve = await fabric.deploy("assets", program, () => ["Issue", crypto.randomUUID()]);
+  await serve();
+});
+
+/** Settles a pacs.008, and returns its payment's UETR and proof. */
+async function settle(creditor = newYork, cents = price) {
+  const payments = swarm.bank(frankfurt).pay(swarm.bank(creditor), { cents });
+  await payments.expectSettledOnce({ balances: false });
+  documents.push(payments.files[0]!.xml);
+  const uetr = payments.uetrs[0]!;
+  const validators = swarm.view.links.map(({ settlement }) => settlement);
+  // A proof needs the next block.
+  return eventually(async () => {
+    const answer = await fetchProof(validators, uetr, { from: frankfurt });
+    if (answer.kind !== "proof") throw new Error(JSON.stringify(answer));
+    return { uetr, proof: answer.bytes };
+  });
+}
+
+/** Submits a transaction, and repeats it while the auditor's peer lacks the one before. */
+const submit = (client: FabricClient, ...call: [string, ...string[]]) => eventually(() => client.submit(...call));
+
+/** Issues an asset, and offers it for the payment with this UETR. */
+async function offer(asset: string, uetr: string): Promise<void> {
+  await submit(seller, "Issue", asset);
+  const terms = { buyer: "AuditMSP", uetr, payee: newYork, currency: "EUR", amount: price };
+  await submit(seller, "Offer", asset, JSON.stringify(terms));
+}
+
+async function expectRefusal(asset: string, proof: Uint8Array, reason: string): Promise<void> {
+  await expect(buyer.submit("Deliver", asset, base64(proof))).rejects.toThrow(reason);
+  expect(await buyer.query("Asset", asset)).toMatchObject({ owner: "BankMSP" });
+}
+
+test("a client hands in a proof, and learns the payment's banks, amount and time", async () => {
+  const before = Date.now();
+  const { uetr, proof } = await settle();
+  const payment = await fabric.client.query<{ time: string }>("Payment", base64(proof));
+  expect(payment).toMatchObject({ uetr, debtor: frankfurt, creditor: newYork, amount: price, currency: "EUR" });
+  expect(Math.abs(Date.parse(payment.time) - before)).toBeLessThan(600_000);
+});
+
+const delivered = step("an asset is delivered against its payment, and no second one is", async () => {
+  const { uetr, proof } = await settle();
+  for (const asset of ["bond", "second bond"]) await offer(asset, uetr);
+  await submit(buyer, "Deliver", "bond", base64(proof));
+  expect(await seller.query("Asset", "bond")).toEqual({ owner: "AuditMSP" });
+  await expect(buyer.submit("Deliver", "bond", base64(proof))).rejects.toThrow("not on offer");
+  await expectRefusal("second bond", proof, "has been used already");
+});
+
+test("of two deliveries at once against one payment, Fabric commits one", async () => {
+  const { uetr, proof } = await settle();
+  const assets = ["left", "right"];
+  for (const asset of assets) await offer(asset, uetr);
+  // Both organizations endorse this only once they have the last offer.
+  await submit(buyer, "Asset", "right");
+  const results = await Promise.allSettled(assets.map((asset) => buyer.submit("Deliver", asset, base64(proof))));
+  const failures = results.flatMap((result) => (result.status === "rejected" ? [result.reason.message] : []));
+  expect(failures).toEqual([expect.stringMatching(/MVCC_READ_CONFLICT|used already/)]);
+  const owners = await Array.fromAsync(assets, (asset) => buyer.query<{ owner: string }>("Asset", asset));
+  expect(owners.map(({ owner }) => owner).sort()).toEqual(["AuditMSP", "BankMSP"]);
+});
+
+test("too small an amount buys nothing, nor does its proof with the amount changed", async () => {
+  const { uetr, proof } = await settle(newYork, price - 1);
+  await offer("cheap", uetr);
+  await expectRefusal("cheap", proof, "does not cover the price");
+  const amountOf = (cents: number) => Buffer.from(cents.toString(16).padStart(16, "0"), "hex").reverse();
+  const forged = Buffer.from(proof);
+  forged.set(amountOf(price), forged.indexOf(amountOf(price - 1)));
+  await expectRefusal("cheap", forged, "SWARM_REFUSED: the proof is not valid");
+});
+
+test("a payment to someone else buys nothing, nor does another payment to the seller", async () => {
+  const { uetr, proof } = await settle(singapore);
+  await offer("misdirected", uetr);
+  await expectRefusal("misdirected", proof, `went to ${singapore}`);
+  await expectRefusal("misdirected", (await settle()).proof, "does not have the offer's UETR");
+});
+
+test("another chain's payment buys nothing", async () => {
+  const [other, uetr] = [createSignedChain(), crypto.randomUUID()];
+  const height = other.execute([
+    message(other, "other", [{ id: BigInt(`0x${uetr.replaceAll("-", "")}`), amount: price }]),
+  ]);
+  await offer("elsewhere", uetr);
+  await expectRefusal("elsewhere", proofOf(other, height), "of another chain");
+});
+
+test("no customer's name or account enters the channel, with a proof or with the export", async () => {
+  await delivered();
+  const sources = swarm.validators().map(({ name, url }) => ({ name, url }));
+  const settings = { name: "books", genesis: genesis(), sources, tls: swarm.tlsFiles, fabric: fabric.settings };
+  const exporter = startExporterProcess(directory, base, settings);
+  defer(exporter.stop);
+  const { settledHeight } = await swarm.validator(0).admin.getStatus({});
+  await exporter.until(({ height }) => height >= settledHeight);
+
+  const blocks = fabric.network.blocks();
+  const texts = blocks.toString("latin1").match(/[\w+/]{200,}/g) ?? [];
+  const content = Buffer.concat([blocks, ...texts.map((text) => Buffer.from(text, "base64"))]);
+  const fieldsOf = (pattern: RegExp) => [...new Set(documents.join().match(pattern))];
+  for (const uetr of fieldsOf(/(?<=<UETR>)[^<]+/g))
+    expect(content.includes(uetr.replaceAll("-", ""), "hex")).toBe(true);
+  const personal = fieldsOf(/(?<=<(Nm|IBAN)>)[^<]+/g);
+  expect(personal.length).toBeGreaterThanOrEqual(4);
+  expect(personal.filter((text) => content.includes(text))).toEqual([]);
+});

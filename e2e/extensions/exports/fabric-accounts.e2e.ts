@@ -35,7 +35,9 @@ beforeAll(async () => {
 });
 
 scenario("with 5,000 accounts, a payment adds less than a twentieth of all balances to the blocks", async () => {
+  const began = performance.now();
   const exporter = await startExport(chain, fabric.settings);
+  const seconds = ((performance.now() - began) / 1_000).toFixed(1);
   const before = fabric.network.blocks().length;
   for (let i = 0; i < 5; i++) {
     pay(chain, 1);
@@ -44,7 +46,7 @@ scenario("with 5,000 accounts, a payment adds less than a twentieth of all balan
   const bytes = Math.round((fabric.network.blocks().length - before) / 5);
   expect(bytes).toBeLessThanOrEqual(0.05 * allBalancesBytes);
   expect((await fabric.books()).balances).toEqual(balancesOf(chain));
-  return `${bytes} bytes for a payment`;
+  return `${bytes} bytes for a payment; the first range took ${seconds} s and ${before} bytes`;
 });
 
 const reader = lazy(async (): Promise<FabricClient> => {

@@ -31,8 +31,8 @@ const base64 = (bytes: Uint8Array) => Buffer.from(bytes).toString("base64");
 
 beforeAll(async () => {
   swarm = await shared();
-  // A block must stay open long enough for two deliveries to meet in it.
-  fabric = await startFabric(directory, base + 1, genesis(), { bin: fabricBin, batchTimeoutMs: 500 });
+  // A block must stay open long enough for two transactions to meet in it.
+  fabric = await startFabric(directory, base + 1, genesis(), { bin: fabricBin, batchTimeoutMs: 2_000 });
   defer(fabric.close);
   const program = join(import.meta.dirname, "../../../examples/fabric-asset/main.ts");
   seller = connectFabric(fabric.settingsOf("bank", "assets"));
@@ -60,11 +60,13 @@ async function settle(creditor = newYork, cents = price) {
 /** Submits a transaction, and repeats it while the auditor's peer lacks the one before. */
 const submit = (client: FabricClient, ...call: [string, ...string[]]) => eventually(() => client.submit(...call));
 
+const termsOf = (uetr: string) =>
+  JSON.stringify({ buyer: "AuditMSP", uetr, payee: newYork, currency: "EUR", amount: price });
+
 /** Issues an asset, and offers it for the payment with this UETR. */
 async function offer(asset: string, uetr: string): Promise<void> {
   await submit(seller, "Issue", asset);
-  const terms = { buyer: "AuditMSP", uetr, payee: newYork, currency: "EUR", amount: price };
-  await submit(seller, "Offer", asset, JSON.stringify(terms));
+  await submit(seller, "Offer", asset, termsOf(uetr));
 }
 
 async function expectRefusal(asset: string, proof: Uint8Array, reason: string): Promise<void> {
@@ -73,31 +75,47 @@ async function expectRefusal(asset: string, proof: Uint8Array, reason: string): 
 }
 
 test("a client hands in a proof, and learns the payment's banks, amount and time", async () => {
-  const before = Date.now();
   const { uetr, proof } = await settle();
   const payment = await fabric.client.query<{ time: string }>("Payment", base64(proof));
   expect(payment).toMatchObject({ uetr, debtor: frankfurt, creditor: newYork, amount: price, currency: "EUR" });
-  expect(Math.abs(Date.parse(payment.time) - before)).toBeLessThan(600_000);
+  expect(Math.abs(Date.parse(payment.time) - Date.now())).toBeLessThan(600_000);
 });
 
-const delivered = step("an asset is delivered against its payment, and no second one is", async () => {
+const delivered = step("an asset is delivered against its payment, whose proof then buys nothing more", async () => {
   const { uetr, proof } = await settle();
-  for (const asset of ["bond", "second bond"]) await offer(asset, uetr);
+  await offer("bond", uetr);
   await submit(buyer, "Deliver", "bond", base64(proof));
   expect(await seller.query("Asset", "bond")).toEqual({ owner: "AuditMSP" });
   await expect(buyer.submit("Deliver", "bond", base64(proof))).rejects.toThrow("not on offer");
-  await expectRefusal("second bond", proof, "has been used already");
+  await expect(buyer.submit("Offer", "bond", termsOf(uetr))).rejects.toThrow("another offer has that UETR");
+  await offer("second bond", crypto.randomUUID());
+  await expectRefusal("second bond", proof, "does not have the offer's UETR");
 });
 
-test("of two deliveries at once against one payment, Fabric commits one", async () => {
+/** Submits the transactions at once, and expects Fabric's validation to reject all but one. */
+async function expectOneWinner(client: FabricClient, asset: string, calls: [string, ...string[]][]): Promise<void> {
+  // Both organizations endorse this only once they agree on the asset.
+  await submit(client, "Asset", asset);
+  const results = await Promise.allSettled(calls.map((call) => client.submit(...call)));
+  const failures = results.flatMap((result) => (result.status === "rejected" ? [result.reason.message] : []));
+  expect(failures).toEqual([expect.stringContaining("MVCC_READ_CONFLICT")]);
+}
+
+test("of two offers for one payment at once, and of two deliveries, Fabric commits one", async () => {
   const { uetr, proof } = await settle();
   const assets = ["left", "right"];
-  for (const asset of assets) await offer(asset, uetr);
-  // Both organizations endorse this only once they have the last offer.
-  await submit(buyer, "Asset", "right");
-  const results = await Promise.allSettled(assets.map((asset) => buyer.submit("Deliver", asset, base64(proof))));
-  const failures = results.flatMap((result) => (result.status === "rejected" ? [result.reason.message] : []));
-  expect(failures).toEqual([expect.stringMatching(/MVCC_READ_CONFLICT|used already/)]);
+  for (const asset of assets) await submit(seller, "Issue", asset);
+  await expectOneWinner(
+    seller,
+    "right",
+    assets.map((asset) => ["Offer", asset, termsOf(uetr)]),
+  );
+  const offered = "offer" in (await seller.query<object>("Asset", "left")) ? "left" : "right";
+  await expectOneWinner(
+    buyer,
+    offered,
+    assets.map(() => ["Deliver", offered, base64(proof)]),
+  );
   const owners = await Array.fromAsync(assets, (asset) => buyer.query<{ owner: string }>("Asset", asset));
   expect(owners.map(({ owner }) => owner).sort()).toEqual(["AuditMSP", "BankMSP"]);
 });
@@ -138,9 +156,12 @@ test("no customer's name or account enters the channel, with a proof or with the
   await exporter.until(({ height }) => height >= settledHeight);
 
   const blocks = fabric.network.blocks();
+  // Proofs are arguments in base64, and the bytes before one may look like a part of it.
   const texts = blocks.toString("latin1").match(/[\w+/]{200,}/g) ?? [];
-  const content = Buffer.concat([blocks, ...texts.map((text) => Buffer.from(text, "base64"))]);
+  const decode = (text: string) => [0, 1, 2, 3].map((skipped) => Buffer.from(text.slice(skipped), "base64"));
+  const content = Buffer.concat([blocks, ...texts.flatMap(decode)]);
   const fieldsOf = (pattern: RegExp) => [...new Set(documents.join().match(pattern))];
+  // The search would find what is there.
   for (const uetr of fieldsOf(/(?<=<UETR>)[^<]+/g))
     expect(content.includes(uetr.replaceAll("-", ""), "hex")).toBe(true);
   const personal = fieldsOf(/(?<=<(Nm|IBAN)>)[^<]+/g);

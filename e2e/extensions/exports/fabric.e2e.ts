@@ -17,7 +17,7 @@ import { encodeAnchor } from "../../../protocol/ledger/proofs/trust-anchor.ts";
 import { testGenesis } from "../../../protocol/ledger/testing/chain.ts";
 import { settleFirstCycle } from "../../../protocol/ledger/testing/netting.ts";
 import { createSignedChain, restorePoint, type SignedChain } from "../../../protocol/ledger/testing/signed-chain.ts";
-import { step, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
+import { scenario, step, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { reservePorts } from "../../../testkit/swarm/ports.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { startExport } from "./fabric/running-export.ts";
@@ -116,7 +116,7 @@ test("only the writers' organization writes, and only to a peer with the expecte
   await expect(sinkOf({ serverName: "other" }).open()).rejects.toThrow(/altnames/);
 });
 
-test("a block larger than a transaction is staged in parts", async () => {
+scenario("a block larger than a transaction is staged in parts", async () => {
   await opened();
   const sink = sinkOf();
   pay(chain, 140_000);
@@ -127,9 +127,12 @@ test("a block larger than a transaction is staged in parts", async () => {
   await expect(submit("Stage", position, "0", new Uint8Array(partBytes + 1))).rejects.toThrow("exceeds");
   await submit("Stage", position, "0", "left by a killed exporter");
   await expect(submit("AppendStaged", position, "1", "00")).rejects.toThrow(PeersDisagreeError);
+  const began = performance.now();
   await sink.commit(commit);
+  const seconds = ((performance.now() - began) / 1_000).toFixed(1);
   await expectBooks(chain);
   expect(new Set(await fabric.client.query<string[]>("Staged", "128"))).toEqual(new Set([""]));
+  return `140,000 payments in ${seconds} s`;
 });
 
 test("with the members' newer anchor, retired keys prove nothing", async () => {
@@ -157,7 +160,7 @@ test("a restore needs the members' approval, and reverses each lost block once",
   await expect(catchUp(sink, restored)).rejects.toThrow("have not approved");
   await fabric.approve(textsOf(chain, restored));
   await fabric.client.submit("Restore", positionOf(await reopen(sink)), restored.chainId);
-  expect((await fabric.books()).reversals).toBe(200);
+  expect((await fabric.client.books()).reversals).toBe(200);
   await expect(catchUp(sink, chain)).rejects.toThrow("changing to a restored chain");
   pay(restored, 7);
   await catchUp(sink, restored);

@@ -3,6 +3,7 @@ import { createPrivateKey } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
+import type { RangeResponse } from "../../../exporter/cursor.ts";
 import { type FabricEntry, partBytes } from "../../../exporter/fabric/chaincode/api.ts";
 import { PeersDisagreeError } from "../../../exporter/fabric/client.ts";
 import type { FabricConfig } from "../../../exporter/fabric/config.ts";
@@ -76,10 +77,11 @@ test("the chaincode refuses 1,000 changed or omitted records, a gap and a repeti
   const commit = nextCommit(await sink.open(), chain);
   const forged = [...forgeries(commit.response, 1_000)];
   expect(forged).toHaveLength(1_000);
-  for (const { what, response } of forged)
-    await expect(sink.commit({ ...commit, response }), what).rejects.toThrow(SinkRefusedError);
-  for (const first of [1, 3])
-    await expect(sink.commit({ ...commit, response: responseOf(chain, first) })).rejects.toThrow("the books need 2");
+  // A sink would repeat the first range that it was given for these blocks, so each needs a new one.
+  const offer = (response: RangeResponse) =>
+    createFabricSink(fabric.settings, () => fabric.client).commit({ ...commit, response });
+  for (const { what, response } of forged) await expect(offer(response), what).rejects.toThrow(SinkRefusedError);
+  for (const first of [1, 3]) await expect(offer(responseOf(chain, first))).rejects.toThrow("the books need 2");
   await sink.commit(commit);
   await expect(sink.commit(commit)).rejects.toThrow(CursorMovedError);
   await expectBooks(chain);

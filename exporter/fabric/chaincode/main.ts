@@ -75,6 +75,11 @@ function redirectShimLog(log: Logger): void {
     log[level]({ message: String(entry["message"]).trim() }, "fabric-shim");
     done();
   };
+  // It also calls a deprecated method of gRPC, and Node's own listener would print that warning as text.
+  process.removeAllListeners("warning");
+  process.on("warning", ({ name, message }) => {
+    log[name === "DeprecationWarning" ? "debug" : "warn"]({ message }, "node-warning");
+  });
 }
 
 await runService({

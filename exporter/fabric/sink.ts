@@ -53,13 +53,14 @@ function createStaging(position: string, bytes: Uint8Array) {
 }
 
 /**
- * Returns a function that gives a commit the range with which its blocks were first offered. Each answer of a source
+ * Returns a function that gives a large commit the range with which its blocks were first offered. Each answer of a source
  * has a newer proof, so a large range that the channel keeps refusing would stage some megabytes with every attempt.
  */
 function createRangeMemory() {
   let last: { readonly blocks: string; readonly range: Uint8Array } | undefined;
   return (commit: Commit): Commit => {
     const { before, after, response } = commit;
+    if (response.range.length <= partBytes) return commit;
     const blocks = [positionOf(before), positionOf(after), after.trusted.set.epoch].join();
     if (last?.blocks !== blocks) last = { blocks, range: response.range };
     return { ...commit, response: { ...response, range: last.range } };

@@ -4,11 +4,19 @@ import { createPrivateKey } from "node:crypto";
 import { isIP } from "node:net";
 import { checkServerIdentity } from "node:tls";
 import { Client, credentials } from "@grpc/grpc-js";
-import { CommitStatusError, connect, GatewayError, hash, StatusCode, signers } from "@hyperledger/fabric-gateway";
+import {
+  CommitStatusError,
+  connect,
+  GatewayError,
+  hash,
+  type ProposalOptions,
+  StatusCode,
+  signers,
+} from "@hyperledger/fabric-gateway";
 import { trustedAuthorities } from "../../lib/net/outgoing/trust.ts";
 import { readSecretKey } from "../secret-folder.ts";
 import { SinkRefusedError } from "../sink.ts";
-import { errorPrefixes, type FabricBooks } from "./chaincode/api.ts";
+import { errorPrefixes, type FabricBooks, rangeKey } from "./chaincode/api.ts";
 import type { FabricConfig } from "./config.ts";
 
 /**
@@ -29,6 +37,8 @@ const disagreement = "ProposalResponsePayloads do not match";
 const hints = [
   ["access denied", "check mspId, and that identity.crt is valid for the channel; Ed25519 needs the capability V3_0"],
   ["no combination of peers", "each organization needs an anchor peer, and a running peer with the chaincode"],
+  ["no endorsers found in the gateway's organization", "the exporter's own organization has to run the chaincode too"],
+  ["larger than max", "raise peer.maxRecvMsgSize and peer.maxSendMsgSize at the endorsing peers"],
 ] as const;
 
 /** Returns the error that tells the sink what to do. */
@@ -81,7 +91,7 @@ export function connectFabric(config: FabricConfig, peer = config.peers[0]!) {
       )
     : credentials.createInsecure();
   const client = new Client(peer, transport, {
-    // An endorsement returns the arguments and the written values, which exceed the default of 4 MiB.
+    // An endorsement returns the written values, which with many accounts exceed the default of 4 MiB.
     "grpc.max_receive_message_length": 32 << 20,
     // Node refuses an address as the name that TLS announces (findings/grpc-js-tls-to-an-address.sh).
     "grpc.ssl_target_name_override": isIP(expected) ? "peer.invalid" : expected,
@@ -103,8 +113,8 @@ export function connectFabric(config: FabricConfig, peer = config.peers[0]!) {
   let commitWaitMs = leastCommitWaitMs;
 
   /** Makes one attempt, and resolves once this peer has committed the transaction as valid. */
-  async function submit(name: string, ...args: (string | Uint8Array)[]): Promise<void> {
-    const submitted = await contract.submitAsync(name, { arguments: args }).catch(rethrow);
+  async function commit(name: string, proposal: ProposalOptions): Promise<void> {
+    const submitted = await contract.submitAsync(name, proposal).catch(rethrow);
     const [began, options] = [performance.now(), within(commitWaitMs)];
     // This is the next attempt's wait if this one sees no commit.
     commitWaitMs *= 2;
@@ -119,7 +129,10 @@ export function connectFabric(config: FabricConfig, peer = config.peers[0]!) {
   return {
     query,
     books: () => query<FabricBooks>("Books"),
-    submit,
+    submit: (name: string, ...args: string[]) => commit(name, { arguments: args }),
+    /** `range`: an encoded `GetBlockRangeResponse`, which follows the books at `position`. */
+    append: (position: string, range: Uint8Array) =>
+      commit("Append", { arguments: [position], transientData: { [rangeKey]: range } }),
     close() {
       gateway.close();
       client.close();

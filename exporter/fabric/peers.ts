@@ -43,21 +43,16 @@ export function createPeers(config: FabricConfig, connect: typeof connectFabric)
     return latest.answer;
   }
 
-  /** Runs `work` until it resolves. Rejects with the errors of `Sink`. */
+  /** Runs `work`, which commits at most one transaction, until it resolves. Rejects with the errors of `Sink`. */
   async function repeat<Result>(work: (client: FabricClient, attempt: Attempt) => Promise<Result>): Promise<Result> {
-    let progressAt = performance.now();
+    const began = performance.now();
     let isInDoubt = false;
     for (let failures = 0; ; failures++)
       try {
-        const client = clientAt(turn);
-        const submit: FabricClient["submit"] = async (...call) => {
-          await client.submit(...call);
-          progressAt = performance.now();
-        };
-        return await work({ ...client, submit }, { isRepeat: failures > 0, isInDoubt });
+        return await work(clientAt(turn), { isRepeat: failures > 0, isInDoubt });
       } catch (error) {
         if (isFinal(error)) throw error;
-        const waitedMs = performance.now() - progressAt;
+        const waitedMs = performance.now() - began;
         // Another gateway would meet the same endorser that is behind.
         const onlyDisagree = error instanceof PeersDisagreeError;
         if (!onlyDisagree || waitedMs >= patienceMs) turn++;

@@ -4,8 +4,11 @@ import type { RecordType } from "../../../protocol/codec/record-types.ts";
 import type { Cursor, CursorAccount } from "../../cursor.ts";
 import type { JournalEntry, JournalLink } from "../../journal.ts";
 
-/** Largest argument. With what it writes, a transaction stays below the 10 MB that orderers take by default. */
-export const partBytes = 2 << 20;
+/**
+ * The key of `Append`'s transient data, which is a `GetBlockRangeResponse`. Fabric shows such data to the endorsing peers
+ * and puts it into no block, so a range may exceed a transaction, and the channel does not keep it for ever.
+ */
+export const rangeKey = "range";
 
 /** Accounts in one answer of `Accounts` or `Balances`. */
 export const accountsPerPage = 500;

@@ -37,7 +37,7 @@ const totalsOf = (bookings: readonly Booking[], after: Cursor): BlockTotals[] =>
   );
 
 /** Books a `GetBlockRangeResponse`. Rejects unless it proves the chain's next range. */
-export async function append(stub: Stub, chain: ExportedChain, books: FabricBooks, bytes: Buffer): Promise<void> {
+export async function append(stub: Stub, chain: ExportedChain, books: FabricBooks, bytes: Uint8Array): Promise<void> {
   const before = await cursorOf(stub, books);
   let { top, entries } = books;
   if (isReversing({ cursor: before, top })) throw refusal("the books are changing to a restored chain");

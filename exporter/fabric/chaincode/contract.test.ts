@@ -10,6 +10,7 @@ import {
 import { exportedChain, proofOf } from "../../testing/ranges.ts";
 import { createMemoryChannel } from "../testing/memory-channel.ts";
 import { accountsPerPage, type FabricEntry, type ProvenPayment } from "./api.ts";
+import { maxArgumentBytes } from "./contract.ts";
 
 const [frankfurt, newYork, singapore] = ["QSWADEFFXXX", "QSWBUS33XXX", "QSWCSGSGXXX"];
 const uetr = "7d1f0c52-3b8e-4a46-9c17-5e2a6b90d4f3";
@@ -34,7 +35,7 @@ test("a payment writes its two balances, and nothing that a reader of another ba
   await channel.catchUp(signed);
   const written = [...channel.transactions.at(-1)!.writes.keys()];
   expect(written.toSorted()).toEqual([`account/${frankfurt}/EUR`, `account/${newYork}/EUR`, "books", "entry/1"]);
-  const asked = [await channel.simulate("Balance", `${singapore}/EUR`), await channel.simulate("Payment", proof)];
+  const asked = [await channel.simulate("Balance", [`${singapore}/EUR`]), await channel.simulate("Payment", [proof])];
   expect(asked.flatMap(({ reads }) => reads).filter((key) => written.includes(key))).toEqual([]);
   expect(await channel.query("Balance", `${newYork}/EUR`)).toEqual({
     account: `${newYork}/EUR`,
@@ -71,6 +72,7 @@ test("a balance that the books lack is unknown, and not zero", async () => {
   await channel.catchUp(signed);
   await expect(channel.query("Balance", `${frankfurt}/CHF`)).rejects.toThrow("SWARM_UNKNOWN: no account");
   await expect(channel.query("Balance", "0")).rejects.toThrow("SWARM_REFUSED: expected BIC/CURRENCY");
+  await expect(channel.query("Payment", "A".repeat(maxArgumentBytes + 1))).rejects.toThrow("an argument exceeds");
   await expect(channel.query("constructor")).rejects.toThrow("SWARM_REFUSED: the functions are Balance, Payment");
 });
 

@@ -7,6 +7,7 @@ import type { Logger } from "pino";
 import { parseFlags } from "../../../lib/service/arguments.ts";
 import { UsageError } from "../../../lib/service/exit.ts";
 import { runService } from "../../../lib/service/run.ts";
+import { maxRangeBytes } from "../../../protocol/ledger/proofs/block-range-codec.ts";
 import { exportedChainOf } from "../../chain.ts";
 import { invoke } from "./contract.ts";
 import type { Stub } from "./world-state.ts";
@@ -60,8 +61,8 @@ function configure(args: readonly string[]) {
     ccid: options.id,
     address: options.listen,
     tlsProps: options.tls && { key: pem("tls.key"), cert: pem("tls.crt"), clientCACerts: pem("ca.crt") },
-    // A peer sends each argument twice: as input, and in the signed proposal. This is its own default limit.
-    "grpc.max_receive_message_length": 100 << 20,
+    // The peer's own limit is lower by default. The rest is for the proposal around the range.
+    "grpc.max_receive_message_length": maxRangeBytes + (32 << 20),
   };
   return { chainId: chain.chainId, chaincode, settings };
 }

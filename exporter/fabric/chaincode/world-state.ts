@@ -9,7 +9,7 @@
  * | `accounts/PAGE` | names in the ledger's order | when an account is opened |
  * | `validators` | the newest verified set | with each epoch |
  * | `chain` | the id of the chain that the balances are of | at a restore |
- * | `entry/N`, `part/N` | a journal entry; a part of a staged range | |
+ * | `entry/N` | a journal entry | never |
  */
 
 import type { ValidatorSet } from "../../../protocol/ledger/state/chain-state.ts";
@@ -19,6 +19,7 @@ import { accountNameOf, accountsPerPage, type FabricBooks, type FabricEntry, typ
 /** The part of fabric-shim's stub that is used. An absent key has an empty value. */
 export interface Stub {
   getBufferArgs(): Buffer[];
+  getTransient(): Map<string, Uint8Array>;
   getTxID(): string;
   getCreator(): { readonly mspid: string };
   getState(key: string): Promise<Uint8Array>;
@@ -43,7 +44,6 @@ export const readAccounts = async (stub: Stub, page: number) =>
   (await read<readonly ListedAccount[]>(stub, `accounts/${page}`)) ?? [];
 export const readEntry = (stub: Stub, at: number) => read<FabricEntry>(stub, `entry/${at}`);
 export const writeEntry = (stub: Stub, at: number, entry: FabricEntry) => stub.putState(`entry/${at}`, encode(entry));
-export const partKey = (at: number) => `part/${at}`;
 
 export async function readBooks(stub: Stub): Promise<FabricBooks> {
   const books = await read<FabricBooks>(stub, "books");

@@ -5,12 +5,11 @@ import type { ExportedChain } from "../../chain.ts";
 import { advance, planRestore } from "../../cursor.ts";
 import type { Commit, Sink } from "../../sink.ts";
 import { exportedChain, responseOf } from "../../testing/ranges.ts";
+import { rangeKey } from "../chaincode/api.ts";
 import { invoke } from "../chaincode/contract.ts";
 import { explainFailure, type FabricClient } from "../client.ts";
 import { fabricSchema } from "../config.ts";
 import { createFabricSink } from "../sink.ts";
-
-type Arguments = (string | Uint8Array)[];
 
 export function createMemoryChannel(chain: ExportedChain) {
   const state = new Map<string, Uint8Array>();
@@ -18,11 +17,12 @@ export function createMemoryChannel(chain: ExportedChain) {
   /** The committed transactions. Like a peer, the stub does not show one its own writes. */
   const transactions: { name: string; reads: string[]; writes: Map<string, Uint8Array> }[] = [];
 
-  async function simulate(name: string, ...args: Arguments) {
+  async function simulate(name: string, args: readonly string[], transient = new Map<string, Uint8Array>()) {
     const reads: string[] = [];
     const writes = new Map<string, Uint8Array>();
     const stub = {
       getBufferArgs: () => [name, ...args].map((each) => Buffer.from(each)),
+      getTransient: () => transient,
       getTxID: () => String(transactions.length),
       getCreator: () => ({ mspid: "BankMSP" }),
       getState: async (key: string) => (reads.push(key) && state.get(key)) || new Uint8Array(0),
@@ -34,17 +34,20 @@ export function createMemoryChannel(chain: ExportedChain) {
     return { name, reads, writes, answer };
   }
 
-  const query: FabricClient["query"] = async (...call) => JSON.parse(String((await simulate(...call)).answer));
+  async function commit(...call: Parameters<typeof simulate>): Promise<void> {
+    const transaction = await simulate(...call);
+    transactions.push(transaction);
+    for (const [key, value] of transaction.writes)
+      if (value.length > 0) state.set(key, value);
+      else state.delete(key);
+  }
+
+  const query: FabricClient["query"] = async (name, ...args) => JSON.parse(String((await simulate(name, args)).answer));
   const client: FabricClient = {
     query,
     books: () => query("Books"),
-    async submit(...call) {
-      const transaction = await simulate(...call);
-      transactions.push(transaction);
-      for (const [key, value] of transaction.writes)
-        if (value.length > 0) state.set(key, value);
-        else state.delete(key);
-    },
+    submit: (name, ...args) => commit(name, args),
+    append: (position, range) => commit("Append", [position], new Map([[rangeKey, range]])),
     close() {},
   };
 

@@ -2,7 +2,7 @@ import { fromBinary } from "@bufbuild/protobuf";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { encodeHandover } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import { message } from "../../protocol/ledger/testing/chain.ts";
-import { createSignedChain, restorePoint } from "../../protocol/ledger/testing/signed-chain.ts";
+import { createSignedChain } from "../../protocol/ledger/testing/signed-chain.ts";
 import { GetBlockRangeResponseSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { CursorMovedError } from "../sink.ts";
 import { exportedChain } from "../testing/ranges.ts";

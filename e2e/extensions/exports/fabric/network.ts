@@ -51,7 +51,7 @@ export function createDelayLine() {
     clearTimeout(timer);
     const leftMs = () => (waiting[0]?.since ?? Infinity) + delayMs - performance.now();
     while (leftMs() <= 0) waiting.shift()!.run();
-    if (leftMs() < Infinity) timer = setTimeout(runDue, leftMs()).unref();
+    if (leftMs() < Infinity) timer = setTimeout(runDue, Math.max(1, leftMs())).unref();
   }
   return {
     add(run: () => void): void {

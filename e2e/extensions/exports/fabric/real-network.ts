@@ -5,7 +5,7 @@
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { readdirSync, readFileSync } from "node:fs";
-import { connect, createServer } from "node:net";
+import { connect, createSecureServer, type ServerHttp2Stream } from "node:http2";
 import { join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { parse } from "yaml";
@@ -25,14 +25,21 @@ function installCommands(): string {
   return /^### 1\..*?```console\n(.*?)```/ms.exec(guide)![1]!;
 }
 
-/** Forwards connections to the orderer, and delays what that sends. */
-async function startSlowPath(port: number, ordererPort: number) {
+/**
+ * Forwards a peer's requests to the orderer, and delays the blocks that it sends. A proxy of TCP would not do: gRPC
+ * sends 64 KiB for each round trip, so a delay of three seconds would hold a block of 4 MB up for three minutes.
+ */
+async function startSlowPath(port: number, ordererPort: number, ordererTls: string) {
+  const [ca, cert, key] = ["ca.crt", "server.crt", "server.key"].map((file) => text(ordererTls, file));
   const line = createDelayLine();
-  const server = createServer((peer) => {
-    const orderer = connect(ordererPort, "127.0.0.1");
+  const server = createSecureServer({ cert, key, maxSessionMemory: 100 });
+  server.on("stream", (peer: ServerHttp2Stream, headers) => {
+    const session = connect(`https://localhost:${ordererPort}`, { ca }).on("error", () => {});
+    const orderer = session.request(headers);
+    peer.respond({ "content-type": "application/grpc" });
     peer.pipe(orderer);
     orderer.on("data", (chunk) => line.add(() => peer.write(chunk)));
-    peer.on("error", () => {}).on("close", () => orderer.destroy());
+    peer.on("error", () => {}).on("close", () => session.destroy());
     orderer.on("error", () => {}).on("close", () => peer.destroy());
   });
   await once(server.listen(port, "127.0.0.1"), "listening");
@@ -155,12 +162,12 @@ export async function startRealNetwork(bin: string, options: NetworkOptions): Pr
     return slots;
   }
 
-  const slowPath = await startSlowPath(ports.slowPath, ports.orderer);
+  await run(prepareChannel(options, peers));
+  const slowPath = await startSlowPath(ports.slowPath, ports.orderer, ordererTls);
   async function close(): Promise<void> {
     await Promise.all(kills.values().map((kill) => kill()));
     slowPath.close();
   }
-  await run(prepareChannel(options, peers));
   await Promise.all([startOrderer(), ...peers.map(startPeer)]);
   const adminTls = `--ca-file ca.crt --client-cert server.crt --client-key server.key`;
   const joining = `osnadmin channel join -c ${channel} -b ${folder}/first.block -o localhost:${ports.admin} ${adminTls}`;

@@ -25,6 +25,8 @@ let swarm: Swarm;
 let fabric: Fabric;
 let seller: FabricClient;
 let buyer: FabricClient;
+/** The UETR of the payment that has bought an asset. */
+let bondPayment: string;
 
 const genesis = () => readFileSync(swarm.view.layout.genesis, "utf8");
 const base64 = (bytes: Uint8Array) => Buffer.from(bytes).toString("base64");
@@ -83,6 +85,7 @@ test("a client hands in a proof, and learns the payment's banks, amount and time
 
 const delivered = step("an asset is delivered against its payment, whose proof then buys nothing more", async () => {
   const { uetr, proof } = await settle();
+  bondPayment = uetr;
   await offer("bond", uetr);
   await submit(buyer, "Deliver", "bond", base64(proof));
   expect(await seller.query("Asset", "bond")).toEqual({ owner: "AuditMSP" });
@@ -146,8 +149,9 @@ test("another chain's payment buys nothing", async () => {
   await expectRefusal("elsewhere", proofOf(other, height), "of another chain");
 });
 
-test("no customer's name or account enters the channel, with a proof or with the export", async () => {
+test("no name or IBAN enters the channel, and no UETR that is not handed in", async () => {
   await delivered();
+  const { uetr: onlyExported } = await settle();
   const sources = swarm.validators().map(({ name, url }) => ({ name, url }));
   const settings = { name: "books", genesis: genesis(), sources, tls: swarm.tlsFiles, fabric: fabric.settings };
   const exporter = startExporterProcess(directory, base, settings);
@@ -160,11 +164,11 @@ test("no customer's name or account enters the channel, with a proof or with the
   const texts = blocks.toString("latin1").match(/[\w+/]{200,}/g) ?? [];
   const decode = (text: string) => [0, 1, 2, 3].map((skipped) => Buffer.from(text.slice(skipped), "base64"));
   const content = Buffer.concat([blocks, ...texts.flatMap(decode)]);
-  const fieldsOf = (pattern: RegExp) => [...new Set(documents.join().match(pattern))];
-  // The search would find what is there.
-  for (const uetr of fieldsOf(/(?<=<UETR>)[^<]+/g))
-    expect(content.includes(uetr.replaceAll("-", ""), "hex")).toBe(true);
-  const personal = fieldsOf(/(?<=<(Nm|IBAN)>)[^<]+/g);
-  expect(personal.length).toBeGreaterThanOrEqual(4);
-  expect(personal.filter((text) => content.includes(text))).toEqual([]);
+  const has = (uetr: string) => content.includes(uetr.replaceAll("-", ""), "hex");
+  // The delivery's proof shows that the search finds what is there.
+  expect([has(bondPayment), has(onlyExported), content.includes(onlyExported)]).toEqual([true, false, false]);
+  const customers = new Set(documents.join().match(/(?<=<(Nm|IBAN)>)[^<]+/g));
+  const banks = new Set(genesis().match(/\b[A-Z]{2}\d{2}[A-Z0-9]{11,30}\b/g));
+  expect(Math.min(customers.size, banks.size)).toBeGreaterThan(0);
+  expect([...customers, ...banks].filter((text) => content.includes(text))).toEqual([]);
 });

@@ -1,10 +1,6 @@
 /** A Fabric export through slow peers and outages. Blocks are cut as by default. */
 import { setTimeout as delay } from "node:timers/promises";
-import { afterEach, beforeAll, expect, onTestFinished } from "vitest";
-import { connectFabric } from "../../../exporter/fabric/client.ts";
-import { createFabricSink } from "../../../exporter/fabric/sink.ts";
-import { SinkRefusedError } from "../../../exporter/sink.ts";
-import { responseOf } from "../../../exporter/testing/ranges.ts";
+import { afterEach, beforeAll, expect } from "vitest";
 import { canonicalJson } from "../../../protocol/ledger/canonical-json.ts";
 import { createSignedChain } from "../../../protocol/ledger/testing/signed-chain.ts";
 import { recordBound } from "../../../testkit/bounds.ts";
@@ -13,13 +9,11 @@ import { reservePorts } from "../../../testkit/swarm/ports.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { heightOf, keepPaying, startExport } from "./fabric/running-export.ts";
 import { type Fabric, fabricBin, startFabric } from "./fabric-harness.ts";
-import { balancesOf, catchUp, nextCommit, pay } from "./sink-driver.ts";
+import { balancesOf, pay } from "./sink-driver.ts";
 
 const directory = useLogDirectory("exports-fabric-delays-");
 const defer = useCleanup();
 const chain = createSignedChain();
-/** A range is in the blocks twice: as the arguments of `Stage`, and as the values that it writes. */
-const maxGrowth = 2 * 1.05;
 let fabric: Fabric;
 
 beforeAll(async () => {
@@ -40,13 +34,6 @@ async function secondsOf(work: Promise<unknown>): Promise<number> {
   return Math.round((performance.now() - began) / 100) / 10;
 }
 
-/** Settles a block of two parts. The result returns by how many times its size the channel's blocks have grown since. */
-function payLargeBlock(): () => number {
-  pay(chain, 30_000);
-  const [before, { range }] = [fabric.network.blocks().length, responseOf(chain, heightOf(chain))];
-  return () => (fabric.network.blocks().length - before) / range.length;
-}
-
 scenario("a peer that is two seconds behind is not taken for a second exporter", async () => {
   const exporter = await startExport(chain, fabric.settings);
   fabric.network.delayAuditor(2_000);
@@ -63,38 +50,20 @@ scenario("a peer that is two seconds behind is not taken for a second exporter",
   return `at most ${behind} s behind`;
 });
 
-scenario("a block of 30,000 payments arrives while a peer is three seconds behind", async () => {
+scenario("a block of 30,000 payments arrives once while a peer is three seconds behind", async () => {
   const exporter = await startExport(chain, fabric.settings);
   fabric.network.delayAuditor(3_000);
-  const growth = payLargeBlock();
+  // The auditor's peer still lacks this payment's transaction when the large block is offered.
+  pay(chain, 1);
+  await exporter.caughtUp();
+  const before = fabric.network.blocks().length;
+  pay(chain, 30_000);
   const seconds = await secondsOf(exporter.caughtUp());
+  const bytes = fabric.network.blocks().length - before;
   expect(exporter.problems).toEqual([]);
   await expectBooks();
-  expect(growth()).toBeLessThan(maxGrowth);
-  return `${seconds} s; the blocks grew by ${growth().toFixed(2)} times the range`;
-});
-
-scenario("an exporter that starts between the parts of a block stages only the missing ones", async () => {
-  const sink = createFabricSink(fabric.settings);
-  onTestFinished(sink.close);
-  const cursor = await catchUp(sink, chain);
-  fabric.network.delayAuditor(3_000);
-  const growth = payLargeBlock();
-  const killed = createFabricSink(fabric.settings, (config, peer) => {
-    const client = connectFabric(config, peer);
-    async function submit(...call: Parameters<typeof client.submit>): Promise<void> {
-      await client.submit(...call);
-      throw new SinkRefusedError("killed after its first transaction");
-    }
-    return { ...client, submit };
-  });
-  onTestFinished(killed.close);
-  await expect(killed.commit(nextCommit(cursor, chain))).rejects.toThrow("killed");
-  expect(await fabric.client.query("Staged", "2")).toEqual([expect.stringMatching(/./), ""]);
-  await catchUp(sink, chain);
-  await expectBooks();
-  expect(growth()).toBeLessThan(maxGrowth);
-  return `the blocks grew by ${growth().toFixed(2)} times the range`;
+  expect(bytes).toBeLessThan(50_000);
+  return `${seconds} s and ${bytes} bytes`;
 });
 
 scenario("a transaction that the orderer has lost is repeated", async () => {

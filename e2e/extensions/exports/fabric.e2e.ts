@@ -4,8 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
 import type { RangeResponse } from "../../../exporter/cursor.ts";
-import { type FabricEntry, partBytes } from "../../../exporter/fabric/chaincode/api.ts";
-import { PeersDisagreeError } from "../../../exporter/fabric/client.ts";
+import type { FabricEntry } from "../../../exporter/fabric/chaincode/api.ts";
 import type { FabricConfig } from "../../../exporter/fabric/config.ts";
 import { createFabricSink } from "../../../exporter/fabric/sink.ts";
 import { positionOf } from "../../../exporter/journal.ts";
@@ -77,9 +76,7 @@ test("the chaincode refuses 1,000 changed or omitted records, a gap and a repeti
   const commit = nextCommit(await sink.open(), chain);
   const forged = [...forgeries(commit.response, 1_000)];
   expect(forged).toHaveLength(1_000);
-  // A sink would repeat the first range that it was given for these blocks, so each needs a new one.
-  const offer = (response: RangeResponse) =>
-    createFabricSink(fabric.settings, () => fabric.client).commit({ ...commit, response });
+  const offer = (response: RangeResponse) => sink.commit({ ...commit, response });
   for (const { what, response } of forged) await expect(offer(response), what).rejects.toThrow(SinkRefusedError);
   for (const first of [1, 3]) await expect(offer(responseOf(chain, first))).rejects.toThrow("the books need 2");
   await sink.commit(commit);
@@ -118,23 +115,20 @@ test("only the writers' organization writes, and only to a peer with the expecte
   await expect(sinkOf({ serverName: "other" }).open()).rejects.toThrow(/altnames/);
 });
 
-scenario("a block larger than a transaction is staged in parts", async () => {
+scenario("a block larger than an orderer's limit is booked by one small transaction", async () => {
   await opened();
   const sink = sinkOf();
+  await catchUp(sink, chain);
   pay(chain, 140_000);
   const commit = nextCommit(await sink.open(), chain);
   expect(commit.response.range.length).toBeGreaterThan(10 << 20);
-  const [{ submit }, position] = [fabric.client, positionOf(commit.before)];
-  await expect(submit("Stage", position, "129", "x")).rejects.toThrow("up to 128");
-  await expect(submit("Stage", position, "0", new Uint8Array(partBytes + 1))).rejects.toThrow("exceeds");
-  await submit("Stage", position, "0", "left by a killed exporter");
-  await expect(submit("AppendStaged", position, "1", "00")).rejects.toThrow(PeersDisagreeError);
-  const began = performance.now();
+  const [before, began] = [fabric.network.blocks().length, performance.now()];
   await sink.commit(commit);
   const seconds = ((performance.now() - began) / 1_000).toFixed(1);
+  const bytes = fabric.network.blocks().length - before;
   await expectBooks(chain);
-  expect(new Set(await fabric.client.query<string[]>("Staged", "128"))).toEqual(new Set([""]));
-  return `140,000 payments in ${seconds} s`;
+  expect(bytes).toBeLessThan(50_000);
+  return `140,000 payments in ${seconds} s and ${bytes} bytes`;
 });
 
 test("with the members' newer anchor, retired keys prove nothing", async () => {

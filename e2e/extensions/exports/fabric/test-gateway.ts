@@ -57,12 +57,14 @@ async function endorse(own: Organization, other: Organization, signed: peer.Sign
   return first;
 }
 
-/** The envelope carries the arguments, and what was read and written, as a real one does. */
+/** The envelope carries the arguments, and what was read and written, as a real one does, but no transient data. */
 function envelopeOf(signed: peer.SignedProposal, { action }: Endorsement): common.Envelope {
   const proposal = peer.Proposal.deserializeBinary(signed.getProposalBytes_asU8());
+  const input = peer.ChaincodeProposalPayload.deserializeBinary(proposal.getPayload_asU8());
+  input.clearTransientmapMap();
   const result = build(peer.ProposalResponsePayload, (it) => it.setExtension$(action));
   const endorsed = build(peer.ChaincodeActionPayload, (it) => {
-    it.setChaincodeProposalPayload(proposal.getPayload_asU8());
+    it.setChaincodeProposalPayload(input.serializeBinary());
     it.setAction(build(peer.ChaincodeEndorsedAction, (it) => it.setProposalResponsePayload(result.serializeBinary())));
   });
   const transaction = build(peer.Transaction, (it) => it.addActions().setPayload(endorsed.serializeBinary()));

@@ -61,7 +61,7 @@ export async function invoke(stub: Stub, swarm: string): Promise<Asset> {
     // If the seller could change an offer, it could keep both the asset and a payment that is on its way.
     check(!asset.offer, "the asset is on offer already");
     const offer = offerSchema.parse(JSON.parse(argument));
-    // A UETR is taken for ever, and already now: else the seller could spend the buyer's proof on a cheaper asset.
+    // The offer reserves its UETR for ever, or the seller could spend the buyer's proof on a cheaper asset.
     check((await stub.getState(`uetr/${offer.uetr}`)).length === 0, "another offer has that UETR");
     await stub.putState(`uetr/${offer.uetr}`, Buffer.from(JSON.stringify(id)));
     return store({ ...asset, offer });

@@ -25,7 +25,7 @@ import type { FabricConfig } from "./config.ts";
  */
 export class PeersDisagreeError extends Error {}
 
-/** Times for an answer, ms. Each endorsing peer may take 30 s for a large block, and the own one goes first. */
+/** Times for an answer, ms. Each endorsing peer may take 30 s for a large block, and the gateway's peer goes first. */
 const deadlines = { query: 10_000, endorse: 60_000, submit: 10_000 };
 /** An orderer may lose a transaction without a word. Fabric's default is to commit one within about two seconds. */
 const leastCommitWaitMs = 8_000;

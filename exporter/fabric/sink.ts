@@ -21,7 +21,7 @@ function isLater(held: FabricBooks["cursor"], own: Cursor | undefined): boolean 
   return held.chainId === own.chainId ? held.height > own.height : held.genesisTime > own.genesisTime;
 }
 
-/** Its cursors have no balances, because only the chaincode needs those. */
+/** Returns the sink for a channel. The balances in its cursors are all 0, because only the chaincode needs them. */
 export function createFabricSink(config: FabricConfig, connect = connectFabric): Sink {
   const peers = createPeers(config, connect);
   return {

@@ -556,7 +556,7 @@ export const fields: readonly FieldRow[] = [
     of: exported,
     fields: ["{image,kafka.brokers,fabric.peers}"],
     guards: ["allowlist"],
-    can: "Send every amount and balance, but no name, to a listed broker or peer.",
+    can: "Send every amount and balance, but no customer's name, to a listed broker or peer.",
   },
   {
     of: exported,

@@ -26,7 +26,7 @@ export const errorPrefixes = {
 export const accountNameOf = ({ institution, currency, name }: CursorAccount): string =>
   name ? `${institution}/${currency}/${name}` : `${institution}/${currency}`;
 
-/** The answer of `Accounts` has one for each account, in the ledger's order. */
+/** One item of the answer of `Accounts`, which is in the ledger's order. */
 export type ListedAccount = readonly [name: string, openedAt: number];
 
 /** The answer of `Books`. */
@@ -80,7 +80,7 @@ export interface FabricEntry extends JournalEntry<BlockTotals> {
 export interface ProvenPayment {
   /** The same for all proofs of one payment, also after a refresh, and if a restore has undone it and it was resent. */
   readonly id: string;
-  /** That of its document or, for a return, of the payment that it returns. Absent without one. */
+  /** The payment's UETR or, for a return, that of the returned payment. Absent if the payment has none. */
   readonly uetr?: string | undefined;
   readonly type: RecordType;
   /** BICs of the banks whose accounts were debited and credited. */

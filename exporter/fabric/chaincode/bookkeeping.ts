@@ -10,7 +10,7 @@ import { accountNameOf, type BlockTotals, type FabricBooks, readCursor } from ".
 import { refusal } from "./errors.ts";
 import { readAccounts, readEntry, type Stub, writeBooks, writeEntry } from "./world-state.ts";
 
-/** One transaction stops reversing at either, to stay within the peers' limits of time and size. */
+/** A transaction stops reversing when it reaches either count, to stay within the peers' limits of time and size. */
 const reversalLimits = { entries: 100, changes: 5_000 };
 
 const cursorOf = (stub: Stub, books: FabricBooks) => readCursor(books, (page) => readAccounts(stub, page));

@@ -45,7 +45,7 @@ const queries = new Map<string, Query>(
   }),
 );
 
-/** The first argument of each is the position of the books for which it was made. */
+/** The functions that change the books. Their first argument is the position at which the caller expects the books. */
 const writes = ["Append", "Restore"];
 
 /** Runs one transaction and returns a query's answer. Rejects if the transaction must not be endorsed. */

@@ -20,7 +20,7 @@ const accountName = /^[A-Z0-9]{11}\/[A-Z]{3}(\/[\w-]{1,63})?$/;
 export async function requireChain(stub: Stub, { chainId }: ExportedChain): Promise<void> {
   const held = await readChainId(stub);
   if (held === undefined) throw unknown("nothing has been exported yet");
-  // Until then, the balances may include payments that the restore has undone.
+  // Balances of an earlier chain may include payments that the restore has undone.
   if (held !== chainId) throw unknown(`the books have not changed to the restored chain ${chainId} yet`);
 }
 
@@ -50,7 +50,7 @@ export async function paymentOf(stub: Stub, chain: ExportedChain, base64: string
       ? unknown(`the proof's signers are not trusted here; refresh it with \`swarm proof refresh\` (${verdict.reason})`)
       : refusal(`the proof is not valid: ${verdict.reason}`);
   const { payment, debtorBic: debtor, creditorBic: creditor, height, time } = verdict;
-  // The ledger settles such a payment without funds, so that it would prove any amount at no cost.
+  // The ledger settles such a payment without funds, so it would prove any amount at no cost.
   if (payment.debtor === payment.creditor) throw refusal("the payment stayed within one account, and moved no money");
   const { uetr } = identityOf(payment);
   return {
